@@ -6,7 +6,7 @@ export const MAX_RING_BYTES = 8 * 1024 * 1024;
 /** For the rings of all resources together: a cluster may have thousands of custom resource definitions. */
 export const MAX_TOTAL_RING_BYTES = 32 * 1024 * 1024;
 
-/** The newest events of a resource, for watches that start in the recent past. Older ones come from the store. */
+/** A resource's recent events, for watches from a recent revision. Older events come from the store. */
 export class EventRing {
   readonly #events = new SizedQueue<CacheEvent>();
   /** Every event after this revision is in the ring. */

@@ -3,7 +3,7 @@ import type { Entry } from './entry.ts';
 /** The approximate heap cost of an event and its entry, without the object. */
 const EVENT_OVERHEAD = 256;
 
-/** One change of one object, shared by every watcher that it concerns. */
+/** A change of one object, shared by all watchers. */
 export class CacheEvent {
   readonly key: string;
   readonly revision: number;
@@ -25,7 +25,7 @@ export class CacheEvent {
     this.bytes = EVENT_OVERHEAD + copiedBytes + (previous?.bytes ?? 0) * (current ? 1 : 2);
   }
 
-  /** The old state with the revision of this event: what a watcher is sent when the object leaves its sight. */
+  /** The previous state with this event's revision, sent when the object is deleted or stops matching a selector. */
   get departed(): Entry | undefined {
     this.#departed ??= this.previous?.at(this.revision);
     return this.#departed;

@@ -8,7 +8,7 @@ import { compileSelection } from './selection.ts';
 
 const OBJECT = ['kind', 'namespace', 'name', 'uid', 'apiVersion', 'resourceVersion', 'fieldPath'];
 
-/** What a version that is not stored calls the fields that one can select by, and what the stored one calls them. */
+/** Maps the field selectors of a served version to those of the storage version. */
 const stored: Readonly<Record<string, ReadonlyMap<string, string>>> = {
   'events.events.k8s.io': new Map([
     ...OBJECT.map((field) => [`regarding.${field}`, `involvedObject.${field}`] as const),
@@ -17,7 +17,7 @@ const stored: Readonly<Record<string, ReadonlyMap<string, string>>> = {
   ]),
 };
 
-/** The parameters of a list or watch in the stored version's words. Throws BadRequest for fields that have none. */
+/** Translates a field selector to the storage version. Throws BadRequest for unsupported fields. */
 export function inStoredFields<T extends ListParameters>({ group, data }: ServedResource, parameters: T): T {
   const names = stored[groupResourceName({ group, resource: data.resource })];
   if (!names || !parameters.fieldSelector) return parameters;
@@ -36,7 +36,7 @@ export function inStoredFields<T extends ListParameters>({ group, data }: Served
   return { ...parameters, fieldSelector: String(new FieldSelector(requirements)) };
 }
 
-/** Refuses the parameters that a list of the resource would be refused for. Throws ApiError. */
+/** Validates parameters as a list of the resource would. Throws ApiError. */
 export function checkSelection(resource: ServedResource, parameters: ListParameters): void {
   validateListOptions(parameters, false);
   if (inStoredFields(resource, parameters) === parameters) compileSelection(resource, '', '', parameters);

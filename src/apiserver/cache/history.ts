@@ -11,17 +11,17 @@ const MAX_BATCH_BYTES = 2 * 1024 * 1024;
 export interface HistoryOptions {
   readonly store: Store;
   readonly cache: WatchCache;
-  /** It has seen everything up to its revision. */
+  /** Has received all events up to its revision. */
   readonly watcher: Watcher;
-  /** The keys it watches. */
+  /** The watched key range. */
   readonly start: string;
   readonly end: string;
 }
 
 /**
- * Where a watch from before the cache's memory gets its events: from the store's history, piece by piece as its reader
- * takes them, until the cache remembers what comes next; from there on it is a watch like others. A reader that was too
- * slow comes back this way: given all at once, it would be too slow again.
+ * Replays the store's history for a watch that starts before the cache's event ring, in batches at the reader's pace,
+ * then hands the watch over to the cache. A reader that was cut off for being slow resumes this way; sending everything
+ * at once would cut it off again.
  */
 export class History {
   readonly #options: HistoryOptions;
@@ -29,7 +29,7 @@ export class History {
   #handle: WatchHandle | undefined;
   #over = false;
 
-  /** Throws Expired where the store does not remember either. */
+  /** Throws Expired if the revision is compacted. */
   constructor(options: HistoryOptions) {
     this.#options = options;
     this.#after = options.watcher.revision;

@@ -9,7 +9,7 @@ const value = fc.nat(19).map((n) => (n === 0 ? '' : `v${n}`));
 const key = fc.tuple(fc.constantFrom('x', 'y'), fc.nat(300)).map(([namespace, n]) => `${prefix}${namespace}/n${n}`);
 const write = fc.tuple(key, fc.option(fc.dictionary(label, value), { nil: undefined }));
 
-test('an index finds what a scan finds, through writes and evictions', async () => {
+test('the index agrees with a scan after writes and evictions', async () => {
   const cache = new WatchCache({ prefix, namespaced: true }, () => ({}), { items: [], count: 0, revision: 1 });
   let revision = 1;
   const apply = ([key, labels]: [string, Record<string, string> | undefined]) => {

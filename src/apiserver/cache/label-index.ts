@@ -49,7 +49,7 @@ export class LabelIndex {
     for (const index of this.#all) index.update(key, previous, current);
   }
 
-  /** Indexes a label unless that has been started. `entries` is the present state; `get` tells what has changed since. */
+  /** Builds a label's index unless that has started. `entries` is the initial state; `get` reads the current entry. */
   async build(label: string, entries: () => readonly Entry[], get: (key: string) => Entry | undefined): Promise<void> {
     if (this.#indexes.get(label)) return;
     const index = new ValueIndex(label);
@@ -63,7 +63,7 @@ export class LabelIndex {
     index.ready = true;
   }
 
-  /** The keys, in order, that match the most selective of these; undefined if no index leaves at most `limit`. */
+  /** The sorted keys from the most selective index; undefined if no index narrows them to `limit`. */
   find(wanted: readonly LabelValue[], limit: number): string[] | undefined {
     let best: ReadonlySet<string> | undefined;
     for (const { label, value } of wanted) {

@@ -4,16 +4,16 @@ import type { Resources } from '../resources/resource-table.ts';
 import type { WatchCaches } from './caches.ts';
 import type { WatchCache } from './watch-cache.ts';
 
-/** The newest state of the API as this process knows it, without waiting: for admission plugins and authorizers. */
+/** Synchronous reads of the watch cache, for admission plugins and authorizers. */
 export interface ObjectReader {
   readonly resources: Resources;
-  /** Undefined while the resource was not `preload`ed. `namespace` is "" for cluster-scoped objects. */
+  /** Undefined until the resource is preloaded. `namespace` is "" for cluster-scoped objects. */
   get(group: string, version: string, resource: string, namespace: string, name: string): KubeObject | undefined;
   /** `namespace` "" lists all. */
   list(group: string, version: string, resource: string, namespace: string): readonly KubeObject[];
   /**
-   * All objects of a resource as they are stored, in order of keys: at once where it is in the cache, which it then
-   * stays. The same array for as long as nothing changes and somebody holds it.
+   * All objects in the storage version, in key order. Loads the cache if needed, and is synchronous otherwise. Returns
+   * the same array while nothing changes and it is still referenced.
    */
   stored(resource: ServedResource): readonly Stored[] | Promise<readonly Stored[]>;
 }
@@ -41,15 +41,13 @@ export class CachedObjects implements ObjectReader {
     const cache = this.#caches.of(resource);
     if (!(cache instanceof Promise)) return everything(cache);
     const loaded = cache.then(everything);
-    // Some ask only whether it is there already; they hear of a failure when they ask again and wait.
+    // Callers that only probe for a synchronous result ignore the promise. They see the error when they await a later
+    // call.
     loaded.catch(() => {});
     return loaded;
   }
 
-  /**
-   * How many objects there are of each resource that has been read, and how often they changed since. Resources that
-   * are stored together count once.
-   */
+  /** The number of objects and changes of each cached resource. Resources that share storage count once. */
   *counts(): Generator<readonly [resource: ServedResource, objects: number, changes: number]> {
     const seen = new Set<string>();
     for (const resource of this.resources.all()) {
@@ -60,7 +58,7 @@ export class CachedObjects implements ObjectReader {
     }
   }
 
-  /** How many objects of a resource there are and how long their JSON is on average (bytes), by a few of them. */
+  /** A resource's object count and sampled average JSON size in bytes. */
   statistics(
     group: string,
     version: string,
@@ -80,14 +78,14 @@ export class CachedObjects implements ObjectReader {
 
   list(group: string, version: string, resource: string, namespace: string): readonly KubeObject[] {
     const cache = this.#cacheOf(group, version, resource);
-    // Of what limits and quotas are about most clusters have none.
+    // Fast path: most clusters have no LimitRanges or quotas.
     if (!cache || cache.size === 0) return nothing;
     const [start, end] = cache.bounds(namespace);
     return cache.range(start, end).map((entry) => entry.object);
   }
 }
 
-/** Objects that are looked at for how long they are. */
+/** Number of objects sampled for the average size. */
 const SAMPLE = 4;
 const nothing: readonly never[] = [];
 const everything = (cache: WatchCache): readonly Stored[] =>

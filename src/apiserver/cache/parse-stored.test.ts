@@ -13,7 +13,7 @@ const fieldsV1 = fc.array(text).map((names) => {
 });
 const entries = fc.array(fc.record({ manager: text, fieldsV1, subresource: text }), { minLength: 1, maxLength: 3 });
 
-test('both ways of parsing give what JSON.parse gives', () => {
+test('both parsers agree with JSON.parse', () => {
   fc.assert(
     fc.property(fc.dictionary(text, text), entries, (annotations, managedFields) => {
       const json = JSON.stringify({

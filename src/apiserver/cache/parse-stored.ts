@@ -8,10 +8,10 @@ import { memberEnd } from './json-bytes.ts';
 // have strings for values.
 const FIELDS = Buffer.from('"fieldsV1":{');
 
-// The bytes are this server's own: what it wrote, it decoded before.
+// Safe cast: this server decoded the object before it stored it.
 const parse = (text: string) => parseExactJson(text) as Mutable<KubeObject>;
 
-/** The frozen object of stored JSON, with lazy FieldsV1 values. */
+/** Parses stored JSON to a frozen object with lazy FieldsV1 values. */
 export function parseStored(json: Buffer): KubeObject {
   const object = parse(json.toString());
   for (const entry of object.metadata.managedFields ?? []) {
@@ -20,7 +20,10 @@ export function parseStored(json: Buffer): KubeObject {
   return deepFreeze(object);
 }
 
-/** The same if the object had `entries` managedFields entries with the `commonFit` `fits`. Their values are not parsed. */
+/**
+ * Like `parseStored`, for an object known to have `entries` managedFields entries with the `commonFit` `fits`. Their
+ * FieldsV1 values are not parsed.
+ */
 export function parseWritten(json: Buffer, entries: number, fits: object): KubeObject {
   const texts: string[] = [];
   let rest = '';

@@ -24,17 +24,19 @@ import { type Snapshot, snapshotAt } from './snapshot.ts';
 import type { WatchCache } from './watch-cache.ts';
 import { MAX_QUEUED_BYTES, Watcher } from './watcher.ts';
 
-/** How often a watch that allows bookmarks gets one. */
+/** Interval between watch bookmarks. */
 const BOOKMARK_MS = 60_000;
-/** How long before its end a watch gets its last one, so that the next can go on from near there. */
+/**
+ * A final bookmark is sent this long before a watch times out, so that the client can resume from a recent revision.
+ */
 const LAST_BOOKMARK_MS = 2_000;
-/** A watch without timeoutSeconds lasts this long, and up to twice as long, so that not all end together. */
+/** A watch without timeoutSeconds lasts between one and two times this long, to spread reconnects. */
 const MIN_WATCH_MS = 30 * 60_000;
 
-/** Objects matched against a selector between looks at the clock. */
+/** Objects matched against a selector between clock checks. */
 const OBJECTS_PER_CHECK = 50;
 
-/** What a reader sees of an entry where that is not the entry itself: another version of the kind. */
+/** Converts an entry to the requested version. */
 export type View = (entry: Entry) => Stored;
 
 export interface ReaderOptions {
@@ -49,11 +51,11 @@ export interface ReaderOptions {
 interface Bookmarked {
   readonly watcher: Watcher;
   readonly resource: ServedResource;
-  /** How far the watch has been told everything. */
+  /** The revision up to which the watch has received all events. */
   readonly reached: () => number;
 }
 
-/** Gets, lists and watches, with what resourceVersion, limit, continue and selectors mean for them. */
+/** Implements get, list and watch, including resourceVersion, limit, continue and selectors. */
 export class Reader {
   readonly #store: Store;
   readonly #caches: WatchCaches;
@@ -72,7 +74,7 @@ export class Reader {
     this.#random = options.random;
   }
 
-  /** The object; "" or absent resourceVersion: with every write acknowledged before, else not older than that. */
+  /** Without a resourceVersion the read is consistent; with one, the result is not older than it. */
   async get(
     resource: ServedResource,
     namespace: string,
@@ -96,7 +98,7 @@ export class Reader {
   ): Promise<StoredList> {
     const selection = compileSelection(resource, namespace, name, parameters);
     const { resourceVersion } = parameters;
-    // "0" is answered whole: what reads at any revision wants a list, not pages.
+    // resourceVersion "0" ignores the limit.
     const limit = resourceVersion === '0' ? 0 : (parameters.limit ?? 0);
     const prefix = this.#listPrefix(resource, namespace);
     const token = parameters.continue ? decodeContinue(parameters.continue, prefix) : undefined;
@@ -162,8 +164,8 @@ export class Reader {
   }
 
   /**
-   * The state as of a revision: from the cache while it has the events since, else from the store's history. A revision
-   * that is compacted is refused either way: pages must end some time, however quiet their collection.
+   * The state at a revision, from the cache if it has the later events, else from the store's history. A compacted
+   * revision is rejected in both cases, so that continue tokens expire even for an unchanged collection.
    */
   async #at(
     cache: WatchCache,
@@ -198,7 +200,7 @@ export class Reader {
     }
   }
 
-  /** What a cache holds is the state at this revision. */
+  /** The revision that the cache's contents reflect. */
   #revisionOf(cache: WatchCache): number {
     return Math.max(this.#caches.revision, cache.loadedAt);
   }
@@ -208,8 +210,9 @@ export class Reader {
   }
 
   /**
-   * https://kubernetes.io/docs/reference/using-api/api-concepts/#semantics-for-watch : from "" or "0" the present state
-   * comes first as ADDED events; from a revision every event after it, however long ago as the store remembers.
+   * From "" or "0", the current state is sent first as ADDED events. From a revision, all later events are sent, unless
+   * it is compacted.
+   * https://kubernetes.io/docs/reference/using-api/api-concepts/#semantics-for-watch
    */
   async watch(
     resource: ServedResource,
@@ -227,7 +230,7 @@ export class Reader {
     else if (initial && revision > 0) await this.#caches.atLeast(revision);
     if (initial && !selection.all) await readLargeObjects(await this.#caches.of(resource), namespace, selection);
     const cache = await this.#caches.of(resource);
-    // From here to the end everything happens in one turn, so that no event is lost or doubled.
+    // The rest runs in one event loop turn, so that no event is lost or duplicated.
     const now = this.#revisionOf(cache);
     const fromNow = initial || revision === undefined || revision === 0;
     const recent = fromNow ? [] : cache.since(revision);
@@ -260,7 +263,7 @@ export class Reader {
       history = past;
     }
     if (parameters.allowWatchBookmarks && !watcher.ended) {
-      // Who asks for bookmarks and for the present state in the old way is told where it ends, too.
+      // The initial-events-end bookmark is also sent for implicit initial events.
       if (parameters.sendInitialEvents ?? (initial && !parameters.byPath))
         watcher.bookmark(bookmark(resource, now, true));
       const bookmarked: Bookmarked = { watcher, resource, reached };
@@ -319,7 +322,7 @@ export class Reader {
   }
 }
 
-/** What a reader sees of entries; the same array where that is the entries. */
+/** Converts entries to the requested version. Returns the same array if none changes. */
 function shown(entries: readonly Entry[], view: View): readonly Stored[] {
   const views = entries.map(view);
   return views.every((one, i) => one === entries[i]) ? entries : views;
@@ -328,7 +331,7 @@ function shown(entries: readonly Entry[], view: View): readonly Stored[] {
 interface Page {
   readonly entries: readonly Entry[];
   readonly revision: number;
-  /** The key the next page starts with; undefined when there is none. */
+  /** The first key of the next page; undefined on the last page. */
   readonly next: string | undefined;
   readonly remaining: number;
 }
@@ -356,7 +359,7 @@ async function fromCache(
   const last = limit > 0 && selection.name === undefined ? range.at(-1) : undefined;
   const lastIsFollowed = last !== undefined && cache.count(last.key, end) > 1;
   for (const [i, entry] of range.entries()) {
-    // Judging an object may take parsing it; what is judged here stays as it was when the list was asked for.
+    // Matching may need to parse the object, so yield regularly. `range` is unaffected by later writes.
     if ((i % OBJECTS_PER_CHECK === OBJECTS_PER_CHECK - 1 || entry.size >= SLOW_TO_PARSE) && pace.over)
       await pace.rest();
     if (!selection.matches(entry)) continue;
@@ -368,10 +371,10 @@ async function fromCache(
   return { entries, revision, next: undefined, remaining: 0 };
 }
 
-/** Bytes. */
+/** Size in bytes from which parsing an object is slow. */
 const SLOW_TO_PARSE = 16 * 1024;
 
-/** Entries keep what a selector reads, so a watch can then select its initial objects within one turn. */
+/** Caches the labels and fields of large objects, so that a watch can then select its initial objects in one turn. */
 async function readLargeObjects(cache: WatchCache, namespace: string, selection: Selection): Promise<void> {
   const pace = new Pacer();
   for (const entry of cache.range(...cache.bounds(selection.namespace ?? namespace))) {
@@ -381,7 +384,7 @@ async function readLargeObjects(cache: WatchCache, namespace: string, selection:
   }
 }
 
-/** The object that a selector names, without walking the others; across namespaces there may be several of the name. */
+/** Looks up the object that a selector names. Across namespaces this needs a scan. */
 function one(cache: Snapshot, selection: Selection, start: string, end: string): readonly Entry[] {
   if (cache.namespaced && start === cache.prefix) return cache.range(start, end);
   const entry = cache.get(start + (selection.name ?? ''));
@@ -389,7 +392,7 @@ function one(cache: Snapshot, selection: Selection, start: string, end: string):
 }
 
 function bookmark(resource: ServedResource, revision: number, initialEnd: boolean): Stored {
-  // Bookmarks have nothing but a resourceVersion, though their type says otherwise.
+  // Cast: a bookmark has only a resourceVersion.
   const object = {
     kind: resource.data.kind,
     apiVersion: apiVersionOf(resource),

@@ -7,7 +7,7 @@ import { readSelectors } from './selection.ts';
 const MAX = 2n ** 64n - 1n;
 
 /**
- * The revision that a resourceVersion of a request names; undefined for "", which asks for the newest state.
+ * Parses a request's resourceVersion. Returns undefined for "", which means the most recent.
  * https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-versions
  */
 export function parseResourceVersion(text: string | undefined): { revision: number } | { why: string } | undefined {
@@ -27,7 +27,7 @@ export function listRevision(text: string | undefined): number | undefined {
   return parsed?.revision;
 }
 
-/** For get and watch, which leave it at an error without a reason. */
+/** For get and watch, whose error has no reason. */
 export function readRevision(text: string | undefined): number | undefined {
   const parsed = parseResourceVersion(text);
   if (parsed && 'why' in parsed) throw errors.unknown(problem(text, parsed.why));
@@ -38,7 +38,7 @@ const matches = ['Exact', 'NotOlderThan', ''];
 const MATCH = Path.of('resourceVersionMatch');
 const INITIAL = Path.of('sendInitialEvents');
 
-/** Refuses combinations of options that have no meaning; selectors that cannot be read are told before them. */
+/** Rejects invalid combinations of options. Selector parse errors take precedence. */
 export function validateListOptions(options: WatchParameters, watch: boolean): void {
   const found = watch ? watchProblems(options) : listProblems(options);
   if (found.length === 0) return;
@@ -89,7 +89,7 @@ function watchProblems(asked: WatchParameters): FieldError[] {
   return found;
 }
 
-/** A watch from no revision in particular begins with the state, whether it says so or not. */
+/** A watch from "" or "0" sends initial events by default. */
 function initialByDefault(options: WatchParameters): WatchParameters | undefined {
   const { sendInitialEvents, resourceVersionMatch, resourceVersion } = options;
   if (sendInitialEvents !== undefined || resourceVersionMatch) return undefined;

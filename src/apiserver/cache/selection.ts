@@ -10,21 +10,20 @@ import type { LabelValue } from './label-index.ts';
 const NAME = 'metadata.name';
 const NAMESPACE = 'metadata.namespace';
 
-/** Which objects of a resource a list or watch is about. */
+/** The compiled selectors of a list or watch. */
 export interface Selection {
-  /** No selector: every object in sight. */
+  /** True if there is no selector. */
   readonly all: boolean;
-  /** A field that must have one value: what watchers are found by. */
+  /** A field with an equality requirement, by which watchers are indexed. */
   readonly exact: { readonly field: string; readonly value: string } | undefined;
-  /** The only name, and the only namespace, that the selectors leave. */
+  /** The name and namespace, if the selectors require exact values. */
   readonly name: string | undefined;
   readonly namespace: string | undefined;
-  /** Labels that must have one value: what an index can look up. */
+  /** Labels with an equality requirement, for index lookups. */
   readonly labels: readonly LabelValue[];
   matches(entry: Selectable): boolean;
 }
 
-/** What selectors look at. */
 export type Selectable = Pick<Entry, 'key' | 'labels' | 'fields'>;
 
 const everything: Selection = {
@@ -37,7 +36,7 @@ const everything: Selection = {
 };
 
 /**
- * Reads the selectors of a request; `name` "" or the object that the path names. Throws BadRequest in Kubernetes' words.
+ * Compiles a request's selectors. `name` comes from the path, or is "". Throws BadRequest with Kubernetes' messages.
  */
 export function compileSelection(
   resource: ServedResource,
@@ -71,7 +70,7 @@ export function compileSelection(
   };
 }
 
-/** Throws BadRequest where one of them is no selector; whether there are such fields is not asked. */
+/** Throws BadRequest for invalid syntax. Does not check that the fields are supported. */
 export const readSelectors = ({ labelSelector = '', fieldSelector = '' }: ListParameters) => ({
   labels: read(labelSelector, selectEverything, parseLabelSelector),
   fields: read(fieldSelector, selectAllFields, parseFieldSelector),
@@ -116,13 +115,13 @@ function fieldsMatch(
   return true;
 }
 
-/** What a kind's strategy makes selectable, learnt from an object that has nothing. */
+/** Each resource's selectable fields, found by calling its strategy with an empty object. */
 const selectable = new WeakMap<ServedResource, ReadonlySet<string>>();
 
 function fieldNames(resource: ServedResource): ReadonlySet<string> {
   let names = selectable.get(resource);
   if (!names) {
-    // Strategies read optional fields of whatever object they are given.
+    // Safe cast: `selectableFields` tolerates missing fields.
     const blank = {
       kind: resource.data.kind,
       apiVersion: '',
@@ -134,9 +133,9 @@ function fieldNames(resource: ServedResource): ReadonlySet<string> {
       resource.custom?.selectable ?? Object.keys(resource.strategy.selectableFields?.(blank) ?? {}),
     );
     found.add(NAME);
-    // Kinds that list their fields one by one have no namespace where they live in none.
+    // Cluster-scoped kinds with their own field list do not support metadata.namespace.
     if (resource.data.namespaced || !saysPlainly(resource)) found.add(NAMESPACE);
-    // Kubernetes has this one inside, and no way to ask for it.
+    // Kubernetes has this field internally, but does not accept it in selectors.
     found.delete('name');
     names = found;
     selectable.set(resource, names);
@@ -151,7 +150,7 @@ function checkFields(resource: ServedResource, fields: FieldSelector): void {
   }
 }
 
-/** Kinds that say no in words of their own. */
+/** Kinds with their own error message for unsupported fields. */
 const plainWords = new Set([
   ...['pods', 'nodes', 'replicationcontrollers', 'events', 'namespaces', 'secrets', 'services'],
   'events.events.k8s.io',
@@ -171,14 +170,14 @@ function unknownField(resource: ServedResource, field: string): string {
   return `${quote(field)} is not a known field selector: only "metadata.name", "metadata.namespace"`;
 }
 
-/** Selectors in two parts: what names say, and the rest, which only the objects of the served version can tell. */
+/** Selectors split into name and namespace requirements, and the rest, which must be matched after conversion. */
 export interface SplitSelection {
   readonly byName: { readonly labelSelector: undefined; readonly fieldSelector: string | undefined };
-  /** Undefined where all are wanted. */
+  /** Undefined if everything matches. */
   readonly select: ((shown: Stored) => boolean) | undefined;
 }
 
-/** Of resources whose objects are another's in the store. Throws BadRequest as compileSelection does. */
+/** For resources that are stored in another version. Throws BadRequest like `compileSelection`. */
 export function splitSelection(resource: ServedResource, parameters: ListParameters): SplitSelection {
   const selection = compileSelection(resource, '', '', parameters);
   const { fieldSelector } = parameters;

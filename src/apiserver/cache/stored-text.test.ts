@@ -10,22 +10,25 @@ const object = (more: object): KubeObject => {
 const set = FieldSet.fromFieldsV1({ 'f:data': { 'f:b': {} } })?.toFieldsV1();
 const entry = (more: object) => ({ operation: 'Update', apiVersion: 'v1', fieldsType: 'FieldsV1', ...more });
 
-describe('the text that is stored', () => {
+describe('stored text', () => {
   test.each([
-    ['without owners', {}],
-    ['with no owner', { managedFields: [] }],
-    ['with owners', { managedFields: [entry({ fieldsV1: set, subresource: 'status' }), entry({ fieldsV1: set })] }],
-    ['with sets that no set made', { managedFields: [entry({ fieldsV1: { 'f:x': {} } }), entry({})] }],
+    ['without managedFields', {}],
+    ['with empty managedFields', { managedFields: [] }],
     [
-      'with texts that look like marks',
+      'with managedFields',
+      { managedFields: [entry({ fieldsV1: set, subresource: 'status' }), entry({ fieldsV1: set })] },
+    ],
+    ['with plain FieldsV1 objects', { managedFields: [entry({ fieldsV1: { 'f:x': {} } }), entry({})] }],
+    [
+      'with strings that look like placeholders',
       {
         labels: { managedFields: '0' },
         annotations: { a: '"managedFields":0', managedFields: '"managedFields":0' },
         managedFields: [entry({ manager: '"fieldsV1":0', fieldsV1: set })],
       },
     ],
-    ['with dollars', { managedFields: [entry({ manager: '$&$1', fieldsV1: { "f:$'": {} } })] }],
-  ])('is JSON.stringify, %s', (_, metadata) => {
+    ['with replacement patterns', { managedFields: [entry({ manager: '$&$1', fieldsV1: { "f:$'": {} } })] }],
+  ])('equals JSON.stringify, %s', (_, metadata) => {
     const stored = object(metadata);
     const expected = { ...stored, metadata: { ...stored.metadata, resourceVersion: undefined } };
     expect(storedText(stored)).toBe(JSON.stringify(expected));

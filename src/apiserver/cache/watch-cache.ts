@@ -9,19 +9,19 @@ import { EventRing } from './event-ring.ts';
 import { LabelIndex, type LabelValue } from './label-index.ts';
 import type { Watcher } from './watcher.ts';
 
-/** Fewer objects are scanned faster than they are indexed. */
+/** Below this many objects, a scan is faster than indexing. */
 const MIN_INDEXED = 200;
 /** Indexing reads the labels of all objects, so a list must cover this share of them to start it. */
 const MIN_INDEXED_SHARE = 1 / 8;
 const MAX_NEW_INDEXES = 3;
 
-/** Watchers that an event with some property may concern, by that property's value. */
+/** Watchers indexed by a namespace or field value. */
 type Buckets = Map<string, Set<Watcher>>;
 
 /**
- * The state of one resource and its newest events, kept in step with the store by `apply`. Watchers stand in the most
- * selective bucket they fit: the value of a field they ask for exactly, their namespace, or the bucket of all; an event
- * is shown to those it may concern and costs nothing for the others.
+ * The objects and recent events of one resource, kept in sync with the store by `apply`. Each watcher is indexed by its
+ * most selective property (an exact field value, its namespace, or none), so that an event visits only the watchers it
+ * may match.
  */
 export class WatchCache {
   readonly prefix: string;
@@ -33,7 +33,7 @@ export class WatchCache {
   readonly #labels = new LabelIndex();
   readonly ring: EventRing;
   readonly #loadedAt: number;
-  /** Taken in since. */
+  /** Number of changes applied since loading. */
   changes = 0;
   readonly #all = new Set<Watcher>();
   readonly #byNamespace: Buckets = new Map();
@@ -53,7 +53,7 @@ export class WatchCache {
     this.ring = new EventRing(content.revision);
   }
 
-  /** The revision this cache was read at; what the store hands over up to it is already in. */
+  /** The revision at which the cache was loaded. Changes up to it are ignored. */
   get loadedAt(): number {
     return this.#loadedAt;
   }
@@ -71,7 +71,7 @@ export class WatchCache {
     return this.namespaced ? key.slice(this.prefix.length, key.indexOf('/', this.prefix.length)) : '';
   }
 
-  /** First and last key (exclusive) of a namespace, or of all. */
+  /** The half-open key range of a namespace, or of all for "". */
   bounds(namespace: string): readonly [start: string, end: string] {
     if (!this.namespaced || namespace === '') return [this.prefix, this.end];
     return [`${this.prefix}${namespace}/`, `${this.prefix}${namespace}0`];
@@ -81,7 +81,7 @@ export class WatchCache {
     return this.#entries.get(key);
   }
 
-  /** The same array as long as nothing changes and somebody may still have it, so that answers made of it can be kept. */
+  /** Returns the same array while nothing changes and it is still referenced, so that responses can be cached by it. */
   range(start: string, end: string, limit?: number): readonly Entry[] {
     if (limit !== undefined) return this.#entries.range(start, end, limit);
     const last = this.#listed;
@@ -101,7 +101,7 @@ export class WatchCache {
     }
   }
 
-  /** The entries of a range, without some that do not have these labels. */
+  /** A superset of the entries in the range that have these labels. */
   candidates(start: string, end: string, labels: readonly LabelValue[]): readonly Entry[] {
     // Sorting more keys than this costs more than a scan.
     const keys = labels.length > 0 ? this.#labels.find(labels, this.count(start, end) / 8) : undefined;
@@ -117,12 +117,12 @@ export class WatchCache {
     return this.#entries.values();
   }
 
-  /** Events after the revision; undefined when the cache does not go back so far. */
+  /** Events after the revision; undefined if the ring no longer has them all. */
   since(revision: number): readonly CacheEvent[] | undefined {
     return this.ring.after(revision);
   }
 
-  /** Takes a change of the store in and shows it to the watchers. */
+  /** Applies a store change and dispatches it to the watchers. */
   apply(change: Change): void {
     if (change.revision <= this.#loadedAt) return;
     this.#listed = undefined;
@@ -179,7 +179,6 @@ export class WatchCache {
     } else if (this.#byNamespace.get(watcher.namespace)?.size === 0) this.#byNamespace.delete(watcher.namespace);
   }
 
-  /** Every watcher, in no order. */
   *watchers(): Iterable<Watcher> {
     yield* this.#all;
     for (const set of this.#byNamespace.values()) yield* set;

@@ -4,7 +4,7 @@ import type { Entry } from './entry.ts';
 import type { CacheEvent } from './event.ts';
 import type { Selection } from './selection.ts';
 
-/** Events that may wait for a reader that paused; the state a watch starts with is not counted. */
+/** Maximum number of events queued for a paused reader, not counting initial events. */
 export const MAX_QUEUED = 4096;
 /** For the queues of all watchers together. An event counts once, however many watchers wait for it. */
 export const MAX_QUEUED_BYTES = 16 * 1024 * 1024;
@@ -13,17 +13,17 @@ export interface WatcherOptions {
   readonly selection: Selection;
   /** "" for all. */
   readonly namespace: string;
-  /** What the keys of the watched namespace, or of the whole resource, begin with. */
+  /** Key prefix of the watched namespace or resource. */
   readonly prefix: string;
   readonly sink: CoreWatchSink;
   readonly budget: BacklogBudget;
   /** Events up to this revision are not sent. */
   readonly after: number;
-  /** What the reader is to see of an entry: another version of the kind; absent for the entry itself. */
+  /** Converts entries to the requested version, if it is not the storage version. */
   readonly view?: (entry: Entry) => Stored;
-  /** Called once, when the watch is over in whatever way. */
+  /** Called once when the watch ends, for any reason. */
   readonly onEnd: (watcher: Watcher) => void;
-  /** The sink threw: its watch ends, others go on. */
+  /** Called if the sink throws. Only this watch ends. */
   readonly onFault: (error: unknown) => void;
 }
 
@@ -35,9 +35,9 @@ interface Queued extends BacklogItem {
 }
 
 /**
- * One watch: sees the events of a resource, says which of them its selectors make of interest and under which type,
- * and hands them to its sink, at once while the sink takes them and from a bounded queue after it paused. A reader that
- * lets the queue run over is cut off, as in Kubernetes; it watches again from where it was.
+ * One watch. Filters a resource's events by its selectors, derives the event type, and delivers to the sink: directly,
+ * or through a bounded queue while paused. As in Kubernetes, a watch whose queue overflows is terminated, and the
+ * client resumes from its last revision.
  */
 export class Watcher {
   readonly namespace: string;
@@ -48,10 +48,10 @@ export class Watcher {
   #draining = false;
   #ended = false;
   readonly #queue: Backlog<Queued>;
-  /** Queued events that the watch started with; the bound does not count them. */
+  /** Number of queued initial events, which do not count against the limit. */
   #initial = 0;
   #onTaken: (() => void) | undefined;
-  /** What to end with once the queue is empty. */
+  /** Set if the watch ends once the queue has drained. */
   #ending: { error: Error | undefined } | undefined;
 
   constructor(options: WatcherOptions) {
@@ -76,7 +76,9 @@ export class Watcher {
     return this.#ended;
   }
 
-  /** What a watch starts with: the present state as ADDED events, and the events since its revision. Any number of them. */
+  /**
+   * Sends the initial state as ADDED events, then the events since the start revision. The queue limit does not apply.
+   */
   begin(entries: readonly Entry[], events: readonly CacheEvent[]): void {
     const view = this.#options.view;
     this.#initial = Number.POSITIVE_INFINITY;
@@ -87,7 +89,7 @@ export class Watcher {
 
   deliver(event: CacheEvent): void {
     if (event.revision <= this.#after || this.#ended) return;
-    // Nobody sees another namespace, whatever the event was found by.
+    // Enforce the namespace, whichever index matched the event.
     if (this.namespace !== '' && !event.key.startsWith(this.#options.prefix)) return;
     const { current, previous } = event;
     const is = current !== undefined && this.selection.matches(current);
@@ -105,7 +107,7 @@ export class Watcher {
     if (revision > this.#after) this.#after = revision;
   }
 
-  /** Calls back, once, when the reader has taken all there is and can take more: now, if it has. */
+  /** Calls back once when the queue is empty and the reader is not paused; at once if that is so already. */
   whenTaken(call: () => void): void {
     if (this.#paused || this.#draining || this.queued > 0) this.#onTaken = call;
     else if (!this.#ended) call();
@@ -124,7 +126,7 @@ export class Watcher {
     this.#drain();
   }
 
-  /** Ends after what is queued was taken. */
+  /** Ends after the queue has drained. */
   end(error?: Error): void {
     if (this.#ended || this.#ending) return;
     if (this.queued > 0 || this.#draining) {
@@ -134,7 +136,7 @@ export class Watcher {
     this.#finish(error);
   }
 
-  /** Ends at once; the sink is told. */
+  /** Ends at once and notifies the sink. */
   stop(): void {
     if (!this.#ended) this.#finish(undefined);
   }

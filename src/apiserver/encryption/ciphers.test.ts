@@ -5,7 +5,7 @@ const key = Buffer.from('0123456789abcdef0123456789abcdef');
 const context = '/registry/secrets/default/s';
 const text = 'hello, skiff';
 
-/** What k8s.io/apiserver v0.36.1 made of the text with the key and the context. */
+/** Ciphertexts produced by k8s.io/apiserver v0.36.1 from this text, key and context. */
 const written: readonly (readonly [string, Cipher, string])[] = [
   [
     'AES-GCM, 128 bits',
@@ -48,12 +48,12 @@ const written: readonly (readonly [string, Cipher, string])[] = [
 describe.each(written)('%s', (name, cipher, hex) => {
   const data = Buffer.from(hex, 'hex');
 
-  it("reads what Kubernetes wrote, and is of its values' length", () => {
+  it("decrypts Kubernetes' ciphertext and produces one of the same length", () => {
     expect(cipher.decrypt(data, context).toString()).toBe(text);
     expect(cipher.encrypt(Buffer.from(text), context)).toHaveLength(data.length);
   });
 
-  it('reads what it wrote, and writes nothing twice alike', () => {
+  it('round-trips values and never repeats a ciphertext', () => {
     for (const value of ['', 'x', 'y'.repeat(16), 'z'.repeat(100_000)].map((t) => Buffer.from(t))) {
       const once = cipher.encrypt(value, context);
       expect(cipher.decrypt(once, context).equals(value)).toBe(true);
@@ -61,9 +61,9 @@ describe.each(written)('%s', (name, cipher, hex) => {
     }
   });
 
-  it('refuses values that were cut', () => {
+  it('rejects truncated values', () => {
     for (let length = 0; length < data.length; length++) {
-      // A vector alone, or a text that ends in what looks like padding, is all that CBC can tell.
+      // CBC cannot always detect a missing block: the rest may end in valid padding.
       if (name.startsWith('AES-CBC') && length === data.length - 16) continue;
       expect(() => cipher.decrypt(data.subarray(0, length), context)).toThrow();
     }
@@ -72,7 +72,7 @@ describe.each(written)('%s', (name, cipher, hex) => {
   // CBC authenticates nothing.
   if (name.startsWith('AES-CBC')) return;
 
-  it('refuses values that were changed', () => {
+  it('rejects modified values', () => {
     for (let i = 0; i < data.length; i++) {
       const changed = Buffer.from(data);
       changed.writeUInt8(changed.readUInt8(i) ^ 1, i);
@@ -80,10 +80,10 @@ describe.each(written)('%s', (name, cipher, hex) => {
     }
   });
 
-  // secretbox knows no context.
+  // secretbox has no associated data.
   if (name === 'secretbox') return;
 
-  it('refuses values from another place', () => {
+  it('rejects values copied from another key', () => {
     expect(() => cipher.decrypt(data, '/registry/secrets/default/other')).toThrow(
       'cipher: message authentication failed',
     );

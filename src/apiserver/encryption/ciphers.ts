@@ -1,12 +1,12 @@
 /**
- * The ciphers that take a key from the configuration, byte for byte as kube-apiserver writes them.
+ * Ciphers with locally configured keys, in kube-apiserver's byte formats.
  * https://kubernetes.io/docs/tasks/administer-cluster/encrypt-data/#providers
  */
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto';
 import { xsalsa20poly1305 } from '@noble/ciphers/salsa.js';
 import type { Decrypted } from './provider.ts';
 
-/** A cipher with its key. `context` is authenticated with the value and not stored. */
+/** A cipher with its key. `context` is additional authenticated data. */
 export interface Cipher {
   encrypt(value: Buffer, context: string): Buffer;
   decrypt(data: Buffer, context: string): Buffer;
@@ -16,7 +16,7 @@ const tooShort = 'the stored data was shorter than the required size';
 const GCM_NONCE = 12;
 const GCM_TAG = 16;
 
-/** AES-GCM with a random nonce before the text and the tag behind it. Keys of 16, 24 or 32 bytes. */
+/** AES-GCM as nonce, ciphertext and tag. Keys have 16, 24 or 32 bytes. */
 export function aesGcm(key: Buffer): Cipher {
   const name = gcmName(key);
   return {
@@ -54,7 +54,7 @@ function gcmName(key: Buffer): 'aes-128-gcm' | 'aes-192-gcm' | 'aes-256-gcm' {
 
 const BLOCK = 16;
 
-/** AES-CBC with a random vector before the text, padded as PKCS #7 has it. It does not tell who changed a value. */
+/** AES-CBC as random IV and ciphertext, with PKCS #7 padding. Unauthenticated. */
 export function aesCbc(key: Buffer): Cipher {
   const name = `aes-${key.length * 8}-cbc`;
   return {
@@ -80,7 +80,7 @@ export function aesCbc(key: Buffer): Cipher {
 const BOX_NONCE = 24;
 const BOX_OVERHEAD = 16;
 
-/** XSalsa20 and Poly1305 with a random nonce before the box. Keys of 32 bytes. */
+/** XSalsa20-Poly1305 as random nonce and box. Keys have 32 bytes. */
 export function secretbox(key: Buffer): Cipher {
   return {
     encrypt(value) {
@@ -101,11 +101,11 @@ export function secretbox(key: Buffer): Cipher {
 const INFO = 32;
 
 /**
- * AES-256-GCM with a key of its own for every value, made of a seed and 32 random bytes that stand before the text: no
- * number of values wears the seed out (KEP-3299).
+ * AES-256-GCM with a key per value, derived from a seed and 32 random bytes that precede the ciphertext. A seed can
+ * therefore encrypt any number of values (KEP-3299).
  */
 export function seededGcm(seed: Buffer): Cipher {
-  // One block of HKDF's second step (RFC 5869) is as long as the key; the seed is random, so that the first is not needed.
+  // One block of HKDF-Expand (RFC 5869) gives the key. The seed is random, so HKDF-Extract is not needed.
   const derived = (info: Buffer) => aesGcm(createHmac('sha256', seed).update(info).update(Uint8Array.of(1)).digest());
   return {
     encrypt(value, context) {
@@ -119,7 +119,7 @@ export function seededGcm(seed: Buffer): Cipher {
   };
 }
 
-/** A cipher as one of a provider's keys, by its name. */
+/** Adapts a cipher to a Provider whose prefix is the key's name. */
 export function named(name: string, cipher: Cipher) {
   return {
     prefix: `${name}:`,

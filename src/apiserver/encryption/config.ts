@@ -11,7 +11,7 @@ export interface ResourceEncryption {
   readonly providers?: readonly ProviderConfiguration[];
 }
 
-/** Exactly one of its fields is given. */
+/** Exactly one field is set. */
 export interface ProviderConfiguration {
   readonly aesgcm?: KeysConfiguration;
   readonly aescbc?: KeysConfiguration;
@@ -63,7 +63,7 @@ export const encryptionConfigurationKind = configKind<EncryptionConfiguration>('
   'apiserver.config.k8s.io/v1': types,
 });
 
-/** A resource of the configuration's lists, or a group with "*" for it: "secrets" -> { group: '', resource: 'secrets' }. */
+/** "secrets" -> { group: '', resource: 'secrets' }. Either part may be "*". */
 export function parseGroupResource(text: string): { readonly group: string; readonly resource: string } {
   const dot = text.indexOf('.');
   return dot < 0 ? { group: '', resource: text } : { group: text.slice(dot + 1), resource: text.slice(0, dot) };

@@ -39,7 +39,7 @@ storeConformance('EncryptedStore', async () => {
   const clock = new FakeClock();
   return { store: new EncryptedStore(new MemoryStore({ clock }), () => sealing, silent), clock };
 });
-/** As a plugin that has to be asked for each value: everything must still come in order. */
+/** Decrypts asynchronously, like a KMS plugin. Results must still arrive in order. */
 const slow: Provider = {
   ...sealing,
   decrypt: async (data, at) => {
@@ -52,7 +52,7 @@ storeConformance('EncryptedStore that waits', async () => {
   return { store: new EncryptedStore(new MemoryStore({ clock }), () => slow, silent), clock };
 });
 
-describe('a configuration', () => {
+describe('configuration', () => {
   it.each<readonly [string, string, string]>([
     ['no resources', text(), 'resources: Required value: at least one resources is required'],
     [
@@ -61,43 +61,43 @@ describe('a configuration', () => {
       'resources[0].providers: Required value: at least one resources[0].providers is required',
     ],
     [
-      'two providers in one',
+      'two providers in one entry',
       text(entry(['secrets'], { identity: {}, aescbc: keyed(1) })),
       'more than one provider specified in a single element, should split into different list elements',
     ],
     ['an empty provider', text(entry(['secrets'], {})), 'provider does not contain any of the expected providers'],
     [
-      'a key of another length',
+      'a wrong key length',
       text(entry(['secrets'], { secretbox: { keys: [{ name: 'a', secret: 'c2hvcnQ=' }] } })),
       'resources[0].providers[0].secretbox.keys[0].secret: Invalid value: "REDACTED": secret is not of the expected length, got 5, expected one of [32]',
     ],
     [
-      'no base64',
+      'invalid base64',
       text(entry(['secrets'], { aesgcm: { keys: [{ name: 'a', secret: '!' }] } })),
       'Invalid value: "REDACTED": secrets must be base64 encoded',
     ],
     [
-      'a star',
+      'a bare wildcard',
       text(entry(['*'], { identity: {} })),
       "use '*.' to encrypt all the resources from core API group or *.* to encrypt all resources",
     ],
     [
-      'one resource twice',
+      'a duplicate resource',
       text(entry(['secrets', 'secrets'], { identity: {} })),
       'the same resource cannot be specified multiple times',
     ],
     [
-      'what another entry of the list covers',
+      'overlapping resources in one list',
       text(entry(['secrets', '*.'], { identity: {} })),
       "using overlapping resources such as 'secrets' and '*.'",
     ],
     [
-      'what an earlier rule covers',
+      'a resource masked by an earlier rule',
       text(entry(['*.*'], { identity: {} }), entry(['secrets'], { identity: {} })),
       'resource "secrets" is masked by earlier rule "*.*"',
     ],
     [
-      'a socket that is none',
+      'an invalid KMS endpoint',
       text(entry(['secrets'], { kms: { apiVersion: 'v2', name: 'k', endpoint: 'tcp://h:1' } })),
       'Invalid value: "tcp://h:1": must be a socket such as unix:///run/kms.sock',
     ],
@@ -107,7 +107,7 @@ describe('a configuration', () => {
       'KMSv1 is deprecated and will only receive security updates going forward',
     ],
     ['an unknown field', text({ resorces: [] }), 'unknown field "resources[0].resorces"'],
-  ])('is refused with %s, and shows no key', async (_what, content, words) => {
+  ])('is rejected with %s, without showing keys', async (_what, content, words) => {
     const error = await load(content).then(
       () => undefined,
       (e: Error) => e,
@@ -117,7 +117,7 @@ describe('a configuration', () => {
     expect(error?.message).not.toContain(key(1));
   });
 
-  it('takes the narrowest rule for a resource', async () => {
+  it('uses the most specific rule for a resource', async () => {
     const config = text(
       entry(['secrets'], { aescbc: keyed(1) }),
       entry(['*.apps'], { secretbox: keyed(2) }),
@@ -133,7 +133,7 @@ describe('a configuration', () => {
   });
 });
 
-describe('values of secrets', () => {
+describe('Secret values', () => {
   const at = '/registry/secrets/default/s';
   const plain = '{"data":"c2VzYW1l"}';
   let disk: MemoryStore;
@@ -145,7 +145,7 @@ describe('values of secrets', () => {
   const write = (store: EncryptedStore) => store.txn([{ type: 'put', key: at, value: Buffer.from(plain) }]);
   const onDisk = async () => (await disk.get(at))?.value.toString('latin1') ?? '';
 
-  test('are not on disk, are read by keys of other times, and are stale until they are written anew', async () => {
+  test('are encrypted on disk, readable with old keys, and stale until rewritten', async () => {
     const old = over(await load(text(entry(['secrets'], { aescbc: keyed(1) }))));
     await write(old);
     expect(await onDisk()).toMatch(/^k8s:enc:aescbc:v1:k1:/);
@@ -174,7 +174,7 @@ describe('values of secrets', () => {
     await expect(none.get(at)).rejects.toThrow('identity transformer tried to read encrypted data');
   });
 
-  test('that were never encrypted are read with identity, and stale', async () => {
+  test('in plaintext are readable with identity, and stale', async () => {
     await disk.txn([{ type: 'put', key: at, value: Buffer.from(plain) }]);
     const store = over(await load(text(entry(['secrets'], { secretbox: keyed(1) }, { identity: {} }))));
     expect((await store.get(at))?.value.toString()).toBe(plain);
@@ -183,7 +183,7 @@ describe('values of secrets', () => {
     await expect(strict.get(at)).rejects.toThrow('no matching prefix found');
   });
 
-  test('go by a file that is changed while the server runs; a bad one changes nothing', async () => {
+  test('follow a reloaded file, and an invalid file is ignored', async () => {
     const clock = new FakeClock();
     const encryption = await load(text(entry(['secrets'], { aescbc: keyed(1) })), clock, true);
     const store = over(encryption);

@@ -34,16 +34,16 @@ export interface EncryptionOptions {
   readonly registry?: Registry;
 }
 
-/** How each resource's values are written, as one text of the configuration has it. */
+/** The providers built from one version of the configuration. */
 interface Rules {
   readonly configuration: EncryptionConfiguration;
-  /** By "resource.group" as the configuration names them. */
+  /** By "resource.group", including wildcards. */
   readonly providers: ReadonlyMap<string, Provider>;
   readonly plugins: readonly KmsProvider[];
 }
 
 /**
- * What is encrypted on disk, and how: an EncryptionConfiguration in force.
+ * The active EncryptionConfiguration.
  * https://kubernetes.io/docs/tasks/administer-cluster/encrypt-data/
  */
 export class Encryption {
@@ -56,7 +56,7 @@ export class Encryption {
     this.#rules = rules;
   }
 
-  /** Throws a ConfigurationError for a file that is none, or makes no sense. Plugins may come up later. */
+  /** Throws a ConfigurationError for an unreadable or invalid file. KMS plugins need not be up yet. */
   static async load(options: EncryptionOptions): Promise<Encryption> {
     const { object, text } = readConfigFile(options.path, encryptionConfigurationKind, FLAG);
     let rules: Rules;
@@ -84,13 +84,13 @@ export class Encryption {
     return this.#rules.configuration;
   }
 
-  /** How values of a resource are written and read at present. */
+  /** The current provider for a resource. */
   of(group: string, resource: string): Provider {
     const { providers } = this.#rules;
     return providers.get(`${resource}.${group}`) ?? providers.get(`*.${group}`) ?? providers.get('*.*') ?? identity;
   }
 
-  /** The same by the store's keys. What is no resource's is not encrypted. */
+  /** Like `of`, by store key. Keys that belong to no resource are not encrypted. */
   byKey(resources: Resources): (key: string) => Provider {
     const keys = new KeyResources(resources);
     return (key) => {
@@ -99,7 +99,7 @@ export class Encryption {
     };
   }
 
-  /** Why plugins are unhealthy, or undefined: the health check "kms-providers". */
+  /** The "kms-providers" health check. Returns why plugins are unhealthy, or undefined. */
   async check(): Promise<string | undefined> {
     const problems = await Promise.all(
       this.#rules.plugins.map(async (plugin, i) => {
@@ -118,7 +118,7 @@ export class Encryption {
   async #apply(text: string): Promise<void> {
     const rules = rulesOf(decodeConfig(text, encryptionConfigurationKind).object, this.#options);
     await Promise.all(rules.plugins.map((plugin) => plugin.start()));
-    // A plugin that does not answer would make the values of the one before unreadable.
+    // Switching to an unhealthy plugin would make stored values unreadable.
     for (const plugin of rules.plugins) {
       const problem = await plugin.check();
       if (problem === undefined) continue;
@@ -127,7 +127,7 @@ export class Encryption {
     }
     const { plugins } = this.#rules;
     this.#rules = rules;
-    // Whoever is being answered by them has their timeouts to end in.
+    // Give calls in flight time to finish.
     this.#options.clock.after(CLOSE_AFTER, () => {
       for (const plugin of plugins) plugin.close();
     });
@@ -137,7 +137,7 @@ export class Encryption {
 /** Milliseconds. */
 const CLOSE_AFTER = 30_000;
 
-/** Throws for what is wrong, in Kubernetes' words. */
+/** Throws Kubernetes' messages for an invalid configuration. */
 function rulesOf(configuration: EncryptionConfiguration, options: EncryptionOptions): Rules {
   const problem = encryptionConfigurationProblem(configuration);
   if (problem !== undefined) throw new Error(problem);

@@ -1,4 +1,4 @@
-/** kube-apiserver's flags about encryption at rest, by their names. */
+/** kube-apiserver's flags for encryption at rest. */
 export interface EncryptionFlags {
   readonly encryptionProviderConfig?: string;
   readonly encryptionProviderConfigAutomaticReload?: boolean;

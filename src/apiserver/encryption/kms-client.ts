@@ -2,7 +2,7 @@ import { Client, credentials, Metadata, type ServiceError } from '@grpc/grpc-js'
 import type { MessageTypeDefinition, MethodDefinition } from '@grpc/proto-loader';
 import { loadProto } from '../../utils/proto.ts';
 
-/** The plugin's interface, k8s.io/kms/apis/v2/api.proto, and how values that it guards are stored. */
+/** The plugin API (k8s.io/kms/apis/v2/api.proto) and the stored format of encrypted values. */
 const proto = `
 service KeyManagementService {
   rpc Status(StatusRequest) returns (StatusResponse);
@@ -29,26 +29,26 @@ type Annotations = Readonly<Record<string, Buffer>>;
 
 export interface KmsStatus {
   readonly version: string;
-  /** "ok", or why the plugin is not well. */
+  /** "ok", or why the plugin is unhealthy. */
   readonly healthz: string;
-  /** Of the key that encrypts at present. */
+  /** ID of the current key encryption key. */
   readonly keyId: string;
 }
 
-/** What the plugin made of a secret of ours, and what it wants to see again to open it. */
+/** A secret encrypted by the plugin, with the metadata needed to decrypt it. */
 export interface Wrapped {
   readonly ciphertext: Buffer;
   readonly keyId: string;
   readonly annotations: Annotations;
 }
 
-/** A value as it is stored: encrypted with a key that only the plugin can unwrap. */
+/** A stored value, encrypted with a DEK that only the plugin can unwrap. */
 export interface EncryptedObject {
   readonly encryptedData: Buffer;
   readonly keyId: string;
   readonly encryptedDekSource: Buffer;
   readonly annotations: Annotations;
-  /** 0: the wrapped secret is the key itself, 1: it is the seed of keys. */
+  /** 0: the wrapped secret is the DEK; 1: it is a seed from which DEKs are derived. */
   readonly encryptedDekSourceType: number;
 }
 
@@ -60,10 +60,13 @@ const methods = kmsProto['v2.KeyManagementService'] as unknown as Readonly<
 
 export const encodeEncryptedObject = (object: EncryptedObject): Buffer => message.serialize(object);
 
-/** Throws for what is no protobuf. */
+/** Throws for invalid protobuf. */
 export const decodeEncryptedObject = (data: Buffer): EncryptedObject => message.deserialize(data);
 
-/** A KMS v2 plugin, asked over gRPC on a UNIX socket. https://kubernetes.io/docs/tasks/administer-cluster/kms-provider/ */
+/**
+ * gRPC client for a KMS v2 plugin on a UNIX socket.
+ * https://kubernetes.io/docs/tasks/administer-cluster/kms-provider/
+ */
 export class KmsClient {
   readonly #channel: Client;
   readonly #timeoutMs: number;
@@ -99,10 +102,10 @@ export class KmsClient {
         method.requestSerialize,
         method.responseDeserialize,
         request,
-        // A plugin that is about to come up is worth the time of the call.
+        // Wait until the deadline for a plugin that is still starting.
         new Metadata({ waitForReady: true }),
         { deadline: Date.now() + this.#timeoutMs },
-        // The schema above makes the answer.
+        // Safe cast: the response is decoded with the schema above.
         (error: ServiceError | null, answer?: object) => (error ? reject(error) : resolve(answer as R)),
       );
     });

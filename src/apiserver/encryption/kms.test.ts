@@ -10,12 +10,12 @@ import { aesGcm } from './ciphers.ts';
 import { KmsProvider } from './kms.ts';
 import { kmsProto, type Wrapped } from './kms-client.ts';
 
-/** A plugin on a socket: keys of keys in memory, one in use. */
+/** A KMS plugin on a socket, with key encryption keys in memory. */
 class Plugin {
   keyId = 'one';
   healthz = 'ok';
   version = 'v2';
-  /** What Encrypt says, where that is not keyId. */
+  /** Overrides the key ID that Encrypt returns. */
   encryptsWith: string | undefined;
   readonly calls: string[] = [];
   #server: Server | undefined;
@@ -138,7 +138,7 @@ describe('a KMS plugin', () => {
     expect(await open(provider, provider.encrypt(value, at))).toEqual(['a secret', false]);
   });
 
-  it('that is down blocks writes after three minutes, and no reads', async () => {
+  it('that is down blocks writes after three minutes, but not reads', async () => {
     const provider = await start();
     const old = provider.encrypt(value, at);
     plugin.healthz = 'sealed';
@@ -162,7 +162,7 @@ describe('a KMS plugin', () => {
     expect(() => provider.encrypt(value, at)).toThrow('KMS plugin p has not provided a key yet');
   });
 
-  it('that comes up after the server is found', async () => {
+  it('that starts after the server becomes healthy', async () => {
     plugin.close();
     const provider = new KmsProvider({ name: 'p', endpoint, timeoutMs: 50, clock, log: silent });
     providers.push(provider);

@@ -1,31 +1,29 @@
-/** A value as it was before it was encrypted. */
 export interface Decrypted {
   readonly value: Buffer;
-  /** It would be written otherwise today: with another key, by another provider, or encrypted at all. */
+  /** The value needs rewriting: it was not written with the current provider and key. */
   readonly stale: boolean;
 }
 
 /**
- * A way to write values so that who has the disk cannot read them. `key` is where the value lies in the store; a value
- * that was copied from elsewhere does not open (but for AES-CBC, which authenticates nothing).
+ * Encrypts stored values. `key` is the value's store key; an AES-GCM value copied from another key fails to decrypt.
  */
 export interface Provider {
-  /** What its values begin with, taken off before `decrypt`: "k8s:enc:aesgcm:v1:". "" for those that are not encrypted. */
+  /** Prefix of its values, such as "k8s:enc:aesgcm:v1:", removed before `decrypt`. "" for plaintext. */
   readonly prefix: string;
-  /** Throws where it cannot encrypt at present. */
+  /** Throws if it cannot encrypt at the moment. */
   encrypt(value: Buffer, key: string): Buffer;
-  /** Throws, or rejects, for what is none of its values. In the same turn wherever nobody else must be asked. */
+  /** Throws or rejects for a value that it cannot decrypt. Synchronous unless it must call a plugin. */
   decrypt(data: Buffer, key: string): Decrypted | Promise<Decrypted>;
 }
 
-/** What encrypted values begin with, whoever wrote them. */
+/** Prefix of all encrypted values. */
 export const ENCRYPTED = 'k8s:enc:';
 
 export function hasPrefix(data: Buffer, prefix: string): boolean {
   return data.length >= prefix.length && data.toString('latin1', 0, prefix.length) === prefix;
 }
 
-/** No encryption: values as they are. It does not take encrypted ones for such. */
+/** No encryption. Rejects values that have the encrypted prefix. */
 export const identity: Provider = {
   prefix: '',
   encrypt: (value) => value,
@@ -36,8 +34,8 @@ export const identity: Provider = {
 };
 
 /**
- * Providers, or keys of one, in order: the first encrypts, any may decrypt, and what another than the first has written
- * is stale. `nobody` is the error for values that none of them knows.
+ * Chains providers, or the keys of one provider. The first encrypts, any may decrypt, and a value decrypted by a later
+ * one is stale. `nobody` is the error message if no prefix matches.
  */
 export function providerChain(prefix: string, providers: readonly Provider[], nobody: string): Provider {
   const [first] = providers;
@@ -47,7 +45,7 @@ export function providerChain(prefix: string, providers: readonly Provider[], no
     for (let i = from; i < providers.length; i++) {
       const provider = providers[i];
       if (!provider || !hasPrefix(data, provider.prefix)) continue;
-      // What is not encrypted is not worth a word where another provider may know the value.
+      // Errors of the identity provider are not reported, since another provider may match.
       const failed = (error: unknown): readonly string[] =>
         provider.prefix === '' ? problems : [...problems, error instanceof Error ? error.message : String(error)];
       const found = (opened: Decrypted): Decrypted => (i === 0 ? opened : { value: opened.value, stale: true });

@@ -12,7 +12,7 @@ import {
 const keySizes = { aesgcm: [16, 24, 32], aescbc: [16, 24, 32], secretbox: [32] } as const;
 const keyed = ['aesgcm', 'aescbc', 'secretbox'] as const;
 
-/** Every mistake in a configuration as one message, or undefined. Keys are never shown. */
+/** All validation errors as one message, or undefined. Keys are never shown. */
 export function encryptionConfigurationProblem(configuration: EncryptionConfiguration): string | undefined {
   const file = new Setting(configuration);
   const entries = file.get('resources').items();

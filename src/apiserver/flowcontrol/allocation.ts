@@ -1,16 +1,16 @@
-/** What one priority level may get: at least `lower`, at most `upper`, in proportion to `target` between them. */
+/** A priority level's claim: seats in proportion to `target`, clamped to [`lower`, `upper`]. */
 export interface SeatClaim {
   readonly lower: number;
   readonly target: number;
   readonly upper: number;
 }
 
-/** Targets below this are taken for this: a level that wants nothing may still have what is left over. */
+/** Lower targets are raised to this, so that an idle level can still get leftover seats. */
 const MIN_TARGET = 0.001;
 
 /**
- * Divides `total` among claims: everyone gets the same multiple of their target, cut off at their bounds. Undefined
- * where the bounds leave no way to do it.
+ * Divides `total` so that each claim gets the same multiple of its target, clamped to its bounds. Returns undefined if
+ * the bounds make that impossible.
  */
 export function allocate(
   total: number,
@@ -22,7 +22,7 @@ export function allocate(
     all.map(({ lower, upper, target }) => Math.max(lower, Math.min(upper, multiple * target)));
   const sum = (shares: readonly number[]) => shares.reduce((a, b) => a + b, 0);
   const slack = 1e-7;
-  // Where the sum changes its slope; between two of them it grows evenly.
+  // The sum is piecewise linear in the multiple. These are its breakpoints.
   const bends = all.flatMap(({ lower, upper, target }) => [lower / target, upper / target]).sort((a, b) => a - b);
   const first = bends[0] ?? 0;
   if (total < sum(at(first)) - slack) return undefined;

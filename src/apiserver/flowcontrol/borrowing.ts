@@ -8,13 +8,13 @@ export interface Adjustment {
 }
 
 /**
- * What seats each level gets until the next time, by what it wanted since the last: those that do not need their own
- * lend some of them, those that need more have them.
+ * Computes each level's seat limit for the next period from its demand in the last. Idle levels lend seats to busy
+ * ones.
  * https://kubernetes.io/docs/concepts/cluster-administration/flow-control/#seat-borrowing
  */
 export function adjust(levels: readonly PriorityLevel[]): {
   readonly adjustments: readonly Adjustment[];
-  /** What everyone gets of their target. */
+  /** The common multiple of the levels' targets. */
   readonly fairFraction: number;
 } {
   const total = levels.reduce((sum, { nominal }) => sum + nominal, 0);

@@ -9,7 +9,7 @@ const ROOT = '/debug/api_priority_and_fairness/';
 type Row = readonly (string | number | boolean)[];
 
 /**
- * What fairness is about right now, as tables: the levels, their queues, their requests.
+ * Installs the debug endpoints that dump priority levels, queues and requests.
  * https://kubernetes.io/docs/reference/debug-cluster/flow-control/
  */
 export function installFairnessDebug(paths: PathRouter, fairness: Fairness): void {
@@ -37,7 +37,7 @@ const levelRows = (levels: readonly PriorityLevel[]): readonly Row[] => [
     requests.executing.size,
     requests.totals.dispatched,
     requests.totals.rejected,
-    // kube-apiserver counts them with the cancelled.
+    // Timed-out requests, which kube-apiserver counts as cancelled.
     0,
     requests.totals.cancelled,
   ]),
@@ -107,7 +107,7 @@ const requestRows = (levels: readonly PriorityLevel[], includeDetails: boolean):
 
 const seatSeconds = (value: number): string => `${value.toFixed(8)}ss`;
 
-/** Without the zeros that Go leaves out; its zero where there is none. */
+/** Formats a time as Go does: no trailing zeros, and the zero time for 0. */
 const instant = (ms: number): string =>
   ms === 0 ? '0001-01-01T00:00:00Z' : new Date(ms).toISOString().replace(/\.?0+Z$/, 'Z');
 
@@ -115,7 +115,7 @@ function words(text: string): readonly string[] {
   return text.trim().split(/\s+/);
 }
 
-/** Cells with a comma behind them but for the last, padded to columns at least eight wide. */
+/** Comma-separated cells, padded to columns at least eight wide. */
 function aligned(rows: readonly Row[]): string {
   const cells = rows.map((row) => row.map((cell, i) => (i < row.length - 1 ? `${cell},` : String(cell))));
   const widths = (cells[0] ?? []).map((_, i) => Math.max(7, ...cells.map((row) => row[i]?.length ?? 0)) + 1);

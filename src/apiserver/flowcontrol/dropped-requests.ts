@@ -2,8 +2,8 @@
 const MAX_RETRY_AFTER = 32;
 
 /**
- * How long those who are turned away are told to wait: a second at first, twice as long when many keep coming all the
- * same, less again when few do. For one priority level.
+ * Computes one priority level's Retry-After. It starts at one second, doubles while many requests are rejected, and
+ * shrinks when few are.
  */
 export class DroppedRequests {
   retryAfter = 1;

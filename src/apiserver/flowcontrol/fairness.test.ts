@@ -79,12 +79,12 @@ test.each([
   ],
   ['GET', '/api/v1/pods', account, 'service-accounts', 'workload-low'],
   ['GET', '/api/v1/pods', { name: 'nobody', groups: [] }, 'catch-all', 'catch-all'],
-] as const)('%s %s as %o goes by %s to %s', (method, url, user, schema, level) => {
+] as const)('%s %s as %o matches schema %s and level %s', (method, url, user, schema, level) => {
   const { binding } = enter(method, url, user);
   expect([binding.schema, binding.level]).toEqual([schema, level]);
 });
 
-test('seats are shared out as v1.36 does with 400 and 200 requests in flight', () => {
+test('divides seats as v1.36 does for inflight limits of 400 and 200', () => {
   const seats = fairness.levels.map(({ name, nominal, least, most, mostSeats }) => [
     name,
     nominal,
@@ -104,7 +104,7 @@ test('seats are shared out as v1.36 does with 400 and 200 requests in flight', (
   });
 });
 
-test('a level that is busy borrows what others lend, and gives it back', async () => {
+test('a busy level borrows seats and returns them', async () => {
   const level = () => fairness.levels.find(({ name }) => name === 'global-default');
   const someone = authenticated('someone');
   const tickets = Array.from({ length: 300 }, (_, i) => enter('GET', '/version', { ...someone, name: `u${i}` }));
@@ -141,7 +141,7 @@ test('wide lists and writes with many watchers take several seats', () => {
   expect(enter('POST', '/api/v1/namespaces/x/pods', account).finalSeats).toBe(0);
 });
 
-test('what must be there is in force without objects; what is broken or dangling is not', () => {
+test('mandatory objects always apply, and invalid or dangling ones are ignored', () => {
   fairness.configure([], []);
   expect(fairness.levels.map(({ name }) => name).sort()).toEqual(['catch-all', 'exempt']);
   expect(enter('GET', '/api/v1/pods', account).binding.level).toBe('catch-all');
@@ -153,7 +153,7 @@ test('what must be there is in force without objects; what is broken or dangling
   expect(enter('GET', '/api/v1/pods', account).binding.schema).toBe('global-default');
 });
 
-test('requests that wait keep a level that is taken away until they are done', () => {
+test('a deleted level stays until its requests finish', () => {
   const ticket = enter('GET', '/api/v1/pods', account);
   const { levels, schemas } = defaults();
   fairness.configure(
@@ -165,7 +165,7 @@ test('requests that wait keep a level that is taken away until they are done', (
   expect(fairness.levels.some(({ name }) => name === 'workload-low')).toBe(false);
 });
 
-test('it is counted under the names of v1.36', () => {
+test('metrics have the names of v1.36', () => {
   const ticket = enter('GET', '/api/v1/secrets', account);
   const lines: string[] = [];
   registry.render(lines);
@@ -192,7 +192,7 @@ test('allocation: the same multiple of the target for all, within bounds', () =>
   expect(allocate(30, [claim(0, 1, 10), claim(0, 1, 10)])).toBeUndefined();
 });
 
-test('who is turned away is told to wait longer when many come all the same', () => {
+test('Retry-After grows while many requests are rejected', () => {
   const dropped = new DroppedRequests();
   const second = (at: number, requests: number) => {
     for (let i = 0; i < requests; i++) dropped.record(at * 1000 + i);

@@ -15,21 +15,21 @@ import { TimeSlicer } from './time-slicer.ts';
 import { WatchCount } from './watch-count.ts';
 import { isList, isWrite, listEstimate, type ObjectStatistics, plainEstimate, writeEstimate } from './work-estimate.ts';
 
-/** Seats are lent and given back this often. */
+/** Interval between borrowing adjustments. */
 const ADJUST_MS = 10_000;
-/** Nobody waits longer, whatever their time. */
+/** Maximum time in a queue, whatever the request's timeout. */
 const MAX_WAIT_MS = 60_000;
 
 export interface FairnessOptions {
   readonly clock: Clock;
-  /** How many seats there are: --max-requests-inflight and --max-mutating-requests-inflight together. */
+  /** The sum of --max-requests-inflight and --max-mutating-requests-inflight. */
   readonly seats: number;
-  /** Of a resource; undefined where it is not known. */
+  /** Object count and size of the requested resource, if known. */
   readonly statistics?: (info: RequestInfo) => ObjectStatistics | undefined;
   readonly registry?: Registry;
 }
 
-/** A flow schema in force, with where it leads. */
+/** A compiled FlowSchema with its priority level. */
 interface ActiveSchema {
   readonly name: string;
   readonly matcher: SchemaMatcher;
@@ -45,8 +45,8 @@ interface Candidate {
 }
 
 /**
- * API Priority and Fairness: which requests are served now, which wait and which are turned away. The core is QueueSet;
- * here is which level a request belongs to, and how the levels share the server.
+ * API Priority and Fairness: classifies requests into priority levels and divides the server's seats among them. Each
+ * level's QueueSet does the queuing.
  * https://kubernetes.io/docs/concepts/cluster-administration/flow-control/
  */
 export class Fairness {
@@ -56,7 +56,7 @@ export class Fairness {
   readonly #watches = new WatchCount();
   #levels = new Map<string, PriorityLevel>();
   #schemas: readonly ActiveSchema[] = [];
-  /** By user as authentication hands it over, which it often does twice. */
+  /** Cached by user object, which authenticators reuse across requests. */
   #candidates = new WeakMap<UserInfo, readonly Candidate[]>();
   #timer: Timer | undefined;
 
@@ -72,7 +72,7 @@ export class Fairness {
     return [...this.#levels.values()];
   }
 
-  /** Puts configurations in force. What must be there is there, whether or not it is given. */
+  /** Applies the configuration objects, adding the mandatory ones if they are missing. */
   configure(levels: readonly PriorityLevelConfiguration[], schemas: readonly FlowSchema[]): void {
     const { clock, seats } = this.#options;
     const next = new Map<string, PriorityLevel>();
@@ -90,7 +90,7 @@ export class Fairness {
     const isGiven = (schema: FlowSchema) => given.some(({ metadata }) => metadata.name === schema.metadata.name);
     const [first, last] = mandatorySchemas.map((schema) => (isGiven(schema) ? [] : [schema]));
     const active = [...(first ?? []), ...given, ...(last ?? [])].map((schema) => this.#activate(schema, next));
-    // Requests under way keep the level that they have come to.
+    // A deleted level stays until its requests finish.
     for (const [name, level] of this.#levels) {
       if (next.has(name)) continue;
       if (level.requests.idle) {
@@ -119,7 +119,7 @@ export class Fairness {
       matcher: new SchemaMatcher({ spec } as FlowSchema),
       level,
       distinguisher: spec.distinguisherMethod?.type,
-      // Uids and no names: who is turned away need not learn what the cluster thinks of them.
+      // UIDs instead of names, so that clients do not learn how they are classified.
       headers: {
         'x-kubernetes-pf-flowschema-uid': metadata.uid ?? '',
         'x-kubernetes-pf-prioritylevel-uid': level.uid,
@@ -128,7 +128,7 @@ export class Fairness {
     };
   }
 
-  /** Finds a request's level and asks for its seats: it executes, waits or is rejected when this returns. */
+  /** Classifies a request and requests its seats. The returned ticket is executing, waiting or rejected. */
   enter(info: RequestInfo, user: UserInfo, query: URLSearchParams | undefined): Ticket<PriorityLevel> {
     const schema = this.#schemaOf(info, user);
     const { level } = schema;
@@ -142,7 +142,7 @@ export class Fairness {
     return ticket;
   }
 
-  /** Resolves when a request that waits may execute or is turned away: after a quarter of its time, at the latest. */
+  /** Resolves when a queued request is dispatched or rejected, after at most a quarter of its timeout. */
   wait(ticket: Ticket<PriorityLevel>, exchange: Exchange, timeoutMs: number): Promise<void> {
     const { clock } = this.#options;
     const { level, binding } = ticket;
@@ -163,7 +163,7 @@ export class Fairness {
     });
   }
 
-  /** A request is done, or a watch has begun. Once is enough, more does no harm. */
+  /** Releases the seats of a finished request or an established watch. Idempotent. */
   leave(ticket: Ticket<PriorityLevel>): void {
     if (ticket.state !== 'executing') return;
     const { level, binding, info } = ticket;
@@ -174,7 +174,7 @@ export class Fairness {
     if (level.quiescing && level.requests.idle && this.#levels.delete(level.name)) level.requests.close();
   }
 
-  /** Counts a watch in, as one that writes are shown to; what it returns counts it out. */
+  /** Counts a watch for write work estimates. Returns a function that removes it. */
   watching(info: RequestInfo, query: URLSearchParams | undefined): () => void {
     return this.#watches.add(info, query?.get('fieldSelector') ?? undefined);
   }

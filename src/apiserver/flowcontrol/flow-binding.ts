@@ -1,7 +1,7 @@
 import type { Cell, Distribution } from '../../utils/metrics.ts';
 import type { ResponseHeaders } from '../http/transport/exchange.ts';
 
-/** The way from one flow schema to its priority level: names, what is counted, and the headers that answers carry. */
+/** The names, metrics and response headers of one pair of FlowSchema and priority level. */
 export interface FlowBinding {
   readonly schema: string;
   readonly level: string;
@@ -14,10 +14,10 @@ export interface FlowBinding {
   readonly queueLength: Distribution;
   readonly estimatedSeats: Distribution;
   readonly watchers: Distribution;
-  /** Seconds: of those that were let through, and of those that were not. */
+  /** Seconds in the queue, for dispatched and for rejected requests. */
   readonly waited: Distribution;
   readonly refused: Distribution;
-  /** Seconds; of watches, until they had begun. */
+  /** Seconds of execution; for watches, until they are established. */
   readonly executed: Distribution;
   readonly watched: Distribution;
   notAccommodated(): void;

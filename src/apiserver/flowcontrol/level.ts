@@ -5,13 +5,13 @@ import { QueueSet, type QueueSettings } from './queue-set.ts';
 import { DemandStatistics } from './seat-demand.ts';
 import { canDeal } from './shuffle-sharding.ts';
 
-/** Of the nominal seats one request may have so many, at most. */
+/** Maximum fraction of the nominal seats that one request may take. */
 const MAX_LEVEL_FRACTION = 0.15;
 
 const EXEMPT = 'exempt';
 const noQueues: QueueSettings = { queues: 0, handSize: 0, lengthLimit: 0 };
 
-/** A priority level in force: its configuration, its requests, and the seats it has now. */
+/** A priority level's configuration, requests and current seat limit. */
 export class PriorityLevel {
   readonly name: string;
   readonly exempt: boolean;
@@ -23,14 +23,14 @@ export class PriorityLevel {
   #lendablePercent = 0;
   #borrowingPercent: number | undefined;
   #settings = noQueues;
-  /** No longer wanted: goes when its last request does. */
+  /** The level was deleted, and is removed when its last request finishes. */
   quiescing = false;
-  /** Seats: by its shares, at least, at most and now. */
+  /** Nominal, minimum, maximum and current seat limits. */
   nominal = 0;
   least = 0;
   most = 0;
   current = 0;
-  /** What one request may have; 0: whatever it needs. */
+  /** Maximum seats per request; 0 means no limit. */
   mostSeats = 0;
   /** CPU time used, divided by seats. The level with the least goes first (time-slicer.ts). */
   pass = 0;
@@ -42,7 +42,7 @@ export class PriorityLevel {
     this.requests = new QueueSet(clock, this.exempt);
   }
 
-  /** Whether the configuration can be put in force; what validation would not let through cannot. */
+  /** Whether the configuration is valid enough to apply. */
   static isSound({ metadata, spec }: PriorityLevelConfiguration): boolean {
     const { limited, exempt, type } = spec;
     if ((type === 'Limited') !== (limited !== undefined) || (type === 'Exempt') !== (exempt !== undefined))
@@ -72,7 +72,7 @@ export class PriorityLevel {
     return this.#settings.queues > 1;
   }
 
-  /** Works out the level's part of the server's seats. */
+  /** Computes the level's nominal seats and borrowing bounds. */
   share(serverSeats: number, allShares: number): void {
     this.nominal = allShares > 0 ? Math.ceil((serverSeats * this.shares) / allShares) : 0;
     const lendable = Math.round((this.nominal * this.#lendablePercent) / 100);
@@ -88,7 +88,7 @@ export class PriorityLevel {
     this.#fresh = false;
   }
 
-  /** Lets the level have so many seats from now on. */
+  /** Sets the current seat limit. */
   apply(seats: number): void {
     this.current = seats;
     this.requests.configure(this.#settings, seats);

@@ -12,16 +12,16 @@ const ACCOUNT = 'system:serviceaccount:';
 
 type Test<T> = (value: T) => boolean;
 
-/** A rule of a flow schema, ready to be asked. */
+/** A compiled FlowSchema rule. */
 interface Rule {
   readonly concerns: Test<UserInfo>;
   readonly matches: Test<RequestInfo>;
 }
 
-/** The rules of a flow schema that are about one user, in order. */
+/** The rules of a FlowSchema whose subjects match one user. */
 export type RulesOfUser = readonly Test<RequestInfo>[];
 
-/** A flow schema made ready: who it is about is asked once a user, what for once a request. */
+/** A compiled FlowSchema. Subjects are matched once per user, and the rest per request. */
 export class SchemaMatcher {
   readonly #rules: readonly Rule[];
 
@@ -72,7 +72,7 @@ function subject({ kind, user, group, serviceAccount }: Subject): Test<UserInfo>
 
 const never = (): boolean => false;
 
-/** Whether a list names a value; a lone asterisk names all. */
+/** Matches the listed values, or everything for a lone "*". */
 function names(list: readonly string[] | undefined): Test<string> {
   if (list?.length === 1 && list[0] === '*') return () => true;
   const set = new Set(list);

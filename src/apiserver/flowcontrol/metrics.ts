@@ -8,7 +8,7 @@ const seconds = [0, 0.005, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30];
 const seats = [1, 2, 4, 8, 16, 32, 64, 100];
 const watchers = [0, 1, 10, 100, 1000, 10_000];
 
-/** What fairness counts, under kube-apiserver's names. */
+/** kube-apiserver's flow control metrics. */
 export class FairnessMetrics {
   readonly #registry: Registry;
 
@@ -16,7 +16,7 @@ export class FairnessMetrics {
     this.#registry = registry;
   }
 
-  /** What is counted of the way from a flow schema to its priority level. */
+  /** The metrics of one pair of FlowSchema and priority level. */
   binding(schema: string, level: string, headers: ResponseHeaders): FlowBinding {
     return new CountedLane(this.#registry, schema, level, headers);
   }
@@ -165,7 +165,7 @@ class CountedLane implements FlowBinding {
       .add(`${this.#labels},reason="${reason}"`);
   }
 
-  /** `more` goes before the other labels with a comma behind it, or after them without. */
+  /** `more` precedes the other labels if it ends in a comma, and follows them otherwise. */
   #distribution(name: string, help: string, bounds: readonly number[], more = ''): Distribution {
     const labels = more === '' ? this.#labels : more.endsWith(',') ? more + this.#labels : `${this.#labels},${more}`;
     return this.#registry.histogram(PREFIX + name, help, bounds).of(labels);

@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { FakeClock } from '../../utils/clock.ts';
 import { Precedence } from './precedence.ts';
 
-test('one has it at a time, until it is done', () => {
+test('has one holder at a time, until it is released', () => {
   const onEnd = vi.fn();
   const way = new Precedence<string>(new FakeClock(), onEnd);
   expect([way.take('a'), way.take('b')]).toEqual([true, false]);
@@ -13,7 +13,7 @@ test('one has it at a time, until it is done', () => {
   expect(way.take('b')).toBe(true);
 });
 
-test('requests that never end hold others up for a third of the time', async () => {
+test('requests that never finish block others for a third of the time', async () => {
   const clock = new FakeClock();
   const way = new Precedence<number>(clock, () => {});
   let held = 0;

@@ -1,15 +1,15 @@
 import type { Clock, Timer } from '../../utils/clock.ts';
 
-/** For one request, in milliseconds: enough for a write, and all that a client gains by stalling. */
+/** Maximum hold per request: enough for a write, and a bound on what a stalling client gains. */
 const MAX_MS = 5;
-/** Of all time, at most. */
+/** Maximum fraction of time for which precedence is held. */
 const SHARE = 1 / 3;
 const MAX_SAVED_MS = 20;
 
 /**
- * Beginning first is not enough for a request in a flood of others: it would share the next turns, the disk's commits and
- * the garbage collector's pauses with them. So they wait while it is served: one request at a time, for a bounded part of
- * all time.
+ * Pauses a flood while one other request is served. Starting that request first is not enough: it would still share
+ * event loop turns, disk commits and GC pauses with the flood. Held by one request at a time, for a bounded fraction of
+ * the time.
  */
 export class Precedence<Holder> {
   readonly #clock: Clock;
@@ -28,7 +28,7 @@ export class Precedence<Holder> {
     return this.#held !== undefined;
   }
 
-  /** False where another has it, or the others have waited enough. */
+  /** Returns false if it is held already or the time budget is used up. */
   take(by: Holder): boolean {
     this.#count();
     if (this.#held || this.#savedMs <= 0) return false;
@@ -36,7 +36,7 @@ export class Precedence<Holder> {
     return true;
   }
 
-  /** Does nothing for who does not have it. */
+  /** A no-op unless `by` is the holder. */
   release(by: Holder): void {
     if (!this.#held || this.#held.by !== by) return;
     this.#count();

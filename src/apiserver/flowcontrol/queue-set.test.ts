@@ -15,7 +15,7 @@ beforeEach(() => {
 const info = parseRequestInfo('GET', '/api/v1/pods', undefined) as RequestInfo;
 const binding = () => new FairnessMetrics().binding('schema', 'level', {});
 
-/** A level with so many seats; queues of two requests, and hands of one queue where there are several. */
+/** A level whose queues hold two requests, with a hand size of one. */
 function levelOf(seats: number, queues: number): PriorityLevel {
   const limitResponse =
     queues === 0 ? { type: 'Reject' } : { type: 'Queue', queuing: { queues, handSize: 1, queueLengthLimit: 2 } };
@@ -39,14 +39,14 @@ function start(flow: string, initialSeats = 1, finalSeats = 0, lingersMs = 0): T
 }
 const states = (...tickets: Ticket[]) => tickets.map(({ state }) => state);
 
-/** Flows of two queues that are not the same. */
+/** Two flows that hash to different queues. */
 function twoFlows(queues: number): [string, string] {
   const queueOf = (flow: string) => dealHand(flowHash('schema', flow), queues, 1)[0];
   for (let i = 0; ; i++) if (queueOf('a') !== queueOf(`b${i}`)) return ['a', `b${i}`];
 }
 
 describe('a level that rejects', () => {
-  test('has no more requests than seats', () => {
+  test('rejects requests beyond its seats', () => {
     level = levelOf(2, 0);
     const [a, b, c] = [start('a'), start('a'), start('b')];
     expect(states(a, b, c)).toEqual(['executing', 'executing', 'rejected']);
@@ -54,7 +54,7 @@ describe('a level that rejects', () => {
     expect(start('b').state).toBe('executing');
   });
 
-  test('lets one that is too wide for it go alone', () => {
+  test('runs a request wider than the level alone', () => {
     level = levelOf(2, 0);
     const wide = start('a', 5);
     expect(wide.state).toBe('executing');
@@ -66,7 +66,7 @@ describe('a level that rejects', () => {
 });
 
 describe('a level with queues', () => {
-  test('lets requests wait, and turns away what finds its queue full', () => {
+  test('queues requests and rejects them when the queue is full', () => {
     level = levelOf(1, 1);
     const [a, b, c, d] = [start('a'), start('a'), start('a'), start('a')];
     expect(states(a, b, c, d)).toEqual(['executing', 'waiting', 'waiting', 'rejected']);
@@ -78,7 +78,7 @@ describe('a level with queues', () => {
     expect(level.requests.seatsInUse).toBe(0);
   });
 
-  test('lets flows take turns, however much one of them wants', async () => {
+  test('alternates between a greedy and a modest flow', async () => {
     const [greedy, modest] = twoFlows(8);
     level = levelOf(1, 8);
     const first = start(greedy);
@@ -93,7 +93,7 @@ describe('a level with queues', () => {
     expect(states(g1, g2)).toEqual(['executing', 'waiting']);
   });
 
-  test('gives seats up for a wide request before others go', () => {
+  test('holds free seats for a waiting wide request', () => {
     level = levelOf(3, 1);
     const [a, b] = [start('a'), start('a')];
     const wide = start('a', 3);
@@ -105,7 +105,7 @@ describe('a level with queues', () => {
     expect(states(wide, narrow)).toEqual(['executing', 'waiting']);
   });
 
-  test('keeps seats for what watchers are sent after a write', async () => {
+  test("keeps a write's final seats for its watch events", async () => {
     level = levelOf(4, 1);
     const write = start('a', 1, 4, 5);
     const next = start('a');
@@ -177,7 +177,7 @@ describe('a level with queues', () => {
     expect(level.requests.queues).toEqual([]);
   });
 
-  test('forgets who gave up waiting', () => {
+  test('removes cancelled requests from the queue', () => {
     level = levelOf(1, 1);
     const [a, b, c] = [start('a'), start('a'), start('a')];
     let told = 0;
@@ -189,7 +189,7 @@ describe('a level with queues', () => {
     expect(level.requests.totals).toEqual({ dispatched: 2, rejected: 1, cancelled: 1 });
   });
 
-  test('uses more seats at once when it gets them, and takes queues away when they are empty', () => {
+  test('dispatches at once when its limit grows, and drops removed queues when they are empty', () => {
     level = levelOf(1, 4);
     const tickets = ['a', 'b', 'c'].map((flow) => start(flow));
     level.apply(3);
@@ -201,8 +201,8 @@ describe('a level with queues', () => {
   });
 });
 
-test('hands are dealt as v1.36 deals them: no queue twice, all of the deck', () => {
-  // 2 + 8 * (5 + 7 * (0 + 6 * 3)): places 2, 5, 0 and 3 among what is left.
+test('shuffle sharding deals distinct queues from the whole deck, as v1.36 does', () => {
+  // The hash encodes positions 2, 5, 0 and 3 among the remaining queues.
   expect(dealHand(BigInt(2 + 8 * (5 + 7 * (0 + 6 * 3))), 8, 4)).toEqual([2, 6, 0, 1]);
   for (let flow = 0; flow < 200; flow++) {
     const hand = dealHand(flowHash('s', String(flow)), 16, 4);

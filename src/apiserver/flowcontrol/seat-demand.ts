@@ -1,11 +1,11 @@
-/** What the demand of seats was over some time. */
+/** Statistics of seat demand over a period. */
 export interface Demand {
   readonly average: number;
   readonly deviation: number;
   readonly max: number;
 }
 
-/** Keeps up with a number that changes in steps: its mean over time, and how far it strayed from it. */
+/** Tracks the time-weighted mean and standard deviation of a step function. */
 export class Integrator {
   #since: number;
   #at: number;
@@ -14,7 +14,7 @@ export class Integrator {
   #squares = 0;
   #max = 0;
 
-  /** `now` in milliseconds, here and below. */
+  /** All times are in milliseconds. */
   constructor(now: number) {
     this.#since = now;
     this.#at = now;
@@ -33,7 +33,7 @@ export class Integrator {
     this.#at = now;
   }
 
-  /** What it was since it was last taken; undefined where no time has passed, when only `max` can be known. */
+  /** Returns the statistics since the last call, or only `max` if no time has passed. */
   take(now: number): Demand | { readonly max: number } {
     if (now > this.#at) this.#integrate(now);
     const max = this.#max;
@@ -51,10 +51,10 @@ export class Integrator {
   }
 }
 
-/** Of the former value so much stays after ten seconds; half of it is left after five minutes. */
+/** Exponential smoothing factor per ten-second period: a half-life of five minutes. */
 const SMOOTHING = 0.977;
 
-/** The demand of a priority level, as the borrowing of seats looks at it: quick to rise, slow to fall. */
+/** A priority level's smoothed demand for borrowing. It rises at once and decays slowly. */
 export class DemandStatistics {
   average = 0;
   deviation = 0;

@@ -9,7 +9,7 @@ import type { ApiCore } from '../interfaces/core.ts';
 import { feedObjects, type ObjectSink } from '../resources/object-feed.ts';
 import { Fairness, type FairnessOptions } from './fairness.ts';
 
-/** Fairness by the objects that the core has, whenever they change. Ready when the first of them are in force. */
+/** Starts flow control and watches its configuration objects. Resolves once the initial ones are applied. */
 export async function startFairness(
   core: ApiCore,
   options: FairnessOptions,
@@ -20,7 +20,7 @@ export async function startFairness(
   const schemas = new Map<string, FlowSchema>();
   let due = false;
   let stopped = false;
-  /** Once for all the changes of a turn. */
+  /** Coalesces the changes of one event loop turn. */
   const changed = () => {
     if (due) return;
     due = true;
@@ -51,7 +51,7 @@ function sink<T extends KubeObject>(objects: Map<string, T>, changed: () => void
       const { name, uid, generation } = object.metadata;
       const known = objects.get(name)?.metadata;
       objects.set(name, object);
-      // A status changes nothing.
+      // Ignore status updates.
       if (known?.uid !== uid || known.generation !== generation) changed();
     },
     delete({ metadata }) {

@@ -2,7 +2,7 @@ import type { UserInfo } from '../../component-base/authentication/user.ts';
 import type { RequestInfo } from '../http/transport/request-info.ts';
 import type { FlowBinding } from './flow-binding.ts';
 
-/** How many seats a request takes while it executes, and afterwards while its watchers are served (milliseconds). */
+/** The seats that a request takes while it executes, and for `lingersMs` afterwards while watch events are sent. */
 export interface WorkEstimate {
   readonly initialSeats: number;
   readonly finalSeats: number;
@@ -12,27 +12,27 @@ export interface WorkEstimate {
 /** The assumed duration of a request until it has finished. */
 export const ESTIMATED_SECONDS = 0.003;
 
-/** A request on its way through its priority level. */
+/** The state of a request in its priority level. */
 export class Ticket<Level = unknown> {
   readonly binding: FlowBinding;
   readonly level: Level;
   readonly info: RequestInfo;
   readonly user: UserInfo;
-  /** Tells the flows of a flow schema apart: a user, a namespace or nothing. */
+  /** The flow distinguisher: a user, a namespace or "". */
   readonly distinguisher: string;
   readonly initialSeats: number;
   finalSeats: number;
   lingersMs: number;
-  /** The most it occupies. */
+  /** The larger of the initial and final seats. */
   seats: number;
-  /** Seat-seconds, as guessed. */
+  /** Estimated seat-seconds. */
   readonly work: number;
   state: 'new' | 'waiting' | 'executing' | 'rejected' | 'over' = 'new';
   queue: Queue | undefined;
   /** Milliseconds since the epoch. */
   arrivedAt = 0;
   startedAt = 0;
-  /** Called once when one that waits is told whether it may execute. */
+  /** Called once when a queued request is dispatched or rejected. */
   onDecision: (() => void) | undefined;
 
   constructor(
@@ -55,7 +55,7 @@ export class Ticket<Level = unknown> {
     this.work = estimate.initialSeats * ESTIMATED_SECONDS + (estimate.finalSeats * estimate.lingersMs) / 1000;
   }
 
-  /** Makes what is left at the end no wider than the level, and as much longer. */
+  /** Limits the final seats to `limit` and lengthens their duration in proportion. */
   narrow(limit: number): void {
     if (this.finalSeats <= limit || limit <= 0) return;
     this.lingersMs = (this.finalSeats * this.lingersMs) / limit;

@@ -9,38 +9,38 @@ function level(name: string, seats: number): PriorityLevel {
   return made;
 }
 
-/** A request that keeps the processor for so many milliseconds. */
+/** Uses the CPU for `ms` milliseconds. */
 function work(ms: number): void {
   for (const until = performance.now() + ms; performance.now() < until; );
 }
 
-test('a flood of one level lets others through, and every level gets its part', async () => {
+test('a flood in one level does not starve the others', async () => {
   const slices = new TimeSlicer();
   const [many, few] = [level('many', 100), level('few', 100)];
   expect(slices.free).toBe(true);
   work(1);
-  // The turn's slice is used up: who comes now waits.
+  // The turn's slice is used up, so new requests wait.
   expect(slices.free).toBe(false);
   const order: string[] = [];
   const ask = async (of: PriorityLevel) => {
     await slices.turn(of);
     order.push(of.name);
     await Promise.resolve();
-    // Work after a promise is the request's as well.
+    // Work after an await also counts for the request.
     work(0.6);
   };
   const flood = Array.from({ length: 20 }, () => ask(many));
   await new Promise((resolve) => setImmediate(resolve));
   const late = ask(few);
   await late;
-  // Whatever had begun when it came, and what the slice at hand had room for.
+  // Only requests that had already started, or fit into the current slice, come first.
   expect(order.indexOf('few')).toBeLessThan(5);
   await Promise.all(flood);
   expect(order.length).toBe(21);
   expect(slices.waiting).toBe(0);
 });
 
-test('by seats: who has three times as many begins three times as often', async () => {
+test('a level with three times the seats starts three times as many requests', async () => {
   const slices = new TimeSlicer();
   expect(slices.free).toBe(true);
   work(1);

@@ -3,33 +3,33 @@ import { GroupSize } from './group-size.ts';
 import type { PriorityLevel } from './level.ts';
 import { Precedence } from './precedence.ts';
 
-/** So long requests may be begun in a turn of the event loop before it looks at the network again (milliseconds). */
+/** How long one event loop turn may start requests before it polls the network again. */
 const SLICE_MS = 0.25;
-/** With so many that wait the server is overloaded. */
+/** Number of waiting requests that counts as a flood. */
 const FLOOD = 16;
 
 /**
- * Seats count requests under way; what an event loop runs out of first is its one processor. A turn of the loop in which
- * a slice's time is used up begins no further request: those that have come wait, and in each of the next turns a slice
- * of them is begun, of the level first that had the least of the processor for its seats. So a request of a level that
- * asks for little is at most a slice or two behind a flood of another's, and an idle server begins everything at once.
+ * Shares the event loop's CPU time among priority levels, since it runs out before seats do. Once a turn has used its
+ * slice, further requests wait. Each later turn starts one slice of them, beginning with the level that has used the
+ * least CPU time per seat. A quiet level therefore waits at most a slice or two behind a flood, and an idle server
+ * starts requests at once.
  */
 export class TimeSlicer {
   readonly #waiting = new Map<PriorityLevel, (() => void)[]>();
   #count = 0;
-  /** When the present turn's slice is over; 0 before its first request. */
+  /** End of the current turn's slice; 0 before its first request. */
   #until = 0;
   #pass = 0;
   #running: PriorityLevel | undefined;
   #ranSince = 0;
   readonly #precedence: Precedence<PriorityLevel>;
   readonly #group: GroupSize;
-  /** How many requests of `#running` began together. */
+  /** Number of `#running`'s requests that started together. */
   #begun = 0;
-  /** No further slice is due until the right of way is given back. */
+  /** No slice starts until precedence is released. */
   #isPaused = false;
 
-  /** Slices are of the processor's time, whatever clock the cluster has. */
+  /** Slices are measured in real time, regardless of `clock`. */
   constructor(clock: Clock = realClock) {
     this.#group = new GroupSize(clock);
     this.#precedence = new Precedence(clock, () => {
@@ -38,12 +38,11 @@ export class TimeSlicer {
     });
   }
 
-  /** Requests that wait. */
   get waiting(): number {
     return this.#count;
   }
 
-  /** Whether a request may begin at once. */
+  /** Whether a request may start at once. */
   get free(): boolean {
     if (this.#count > 0) return false;
     if (this.#until > 0) return performance.now() < this.#until;
@@ -52,7 +51,7 @@ export class TimeSlicer {
     return true;
   }
 
-  /** Resolves when a request of the level may begin. `isAlone`: the level has no other under way. */
+  /** Resolves when a request of the level may start. `isAlone` means that the level has no other in flight. */
   turn(level: PriorityLevel, isAlone = false): Promise<void> {
     if (isAlone && this.#count > 0 && !this.#waiting.has(level)) this.#group.suspend();
     if (isAlone && this.#count >= FLOOD && this.#precedence.take(level)) return Promise.resolve();
@@ -61,7 +60,7 @@ export class TimeSlicer {
       if (others) {
         others.push(resolve);
       } else {
-        // Who did not want anything has saved nothing up.
+        // Idle time earns no credit.
         level.pass = Math.max(level.pass, this.#pass);
         this.#waiting.set(level, [resolve]);
       }
@@ -69,7 +68,7 @@ export class TimeSlicer {
     });
   }
 
-  /** A request of the level has its answer. */
+  /** Called when a request of the level has been answered. */
   done(level: PriorityLevel): void {
     this.#precedence.release(level);
   }
@@ -92,7 +91,7 @@ export class TimeSlicer {
       this.#running = undefined;
     }
     if (this.#count === 0 || now >= this.#until) {
-      // Also when nobody waits: who comes in the rest of this turn finds the slice used up or not.
+      // Even with no waiters, so that the slice lasts until the end of this turn.
       setImmediate(this.#turned);
       return;
     }

@@ -1,6 +1,6 @@
 import type { RequestInfo } from '../http/transport/request-info.ts';
 
-/** Watches of one resource: of all of it, and of a namespace or an object. */
+/** Counts the watches of one resource: cluster-wide, by namespace and by object. */
 class Watches {
   all = 0;
   readonly #narrow = new Map<string, number>();
@@ -16,7 +16,7 @@ class Watches {
     else this.#narrow.delete(key);
   }
 
-  /** How many may be told of a change. */
+  /** The number of watches that may receive a change of the object. */
   concernedBy(namespace: string, name: string): number {
     let count = this.all;
     if (this.#narrow.size === 0) return count;
@@ -26,13 +26,13 @@ class Watches {
   }
 }
 
-/** How many watches a write will be shown to: its work goes on when its own answer is sent. */
+/** Counts the watches that a write will notify, which is work that continues after its response. */
 export class WatchCount {
   readonly #byResource = new Map<string, Map<string, Watches>>();
 
-  /** Counts a watch in; what it returns counts it out. */
+  /** Counts a watch. Returns a function that removes it. */
   add({ group, resource, namespace, name }: RequestInfo, fieldSelector: string | undefined): () => void {
-    // A change to a pod is only shown to the watch of its own node, be there thousands of nodes.
+    // Per-node pod watches are not counted: of thousands, a change reaches only one.
     if (resource === 'pods' && fieldSelector !== undefined && /(^|,)spec\.nodeName==?[^,=]/.test(fieldSelector))
       return () => {};
     const byGroup = this.#byResource.get(resource) ?? new Map<string, Watches>();

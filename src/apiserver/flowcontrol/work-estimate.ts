@@ -1,17 +1,16 @@
 import type { RequestInfo } from '../http/transport/request-info.ts';
 import type { WorkEstimate } from './ticket.ts';
 
-/** A list occupies a seat for so many bytes that are in memory at once. */
+/** A list takes one seat per this many bytes held in memory. */
 const BYTES_PER_SEAT = 100_000;
-/** A list out of the cache is sent piece by piece, however long it is. */
+/** Lists from the cache are streamed, so they never hold more than this. */
 const MAX_BYTES_AT_ONCE = 1_000_000;
 const MAX_LIST_SEATS = 100;
 const MAX_WRITE_SEATS = 10;
 const WATCHES_PER_SEAT = 10;
-/** What an event costs those seats (milliseconds). */
+/** How long an event occupies those seats. */
 const EVENT_MS = 5;
 
-/** Of a resource: how many objects there are, and how many bytes one has. */
 export interface ObjectStatistics {
   readonly count: number;
   readonly averageBytes: number;
@@ -21,11 +20,11 @@ const oneSeat: WorkEstimate = { initialSeats: 1, finalSeats: 0, lingersMs: 0 };
 
 const writes: ReadonlySet<string> = new Set(['create', 'update', 'patch', 'delete']);
 
-/** Whether a request will change what watches see. */
+/** Whether a request causes watch events. */
 export const isWrite = ({ verb, resource, subresource }: RequestInfo): boolean =>
   writes.has(verb) && !(resource === 'serviceaccounts' && subresource === 'token');
 
-/** Whether it will read a whole list: lists, and watches that begin with one. */
+/** True for lists, and for watches with initial events. */
 export function isList({ verb }: RequestInfo, query: URLSearchParams | undefined): boolean {
   if (verb === 'list') return true;
   if (verb !== 'watch') return false;
@@ -33,10 +32,10 @@ export function isList({ verb }: RequestInfo, query: URLSearchParams | undefined
   return version === '' || version === '0' || query?.get('sendInitialEvents') === 'true';
 }
 
-/** Of anything that is neither. */
+/** For requests that are neither lists nor writes. */
 export const plainEstimate = (): WorkEstimate => oneSeat;
 
-/** `mostSeats`: what the priority level grants one request; 0 where it does not care. */
+/** `mostSeats` is the level's limit per request; 0 means none. */
 export function listEstimate(
   { verb, name }: RequestInfo,
   query: URLSearchParams | undefined,
@@ -56,12 +55,12 @@ export function listEstimate(
   return seats === 1 ? oneSeat : { initialSeats: seats, finalSeats: 0, lingersMs: 0 };
 }
 
-/** Of a write that so many watches will be shown. */
+/** The estimate for a write that notifies this many watches. */
 export function writeEstimate(watches: number, mostSeats: number): WorkEstimate {
   if (watches < WATCHES_PER_SEAT) return oneSeat;
   const wanted = Math.ceil(watches / WATCHES_PER_SEAT);
   const most = mostSeats === 0 ? MAX_WRITE_SEATS : Math.min(mostSeats, MAX_WRITE_SEATS);
   const finalSeats = Math.min(wanted, most);
-  // The same work, narrower and longer: a wide request keeps others waiting until all its seats are free.
+  // Spread the work over fewer seats for longer, because a wide request blocks others until its seats are free.
   return { initialSeats: 1, finalSeats, lingersMs: (wanted * EVENT_MS) / finalSeats };
 }

@@ -12,18 +12,15 @@ export interface AdmissionRequest {
   readonly object: KubeObject | undefined;
   readonly oldObject: KubeObject | undefined;
   readonly dryRun: boolean;
-  /** As the client gave them; undefined for CONNECT. */
+  /** The request's options; undefined for CONNECT. */
   readonly options?: WriteParameters | DeleteParameters;
-  /**
-   * The name that admission sees where it is not the target's: the new object's own, which an object whose name is
-   * generated does not have; "" for those of a collection.
-   */
+  /** Overrides the target's name: on create the object's name (empty with generateName), and "" for a collection. */
   readonly name?: string;
 }
 
 /**
- * What the mutating plugins of one request know of each other. Where one changes what others have seen already, all run
- * once more; those that come from outside look at `again` and decide whether they are concerned.
+ * State shared by the mutating plugins of one request. If one changes an object that others have already seen, all run
+ * once more; webhooks and policies check `again` to decide whether to be reinvoked.
  * https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/#reinvocation-policy
  */
 export interface Reinvocation {
@@ -31,16 +28,16 @@ export interface Reinvocation {
   readonly again: boolean;
   /** Asks for a second round. */
   request(): void;
-  /** What plugins keep between the rounds, by their names. */
+  /** State kept between rounds, by plugin name. */
   readonly state: Map<string, unknown>;
 }
 
-/** A built-in admission plugin, named as Kubernetes names it. Refuses by throwing an ApiError (usually forbidden). */
+/** A built-in admission plugin under its Kubernetes name. Rejects by throwing an ApiError, usually Forbidden. */
 export interface AdmissionPlugin {
   readonly name: string;
-  /** Which requests it wants; the rest skip it at no cost. */
+  /** Selects the requests that the plugin is called for. */
   readonly handles: (operation: AdmissionOperation, group: string, resource: string, subresource: string) => boolean;
-  /** Whether it has nothing to do at present, whatever the user asks: no webhook, no policy. Asked of every request. */
+  /** True if the plugin has nothing to do for this user, as with no webhooks or policies. Called on every request. */
   idle?(user: UserInfo): boolean;
   admit?(
     request: AdmissionRequest & { readonly object: Mutable<KubeObject> | undefined },

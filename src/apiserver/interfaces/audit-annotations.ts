@@ -2,18 +2,18 @@ import { qualifiedNameProblems } from '../../api/names.ts';
 import type { KubeObject } from '../../api/resource.ts';
 import type { AuthorizerDecision } from './authorizer.ts';
 
-/** From which level of audit events on an annotation is told. https://kubernetes.io/docs/tasks/debug/debug-cluster/audit/ */
+/** The lowest audit level that includes an annotation. https://kubernetes.io/docs/tasks/debug/debug-cluster/audit/ */
 export type AuditLevel = 'Metadata' | 'Request';
 
-/** What webhooks and policies want the audit event of a request to say. */
+/** Collects audit annotations from webhooks and policies. */
 export interface AuditAnnotations {
-  /** The first value of a key counts. What is no name with a prefix is left out. */
+  /** The first value of a key wins. Keys that are not prefixed qualified names are ignored. */
   add(key: string, value: string, level?: AuditLevel): void;
 }
 
-/** The most that one request may collect, in characters: policies and webhooks are other people's. */
+/** Maximum characters per request, since policies and webhooks are untrusted. */
 const MAX_SIZE = 1 << 20;
-/** The most annotations of a request that is not recorded. */
+/** Maximum number of annotations of a request that is not audited. */
 const MAX_NOTED = 64;
 
 /** Annotations of one request, for its audit event. */
@@ -28,14 +28,14 @@ export class CollectedAnnotations implements AuditAnnotations {
     this.#values.set(key, { value, level });
   }
 
-  /** What an event of the level says; `RequestResponse` says what `Request` does. */
+  /** The annotations included at the level. `RequestResponse` has the same as `Request`. */
   at(level: AuditLevel): Readonly<Record<string, string>> {
     const shown = [...this.#values].filter(([, one]) => level === 'Request' || one.level === 'Metadata');
     return Object.fromEntries(shown.map(([key, { value }]) => [key, value]));
   }
 }
 
-/** What one request notes where nobody may ever ask: kept as it comes, looked at when somebody does. */
+/** Stores annotations unvalidated until they are read, which for most requests is never. */
 export class DeferredAnnotations implements AuditAnnotations {
   readonly #noted: (readonly [key: string, value: string, level: AuditLevel])[] = [];
 
@@ -50,12 +50,11 @@ export class DeferredAnnotations implements AuditAnnotations {
   }
 }
 
-/** Hears what becomes of a request on its way, for its audit event. */
+/** Receives what the audit event needs while a request is processed. */
 export interface RequestObserver {
-  /** What the authorizer said of the request itself; the first answer counts. */
+  /** The authorization decision for the request itself. Only the first call counts. */
   decided(decision: AuthorizerDecision): void;
-  /** The object that came with the request, defaults filled in, before admission sees it. Not kept, not changed. */
+  /** The defaulted request object, before admission. It must not be retained or changed. */
   decoded(object: KubeObject): void;
-  /** The patch that came with the request. */
   patched(patch: unknown): void;
 }

@@ -1,32 +1,32 @@
-/** What a request asks for, in the authorizer's words. */
+/** The attributes of a request to authorize. */
 export interface AuthorizerAttributes {
   readonly user: import('../../component-base/authentication/user.ts').UserInfo;
   readonly verb: string;
-  /** For resources. */
+  /** For resource requests. */
   readonly group: string;
   readonly version: string;
   readonly resource: string;
   readonly subresource: string;
   readonly namespace: string;
   readonly name: string;
-  /** Of list, watch and deletecollection, as the client wrote it, or in parts; what a node may list depends on it. */
+  /** Selectors of list, watch and deletecollection, raw or parsed. The Node authorizer depends on them. */
   readonly fieldSelector?: string | readonly import('../../api/fields.ts').FieldRequirement[];
   readonly labelSelector?: string | readonly import('../../api/labels.ts').Requirement[];
-  /** For everything else: the path, and resource is "". */
+  /** For non-resource requests, whose `resource` is "". */
   readonly path: string;
 }
 
 export interface AuthorizerDecision {
   readonly allowed: boolean;
-  /** Refused for good: no further authorizer is asked. Never with `allowed`. */
+  /** An explicit denial, which ends the chain. Never set together with `allowed`. */
   readonly denied?: boolean;
   /** Why, for the message and the audit log. */
   readonly reason: string;
-  /** What went wrong in deciding; a request that is not allowed then fails for that, and not for want of permission. */
+  /** An evaluation error. Unless the request is allowed, it fails with this error instead of Forbidden. */
   readonly error?: string;
 }
 
 export interface Authorizer {
-  /** Answers in the same turn where it can; a promise costs every request. */
+  /** Should be synchronous if possible, since a promise slows every request. */
   authorize(attributes: AuthorizerAttributes): AuthorizerDecision | Promise<AuthorizerDecision>;
 }

@@ -8,9 +8,8 @@ import type { Strategy } from './strategy.ts';
 import type { VersionSchema } from './version-schema.ts';
 
 /**
- * The API server below HTTP: what a request means, whoever asks and over whatever transport. The HTTP front
- * (http/) and the in-process client are its two callers. Every method authorizes, runs admission and answers with
- * ApiError for what a client must be told.
+ * The transport-independent API server, called by http/ and by the in-process client. Every method authorizes, runs
+ * admission and throws ApiError for errors that the client should see.
  */
 export interface ApiCore {
   readonly resources: ResourceTable;
@@ -32,7 +31,7 @@ export interface ApiCore {
   ): Promise<{ stored: Stored; created: boolean }>;
   /** Whether an earlier release stored the object above the limits on values. The caller has authorized a write. */
   exceedsLimits(target: Target): Promise<boolean>;
-  /** The object where it is still there (finalizers, grace), a Status where it is gone. */
+  /** Returns the object if it still exists (finalizers, grace period), otherwise a Status. */
   delete(context: RequestContext, target: Target, options: DeleteParameters): Promise<DeleteResult>;
   deleteCollection(
     context: RequestContext,
@@ -41,39 +40,39 @@ export interface ApiCore {
     list: ListParameters,
   ): Promise<StoredList>;
   /**
-   * Admission of a conversation (exec, attach, port-forward, proxy), which the caller has authorized. Resolves with
-   * what is asked for as the plugins leave it.
+   * Runs CONNECT admission (exec, attach, port-forward, proxy) for a request that the caller has authorized. Resolves
+   * with the options after mutation.
    */
   admitConnect<T extends ConnectOptions>(context: RequestContext, target: Target, options: T): Promise<T>;
   close(): Promise<void>;
 }
 
-/** What a conversation is asked for with, a PodExecOptions for one: a kind without metadata. */
+/** The options of a CONNECT request, such as PodExecOptions. They have no metadata. */
 export interface ConnectOptions {
   readonly apiVersion: 'v1';
   readonly kind: string;
 }
 
-/** Everything known about a served resource; built-in ones come from the model, custom ones from their definition. */
+/** A served resource. Built-in ones come from the type model, custom ones from their CRD. */
 export interface ServedResource {
   readonly group: string;
   readonly version: string;
   readonly data: ResourceData;
   readonly schema: ObjectSchema;
   readonly strategy: Strategy;
-  /** Store prefix of all its objects, "/registry/pods/" (core) or "/registry/deployments/" as Kubernetes lays them out. */
+  /** Store key prefix in Kubernetes' layout: "/registry/pods/", "/registry/deployments/". */
   readonly prefix: string;
-  /** Of custom resources: what else their definition says. */
+  /** Set for custom resources. */
   readonly custom?: CustomKind;
-  /** Of add-ons' resources: the objects are not stored but made when they are asked for. */
+  /** Set for add-on resources that are computed on request instead of stored. */
   readonly virtual?: VirtualHandler;
 }
 
 export interface ResourceTable {
-  /** Undefined where the server does not have it. */
+  /** Undefined if the resource is not served. */
   find(group: string, version: string, resource: string): ServedResource | undefined;
   all(): Iterable<ServedResource>;
-  /** Changes whenever a resource comes or goes; keys cached discovery and OpenAPI. */
+  /** Changes when a resource is added or removed. Invalidates cached discovery and OpenAPI. */
   readonly generation: number;
 }
 
@@ -90,24 +89,24 @@ export interface Target {
 export interface RequestContext {
   readonly user: UserInfo;
   readonly userAgent: string;
-  /** Aborts when the client went away. */
+  /** Aborts when the client disconnects. */
   readonly signal?: AbortSignal;
   /** The URL's query, for virtual resources with parameters of their own. Absent in process. */
   readonly query?: URLSearchParams;
-  /** Adds a Warning header to the answer. */
+  /** Adds a Warning header to the response. */
   warn(message: string): void;
-  /** Takes what admission wants the audit event to say; absent where nobody keeps it. */
+  /** Collects audit annotations from admission; absent if nothing records them. */
   readonly audit?: AuditAnnotations;
-  /** Absent where nobody keeps audit events. */
+  /** Absent if the request is not audited. */
   readonly observer?: RequestObserver;
 }
 
 /**
- * A resource or subresource that is not stored but computed: reviews, tokens, componentstatuses. What a handler does
- * not have is 405.
+ * A resource or subresource that is computed instead of stored: reviews, tokens, componentstatuses. A missing method
+ * gives 405.
  */
 export interface VirtualHandler {
-  /** What is meant where a body leaves something out; runs when it is decoded. */
+  /** Runs when a request body is decoded. */
   readonly setDefaults?: (object: Mutable<KubeObject>) => void;
   create?(context: RequestContext, target: Target, object: KubeObject): Promise<object> | object;
   get?(context: RequestContext, target: Target): Promise<object> | object;
@@ -115,12 +114,12 @@ export interface VirtualHandler {
 }
 
 /**
- * An object as the store has it. The JSON bytes were made once, when it was written; `object` is parsed from them on
- * first use unless the writer's own copy is at hand. Both include metadata.resourceVersion.
+ * A stored object. `json` is serialized once; `object` is parsed from it on first use, unless the writer's copy is
+ * available. Both include metadata.resourceVersion.
  */
 export interface Stored {
   readonly key: string;
-  /** modRevision; for answers that were never stored (reviews, dry run) the revision the client is to see. */
+  /** The modRevision. For unstored results (reviews, dry runs), the revision to show the client. */
   readonly revision: number;
   readonly json: Buffer;
   /** Deeply immutable. */
@@ -135,13 +134,13 @@ export interface StoredList {
   readonly remainingItemCount?: number;
 }
 
-/** A request's body: bytes of JSON, as they came, or an object (in process, and what other encodings held). */
+/** A request body: raw JSON, or an object from the in-process client or another encoding. */
 export type Body = { readonly bytes: Buffer; readonly mediaType: 'application/json' } | ValueBody;
 
-/** A body that came as something else than JSON. */
+/** A body that did not arrive as JSON. */
 export interface ValueBody {
   readonly object: object;
-  /** What strict decoding has against the text: names given twice. */
+  /** Duplicate fields, for strict decoding. */
   readonly repeated?: readonly string[];
 }
 
@@ -160,7 +159,7 @@ export interface WatchParameters extends ListParameters {
   readonly allowWatchBookmarks?: boolean;
   readonly sendInitialEvents?: boolean;
   readonly timeoutSeconds?: number;
-  /** Asked for by the deprecated path /api/v1/watch/..., where the options are those of a list. */
+  /** Requested through the deprecated path /api/v1/watch/..., which takes list options. */
   readonly byPath?: true;
 }
 
@@ -170,12 +169,11 @@ export interface CoreWatchSink {
   /** No event is delivered before the first `CoreWatch.resume`. */
   readonly startsPaused?: boolean;
   /**
-   * `stored` is shared by all watchers of the event. A DELETED event carries the last state with the resourceVersion
-   * of the deletion. For BOOKMARK `stored` has only metadata. `previous`: what a MODIFIED object was before, as it is
-   * stored.
+   * `stored` is shared by all watchers. For DELETED it is the last state with the resourceVersion of the deletion; for
+   * BOOKMARK it has only metadata. `previous` is a MODIFIED object's earlier state, in the storage version.
    */
   event(type: WatchEventType, stored: Stored, previous?: Stored): void;
-  /** The watch is over; with an error the client gets it as an ERROR event. */
+  /** Ends the watch. An error is sent to the client as an ERROR event. */
   end(error?: Error): void;
 }
 
@@ -184,8 +182,8 @@ export interface CoreWatch {
   readonly queued?: number;
   stop(): void;
   /**
-   * A slow reader calls this to be sent nothing more until `resume`; events queue up to a bound, then the watch ends
-   * (without an error, as in Kubernetes: the reader watches again from where it was).
+   * Stops delivery until `resume`. Events are queued up to a limit; beyond it the watch ends without an error, as in
+   * Kubernetes, and the client resumes from its last revision.
    */
   pause(): void;
   resume(): void;
@@ -200,13 +198,13 @@ export interface WriteParameters {
 export type PatchType = 'json' | 'merge' | 'strategic' | 'apply';
 export interface PatchBody {
   readonly type: PatchType;
-  /** The patch as a value: JSON, or for apply YAML, already parsed. */
+  /** The parsed patch: JSON, or YAML for apply. */
   readonly value: unknown;
-  /** Of JSON and merge patches, whose numbers reach the decoder as they were written. */
+  /** The raw text of a JSON or merge patch, so that the decoder sees numbers as they were written. */
   readonly text?: string;
-  /** What strict decoding has against the text: names given twice. */
+  /** Duplicate fields, for strict decoding. */
   readonly repeated?: readonly string[];
-  /** Why the patch cannot be read, in place of a value; told to who names an object that there is, or may be made. */
+  /** A parse error in place of a value. It is returned only if the object exists or may be created. */
   readonly refusal?: ApiError;
 }
 
@@ -224,42 +222,41 @@ export interface DeleteParameters {
 
 export interface DeleteResult {
   readonly gone: boolean;
-  /** Of what was removed, its last state. */
+  /** The last state, if the object was removed. */
   readonly stored: Stored;
-  /** `stored` is an empty object, and is the answer for every kind. */
+  /** `stored` is an empty object, which is returned for every kind. */
   readonly blank?: true;
 }
 
-/** Where an object that scales keeps what its Scale shows. Paths are of field names. */
+/** Field paths from which the scale subresource is built. */
 export interface ScalePaths {
   readonly replicas: readonly string[];
   readonly statusReplicas: readonly string[];
-  /** Of a metav1.LabelSelector, a map of labels, or text that is a selector already; empty where there is none. */
+  /** Path of a metav1.LabelSelector, a label map or a selector string; empty if there is none. */
   readonly selector: readonly string[];
 }
 
-/** What a served version of a custom resource has beyond what all resources have. */
+/** Additional data of a served version of a custom resource. */
 export interface CustomKind {
-  /** Of the definition: another one of the same name is another resource. */
+  /** The CRD's UID. A recreated CRD is a different resource. */
   readonly uid: string;
   readonly version: string;
-  /** What the resource was made of: equal forms of a definition make equal resources. */
+  /** Fingerprint of the CRD: equal values give equal resources. */
   readonly form: string;
-  /** The version in which objects are stored; served or not. */
+  /** The storage version, which need not be served. */
   readonly storage: () => ServedResource;
-  /** A version by its name, served or not. */
+  /** Looks up another version, served or not. */
   readonly sibling: (version: string) => ServedResource | undefined;
-  /** What the schema makes of objects. */
   readonly shape: VersionSchema;
   readonly conversion: Conversion;
-  /** Told to whoever asks for this version in whatever way. */
+  /** Deprecation warning for all requests to this version. */
   readonly warning: string | undefined;
-  /** The definition is being deleted: nothing is created any more. */
+  /** The CRD is being deleted, so creates are rejected. */
   readonly terminating: boolean;
   readonly scale: ScalePaths | undefined;
-  /** What field selectors may name, beyond name and namespace. */
+  /** Selectable fields besides name and namespace. */
   readonly selectable: ReadonlySet<string>;
-  /** Objects of this revision and older may have been written under another form of the schema. */
+  /** Objects at this revision or older may have been written under another schema. */
   readonly since: number;
 }
 

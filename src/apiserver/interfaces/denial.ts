@@ -1,18 +1,18 @@
 import type { ApiError } from '../../api/errors.ts';
 import type { AuthorizerAttributes } from './authorizer.ts';
 
-/** Who said no to a request, beside what the client is told: for the log of refused requests. */
+/** Which component denied a request, with details for the denial log. */
 export type Denial =
-  /** `why` is for the cluster's owner alone; nothing of the credentials is in it. */
+  /** `why` is for administrators only, and never contains credentials. */
   | { readonly by: 'authenticator'; readonly why: string }
   | { readonly by: 'authorizer'; readonly attributes: AuthorizerAttributes; readonly reason: string }
   | { readonly by: 'admission plugin'; readonly plugin: string }
-  /** Too much to do; by whose level of priority and fairness, where that is on. */
+  /** Overload. Has the classification if API Priority and Fairness is on. */
   | { readonly by: 'limit'; readonly flowSchema?: string; readonly priorityLevel?: string };
 
 const refusals = new WeakMap<object, Denial>();
 
-/** Remembers who raised an error; the first who says so is right. Returns the error. */
+/** Records which component raised the error, and returns it. The first call wins. */
 export function deniedBy<E extends ApiError>(error: E, refusal: Denial): E {
   if (!refusals.has(error)) refusals.set(error, refusal);
   return error;

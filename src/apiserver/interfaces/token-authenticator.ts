@@ -1,29 +1,29 @@
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 
-/** Whose token it is. */
+/** The result of authenticating a token. */
 export interface TokenOwner {
   readonly user: UserInfo;
-  /** Those of the audiences asked for that the token is for. */
+  /** The requested audiences for which the token is valid. */
   readonly audiences: readonly string[];
 }
 
-/** Why a token that somebody knows is not good. Shown in a TokenReview and the log, never in a 401; never with the token. */
+/** Why a recognised token is invalid. Shown in TokenReviews and logs, never in a 401. Must not contain the token. */
 export class TokenError extends Error {}
 
 type Answer = TokenOwner | undefined;
 
-/** Knows one sort of bearer tokens. */
+/** Authenticates one type of bearer token. */
 export interface TokenAuthenticator {
   /**
-   * The owner of a token that is for one of `audiences` (never empty); undefined for tokens of other sorts. Answers in
-   * the same turn where it can. Throws, or rejects with, a TokenError for a token of its sort that is not good.
+   * Authenticates a token for one of `audiences` (never empty), synchronously if possible. Returns undefined for a
+   * token of another type. Throws or rejects with a TokenError for an invalid token of its own type.
    */
   authenticateToken(token: string, audiences: readonly string[]): Answer | Promise<Answer>;
 }
 
 /**
- * Asks one after the other until one knows the token. What the others had against it is told, all of it, when none does.
- * With `failOnError` the first complaint is the answer.
+ * Tries authenticators in order until one succeeds, and aggregates their errors if none does. With `failOnError`, the
+ * first error ends the chain.
  */
 export class TokenUnion implements TokenAuthenticator {
   readonly #members: readonly TokenAuthenticator[];
@@ -81,15 +81,15 @@ export class TokenUnion implements TokenAuthenticator {
   }
 }
 
-/** As apimachinery prints several errors; each once. */
+/** Formats errors like a Kubernetes aggregate error, without duplicates. */
 export function aggregated(messages: readonly string[]): string {
   const different = [...new Set(messages)];
   return different.length === 1 ? (different[0] ?? '') : `[${different.join(', ')}]`;
 }
 
 /**
- * What tokens are for whose authenticator knows of no audiences: the API server. Undefined: none of those asked for.
- * `own` is --api-audiences.
+ * The audiences for an authenticator without audience support: those in both `asked` and `own` (--api-audiences), or
+ * undefined if there are none.
  */
 export function agnosticAudiences(asked: readonly string[], own: readonly string[]): readonly string[] | undefined {
   if (asked === own) return own;
@@ -97,7 +97,7 @@ export function agnosticAudiences(asked: readonly string[], own: readonly string
   return matching.length > 0 ? matching : undefined;
 }
 
-/** An authenticator that knows of no audiences, as one that does: its tokens are for the API server. */
+/** Wraps an authenticator without audience support. Its tokens are valid only for the API server's audiences. */
 export function audienceAgnostic(
   own: readonly string[],
   find: (token: string) => UserInfo | undefined | Promise<UserInfo | undefined>,

@@ -13,7 +13,7 @@ function published(version: 2 | 3, spec: JsonSchema): unknown {
 const text = { type: 'string' };
 
 test.each<[string, JsonSchema, object]>([
-  ['keywords that it lacks', { ...text, default: 'a', anyOf: [{ minLength: 1 }] }, text],
+  ['unsupported keywords', { ...text, default: 'a', anyOf: [{ minLength: 1 }] }, text],
   ['the shape of a nullable value', { type: 'array', nullable: true, items: text }, {}],
   [
     'the shape of an open object',
@@ -21,7 +21,7 @@ test.each<[string, JsonSchema, object]>([
     { 'x-kubernetes-preserve-unknown-fields': true },
   ],
   [
-    'that a nullable field is required',
+    'required for a nullable field',
     { type: 'object', required: ['a', 'b'], properties: { a: { ...text, nullable: true }, b: text } },
     { type: 'object', required: ['b'], properties: { a: {}, b: text } },
   ],
@@ -30,7 +30,7 @@ test.each<[string, JsonSchema, object]>([
   expect(published(3, schema)).toEqual(schema);
 });
 
-test('an embedded resource has the fields of every object', () => {
+test('an embedded resource has apiVersion, kind and metadata', () => {
   expect(
     published(2, { type: 'object', 'x-kubernetes-embedded-resource': true, properties: { a: text } }),
   ).toMatchObject({

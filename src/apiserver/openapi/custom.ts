@@ -136,7 +136,7 @@ export function* customDefinition(version: 2 | 3, resource: ServedResource): Ste
   };
 }
 
-/** What field selectors may name. */
+/** The CRD's selectable fields. */
 export function selectable({ custom }: ServedResource): Json {
   const fields = [...(custom?.selectable ?? [])].map((fieldPath) => ({ fieldPath }));
   return fields.length > 0 ? { 'x-kubernetes-selectable-fields': fields } : {};

@@ -10,10 +10,10 @@ import { type GroupVersionKind, gvk, type Json, sortedByName } from './json.ts';
 
 const META = 'io.k8s.apimachinery.pkg.apis.meta.v1';
 
-/** Fields that custom resources have too, and that their definitions say nothing about. */
+/** Fields that custom resources also have, but that CRDs do not describe. */
 const ofEveryKind: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata']);
 
-/** What they are, apart from their form. */
+/** Descriptions of the well-known scalar types. */
 const wellKnownDocs: Partial<Record<ScalarType, string>> = {
   Quantity: 'A number with an optional suffix: 100m is 0.1, 1k is 1000, 1Ki is 1024, 1.5Gi is 1536Mi.',
   Time: 'An RFC 3339 timestamp with second precision.',
@@ -29,7 +29,7 @@ const wellKnownDocs: Partial<Record<ScalarType, string>> = {
   JSONSchemaPropsOrStringArray: 'A schema, or a list of property names.',
 };
 
-/** Types with a JSON form of their own are definitions of their own: name, and what it says. */
+/** Scalar types that get their own definition: its name and schema. */
 const wellKnown: Partial<Record<ScalarType, readonly [name: string, schema: Json]>> = {
   Quantity: ['io.k8s.apimachinery.pkg.api.resource.Quantity', { type: 'string' }],
   Time: [`${META}.Time`, { type: 'string', format: 'date-time' }],
@@ -64,7 +64,7 @@ const prefixes = new Map(
   }),
 );
 
-/** A type's name among the definitions. Types of custom resources are named by whoever defines them. */
+/** A type's definition name. Names of custom types are used as they are. */
 export function definitionName(schema: ObjectSchema): string {
   const dot = schema.name.indexOf('.');
   const prefix = prefixes.get(schema.name.slice(0, dot));
@@ -72,7 +72,7 @@ export function definitionName(schema: ObjectSchema): string {
 }
 
 /**
- * The definitions that a document needs: asking for a reference adds what it points to, and all that that points to.
+ * Collects a document's definitions. Requesting a reference adds its target and everything that it references.
  * https://kubernetes.io/docs/concepts/overview/kubernetes-api/#openapi-interface-definition
  */
 export class Definitions {
@@ -94,7 +94,7 @@ export class Definitions {
   reference(schema: ObjectSchema): Json {
     const name = definitionName(schema);
     if (!this.#done.has(name)) {
-      // Before its fields: types refer to themselves.
+      // Registered before its fields, because types can be recursive.
       const definition: Json = {};
       this.#done.set(name, definition);
       Object.assign(definition, this.object(schema, this.#kinds(name)));
@@ -102,13 +102,13 @@ export class Definitions {
     return { $ref: this.#root + name };
   }
 
-  /** A definition that is no type of the model. */
+  /** Adds a definition that is not in the type model. */
   named(name: string, schema: Json): Json {
     if (!this.#done.has(name)) this.#done.set(name, schema);
     return { $ref: this.#root + name };
   }
 
-  /** A custom kind, as its definition describes it. */
+  /** A reference to a custom kind. */
   custom(resource: ServedResource): Json {
     atOnce(this.prepare(resource));
     return { $ref: this.#root + customName(resource) };
@@ -121,7 +121,7 @@ export class Definitions {
     this.#done.set(customName(resource), yield* customDefinition(this.version, resource));
   }
 
-  /** The list of a custom resource. */
+  /** The list kind of a custom resource. */
   customList(resource: ServedResource): Json {
     const { group, version, data } = resource;
     const kind = data.listKind ?? `${data.kind}List`;
@@ -142,7 +142,7 @@ export class Definitions {
     });
   }
 
-  /** By name, sorted. */
+  /** Sorted by name. */
   all(): Json {
     return sortedByName(this.#done);
   }
@@ -165,16 +165,16 @@ export class Definitions {
 
   #property(owner: ObjectSchema, field: Field): Json {
     const bare = this.#schema(field.schema);
-    // The values that are allowed are the elements' of a list or map.
+    // On a list or map, the enum applies to the elements.
     const inner = bare.items ? 'items' : bare.additionalProperties ? 'additionalProperties' : undefined;
     const schema =
       field.enum && inner ? { ...bare, [inner]: { ...Object(bare[inner]), enum: [...field.enum].sort() } } : bare;
-    // What a custom resource's fields are for is said in its definition.
+    // The descriptions of custom fields come from the CRD.
     const ours = owner.proto || (owner.kind && ofEveryKind.has(field.name));
     const description = field.doc ?? (ours ? this.#docs.field(owner.name, field.name) : undefined);
     const said: Json = {
       ...(description !== undefined && { description }),
-      // Version 2 leaves them out: clients of old took them for values to fill in themselves.
+      // v2 omits defaults, because old clients filled them in themselves.
       ...(this.#v3 && defaultOf(field)),
     };
     const rest: Json = {
@@ -186,13 +186,13 @@ export class Definitions {
       ...(field.mergeKey && { 'x-kubernetes-patch-merge-key': field.mergeKey }),
       ...(field.patch && { 'x-kubernetes-patch-strategy': field.patch }),
     };
-    // OpenAPI 3.0 ignores what stands beside a $ref.
+    // OpenAPI 3.0 ignores the siblings of a $ref.
     if (this.#v3 && '$ref' in schema && (Object.keys(said).length > 0 || Object.keys(rest).length > 0))
       return { ...said, allOf: [schema], ...rest };
     return { ...said, ...schema, ...rest };
   }
 
-  /** An element of a list or map, which in Go is a value and begins as a zero. */
+  /** An element of a list or map. In Go it is not a pointer, so its default is the zero value. */
   #element(schema: Schema): Json {
     const bare = this.#schema(schema);
     if (!this.#v3) return bare;
@@ -219,7 +219,7 @@ export class Definitions {
   }
 }
 
-/** What Go has where nothing was given: of values that are not pointers. */
+/** Go's zero value for a non-pointer type. */
 function zeroOf(schema: Schema): FieldData['default'] {
   if (schema.node === 'object') return {};
   if (schema.node !== 'scalar') return undefined;
@@ -244,7 +244,7 @@ function defaultOf({ default: given, pointer, always, schema }: Field): Json | u
   return zero === undefined ? undefined : { default: zero };
 }
 
-/** OpenAPI 3 can say that either will do. */
+/** Union types, which only v3 can express. */
 const v3Forms: Partial<Record<ScalarType, Json>> = {
   IntOrString: { format: 'int-or-string', oneOf: [{ type: 'integer' }, { type: 'string' }] },
   Quantity: { oneOf: [{ type: 'string' }, { type: 'number' }] },

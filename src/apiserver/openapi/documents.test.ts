@@ -10,7 +10,7 @@ interface OpenApi {
   readonly definitions: Record<string, Json>;
 }
 
-/** What a schema means, without the words and without the lists of group-versions that Skiff does not have. */
+/** A schema without descriptions and group-version-kind lists, which include versions that Skiff lacks. */
 function meaning(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(meaning);
   if (typeof value !== 'object' || value === null) return value;
@@ -20,10 +20,10 @@ function meaning(value: unknown): unknown {
   return Object.fromEntries(kept.map(([key, v]) => [key, meaning(v)]));
 }
 
-/** Its caBundle is bytes, of which Kubernetes says that they are an atomic list. */
+/** Kubernetes marks its caBundle, a byte string, as an atomic list. */
 const known = /APIServiceSpec/;
 
-test.skipIf(!existsSync(facts))('definitions and paths are those of v1.36 (needs ../shared)', async () => {
+test.skipIf(!existsSync(facts))('definitions and paths match v1.36 (needs ../shared)', async () => {
   const expected: OpenApi = JSON.parse(readFileSync(facts, 'utf8'));
   const made: OpenApi = JSON.parse((await new OpenApiDocuments(builtInResources()).v2()).bytes.toString());
   const names = Object.keys(expected.definitions).filter((name) => made.definitions[name] && !known.test(name));
@@ -43,7 +43,7 @@ test.skipIf(!existsSync(facts))('definitions and paths are those of v1.36 (needs
   }
 });
 
-test('every reference of every document leads somewhere', async () => {
+test('every $ref in every document resolves', async () => {
   const documents = new OpenApiDocuments(builtInResources());
   const index = JSON.parse((await documents.v3Index()).bytes.toString()).paths;
   for (const path of Object.keys(index)) {
@@ -55,7 +55,7 @@ test('every reference of every document leads somewhere', async () => {
   }
 });
 
-test('kubectl asks the PATCH of a kind whether it knows fieldValidation', async () => {
+test('PATCH lists fieldValidation, which kubectl checks for', async () => {
   const document = JSON.parse(
     (await new OpenApiDocuments(builtInResources()).v3('apis/apps/v1'))?.bytes.toString() ?? '',
   );

@@ -17,19 +17,19 @@ type Encode = (document: Json) => Generator<void, Buffer>;
 
 export interface Document {
   readonly bytes: Buffer;
-  /** Hexadecimal, of the content. */
+  /** Hex digest of the content. */
   readonly hash: string;
 }
 
-/** What an aggregator knows of the documents of other servers. */
+/** The OpenAPI documents of extension servers. */
 export interface OtherDocuments {
-  /** Another number whenever one of them is another. */
+  /** Changes whenever one of the documents does. */
   readonly generation: number;
-  /** Of version 3: paths in the index, and where each can be had. */
+  /** Index path and URL of each v3 document. */
   openApiPaths(): readonly (readonly [path: string, url: string])[];
-  /** Of version 2. */
+  /** Their parts of the v2 document. */
   openApiParts(): readonly SwaggerPart[];
-  /** One of version 3 that was made here, of a server that has none. */
+  /** The v3 document derived from v2, for a server without v3. */
   openApiDocument(path: string): Json | undefined;
 }
 
@@ -39,7 +39,7 @@ const securityDefinitions = {
 };
 const security = [{ BearerToken: [] }];
 
-/** Kinds that are of every group-version that the server knows, among them versions that are served no more. */
+/** Kinds registered in every known group-version, even those that are no longer served. */
 const inEveryVersion: ReadonlyMap<string, string> = new Map(
   ['DeleteOptions', 'WatchEvent'].map((kind) => [definitionName(model.type(`meta/v1.${kind}`)), kind]),
 );
@@ -51,8 +51,8 @@ function everywhere(name: string, versions: Readonly<Record<string, readonly str
 }
 
 /**
- * The OpenAPI documents of a server. Each is made when it is first asked for and kept until a resource comes or goes:
- * v2 is one of megabytes, v3 one a group-version. Making them takes many milliseconds, and gives way to other requests.
+ * Builds OpenAPI documents on demand and caches them until a resource is added or removed. v2 is one document of
+ * several megabytes; v3 has one per group-version. Building is slow, so it yields to the event loop.
  */
 export class OpenApiDocuments {
   readonly #resources: ResourceTable;
@@ -60,14 +60,14 @@ export class OpenApiDocuments {
   #generation = -1;
   #othersGeneration = 0;
   #made = new Map<string, Promise<Document>>();
-  /** What each document of v3 is made of. */
+  /** The sources of each v3 document. */
   #byPath = new Map<string, ServedResource[] | AddPaths>();
   #kinds: Kinds = new Map();
-  /** Ends with the last document asked for: they are made one after the other, or their slices would add up. */
+  /** Builds run one at a time, or their time slices would add up. */
   #last: Promise<unknown> = Promise.resolve();
   #docs: Promise<Docs> | undefined;
 
-  /** `others`: what extension servers have. */
+  /** `others` provides the documents of extension servers. */
   constructor(resources: ResourceTable, others?: OtherDocuments) {
     this.#resources = resources;
     this.#others = others;
@@ -82,9 +82,7 @@ export class OpenApiDocuments {
     return this.#v2('v2 protobuf', encodeGnostic);
   }
 
-  /**
-   * The index of v3: where each group-version's document is, with the hash of its content; this server's own count.
-   */
+  /** The v3 index: each document's URL with its content hash. Local documents take precedence. */
   async v3Index(): Promise<Document> {
     this.#refresh();
     const documents = [...this.#byPath.keys()].map(async (path) => {
@@ -94,13 +92,13 @@ export class OpenApiDocuments {
     const elsewhere = (this.#others?.openApiPaths() ?? []).map(
       ([path, serverRelativeURL]) => [path, { serverRelativeURL }] as const,
     );
-    // The last of a path counts.
+    // Later entries override earlier ones.
     const all = new Map([...elsewhere, ...(await Promise.all(documents))]);
     const paths = Object.fromEntries([...all].sort(([a], [b]) => (a < b ? -1 : 1)));
     return document(Buffer.from(JSON.stringify({ paths })));
   }
 
-  /** `path` as the index has it: "api/v1", "apis/apps/v1". */
+  /** `path` is an index key, such as "api/v1" or "apis/apps/v1". */
   async v3(path: string): Promise<Document | undefined> {
     this.#refresh();
     if (this.#byPath.has(path)) return this.#document3(path, encodeJson);
@@ -108,7 +106,7 @@ export class OpenApiDocuments {
     return other && jsonDocument(other);
   }
 
-  /** In protobuf, see gnostic3.ts. Its hash is that of the JSON, which is what the index has. */
+  /** In protobuf, see gnostic3.ts. The hash is that of the JSON form, as in the index. */
   async v3Protobuf(path: string): Promise<Document | undefined> {
     const json = await this.v3(path);
     const other = this.#byPath.has(path) ? undefined : this.#others?.openApiDocument(path);
@@ -149,7 +147,7 @@ export class OpenApiDocuments {
       else this.#byPath.set(path, [resource]);
       if (group !== '' && !resource.custom) this.#byPath.set(`apis/${group}`, (paths) => paths.addGroup(group));
     }
-    // A definition that comes or goes changes the documents of its own versions, and no others of version 3.
+    // Adding or removing a CRD invalidates only the v3 documents of its own versions.
     const kept = this.#made;
     for (const [key, document] of made) {
       const path = /^v3 (\S+)/.exec(key)?.[1] ?? '';
@@ -160,13 +158,13 @@ export class OpenApiDocuments {
     }
   }
 
-  /** Whoever asks while a document is in the making waits for the same one. */
+  /** Concurrent requests for a document share one build. */
   #once(key: string, build: Build): Promise<Document> {
     this.#refresh();
     const made = this.#made;
     let found = made.get(key);
     if (!found) {
-      // As it is now: what the document is of is this generation, whenever its turn comes.
+      // Capture this generation now, since the build may start later.
       const kinds = this.#kinds;
       const resources = [...this.#resources.all()];
       found = this.#last.then(async () => {
@@ -176,7 +174,7 @@ export class OpenApiDocuments {
       const last = found
         .catch(() => made.delete(key))
         .finally(() => {
-          // Nobody needs them once nothing is to be made.
+          // Free the descriptions once no build is pending.
           if (this.#last === last) this.#docs = undefined;
         });
       this.#last = last;
@@ -218,7 +216,7 @@ function* build2(
   });
 }
 
-/** Of the resources of a group-version. */
+/** The v3 document of a group-version. */
 function* build3(
   docs: Docs,
   kinds: Kinds,
@@ -238,7 +236,7 @@ function* build3(
   return yield* encode(document3(definitions, paths));
 }
 
-/** Of what is no resource: a path of `plainPaths`, or a group. */
+/** The v3 document of a group or a path in `plainPaths`. */
 function* buildPlain(
   docs: Docs,
   add: (paths: Paths, definitions: Definitions) => void,
@@ -257,7 +255,7 @@ function document3(definitions: Definitions, paths: Paths): Json {
   return { openapi: '3.0.0', info, paths: paths.all(), components };
 }
 
-/** JSON of a document whose members are long: a text for each member of a member. */
+/** Encodes JSON, yielding after each second-level member. */
 function* encodeJson(value: Json): Generator<void, Buffer> {
   const members: string[] = [];
   for (const [name, content] of Object.entries(value)) {
@@ -275,7 +273,7 @@ function* encodeJson(value: Json): Generator<void, Buffer> {
   return Buffer.from(`{${members.join(',')}}`);
 }
 
-/** A document that is there already, as JSON. */
+/** Encodes an existing document as JSON. */
 export async function jsonDocument(value: Json): Promise<Document> {
   return document(await inSlices(encodeJson(value)));
 }
@@ -285,8 +283,8 @@ function document(bytes: Buffer): Document {
 }
 
 /**
- * The hash of a document that is of definitions alone: that of what they are, so that the index of a thousand of them
- * need not make a thousand documents.
+ * Hashes a document of only custom resources from their CRDs, so that the index need not build a document for each of a
+ * thousand CRDs.
  */
 function customHash(of: readonly ServedResource[] | AddPaths | undefined): string | undefined {
   if (!Array.isArray(of)) return undefined;
@@ -295,7 +293,7 @@ function customHash(of: readonly ServedResource[] | AddPaths | undefined): strin
   return createHash('sha512').update(forms.sort().join('\n')).digest('hex').toUpperCase();
 }
 
-/** Whether a document of one is that of the other. */
+/** Whether both give the same document. */
 function sameParts(
   a: readonly ServedResource[] | AddPaths | undefined,
   b: readonly ServedResource[] | AddPaths,
@@ -306,7 +304,7 @@ function sameParts(
 
 type Kinds = ReadonlyMap<string, readonly GroupVersionKind[]>;
 
-/** Which kinds each definition is: its own, and for meta's shared ones that of every group-version. */
+/** The group-version-kinds of each definition. Shared meta types have one per group-version. */
 function kindsByDefinition(resources: ResourceTable): Kinds {
   const kinds = new Map<string, readonly GroupVersionKind[]>();
   const add = (group: string, version: string, kind: string) => {
@@ -315,7 +313,7 @@ function kindsByDefinition(resources: ResourceTable): Kinds {
   };
   for (const resource of resources.all()) {
     const { group, version, data } = resource;
-    // Definitions of custom kinds say themselves what they are.
+    // Custom definitions carry their own.
     if (resource.custom) continue;
     kinds.set(definitionName(resource.schema), [gvk(group, version, data.kind)]);
     add(group, version, `${data.kind}List`);

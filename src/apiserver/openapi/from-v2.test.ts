@@ -5,7 +5,7 @@ const json = 'application/json';
 const ref = (name: string) => ({ $ref: `#/definitions/${name}` });
 const ref3 = (name: string) => ({ $ref: `#/components/schemas/${name}` });
 
-test('operations have bodies and answers by media type, parameters schemas', () => {
+test('converts bodies and responses to media types, and parameters to schemas', () => {
   const group = { group: 'g', version: 'v1', kind: 'Thing' };
   const { paths } = openApi3Of({
     swagger: '2.0',
@@ -46,7 +46,7 @@ test('operations have bodies and answers by media type, parameters schemas', () 
   });
 });
 
-test('definitions are schemas, in which references stand alone', () => {
+test('converts definitions to schemas whose references have no siblings', () => {
   const { components } = openApi3Of({
     paths: {},
     definitions: {
@@ -78,6 +78,6 @@ test('definitions are schemas, in which references stand alone', () => {
   });
 });
 
-test('what is no document is refused', () => {
+test('rejects a value that is not a document', () => {
   expect(() => openApi3Of([])).toThrow(TypeError);
 });

@@ -74,7 +74,7 @@ const securityScheme = template(
   }),
 );
 
-/** Throws TypeError for what is no document. */
+/** Throws TypeError if `v2` is not a document. */
 export function openApi3Of(v2: unknown): Json {
   const document = mapObjects(v2, withV3Reference);
   if (!isJsonObject(document)) throw new TypeError('not an OpenAPI v2 document');

@@ -1,11 +1,8 @@
 import type { ProtoWriter } from '../../schema/protobuf-wire.ts';
 
-/**
- * What the messages of gnostic have in common (https://github.com/google/gnostic-models): they are written from tables
- * of their fields.
- */
+/** Table-driven protobuf writers shared by the gnostic messages (https://github.com/google/gnostic-models). */
 
-/** Writes one field of a message. The writer goes backwards, so that what repeats is written from its end. */
+/** Writes one field of a message. The writer works backwards, so repeated fields are written in reverse. */
 export type Write = (writer: ProtoWriter, tag: number, value: unknown) => void;
 
 export interface Message {
@@ -19,7 +16,7 @@ export const text: Write = (writer, tag, value) => {
 
 export const flag: Write = (writer, tag, value) => writer.varint(tag, value === true ? 1 : 0);
 
-/** A field that is a message around `write`. */
+/** An embedded message whose body `write` produces. */
 const inside =
   (write: (writer: ProtoWriter, value: unknown) => void): Write =>
   (writer, tag, value) => {
@@ -31,7 +28,7 @@ const inside =
 /** A message with one field. */
 export const wrapped = (inner: number, write: Write): Write => inside((writer, value) => write(writer, inner, value));
 
-/** An Any: YAML, and JSON is YAML. */
+/** A gnostic Any holds YAML, of which JSON is a subset. */
 export const any = inside((writer, value) => writer.string(2, `${JSON.stringify(value)}\n`));
 
 export const each =
@@ -43,12 +40,12 @@ export const each =
 
 export const entry = (write: Write) =>
   inside((writer, value) => {
-    const [name, content] = value as readonly [string, unknown]; // made by `entries` alone
+    const [name, content] = value as readonly [string, unknown]; // only `entries` produces these
     write(writer, 2, content);
     writer.string(1, name);
   });
 
-/** A map is a list of names with their values. */
+/** A map is encoded as repeated name-value pairs. */
 export const named = (write: Write): Write => {
   const one = entry(write);
   return (writer, tag, value) => {
@@ -56,7 +53,7 @@ export const named = (write: Write): Write => {
   };
 };
 
-/** The entries of a JSON object, the last one first. */
+/** The entries of a JSON object, in reverse. */
 export function entries(value: unknown): [string, unknown][] {
   if (typeof value !== 'object' || value === null) throw new TypeError(`not an object: ${JSON.stringify(value)}`);
   return Object.entries(value).reverse();
@@ -65,8 +62,8 @@ export function entries(value: unknown): [string, unknown][] {
 const extension = entry(any);
 
 /**
- * A message of named fields; what begins with "x-" goes to `extensions`. Documents of extension servers have fields
- * that ours have not: those are left out.
+ * A message with named fields. Keys that start with "x-" go to `extensions`. Unknown fields, which documents of
+ * extension servers may have, are dropped.
  */
 export const message = (fields: Message, extensions: number): Write =>
   inside((writer, value) => {

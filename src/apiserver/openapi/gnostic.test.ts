@@ -5,7 +5,7 @@ import { OpenApiDocuments } from './documents.ts';
 import { encodeGnostic } from './gnostic.ts';
 import { inSlices } from './slices.ts';
 
-/** The fields of a message by tag; bytes as they are, numbers as they are. */
+/** The raw fields of a message by tag. */
 function fields(message: Buffer): Map<number, (Buffer | number)[]> {
   const found = new Map<number, (Buffer | number)[]>();
   const reader = new ProtoReader(message);
@@ -18,7 +18,7 @@ function fields(message: Buffer): Map<number, (Buffer | number)[]> {
 
 const isBytes = (value: Buffer | number): value is Buffer => value instanceof Buffer;
 
-/** What is at the end of a path of tags; each step takes the first field of its tag. */
+/** Follows a path of tags, taking the first field of each. */
 function at(message: Buffer, ...path: number[]): Buffer | number | undefined {
   let value: Buffer | number | undefined = message;
   for (const tag of path) value = value instanceof Buffer ? fields(value).get(tag)?.[0] : undefined;
@@ -34,7 +34,7 @@ function entry(map: unknown, tag: number, name: string): Buffer {
   return value;
 }
 
-test('the numbers are those of gnostic', async () => {
+test("uses gnostic's field numbers", async () => {
   const message = await inSlices(
     encodeGnostic({
       swagger: '2.0',
@@ -98,7 +98,7 @@ test('the numbers are those of gnostic', async () => {
   expect(text(message, 12, 1, 1)).toBe('BearerToken');
 });
 
-test('the whole document has a field for everything it says', async () => {
+test('encodes every definition and path of the full document', async () => {
   const documents = new OpenApiDocuments(builtInResources());
   const { definitions, paths } = JSON.parse((await documents.v2()).bytes.toString());
   const { bytes } = await documents.v2Protobuf();
@@ -108,7 +108,7 @@ test('the whole document has a field for everything it says', async () => {
   expect(names(at(bytes, 8), 2)).toEqual(Object.keys(paths));
 });
 
-test('documents are made once, and while they are made others have their turn', async () => {
+test('builds a document once and yields to the event loop meanwhile', async () => {
   const documents = new OpenApiDocuments(builtInResources());
   const order: string[] = [];
   const made = documents.v2Protobuf().then((document) => {
@@ -120,7 +120,7 @@ test('documents are made once, and while they are made others have their turn', 
   expect(order).toEqual(['other', 'document']);
 });
 
-test('what gnostic has no field for is left out, what is of another type refused', async () => {
+test('drops unknown fields and rejects wrong types', async () => {
   const bytes = (definition: object) => inSlices(encodeGnostic({ definitions: { A: definition } }));
   expect(await bytes({ oneOf: [] })).toEqual(await bytes({}));
   await expect(bytes({ format: 1 })).rejects.toThrow('not a string: 1');

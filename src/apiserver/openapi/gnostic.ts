@@ -15,11 +15,11 @@ import {
 import type { Json } from './json.ts';
 
 /**
- * An OpenAPI v2 document in protobuf, as kubectl asks for it: the message openapi.v2.Document of
- * https://github.com/google/gnostic-models. The tables below are its messages with the fields that our documents use.
+ * Encodes OpenAPI v2 in protobuf for kubectl, as openapi.v2.Document of https://github.com/google/gnostic-models. The
+ * tables list only the fields that our documents use.
  */
 
-/** Schemas hold schemas. */
+/** Indirection, because schemas are recursive. */
 const schema: Write = (writer, tag, value) => writeSchema(writer, tag, value);
 const writeSchema = message(
   {
@@ -56,7 +56,7 @@ const parameter: Write = (writer, tag, value) => {
   if (!write) throw new TypeError(`no such parameters: ${where}`);
   write(writer, tag, value);
 };
-/** Among the shared ones none is a reference, and there is no word between for what is none. */
+/** Shared parameters are never references, so they lack the parameter-or-reference wrapper. */
 const shared: Record<string, Write> = {
   body: wrapped(1, body),
   query: wrapped(2, wrapped(3, inQuery)),
@@ -103,14 +103,14 @@ const document: Message = {
   security: [12, each(wrapped(1, named(wrapped(1, each(text)))))],
   securityDefinitions: [13, wrapped(1, named(wrapped(2, apiKey)))],
 };
-/** The two long parts of a document, each a map. */
+/** The large top-level maps of a document. */
 const parts: Record<string, readonly [tag: number, inner: number, write: Write]> = {
   paths: [8, 2, entry(pathItem)],
   definitions: [9, 1, entry(schema)],
   parameters: [10, 1, entry(sharedParameter)],
 };
 
-/** Encodes a document, and gives way after each definition and each path: it takes many milliseconds. */
+/** Yields after each definition and path, because encoding is slow. */
 export function* encodeGnostic(value: Json): Generator<void, Buffer> {
   const writer = new ProtoWriter(1 << 20);
   for (const [name, content] of entries(value)) {

@@ -4,11 +4,11 @@ import { any, each, entries, entry, flag, message, named, text, type Write, wrap
 import type { Json } from './json.ts';
 
 /**
- * An OpenAPI v3 document in protobuf, as client-go asks for it: the message openapi.v3.Document of
- * https://github.com/google/gnostic-models. The tables below are its messages with the fields that our documents use.
+ * Encodes OpenAPI v3 in protobuf for client-go, as openapi.v3.Document of https://github.com/google/gnostic-models. The
+ * tables list only the fields that our documents use.
  */
 
-/** A default is a number, a flag or a text; of an object there is nothing but that there is one. */
+/** A default is a number, boolean or string. An object default is encoded as an empty message. */
 const defaultValue: Write = (writer, tag, value) => {
   const end = writer.length;
   if (isJsonNumber(value)) writer.double(1, Number(value));
@@ -19,7 +19,7 @@ const defaultValue: Write = (writer, tag, value) => {
 
 const reference = message({ $ref: [1, text] }, 4);
 
-/** Either the thing itself (1) or a reference to it (2). */
+/** A oneof of the value (field 1) and a reference (field 2). */
 const orReference = (write: Write): Write => {
   const itself = wrapped(1, write);
   const referred = wrapped(2, reference);
@@ -29,7 +29,7 @@ const orReference = (write: Write): Write => {
   };
 };
 
-/** Schemas hold schemas. */
+/** Indirection, because schemas are recursive. */
 const schema: Write = (writer, tag, value) => schemaOrReference(writer, tag, value);
 const schemaOrReference = orReference(
   message(
@@ -92,7 +92,7 @@ const path = entry(pathItem);
 const component = entry(schema);
 const security = wrapped(1, named(securityScheme));
 
-/** Encodes a document, and gives way after each path and each schema: it takes many milliseconds. */
+/** Yields after each path and schema, because encoding is slow. */
 export function* encodeGnostic3(value: Json): Generator<void, Buffer> {
   const writer = new ProtoWriter(1 << 18);
   const { components = {}, paths = {} } = value;

@@ -5,7 +5,7 @@ const ref = (name: string) => ({ $ref: `#/definitions/${name}` });
 const part = (more: Partial<SwaggerPart>): SwaggerPart => ({ paths: {}, definitions: {}, parameters: {}, ...more });
 
 describe('partBelow', () => {
-  it('keeps paths of a prefix with what they need, and what nothing ever needed', () => {
+  it('keeps the paths under a prefix, their definitions, and unreferenced definitions', () => {
     const document = {
       swagger: '2.0',
       paths: { '/apis/a/v1/': { get: { schema: ref('A') } }, '/apis/b/v1/': { get: { schema: ref('B') } } },
@@ -18,7 +18,7 @@ describe('partBelow', () => {
     });
   });
 
-  it.each([null, 1, [], { paths: 1 }, { paths: {}, definitions: [] }])('refuses %j', (document) => {
+  it.each([null, 1, [], { paths: 1 }, { paths: {}, definitions: [] }])('rejects %j', (document) => {
     expect(() => partBelow(document, '/')).toThrow(TypeError);
   });
 });
@@ -30,7 +30,7 @@ describe('merged', () => {
     parameters: { p: { type: 'string' } },
   });
 
-  it('renames what has a taken name and is another, wherever it is referred to', () => {
+  it('renames conflicting definitions and parameters, and their references', () => {
     const other = part({
       paths: { '/a': 2, '/m': { schema: ref('Meta'), parameters: [{ $ref: '#/parameters/p' }] } },
       definitions: { Meta: { type: 'string' }, List: { items: ref('Meta') } },
@@ -55,7 +55,7 @@ describe('merged', () => {
     expect(all.parameters).toEqual({ p: { type: 'string' }, p_v2: { type: 'integer' } });
   });
 
-  it('holds definitions to be the same that differ in words and in their kinds, which add up', () => {
+  it('merges definitions that differ only in descriptions and kinds', () => {
     const kind = (group: string) => ({ group, version: 'v1', kind: 'Meta' });
     const kinds = 'x-kubernetes-group-version-kind';
     const [mine, theirs] = ['b', 'a'].map((group) =>
@@ -71,7 +71,7 @@ describe('merged', () => {
     });
   });
 
-  it('takes nothing of a document without a new path, and is not led astray by names that every object has', () => {
+  it('ignores a document without new paths, and handles a definition named __proto__', () => {
     expect(merged(own, [part({ paths: { '/a': 2 }, definitions: { New: {} } })]).definitions).toEqual(own.definitions);
     const odd: SwaggerPart = part({
       paths: JSON.parse('{"/o":1}'),

@@ -27,8 +27,8 @@ function referencesIn(value: unknown): ReadonlySet<unknown> {
 }
 
 /**
- * A document without the paths outside `prefix`, and without the definitions that only those paths refer to.
- * Throws TypeError for what is no such document.
+ * Drops the paths outside `prefix` and the definitions that only they reference. Throws TypeError for a malformed
+ * document.
  */
 export function partBelow(document: unknown, prefix: string): SwaggerPart {
   const { paths, definitions, parameters } = object(document);
@@ -59,15 +59,15 @@ const sectionOf = (pool: Pool, prefix: string): Json =>
   );
 
 /**
- * What makes a definition the one it is. This server's descriptions are in its own words, so comparing them would
- * put every built-in type into the document twice. A property named "description" is an object, and stays.
+ * A definition without kinds and descriptions, for comparison. Skiff's descriptions differ from Kubernetes', so
+ * comparing them would duplicate every built-in type. A property named "description" is an object, and is kept.
  */
 const structureOf = (definition: unknown): unknown =>
   mapObjects({ ...object(definition), [KINDS]: undefined }, (one) =>
     typeof one.description === 'string' ? { ...one, description: undefined } : one,
   );
 
-/** The first of REF, REF_v2, REF_v3... that holds the same already, or that neither document uses otherwise. */
+/** The first of REF, REF_v2, REF_v3... that holds an equal value or is unused in both documents. */
 function slotFor(ref: string, incoming: Pool, pool: Pool): string {
   const identity = ref.startsWith('#/definitions/') ? structureOf : (parameter: unknown) => parameter;
   for (let slot = ref, n = 2; ; slot = `${ref}_v${n++}`) {
@@ -80,7 +80,7 @@ function slotFor(ref: string, incoming: Pool, pool: Pool): string {
   }
 }
 
-/** A definition that two documents share is of the kinds of both. */
+/** A shared definition gets the group-version-kinds of both documents. */
 function withKindsOf(definition: Json, other: Json): Json {
   const byKey = ({ [KINDS]: kinds }: Json) =>
     (Array.isArray(kinds) ? kinds : [])
@@ -92,7 +92,7 @@ function withKindsOf(definition: Json, other: Json): Json {
     : definition;
 }
 
-/** The first part with everything in the others. An earlier part keeps its paths and names. */
+/** Merges `others` into `first`. Earlier parts keep their paths and names. */
 export function merged(first: SwaggerPart, others: readonly SwaggerPart[]): SwaggerPart {
   const paths = new Map(Object.entries(first.paths));
   const pool = poolOf(first);

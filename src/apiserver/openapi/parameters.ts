@@ -1,6 +1,6 @@
 import type { Json } from './json.ts';
 
-/** A parameter of an operation. One that stands in the path is required. */
+/** A parameter of an operation. Path parameters are required. */
 export interface Parameter {
   readonly name: string;
   readonly type: 'string' | 'integer' | 'boolean';
@@ -34,7 +34,7 @@ const selectRows: readonly Row[] = [
   ['shardSelector', 'string', 'Return only objects in these shards, if the server supports sharding.'],
   ['timeoutSeconds', 'integer', 'Timeout of the call in seconds, whether or not events arrive.'],
 ];
-/** Of reads of one custom resource. */
+/** For a get of a custom resource. */
 export const readParameters: readonly Parameter[] = selectRows
   .filter(([name]) => name === 'resourceVersion')
   .map(query);
@@ -90,7 +90,7 @@ const streams = (verb: string): readonly Row[] => [
   ['stdout', 'boolean', 'Stream standard output.'],
 ];
 
-/** What each subresource that is a connection takes, by its kind of options. */
+/** The parameters of CONNECT subresources, by options kind. */
 export const connections: Readonly<Record<string, readonly Parameter[]>> = Object.fromEntries(
   Object.entries<readonly Row[]>({
     PodExecOptions: [
@@ -119,7 +119,6 @@ const logRows: readonly Row[] = [
 ];
 export const logParameters: readonly Parameter[] = logRows.map(query);
 
-/** A parameter in the words of a version of OpenAPI. */
 export function parameterJson(version: 2 | 3, { name, type, in: place, description }: Parameter): Json {
   const required = place === 'path' && { required: true };
   return version === 2

@@ -35,7 +35,7 @@ const patches = [
 const customPatches = patches.filter((type) => !type.includes('strategic'));
 
 const connectMethods = ['get', 'put', 'post', 'delete', 'options', 'head', 'patch'];
-/** Connections that are no proxies take these. */
+/** Methods of CONNECT subresources other than proxy. */
 const streamMethods = ['get', 'post'];
 
 type Operated = Verb | 'watchlist' | 'connect';
@@ -58,7 +58,7 @@ const operationNames: Partial<Record<Operated, string>> = {
   get: 'read',
   watchlist: 'watch',
 };
-/** Codes of success other than 200 alone. */
+/** Success codes, if there are more than 200. */
 const successes: Partial<Record<Operated, readonly number[]>> = {
   create: [200, 201, 202],
   update: [200, 201],
@@ -69,22 +69,22 @@ const descriptions: Readonly<Record<number, string>> = { 200: 'OK', 201: 'Create
 
 const title = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
-/** The words of a group's name as tags and operations have them: "rbac", "authorization". */
+/** Splits a group name for tags and operation IDs: "rbac", "authorization". */
 const groupWords = (group: string): readonly string[] =>
   group === '' ? ['core'] : group.replace(/\.k8s\.io$/, '').split('.');
 const camel = (words: readonly string[]): string => words.map((word, i) => (i === 0 ? word : title(word))).join('');
 
-/** What an operation is, apart from what follows from its verb. */
+/** The parts of an operation that do not follow from its verb. */
 interface Operation {
   readonly verb: Operated;
   readonly kind: GroupVersionKind;
   readonly answer: Json;
   readonly parameters: readonly Parameter[];
   readonly body?: Json;
-  /** Of a subresource: "Scale". */
+  /** The subresource, such as "Scale". */
   readonly sub?: string;
   readonly allNamespaces?: boolean;
-  /** Of a connection: "get". */
+  /** The HTTP method of a CONNECT subresource, such as "get". */
   readonly method?: string;
 }
 
@@ -104,7 +104,7 @@ export class Paths {
     return sortedByName(Object.entries(this.#paths));
   }
 
-  /** What version 2 has as `parameters`: those that operations refer to. */
+  /** The top-level `parameters` of v2, which operations reference. */
   shared(): Json {
     return this.#shared.all();
   }
@@ -128,7 +128,7 @@ export class Paths {
     if (has('deletecollection')) {
       const body = this.#deleteOptions();
       const answer = this.#definitions.reference(model.type('meta/v1.Status'));
-      // Of custom resources Kubernetes describes what is selected, not how it is deleted.
+      // For custom resources, Kubernetes lists only the selection parameters.
       const how = custom ? { parameters: listParameters } : { parameters: collectionParameters, body };
       collection.push(['delete', { verb: 'deletecollection', kind, answer, ...how }]);
     }
@@ -145,7 +145,7 @@ export class Paths {
     }
     this.#put(resource, `${base}/{name}`, named, item);
     if (has('watch') && !custom) {
-      // The road of old: the path says that it is a watch.
+      // The deprecated /watch/ paths.
       const answer = this.#definitions.reference(model.type('meta/v1.WatchEvent'));
       const watch = (verb: 'watch' | 'watchlist', allNamespaces = false): [string, Operation][] => [
         ['get', { verb, kind, answer, parameters: listParameters, allNamespaces }],
@@ -158,7 +158,7 @@ export class Paths {
     for (const [name, sub] of Object.entries(data.subresources ?? {})) this.#subresource(resource, base, name, sub);
   }
 
-  /** A path that answers the same whatever the group: discovery, the version. */
+  /** Adds a non-resource path, such as discovery or /version. */
   addPlain(
     path: string,
     tag: string,
@@ -179,7 +179,7 @@ export class Paths {
     };
   }
 
-  /** "/apis/apps/": what a group is, and "/apis/apps/v1/": what is in a version of it. */
+  /** Adds group discovery, such as "/apis/apps/". */
   addGroup(group: string): void {
     const words = groupWords(group);
     const answer = this.#definitions.reference(model.type('meta/v1.APIGroup'));
@@ -261,7 +261,7 @@ export class Paths {
     return this.#definitions.customList(resource);
   }
 
-  /** Parameters that all operations have are the path's. */
+  /** Parameters common to all operations go on the path item. */
   #put(
     resource: ServedResource,
     path: string,

@@ -8,7 +8,7 @@ export type AddPaths = (paths: Paths, definitions: Definitions) => void;
 const text: Json = { type: 'string' };
 const json = ['application/json'];
 
-/** What the server has besides resources, by the path that v3's index names the document by. */
+/** Non-resource paths, by their key in the v3 index. */
 export const plainPaths: Readonly<Record<string, AddPaths>> = {
   '.well-known/openid-configuration': (paths) =>
     paths.addPlain(
@@ -57,7 +57,7 @@ export const plainPaths: Readonly<Record<string, AddPaths>> = {
     ),
 };
 
-/** version.Info: nothing but texts; the server always has the required ones. */
+/** The schema of version.Info, whose fields are all strings. */
 function versionInfo(version: 2 | 3): Json {
   const zero = version === 3 && { default: '' };
   const required = {

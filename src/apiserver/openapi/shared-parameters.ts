@@ -1,11 +1,11 @@
 import { type Json, sortedByName } from './json.ts';
 
-/** Old kubectl look for these two in each operation itself. */
+/** Old kubectl versions look for these inline in each operation. */
 const inPlace: ReadonlySet<unknown> = new Set(['fieldValidation', 'dryRun']);
 
 /**
- * The parameters of an OpenAPI v2 document that are written down once and referred to, which makes it a third smaller:
- * all but those that are of one kind only.
+ * Deduplicates the parameters of a v2 document into references, which makes it a third smaller. Kind-specific
+ * parameters stay inline.
  */
 export class SharedParameters {
   readonly #byJson = new Map<string, string>();
@@ -26,7 +26,7 @@ export class SharedParameters {
     return { $ref: `#/parameters/${key}` };
   }
 
-  /** By name, sorted. */
+  /** Sorted by name. */
   all(): Json {
     return sortedByName(this.#byName);
   }
@@ -38,7 +38,7 @@ const isGeneric = (schema: unknown): boolean =>
   '$ref' in schema &&
   String(schema.$ref).startsWith('#/definitions/io.k8s.apimachinery');
 
-/** Eight characters out of FNV-1's 64 bits. */
+/** Eight characters of the 64-bit FNV-1 hash. */
 function hash(text: string): string {
   let value = 0xcbf29ce484222325n;
   for (const byte of Buffer.from(text)) value = BigInt.asUintN(64, value * 0x100000001b3n) ^ BigInt(byte);

@@ -1,9 +1,9 @@
 import { setImmediate } from 'node:timers/promises';
 
-/** Long enough that giving way costs little, short enough that nobody waits. */
+/** Balances the cost of yielding against the latency of other requests. */
 const SLICE_MS = 5;
 
-/** Runs long work to its end a slice at a time, so that the other requests go on in between. */
+/** Runs long work in time slices, yielding to the event loop between them. */
 export async function inSlices<T>(work: Generator<void, T>): Promise<T> {
   let until = performance.now() + SLICE_MS;
   for (;;) {

@@ -41,11 +41,11 @@ const attachment = (source: Body): Body =>
 const subdomain =
   "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must start and end with an alphanumeric character (e.g. 'example.com', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')";
 
-// Rules and their order are those of v1.36's pkg/apis/GROUP/validation.
-describe('what is wrong with new objects is told in order', () => {
+// The rules and their order match v1.36's pkg/apis/GROUP/validation.
+describe('create validation reports errors in order', () => {
   test.each<readonly [string, Body, readonly string[]]>([
     [
-      'a volume without a driver in an attachment',
+      'an attachment whose volume has no driver',
       attachment({ inlineVolumeSpec: { capacity: { storage: '1' } } }),
       [
         'spec.source.inlineVolumeSpec.capacity: Forbidden: may not be specified in the context of inline volumes',
@@ -55,7 +55,7 @@ describe('what is wrong with new objects is told in order', () => {
       ],
     ],
     [
-      'a request that somebody else signed, with usages twice',
+      'a CSR signed with another key, with duplicate usages',
       request({ request: stolen(), usages: ['x', 'any', 'x'], signerName: 'kubernetes.io/legacy-unknown' }),
       [
         expect.stringMatching(/^spec.request: Invalid value: ".*": x509: ECDSA verification failure$/),
@@ -65,7 +65,7 @@ describe('what is wrong with new objects is told in order', () => {
         'spec.signerName: Invalid value: "kubernetes.io/legacy-unknown": the legacy signerName is not allowed via this API version',
       ],
     ],
-    ['a good request', request({}), []],
+    ['a valid CSR', request({}), []],
     [
       'a priority level',
       object('flowcontrol.apiserver.k8s.io/v1', 'PriorityLevelConfiguration', 'a', {
@@ -109,7 +109,7 @@ describe('what is wrong with new objects is told in order', () => {
       [],
     ],
     [
-      'a slice with an empty list beside another',
+      'a ResourceSlice with both devices and sharedCounters empty',
       object('resource.k8s.io/v1', 'ResourceSlice', 'a', {
         spec: {
           driver: 'a.io',
@@ -138,7 +138,7 @@ describe('what is wrong with new objects is told in order', () => {
       ],
     ],
     [
-      'a definition whose schema has empty lists and maps',
+      'a CRD whose schema has empty lists and maps',
       object('apiextensions.k8s.io/v1', 'CustomResourceDefinition', 'things.a.io', {
         spec: {
           group: 'a.io',
@@ -165,7 +165,7 @@ describe('what is wrong with new objects is told in order', () => {
       ],
     ],
     [
-      'a template',
+      'a ResourceClaimTemplate with forbidden metadata',
       object('resource.k8s.io/v1', 'ResourceClaimTemplate', 'a', {
         spec: { metadata: { finalizers: [], name: 'x', uid: 'u' }, spec: {} },
       }),
@@ -178,7 +178,7 @@ describe('what is wrong with new objects is told in order', () => {
   ])('%s', async (_, body, expected) => expect(told(await createAsync(served(body), body))).toEqual(expected));
 });
 
-describe('what an update may not do', () => {
+describe('update validation', () => {
   const level = (spec: Body) =>
     object('flowcontrol.apiserver.k8s.io/v1', 'PriorityLevelConfiguration', 'exempt', { spec });
   const schema = (matchingPrecedence: number) =>
@@ -188,7 +188,7 @@ describe('what an update may not do', () => {
 
   test.each<readonly [string, Body, Body, readonly string[]]>([
     [
-      'an attachment is of one volume to one node',
+      "an attachment's volume and node are immutable",
       attachment({ persistentVolumeName: 'a' }),
       attachment({ persistentVolumeName: 'B' }),
       [
@@ -197,19 +197,19 @@ describe('what an update may not do', () => {
       ],
     ],
     [
-      'a class keeps its parameters',
+      "a class's parameters are immutable",
       object('storage.k8s.io/v1', 'StorageClass', 'a', { provisioner: 'a.io', parameters: { a: 'b' } }),
       object('storage.k8s.io/v1', 'StorageClass', 'a', { provisioner: 'a.io', parameters: {} }),
       ['parameters: Invalid value: {}: field is immutable'],
     ],
     [
-      'the exempt level may lend what it likes',
+      'the exempt level may change what it lends',
       level({ type: 'Exempt' }),
       level({ type: 'Exempt', exempt: { lendablePercent: 50 } }),
       [],
     ],
     [
-      'flow schemas that every cluster has are as they are',
+      'mandatory FlowSchemas cannot be changed',
       schema(1),
       schema(2),
       [
@@ -222,8 +222,8 @@ describe('what an update may not do', () => {
   });
 });
 
-describe('statuses', () => {
-  test('of API services have conditions that are true, false or unknown', async () => {
+describe('status updates', () => {
+  test('APIService conditions must be True, False or Unknown', async () => {
     const spec = { group: 'a.io', version: 'v1', groupPriorityMinimum: 1, versionPriority: 1 };
     const body = object('apiregistration.k8s.io/v1', 'APIService', 'v1.a.io', { spec });
     const resource = served(body);
@@ -234,7 +234,7 @@ describe('statuses', () => {
     ]);
   });
 
-  test('of claims forget devices that are freed, and say nothing of others that there are none', async () => {
+  test('ResourceClaim status drops freed devices and rejects unallocated ones', async () => {
     const body = object('resource.k8s.io/v1', 'ResourceClaim', 'a', {
       spec: { devices: { requests: [{ name: 'r', exactly: { deviceClassName: 'c' } }] } },
     });

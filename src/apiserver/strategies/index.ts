@@ -46,7 +46,7 @@ import {
 } from './storage/storage.ts';
 import { storageVersionMigration } from './storagemigration/storage-version-migration.ts';
 
-/** What each kind does beyond its shape, by resource. */
+/** Strategies by resource name. */
 export const strategies: Strategies = {
   componentstatuses: componentStatus,
   configmaps: configMap,

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { apiVersionOf, type KubeObject, type Mutable } from '../../api/resource.ts';
 import { context, create, createAsync, now, resourceOf, table } from './testing.ts';
 
-/** Recorded answers of a Kubernetes v1.36 API server. */
+/** Recorded responses of a Kubernetes v1.36 API server. */
 const folder = '../shared/parity';
 const recorded = existsSync(folder);
 
@@ -23,43 +23,40 @@ interface Cause {
 const casesOf = (file: string): readonly Case[] =>
   recorded ? JSON.parse(readFileSync(`${folder}/${file}.json`, 'utf8')).cases : [];
 
-/** Kinds whose complaints need to see the version a request was made in. */
+/** Kinds whose errors depend on the request's version. */
 const beyond = new Set([
   'Event',
-  // Refused by admission before anybody validates it.
+  // Rejected by admission before validation.
   'Pod',
 ]);
 
-/** Complaints about metadata are the registry's. */
+/** The registry reports metadata errors. */
 const ofKind = ({ field }: { field: string }): boolean => !/^metadata\.(?!taints)/.test(field);
 
-describe.skipIf(!recorded)(
-  'wrong objects are refused in the recorded words (skipped where ../shared is absent)',
-  () => {
-    for (const { id, steps } of casesOf('golden')) {
-      const [step] = steps;
-      const resource = resourceOf(step?.body);
-      if (!step?.expect || !resource || beyond.has(resource.data.kind)) continue;
-      const causes = step.expect.body.details?.causes ?? [];
-      test(id, async () => {
-        const { found } = await createAsync(resource, step.body);
-        const lines = found.map(({ field, body }) => `${field}: ${body}`);
-        expect(lines.filter((line) => !line.startsWith('metadata.name')).sort()).toEqual(
-          causes
-            .filter(ofKind)
-            .map(({ field, message }) => `${field}: ${message}`)
-            .sort(),
-        );
-      });
-    }
-  },
-);
+describe.skipIf(!recorded)('invalid objects get the recorded errors (skipped where ../shared is absent)', () => {
+  for (const { id, steps } of casesOf('golden')) {
+    const [step] = steps;
+    const resource = resourceOf(step?.body);
+    if (!step?.expect || !resource || beyond.has(resource.data.kind)) continue;
+    const causes = step.expect.body.details?.causes ?? [];
+    test(id, async () => {
+      const { found } = await createAsync(resource, step.body);
+      const lines = found.map(({ field, body }) => `${field}: ${body}`);
+      expect(lines.filter((line) => !line.startsWith('metadata.name')).sort()).toEqual(
+        causes
+          .filter(ofKind)
+          .map(({ field, message }) => `${field}: ${message}`)
+          .sort(),
+      );
+    });
+  }
+});
 
-/** How recordings name the namespace that a replay makes. */
+/** The placeholder for the namespace in recordings. */
 const NAMESPACE = ['$', '{ns}'].join('');
 const marks = new Set(['uid', 'resourceVersion', 'creationTimestamp']);
 
-/** Ids, times and what other parts of the server give, left out of both sides. */
+/** Removes IDs, times and fields set by other parts of the server. */
 function comparable(value: unknown, key = ''): unknown {
   if (marks.has(key) || key === 'finalizers') return undefined;
   if (typeof value === 'string')
@@ -70,7 +67,7 @@ function comparable(value: unknown, key = ''): unknown {
   return Object.fromEntries(entries.filter(([, v]) => v !== undefined).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-/** Addresses, tokens and requesters come from elsewhere. */
+/** Kinds that get addresses, tokens or requesters from other parts of the server. */
 const elsewhere = new Set(['Service', 'Pod', 'Namespace', 'CertificateSigningRequest', 'PersistentVolume']);
 
 describe.skipIf(!recorded)('objects get the recorded defaults (skipped where ../shared is absent)', () => {
@@ -118,7 +115,7 @@ test('every table has a cell for each of its columns', () => {
   expect(short).toEqual(['ipaddresses: 3']);
 });
 
-test('an update that changes nothing of the spec does not count, one that does counts once', () => {
+test('only an update that changes the spec increments the generation', () => {
   const deployments = table.find('apps', 'v1', 'deployments');
   if (!deployments) throw new Error('the table has no deployments');
   const body = {

@@ -6,10 +6,10 @@ import { table } from './testing.ts';
 
 const NOW = Date.parse('2026-06-01T12:00:00Z');
 
-/** A time before the one at which tables are printed. */
+/** A timestamp relative to the time at which tables are printed. */
 export const ago = (seconds: number): string => formatTime(NOW - seconds * 1000);
 
-/** What a table shows of an object under some of its columns, as people write tables: "Ready | Status", "0/1 | Pending". */
+/** An object's table cells for some columns: "Ready | Status" gives "0/1 | Pending". */
 export function printed(resource: string, columns: string, fields: object): string {
   const served = [...table.all()].find(
     (one) => groupResourceName({ group: one.group, resource: one.data.resource }) === resource,
@@ -29,7 +29,7 @@ export function printed(resource: string, columns: string, fields: object): stri
     .join(' | ');
 }
 
-/** What tables of a kind show of its states: by name, an object's fields and the cells under `columns`. */
+/** Tests a kind's table. `states` maps a title to an object's fields and its expected cells for `columns`. */
 export function shows(
   resource: string,
   columns: string,

@@ -32,20 +32,20 @@ const NO_MATCH = '`selector` does not match template `labels`';
 const ROLLBACK = 'deprecated.deployment.rollback.to';
 const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'a' };
 
-// Rules and their order are those of v1.36's pkg/apis/GROUP/validation and of the strategies that call them.
+// The rules and their order match v1.36's pkg/apis/GROUP/validation and the strategies that call them.
 test.each<readonly [string, Body, readonly string[]]>([
   [
-    'labels of pods are shown in order',
+    'pod labels are reported in sorted order',
     deployment({ selector: one, template: pods({ z: '1', b: '2' }) }),
     [`spec.template.metadata.labels: Invalid value: {"b":"2","z":"1"}: ${NO_MATCH}`],
   ],
   [
-    'labels that are given, but none',
+    'an explicitly empty label map',
     deployment({ selector: one, template: pods({}) }),
     [`spec.template.metadata.labels: Invalid value: {}: ${NO_MATCH}`],
   ],
   [
-    'a revision to go back to that cannot be',
+    'an invalid rollback revision',
     deployment({ selector: one, template: pods({ a: '1' }) }, { annotations: { [ROLLBACK]: '-1' } }),
     ['spec.rollback.version: Invalid value: -1: must be greater than or equal to 0'],
   ],
@@ -61,7 +61,7 @@ test.each<readonly [string, Body, readonly string[]]>([
   ],
   ['no rules', ingress({}), ['spec: Invalid value: null: either `defaultBackend` or `rules` must be specified']],
   [
-    'ends of ranges of ports that do not begin',
+    'an endPort without a valid port',
     networkPolicy({ ingress: [{ ports: [{ port: '-', endPort: 0 }, { endPort: 5 }, { port: 9, endPort: 8 }] }] }),
     [
       'spec.ingress[0].ports[0].endPort: Invalid value: 0: may not be specified when `port` is non-numeric',
@@ -72,7 +72,7 @@ test.each<readonly [string, Body, readonly string[]]>([
     ],
   ],
   [
-    'exceptions of ranges, also with leading zeros',
+    'invalid ipBlock exceptions, including leading zeros',
     networkPolicy({
       egress: [{ to: [{ ipBlock: { cidr: '10.0.0.0/8', except: ['010.1.0.0/16', '10.0.0.0/8'] } }] }],
     }),
@@ -82,7 +82,7 @@ test.each<readonly [string, Body, readonly string[]]>([
     ],
   ],
   [
-    'policies of a Job with empty lists',
+    'Job policies with empty lists',
     job({
       podFailurePolicy: { rules: [{ action: 'FailJob', onExitCodes: { operator: 'In', values: [] } }] },
       successPolicy: { rules: [] },
@@ -98,12 +98,12 @@ test.each<readonly [string, Body, readonly string[]]>([
 test.each([
   ['deprecated.daemonset.template.generation', daemonSet, 'DaemonSet', ''],
   [ROLLBACK, deployment, 'Deployment', `failed to parse annotation[${ROLLBACK}]=x as int64: `],
-])('the annotation %s holds a number', (annotation, make, name, prefix) => {
+])('the annotation %s must be a number', (annotation, make, name, prefix) => {
   const body = make({ selector: one, template: pods({ a: '1' }) }, { annotations: { [annotation]: 'x' } });
   expect(() => create(served(body), body)).toThrow(`${name}: ${prefix}strconv.ParseInt: parsing "x": invalid syntax`);
 });
 
-describe('what an update may not change is told first', () => {
+describe('immutable field errors come first', () => {
   test.each<readonly [string, Body, Body, readonly string[]]>([
     [
       'a selector',
@@ -115,7 +115,7 @@ describe('what an update may not change is told first', () => {
       ],
     ],
     [
-      'who is in charge of a class',
+      "an IngressClass's controller",
       ingressClass({ controller: 'a.io/b' }),
       ingressClass({ controller: '' }),
       ['spec.controller: Invalid value: "": field is immutable', 'spec.controller: Required value'],
@@ -133,7 +133,7 @@ describe('autoscalers in two versions', () => {
     expect(create(served(body), body).object.metadata.annotations).toEqual({ a: 'b' });
   });
 
-  test('v1 shows the first target for CPU, and none of them in annotations', () => {
+  test('v1 shows the first CPU target and keeps CPU targets out of annotations', () => {
     const cpu = (averageUtilization: number) => ({
       type: 'Resource',
       resource: { name: 'cpu', target: { type: 'Utilization', averageUtilization } },
@@ -155,14 +155,14 @@ describe('warnings', () => {
     return resource.strategy.warnings?.(object, before)?.map((warning) => warning.split(': ')[0]);
   };
 
-  test('of a CronJob: its name before the size of its Jobs', () => {
+  test("a CronJob's name warning precedes its Job size warning", () => {
     const template = pods({}, { restartPolicy: 'Never' });
     const spec = { completionMode: 'Indexed', completions: 100_001, parallelism: 10_001, template };
     const body = cronJob({ schedule: '* * * * *', jobTemplate: { spec } }, { name: 'a.b' });
     expect(about(body)).toEqual(['metadata.name', 'spec.jobTemplate.spec']);
   });
 
-  test('of a DaemonSet: its pods, where they change', () => {
+  test('a DaemonSet warns about its template only when that changes', () => {
     const template = pods({ a: '1' }, { nodeSelector: { 'beta.kubernetes.io/os': 'linux' } });
     const old = daemonSet({ selector: one, template: pods({ a: '1' }) });
     const body = daemonSet({ selector: one, template });
@@ -170,7 +170,7 @@ describe('warnings', () => {
     expect(about(daemonSet({ selector: one, template, minReadySeconds: 5 }), body)).toEqual([]);
   });
 
-  test('of an Ingress: its class in an annotation, where it stands there alone', () => {
+  test('an Ingress warns about the class annotation unless ingressClassName is set', () => {
     const annotated = (spec: Body) => ingress(spec, { annotations: { 'kubernetes.io/ingress.class': 'c' } });
     expect(about(annotated({}))).toHaveLength(1);
     expect(about(annotated({ ingressClassName: 'c' }))).toEqual([]);

@@ -14,7 +14,7 @@ export function setRuleDefaults(rules: readonly Mutable<RuleWithOperations>[] | 
   for (const rule of rules ?? []) rule.scope ??= '*';
 }
 
-/** Of both kinds of webhooks. */
+/** For validating and mutating webhooks. */
 function setWebhookDefaults(webhook: Mutable<ValidatingWebhook>): void {
   webhook.failurePolicy ??= 'Fail';
   webhook.matchPolicy ??= 'Equivalent';

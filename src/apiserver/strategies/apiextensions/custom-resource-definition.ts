@@ -14,14 +14,14 @@ import {
 import { define } from '../shared/define.ts';
 import { updateSpec, updateStatus } from '../shared/spec-and-status.ts';
 
-/** Versions that objects may be stored in: that of now, and all of before until somebody has rewritten them. */
+/** Adds the storage version to status.storedVersions. Earlier ones stay until they are migrated. */
 function markStored({ spec, status }: Mutable<CustomResourceDefinition>): void {
   const stored = status.storedVersions ?? [];
   const current = (spec.versions ?? []).find(({ storage }) => storage)?.name;
   if (current !== undefined && !stored.includes(current)) status.storedVersions = [...stored, current];
 }
 
-/** Formats of the schemas that mean nothing, in the order of the schemas. */
+/** The unrecognised formats in the schemas, in order. */
 function unknownFormats({ spec }: CustomResourceDefinition): string[] {
   const versions = spec.versions ?? [];
   const [first] = versions;
@@ -57,7 +57,7 @@ export const customResourceDefinition = define<CustomResourceDefinition>({
   },
   prepareForCreate: (definition) => {
     definition.metadata.generation = 1;
-    // What is absent here is written as null.
+    // These fields serialize as null when empty.
     const none = null as unknown as [];
     definition.status = { conditions: none, acceptedNames: { plural: '', kind: '' }, storedVersions: none };
     markStored(definition);
@@ -76,7 +76,7 @@ export const customResourceDefinition = define<CustomResourceDefinition>({
   },
   subresources: {
     status: {
-      // Metadata is the status writers' too: who has emptied the resource takes the finalizer away.
+      // Status updates may change metadata, so that the finalizer can be removed once all objects are deleted.
       prepareForUpdate: updateStatus<CustomResourceDefinition>,
       validateUpdate: validateCustomResourceDefinitionStatus,
     },

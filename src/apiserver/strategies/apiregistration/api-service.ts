@@ -4,7 +4,7 @@ import { age } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { keepStatus, updateOnlyStatus } from '../shared/spec-and-status.ts';
 
-/** What this server serves itself is always there. */
+/** Local APIServices are always available. */
 const localAvailable = (now: number) => ({
   type: 'Available',
   status: 'True',

@@ -23,7 +23,7 @@ function updateDaemonSetStatus(daemonSet: Mutable<DaemonSet>, old: DaemonSet): v
 export const daemonSet = define<DaemonSet>({
   setDefaults: (daemonSet) => {
     const { spec } = daemonSet;
-    // Where there is no such annotation the field that it stands for is zero, and that is written: who writes owns it.
+    // Without the annotation, the legacy field is zero. Writing it makes the writer its field manager.
     setLegacyNumber(daemonSet, TEMPLATE_GENERATION, legacyNumber(daemonSet, TEMPLATE_GENERATION) ?? 0);
     setPodTemplateDefaults(spec.template);
     const { updateStrategy } = spec;

@@ -10,7 +10,7 @@ import { age, containersCells, selectorCell } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { incrementGeneration, keepStatus, updateStatus } from '../shared/spec-and-status.ts';
 
-/** An empty annotation asks for nothing, and goes. */
+/** An empty rollback annotation is removed. */
 function normalizeRollback(deployment: Mutable<Deployment>): void {
   const { metadata } = deployment;
   const text = metadata.annotations?.[ROLLBACK_TO];
@@ -53,7 +53,7 @@ export const deployment = define<Deployment>({
   prepareForUpdate: (deployment, old, context) => {
     keepStatus<Deployment>(deployment, old);
     dropDisabledTemplateFields(deployment.spec.template, old.spec.template, context);
-    // Annotations reach the ReplicaSets, so a change of them is work for the controller too.
+    // Annotations are copied to ReplicaSets, so changing them also increments the generation.
     const same = deepEqual(deployment.spec, old.spec) && deepEqual(annotations(deployment), annotations(old));
     if (!same) incrementGeneration<Deployment>(deployment, old);
   },

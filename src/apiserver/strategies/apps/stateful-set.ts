@@ -40,7 +40,7 @@ function setDefaults({ spec }: Mutable<StatefulSet>): void {
   spec.revisionHistoryLimit ??= 10;
 }
 
-/** `maxUnavailable` has its default where its gate is on; otherwise only those keep it that have it already. */
+/** `maxUnavailable` is defaulted if its feature gate is on. Otherwise it is dropped, unless the old object has it. */
 function dropDisabledFields(
   { spec }: Mutable<StatefulSet>,
   old: StatefulSet | undefined,

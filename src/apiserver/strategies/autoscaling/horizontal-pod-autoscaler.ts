@@ -18,9 +18,9 @@ import { age, UNKNOWN, UNSET } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { keepStatus, updateStatus } from '../shared/spec-and-status.ts';
 
-/** Scaling of CPU towards this percentage, where nothing is said. */
+/** Default target CPU utilization, in percent. */
 const CPU_UTILIZATION = 80;
-/** Metrics that fit into the cell. */
+/** Maximum number of metrics in the table cell. */
 const SHOWN = 2;
 
 function setRules(given: Mutable<HPAScalingRules> | undefined, defaults: HPAScalingRules): Mutable<HPAScalingRules> {
@@ -29,7 +29,7 @@ function setRules(given: Mutable<HPAScalingRules> | undefined, defaults: HPAScal
   if (defaults.stabilizationWindowSeconds !== undefined) {
     rules.stabilizationWindowSeconds ??= defaults.stabilizationWindowSeconds;
   }
-  // Who gives an empty list has none.
+  // An explicitly empty list gets no defaults.
   if (!wasGivenEmpty(rules, 'policies')) rules.policies ??= (defaults.policies ?? []).map((policy) => ({ ...policy }));
   return rules;
 }
@@ -37,7 +37,7 @@ function setRules(given: Mutable<HPAScalingRules> | undefined, defaults: HPAScal
 function setDefaults(scaler: Mutable<HorizontalPodAutoscaler>): void {
   const { spec } = scaler;
   spec.minReplicas ??= 1;
-  // The resource is served in v1 too, which says less.
+  // The remaining defaults do not apply to v1, which lacks these fields.
   if (scaler.apiVersion !== 'autoscaling/v2') return;
   dropScalerAnnotations(scaler.metadata);
   if (!spec.metrics?.length) {
@@ -61,7 +61,7 @@ function setDefaults(scaler: Mutable<HorizontalPodAutoscaler>): void {
 
 const percent = (value: number | undefined): string => (value === undefined ? UNKNOWN : `${value}%`);
 const amount = (value: string | undefined): string => value ?? '<nil>';
-/** Where there is a status but of another measure than the target's, Kubernetes prints Go's nil. */
+/** If the status has another value type than the target, Kubernetes prints Go's nil. */
 const measured = (status: object | undefined, value: string | undefined): string => (status ? amount(value) : UNKNOWN);
 
 function metricCell(spec: MetricSpec, status: MetricStatus | undefined): string {

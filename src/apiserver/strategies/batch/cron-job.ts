@@ -25,7 +25,7 @@ export const cronJob = define<CronJob>({
     spec.suspend ??= false;
     spec.successfulJobsHistoryLimit ??= 3;
     spec.failedJobsHistoryLimit ??= 1;
-    // The rest of the Job's defaults come when the Job is made.
+    // The other Job defaults are applied when the Job is created.
     setFailurePolicyDefaults(spec.jobTemplate.spec);
     setPodTemplateDefaults(spec.jobTemplate.spec?.template);
   },

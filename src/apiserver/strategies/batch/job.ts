@@ -17,7 +17,7 @@ import { updateSpec, updateStatus } from '../shared/spec-and-status.ts';
 
 const MAX_INT32 = 2 ** 31 - 1;
 
-/** A rule about a condition means that the condition holds, unless it says otherwise. */
+/** The status in an onPodConditions pattern defaults to True. */
 export function setFailurePolicyDefaults(spec: Mutable<Job['spec']> | undefined): void {
   for (const rule of spec?.podFailurePolicy?.rules ?? []) {
     for (const pattern of rule.onPodConditions ?? []) pattern.status ||= 'True';
@@ -36,7 +36,7 @@ function setJobSpecDefaults(spec: Mutable<Job['spec']>): void {
   setPodTemplateDefaults(spec.template);
 }
 
-/** Gives a Job a selector that no other has, and its pods the labels to match. */
+/** Generates a unique selector and the matching pod labels. */
 function generateSelector({ metadata, spec }: Mutable<Job>): void {
   if (spec.manualSelector) return;
   const uid = metadata.uid ?? '';
@@ -50,14 +50,14 @@ function generateSelector({ metadata, spec }: Mutable<Job>): void {
   const template = spec.template.metadata;
   const given = template.labels;
   template.labels = inKeyOrder({ ...wanted, ...given });
-  // The Job's own may be the same.
+  // The Job may share the template's label map.
   if (given && metadata.labels === given) metadata.labels = template.labels;
   const { matchLabels, ...rest } = spec.selector ?? {};
   const key = 'batch.kubernetes.io/controller-uid';
   spec.selector = { matchLabels: inKeyOrder({ [key]: uid, ...matchLabels }), ...rest };
 }
 
-/** A Job without labels has those of its pods, also the ones that it gets with its selector: it is one map for both. */
+/** A Job without labels shares the template's label map, so it also gets the generated selector labels. */
 function inheritLabels({ metadata, spec }: Mutable<Job>): void {
   const labels = spec.template.metadata?.labels;
   if (labels && Object.keys(metadata.labels ?? {}).length === 0) metadata.labels = labels;
@@ -71,7 +71,7 @@ function updateJobStatus(job: Mutable<Job>, old: Job): void {
 const MANY_COMPLETIONS = 100_000;
 const MANY_AT_ONCE = 10_000;
 
-/** Of a Job, or of a CronJob, whose template for Jobs is at `path`. */
+/** For a Job, or a CronJob whose Job template is at `path`. */
 export function jobWarnings(object: KubeObject, old: KubeObject | undefined, spec: JobSpec, path: Path): string[] {
   const found = [...nameWarnings(object, old)];
   if (!specChanged(object, old)) return found;
@@ -116,7 +116,7 @@ export const job = define<Job>({
     inheritLabels(job);
     generateSelector(job);
     dropDisabledTemplateFields(job.spec.template, undefined, context);
-    // Where a name makes no label, the complaints about the pods' own are enough.
+    // If the name is not a valid label value, report that only for the template's labels.
     if (labelValueProblems(job.metadata.name ?? '').length === 0) inheritLabels(job);
   },
   validateCreate: validateJob,
@@ -127,7 +127,7 @@ export const job = define<Job>({
   },
   validateUpdate: validateJobUpdate,
   subresources: { status: { prepareForUpdate: updateJobStatus, validateUpdate: validateJobStatusUpdate } },
-  // As it was in the first version of the API: clients that mean otherwise say so.
+  // The legacy default of batch/v1.
   defaultPropagation: 'orphan',
   deletionWarning:
     'child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning',

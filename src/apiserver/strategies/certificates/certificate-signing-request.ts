@@ -21,7 +21,7 @@ function stampConditions(request: Mutable<Request>, old: Request, now: string): 
   }
 }
 
-/** Decisions that were there stay as they were, whatever a writer of the status makes of them. */
+/** A status update cannot change existing Approved and Denied conditions. */
 function keepDecisions(request: Mutable<Request>, old: Request): void {
   for (const type of ['Approved', 'Denied']) {
     const before = (old.status.conditions ?? []).filter((condition) => condition.type === type);

@@ -1,7 +1,7 @@
 import type { ComponentStatus } from '../../../api/core/v1.gen.ts';
 import { define } from '../shared/define.ts';
 
-/** Computed when asked for (../../component-statuses.ts); there is nothing to write. */
+/** Read-only, and computed on request (../../component-statuses.ts). */
 export const componentStatus = define<ComponentStatus>({
   tableCells: ({ metadata, conditions }) => {
     const healthy = conditions?.find(({ type }) => type === 'Healthy');

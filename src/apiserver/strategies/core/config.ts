@@ -26,7 +26,7 @@ export const configMap = define<ConfigMap>({
   tableCells: (map, now) => [map.metadata.name, count(map.data) + count(map.binaryData), age(map, now)],
 });
 
-/** stringData is for writing only: it ends up in data. */
+/** stringData is write-only and is merged into data. */
 function setSecretDefaults(secret: Mutable<Secret>): void {
   const { stringData } = secret;
   if (stringData) {
@@ -54,12 +54,12 @@ export const secret = define<Secret>({
   tableCells: (secret, now) => [secret.metadata.name, secret.type ?? '', count(secret.data), age(secret, now)],
 });
 
-/** Of the secrets that an account may use only the names are kept. */
+/** Keeps only the names of a ServiceAccount's secret references. */
 function keepNames(account: Mutable<ServiceAccount>): void {
   account.secrets = account.secrets?.map(({ name }) => (name ? { name } : {}));
 }
 
-/** Whose pods may mount only the secrets that it lists, where "true". */
+/** If "true", the account's pods may mount only the Secrets that it lists. */
 export const ENFORCE_MOUNTABLE_SECRETS = 'kubernetes.io/enforce-mountable-secrets';
 
 export const serviceAccount = define<ServiceAccount>({
@@ -74,7 +74,7 @@ export const serviceAccount = define<ServiceAccount>({
   tableCells: nameAndAge,
 });
 
-/** What a limit leaves out follows from what it says: default from max, defaultRequest from default and min. */
+/** `default` defaults to max, and `defaultRequest` to `default`, then min. */
 function setLimitDefaults({ spec }: Mutable<LimitRange>): void {
   for (const item of spec.limits ?? []) {
     for (const list of [item.max, item.min, item.default, item.defaultRequest, item.maxLimitRequestRatio]) {
@@ -95,7 +95,7 @@ export const limitRange = define<LimitRange>({
   setDefaults: setLimitDefaults,
 });
 
-/** "cpu: 1/2, pods: 3/10" of those quotas that are for limits, or of the others. */
+/** Formats the "limits." entries of a quota, or all others: "cpu: 1/2, pods: 3/10". */
 function quotaCell({ status }: ResourceQuota, limits: boolean): string {
   const names = Object.keys(status.hard ?? {}).filter((name) => name.startsWith('limits.') === limits);
   return names

@@ -18,7 +18,7 @@ test.each<[string, string, object]>([
   ['apps', 'daemonsets', { spec: { template } }],
   ['batch', 'jobs', { spec: { template } }],
   ['batch', 'cronjobs', { spec: { jobTemplate: { spec: { template } } } }],
-])('what v1.36 does not serve of pods is gone from %s %s, also after an update', (group, resource, body) => {
+])('disabled pod fields are dropped from %s %s on create and update', (group, resource, body) => {
   const served = table.find(group, 'v1', resource);
   if (!served) throw new Error(`no ${resource}`);
   const sent = () => decodeAs(kindOf(served), structuredClone(body), resource).object;

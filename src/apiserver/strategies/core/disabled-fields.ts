@@ -4,17 +4,14 @@ import type { StrategyContext } from '../../interfaces/strategy.ts';
 
 type Gated = Pick<StrategyContext, 'gates'>;
 
-/**
- * Fields of pods that v1.36 knows but does not serve unless a feature gate is on; they vanish from what is written
- * where the old object does not have them either.
- */
+/** Drops pod fields whose feature gate is off in v1.36, unless the old object uses them. */
 export function dropDisabledFields(spec: Mutable<PodSpec>, old: PodSpec | undefined, { gates }: Gated): void {
   if (spec.schedulingGroup && !old?.schedulingGroup && !gates.has('GenericWorkload')) delete spec.schedulingGroup;
   if (spec.volumes) dropProjections(spec, old);
   dropStopSignals(spec, old);
 }
 
-/** The same for a template of pods; one that is missing is for validation to find. */
+/** The same for a pod template. Validation reports a missing template. */
 export function dropDisabledTemplateFields(
   template: Mutable<PodTemplateSpec> | undefined,
   old: PodTemplateSpec | undefined,
@@ -23,7 +20,7 @@ export function dropDisabledTemplateFields(
   if (template?.spec) dropDisabledFields(template.spec, old?.spec, context);
 }
 
-/** The same for what is reported of pods. */
+/** The same for a pod's status. */
 export function dropDisabledStatus(status: Mutable<PodStatus>): void {
   delete status.nodeAllocatableResourceClaimStatuses;
   for (const list of [status.containerStatuses, status.initContainerStatuses, status.ephemeralContainerStatuses]) {

@@ -5,7 +5,7 @@ import { age, NONE } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { warnOfIp } from './ip-warnings.ts';
 
-/** Addresses that fit into the cell; of the others only the number is told. */
+/** Maximum number of addresses in the table cell. The rest are counted. */
 const SHOWN = 3;
 
 function endpointsCell({ subsets }: Endpoints): string {
@@ -35,7 +35,7 @@ export const endpoints = define<Endpoints>({
   prepareForUpdate: () => {},
   allowCreateOnUpdate: true,
   warnings: ({ metadata, subsets }) => {
-    // Those of the controller are as they should be.
+    // Endpoints written by the controller need no warnings.
     if (metadata.labels?.['endpoints.kubernetes.io/managed-by'] === 'endpoint-controller') return [];
     const found: string[] = [];
     for (const [i, subset] of (subsets ?? []).entries()) {

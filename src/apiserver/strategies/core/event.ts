@@ -4,7 +4,6 @@ import { validateEvent, validateEventUpdate } from '../../validation/events.ts';
 import { since } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 
-/** Events tell of what just happened; they go after an hour. */
 const TTL_SECONDS = 3600;
 
 function cells(event: Event, now: number): readonly unknown[] {
@@ -68,7 +67,7 @@ export const event = define<Event>({
   tableCells: cells,
 });
 
-/** The same objects as events.k8s.io shows them. */
+/** The events.k8s.io view of the same objects. */
 export const newEvent = define<NewEvent>({
   prepareForCreate: () => {},
   prepareForUpdate: () => {},

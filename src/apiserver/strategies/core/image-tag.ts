@@ -8,7 +8,7 @@ const reference = new RegExp(
 const MAX_NAME = 255;
 const digestLike = /^[a-f0-9]{64}$/;
 
-/** The length of an image's name with what it leaves out: the registry, and the folder in Docker's. */
+/** The length of the normalized image name, including the default registry and "library/". */
 function fullLength(name: string): number {
   const slash = name.indexOf('/');
   const first = name.slice(0, Math.max(slash, 0));
@@ -17,17 +17,16 @@ function fullLength(name: string): number {
   return isHost ? name.length : name.length + 'docker.io/'.length;
 }
 
-/** Whether an image is pulled anew each time unless its pod says otherwise: its tag is "latest", given or meant. */
+/** Whether the image's explicit or implied tag is "latest". */
 function isLatest(image: string): boolean {
   // Most images have another tag, or a digest, and need no parsing.
   if (image.lastIndexOf(':') > image.lastIndexOf('/') && !image.includes(':latest')) return false;
   const match = reference.exec(image);
   const [, name = '', tag, digest] = match ?? [];
-  // What could be a digest is no name.
+  // A name that looks like a digest is invalid.
   if (!match || fullLength(name) > MAX_NAME || digestLike.test(name)) return false;
   return tag === undefined ? digest === undefined : tag === 'latest';
 }
 
-/** The pull policy of an image whose pod names none. */
 export const defaultPullPolicy = (image: string | undefined): 'Always' | 'IfNotPresent' =>
   isLatest(image ?? '') ? 'Always' : 'IfNotPresent';

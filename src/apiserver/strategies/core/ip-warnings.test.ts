@@ -14,7 +14,7 @@ const ofCidr = (value: string): string[] => {
   return found;
 };
 
-test('addresses that programs read differently (KEP-4858)', () => {
+test('warns about ambiguous IP addresses (KEP-4858)', () => {
   expect(ofIp('10.0.0.1')).toEqual([]);
   expect(ofIp('::1')).toEqual([]);
   expect(ofIp('010.0.0.1')).toEqual(['ip: non-standard IP address "010.0.0.1" is invalid: use "10.0.0.1"']);
@@ -22,7 +22,7 @@ test('addresses that programs read differently (KEP-4858)', () => {
   expect(ofIp('FE80::1')).toEqual(['ip: IPv6 address "FE80::1" should be in RFC 5952 canonical format ("fe80::1")']);
 });
 
-test('and ranges of them', () => {
+test('warns about ambiguous CIDRs', () => {
   expect(ofCidr('10.0.0.0/8')).toEqual([]);
   expect(ofCidr('10.0.0.1/8')).toEqual([
     'ip: CIDR value "10.0.0.1/8" is ambiguous in this context (should be "10.0.0.0/8" or "10.0.0.1/32"?)',

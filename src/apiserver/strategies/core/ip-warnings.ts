@@ -3,10 +3,7 @@ import type { Path } from '../../../schema/field-error.ts';
 import { quote } from '../../../schema/quote.ts';
 import { addressNumber, addressText, looseAddress } from '../../../utils/ip.ts';
 
-/**
- * What is allowed as an address for old objects' sake, but read differently by different programs (KEP-4858);
- * complaints are added to `found`.
- */
+/** Warns about IP forms that are allowed for compatibility but that programs parse differently (KEP-4858). */
 export function warnOfIp(value: string, path: Path, found: string[]): void {
   const canonical = looseAddress(value);
   if (canonical === undefined || canonical === value) return;
@@ -17,14 +14,14 @@ export function warnOfIp(value: string, path: Path, found: string[]): void {
   );
 }
 
-/** The same of a range of addresses. */
+/** The same for a CIDR. */
 export function warnOfCidr(value: string, path: Path, found: string[]): void {
   const [address = '', prefix = ''] = value.split('/');
   const base = looseAddress(address);
   const number = base === undefined ? undefined : addressNumber(base);
   if (base === undefined || number === undefined) return;
   const width = isIP(base) === 4 ? 32 : 128;
-  // Of an IPv4 address in an IPv6 one only the last 32 bits count.
+  // In an IPv4-mapped address, only the last 32 bits count.
   const inSix = width === 32 && address.includes(':');
   const length = Number(prefix) - (inSix ? 96 : 0);
   if (!/^[0-9]+$/.test(prefix) || length < 0 || length > width) return;

@@ -3,7 +3,7 @@ import { createPrivateKey, createPublicKey, type KeyObject, X509Certificate } fr
 /** A body ends at the next marker, so that markers without an end are not searched again and again. */
 const block = /-----BEGIN ([^-\r\n]+)-----\s[^-]*(?:-(?!----)[^-]*)*-----END \1-----/g;
 
-/** What Go's crypto/tls has against a certificate and its key; undefined when nothing. */
+/** The error that Go's crypto/tls gives for a certificate and key, or undefined. */
 export function keyPairProblem(certificate: string, key: string): string | undefined {
   const leaf = leafOf(certificate);
   if (typeof leaf === 'string') return leaf;

@@ -3,7 +3,7 @@ import type { LabelSelector } from '../../../api/meta/v1.gen.ts';
 import type { Mutable } from '../../../api/resource.ts';
 
 /**
- * Keys whose values in the pod's own labels others are to have too become part of the selectors, once and for all.
+ * Merges matchLabelKeys into the selectors, with the values of the pod's labels at creation.
  * https://github.com/kubernetes/enhancements/tree/master/keps/sig-scheduling/3633-matchlabelkeys-to-podaffinity
  */
 export function mergeMatchLabelKeys({ metadata, spec }: Mutable<Pod>): void {

@@ -37,7 +37,7 @@ function kernelCell(info: Node['status']['nodeInfo']): string {
 export const node = define<Node>({
   validateCreate: validateNode,
   validateUpdate: validateNodeUpdate,
-  // podCIDR is the older field, and has its way.
+  // podCIDR, the older field, wins over podCIDRs.
   setDefaults: ({ spec, status }) => {
     const { podCIDR, podCIDRs } = spec;
     if (podCIDR && podCIDRs?.[0] !== podCIDR) spec.podCIDRs = [podCIDR];
@@ -52,7 +52,7 @@ export const node = define<Node>({
       warnOfCidr(cidr, Path.of('spec', 'podCIDRs').index(i), found);
     return found;
   },
-  // A kubelet registers with its status. What told of its configuration is gone from Kubernetes: only old nodes keep it.
+  // Status is kept, because a kubelet registers with it. The removed dynamic kubelet config fields are dropped.
   prepareForCreate: ({ spec, status }) => {
     delete spec.configSource;
     delete status.config;

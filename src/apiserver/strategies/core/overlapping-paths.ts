@@ -5,7 +5,7 @@ import { sortBy } from '../../../utils/small-sort.ts';
 
 interface Placed {
   readonly path: string;
-  /** Which of a projected volume's sources puts it there; "" in other volumes. */
+  /** The source within a projected volume; "" for other volumes. */
   readonly source: string;
 }
 
@@ -14,7 +14,7 @@ type Items = readonly { readonly path: string }[];
 const place = (items: Items, source = ''): Placed[] => items.map(({ path }) => ({ path, source }));
 const shown = ({ path, source }: Placed): string => (source ? `${quote(path)} (${source})` : quote(path));
 
-/** Files that a volume puts in one place, or one below the other: one of the two is lost. */
+/** Warns about files of a volume at the same path or below one another, since one of them is lost. */
 export function warnOfOverlappingPaths(volumes: readonly Volume[], found: string[]): void {
   for (const { name, configMap, secret, downwardAPI, projected } of volumes) {
     const check = (paths: readonly Placed[], what: string) => {
@@ -46,9 +46,9 @@ function withoutTrailingSlashes(path: string): string {
   return path.slice(0, end);
 }
 
-/** At most `most` pairs of a path and an earlier one that it meets, in the order of the list. */
+/** Up to `most` pairs of a path and an earlier one that overlaps it, in list order. */
 function overlaps(given: readonly Placed[], most: number): (readonly [Placed, Placed])[] {
-  // With a final slash, a path is a prefix of exactly those that it meets, and they follow it in sorted order.
+  // With a trailing slash, a path is a prefix of exactly the paths that it overlaps, which follow it when sorted.
   const paths = given.map((placed, index) => {
     const path = withoutTrailingSlashes(placed.path);
     return { path, source: placed.source, index, key: `${path}/` };

@@ -29,7 +29,7 @@ function modesCell(modes: readonly string[] | undefined): string {
   return [...shortModes].flatMap(([mode, short]) => (modes?.includes(mode) ? [short] : [])).join(',');
 }
 
-/** Of volumes wherever they stand. */
+/** Also for the inlineVolumeSpec of a VolumeAttachment. */
 export function setVolumeSpecDefaults(spec: Mutable<PersistentVolume>['spec']): void {
   if (spec.capacity) roundQuantities(spec.capacity);
   if (spec.hostPath) spec.hostPath.type ??= '';
@@ -51,7 +51,7 @@ const MOUNT_OPTIONS = 'volume.beta.kubernetes.io/mount-options';
 const RECYCLE =
   'The Recycle reclaim policy is deprecated. Instead, the recommended approach is to use dynamic provisioning.';
 
-/** Drivers that are gone, in the order of Kubernetes' warnings. */
+/** Removed volume plugins, in the order of Kubernetes' warnings. */
 const oldDrivers = [
   ['cephfs', 'deprecated in v1.28, non-functional in v1.31+', 'cephfs'],
   ['photonPersistentDisk', 'deprecated in v1.11, non-functional in v1.16+', 'photonPersistentDisk'],
@@ -127,9 +127,9 @@ const isClaimOrSnapshot = ({ apiGroup, kind }: { readonly apiGroup?: string; rea
   (!apiGroup && kind === 'PersistentVolumeClaim') ||
   (apiGroup === 'snapshot.storage.k8s.io' && kind === 'VolumeSnapshot');
 
-/** dataSource is the older of two fields that say the same; each is filled in from the other. */
+/** Keeps dataSource and the newer dataSourceRef in sync. */
 function alignDataSources({ spec }: Mutable<PersistentVolumeClaim>, old?: PersistentVolumeClaim): void {
-  // Sources in other namespaces are not served, and the older field alone never knew other kinds than these two.
+  // Cross-namespace sources are disabled, and dataSource alone supports only claims and snapshots.
   const inUse = old?.spec.dataSource || old?.spec.dataSourceRef;
   if (!inUse && spec.dataSourceRef?.namespace) delete spec.dataSourceRef;
   if (!inUse && !spec.dataSourceRef && spec.dataSource && !isClaimOrSnapshot(spec.dataSource)) delete spec.dataSource;

@@ -139,7 +139,7 @@ test.each(cases)('%s', (_, spec, status, cells, metadata = {}) => {
   expect(printed('pods', 'Ready | Status | Restarts', { metadata, spec, status })).toBe(cells);
 });
 
-describe('where a pod is', () => {
+describe('wide columns', () => {
   const gates = { readinessGates: [{ conditionType: 'a' }, { conditionType: 'b' }] };
   test.each([
     [{}, {}, '<none> | <none> | <none> | <none>'],

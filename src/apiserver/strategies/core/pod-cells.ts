@@ -3,7 +3,7 @@ import { humanDuration } from '../../../schema/duration.ts';
 import { timeToMs } from '../../../schema/time.ts';
 import { age, NONE, orNone } from '../shared/cells.ts';
 
-/** How often containers were started anew, and when the last of them ended. */
+/** The restart count of containers, and the time of the last termination. */
 class Restarts {
   count = 0;
   #last = 0;
@@ -22,7 +22,7 @@ class Restarts {
 
 const isSidecar = (container: Container | undefined): boolean => container?.restartPolicy === 'Always';
 
-/** A terminated container's reason, or what stands for one. */
+/** A terminated container's reason, or else its signal or exit code. */
 function ending({ reason, signal, exitCode }: { reason?: string; signal?: number; exitCode: number }): string {
   if (reason) return reason;
   return signal ? `Signal:${signal}` : `ExitCode:${exitCode}`;
@@ -59,7 +59,7 @@ export function podCells(pod: Pod, now: number): readonly unknown[] {
       }
     }
     if (reason === 'Completed') {
-      // The first container is done, which says nothing of the others.
+      // One container has completed, but others may still run.
       if (running && holds(pod, 'Ready')) reason = 'Running';
       else reason = failure ?? (running ? 'NotReady' : reason);
     }
@@ -81,7 +81,7 @@ export function podCells(pod: Pod, now: number): readonly unknown[] {
   ];
 }
 
-/** How far the init containers have come: a reason as long as they are not done. */
+/** The progress of the init containers. Has a reason until they are done. */
 function initialization({ spec, status }: Pod) {
   const containers = new Map((spec.initContainers ?? []).map((c) => [c.name, c]));
   const restarts = new Restarts();

@@ -3,7 +3,7 @@ import { containerTotals } from '../../../api/pod-resources.ts';
 import type { Mutable } from '../../../api/resource.ts';
 import { dropInitContainerAnnotations, setPodSpecDefaults } from './pod-spec-defaults.ts';
 
-/** Defaults of pods that templates of pods do not have. */
+/** Defaults that apply to pods but not to pod templates. */
 export function setPodDefaults(pod: Mutable<Pod>): void {
   const { spec } = pod;
   if (pod.metadata.annotations) dropInitContainerAnnotations(pod.metadata);
@@ -16,14 +16,14 @@ export function setPodDefaults(pod: Mutable<Pod>): void {
     if (!spec.hostNetwork) continue;
     for (const port of container.ports ?? []) port.hostPort ||= port.containerPort;
   }
-  // Less than nothing means the least that is something.
+  // A negative grace period becomes one second.
   if ((spec.terminationGracePeriodSeconds ?? 0) < 0) spec.terminationGracePeriodSeconds = 1;
   setPodStatusDefaults(pod);
   if (spec.resources) setPodLevelDefaults(spec);
   spec.enableServiceLinks ??= true;
 }
 
-/** podIP is the first of podIPs, and has its way where the two differ. */
+/** podIP is the first of podIPs, and wins if they differ. */
 export function setPodStatusDefaults({ status }: Mutable<Pod>): void {
   if (!status?.podIP && !status?.podIPs) return;
   const first = status.podIPs?.[0]?.ip;
@@ -35,8 +35,8 @@ const isHugePages = (name: string): boolean => name.startsWith('hugepages-');
 const isPodLevel = (name: string): boolean => name === 'cpu' || name === 'memory' || isHugePages(name);
 
 /**
- * What is said of the pod as a whole, where it is said at all, is completed from what its containers say (KEP-2837):
- * limits of huge pages, and requests, which limits stand for where no container requests anything.
+ * If pod-level resources are set, defaults them from the containers (KEP-2837): hugepage limits, and requests, which
+ * fall back to the limits if no container has a request.
  */
 function setPodLevelDefaults(spec: Mutable<PodSpec>): void {
   const { resources } = spec;

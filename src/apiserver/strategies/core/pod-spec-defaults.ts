@@ -16,21 +16,21 @@ import type { Mutable } from '../../../api/resource.ts';
 import { defaultPullPolicy } from './image-tag.ts';
 import { roundQuantities } from './resource-list.ts';
 
-/** Permission bits of files that volumes are made of, where nothing else is said: 0644. */
+/** Default mode of files in volumes. */
 const FILE_MODE = 0o644;
 const TERMINATION_GRACE_SECONDS = 30;
 const TOKEN_SECONDS = 3600;
 
-/** What a pod spec means by what it leaves out, in pods and in templates of pods. */
+/** Defaults for both pods and pod templates. */
 export function setPodSpecDefaults(spec: Mutable<PodSpec>): void {
-  // A pod without containers is for validation to refuse; until then nobody trips over it.
+  // Validation rejects a pod without containers, but code that runs before it needs a list.
   spec.containers ??= [];
   spec.restartPolicy ??= 'Always';
   spec.terminationGracePeriodSeconds ??= TERMINATION_GRACE_SECONDS;
   spec.dnsPolicy ??= 'ClusterFirst';
   spec.securityContext ??= {};
   spec.schedulerName ??= 'default-scheduler';
-  // serviceAccount is the old name of the field; both are always shown.
+  // serviceAccount is a deprecated alias. Both fields are always set.
   const account = spec.serviceAccountName || spec.serviceAccount;
   if (account) {
     spec.serviceAccountName = account;
@@ -45,7 +45,7 @@ export function setPodSpecDefaults(spec: Mutable<PodSpec>): void {
   if (spec.resources?.requests) roundQuantities(spec.resources.requests);
 }
 
-/** Init containers were annotations once: whoever still repeats them as such has them as fields too. */
+/** Legacy init container annotations. Clients that still send them also send the fields. */
 const initContainerAnnotations = ['init-containers', 'init-container-statuses'].flatMap((name) => [
   `pod.alpha.kubernetes.io/${name}`,
   `pod.beta.kubernetes.io/${name}`,
@@ -58,7 +58,7 @@ export function dropInitContainerAnnotations(meta: Pick<Mutable<Pod>['metadata']
   else delete meta.annotations;
 }
 
-/** The same for a template; one that is missing is for validation to find. */
+/** Validation reports a missing template. */
 export function setPodTemplateDefaults(template: Mutable<PodTemplateSpec> | undefined): void {
   if (template?.metadata?.annotations) dropInitContainerAnnotations(template.metadata);
   if (template?.spec) setPodSpecDefaults(template.spec);
@@ -128,7 +128,7 @@ function setFieldVersions(files: Mutable<DownwardAPIVolumeFile>[] | undefined): 
   for (const { fieldRef } of files ?? []) if (fieldRef) fieldRef.apiVersion ??= 'v1';
 }
 
-/** Of claims, and of templates of claims. */
+/** For claims and claim templates. */
 export function setClaimSpecDefaults(spec: Mutable<PersistentVolumeClaimSpec>): void {
   spec.volumeMode ??= 'Filesystem';
   if (spec.resources?.limits) roundQuantities(spec.resources.limits);

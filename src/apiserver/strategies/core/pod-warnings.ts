@@ -30,7 +30,7 @@ const deprecatedAnnotations = [
   ['security.alpha.kubernetes.io/unsafe-sysctls', 'non-functional in v1.11+; use the "sysctls" field instead'],
 ] as const;
 
-/** Volume plugins that are gone or going, in the order of Kubernetes' warnings. */
+/** Deprecated and removed volume plugins, in the order of Kubernetes' warnings. */
 const deprecatedVolumes: readonly (readonly [keyof Volume, string, string?])[] = [
   ['photonPersistentDisk', 'deprecated in v1.11, non-functional in v1.16+'],
   ['gitRepo', 'deprecated in v1.11, and disabled by default in v1.33+'],
@@ -44,7 +44,7 @@ const deprecatedVolumes: readonly (readonly [keyof Volume, string, string?])[] =
   ['rbd', 'deprecated in v1.28, non-functional in v1.31+'],
 ];
 
-/** What is allowed in a new pod but hardly meant; kubectl shows it to whoever wrote it. */
+/** Warnings about a new pod's valid but probably unintended settings. */
 export function podWarnings({ metadata, spec }: Pod): readonly string[] {
   const found: string[] = [];
   const problems = dns1123LabelProblems(metadata.name);
@@ -56,7 +56,7 @@ export function podWarnings({ metadata, spec }: Pod): readonly string[] {
   return found;
 }
 
-/** The same for a template of pods at `path`. */
+/** The same for a pod template at `path`. */
 export function podTemplateWarnings(template: PodTemplateSpec | undefined, path = TEMPLATE): readonly string[] {
   if (!template?.spec) return [];
   const found: string[] = [];
@@ -106,7 +106,7 @@ function collect(
       }
       const appArmor = APPARMOR_PREFIX + container.name;
       const value = annotations[appArmor];
-      // Of pods the annotation becomes the field, with a warning of its own.
+      // On a pod the annotation is converted to the field, which has its own warning.
       if (isTemplate && value !== undefined && !container.securityContext?.appArmorProfile) {
         const profile = spec.securityContext?.appArmorProfile;
         if (!profile || !deepEqual(profile, profileOfAnnotation(value))) {
@@ -143,7 +143,7 @@ function collect(
 const byteResources = ['memory', 'ephemeral-storage'];
 const containerKinds = ['initContainers', 'containers', 'ephemeralContainers'] as const;
 
-/** Init containers first; debugging containers have the same fields. */
+/** Visits init containers first. Ephemeral containers have the same fields. */
 function forEachContainer(spec: PodSpec, path: Path, visit: (container: Container, at: Path) => void): void {
   for (const kind of containerKinds) {
     const list = spec[kind];
@@ -181,7 +181,7 @@ function warnOfNodeLabels({ nodeSelector, affinity, topologySpreadConstraints }:
   });
 }
 
-/** Labels that are no longer in use, and (`checkValues`) values that no label has. */
+/** Warns about deprecated node labels and, with `checkValues`, invalid label values. */
 export function nodeTermWarnings(term: NodeSelectorTerm, checkValues: boolean, path: Path, found: string[]): void {
   for (const [i, { key, values }] of (term.matchExpressions ?? []).entries()) {
     const at = path.child('matchExpressions').index(i);
@@ -199,7 +199,7 @@ export function nodeTermWarnings(term: NodeSelectorTerm, checkValues: boolean, p
 
 function warnOfVolume(volume: Volume, path: Path, found: string[]): void {
   for (const entry of deprecatedVolumes) {
-    // Taken apart only where there is one.
+    // Check first, to avoid destructuring each entry.
     if (volume[entry[0]] === undefined) continue;
     const [source, why, name = source] = entry;
     if (source !== 'ephemeral') found.push(`${path.child(name)}: ${why}`);
@@ -210,7 +210,7 @@ function warnOfVolume(volume: Volume, path: Path, found: string[]): void {
   }
 }
 
-/** Parts of bytes that a claim asks for. */
+/** Warns about fractional byte values. */
 export function claimSpecWarnings({ resources }: PersistentVolumeClaimSpec, path: Path, found: string[]): void {
   const { requests, limits } = resources ?? {};
   if (requests) warnOfFraction(requests, 'storage', () => path.child('resources', 'requests'), found);
@@ -259,7 +259,7 @@ function warnOfHiddenVariables({ env }: Container, path: Path, found: string[]):
   });
 }
 
-/** As Go prints a structure. */
+/** Formatted like a Go struct. */
 const portText = ({ name = '', hostPort = 0, containerPort, protocol, hostIP = '' }: ContainerPort): string =>
   `{Name:${name} HostPort:${hostPort} ContainerPort:${containerPort} Protocol:${protocol} HostIP:${hostIP}}`;
 
@@ -270,11 +270,11 @@ interface PlacedPort {
 
 const noPorts: readonly PlacedPort[] = [];
 
-/** Ports of one number that a further one is compared with. */
+/** Maximum number of earlier ports with the same number that a port is compared with. */
 const MAX_COMPARED = 16;
 
 function warnOfPorts(spec: PodSpec, path: Path, found: string[]): void {
-  /** By number, since there may be thousands. */
+  /** Indexed by port number, since there may be thousands. */
   const ports = new Map<number, PlacedPort[]>();
   const names: string[] = [];
   const named = new Map<string, Path>();

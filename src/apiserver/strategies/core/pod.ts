@@ -20,21 +20,21 @@ import { podWarnings } from './pod-warnings.ts';
 
 const finished = (pod: Pod): boolean => pod.status.phase === 'Succeeded' || pod.status.phase === 'Failed';
 
-/** A time that is shown even where there is none. */
+/** An unset time that serializes as null. */
 const NEVER = null as unknown as undefined;
 
-/** A pod's generation counts the changes of its spec, from one. */
+/** Increments the generation if the spec changed. */
 function countGeneration(pod: Mutable<Pod>, old: Pod): void {
   if (!deepEqual(pod.spec, old.spec)) pod.metadata.generation = (old.metadata.generation ?? 0) + 1;
 }
 
-/** What subresources of pods leave of an object's metadata as it is. */
+/** Restores the metadata that pod subresources cannot change. */
 function keepMetadata(pod: Mutable<Pod>, old: Pod): void {
   const { labels, annotations, finalizers, ownerReferences } = old.metadata as Mutable<Pod>['metadata'];
   Object.assign(pod.metadata, { labels, annotations, finalizers, ownerReferences });
 }
 
-/** Generations that reporters of old do not know they should repeat are kept, condition by condition. */
+/** Keeps observedGeneration in the status and in each condition if an older client omits it. */
 function keepObservedGenerations(pod: Mutable<Pod>, old: Pod): void {
   if (!pod.status.observedGeneration && old.status.observedGeneration) {
     pod.status.observedGeneration = old.status.observedGeneration;
@@ -47,7 +47,7 @@ function keepObservedGenerations(pod: Mutable<Pod>, old: Pod): void {
   }
 }
 
-/** The kubelet's report: owners and the class of service are not its to change. */
+/** A status update cannot change ownerReferences or the QoS class. */
 const status: SubresourceStrategy<Pod> = {
   setDefaults: setPodStatusDefaults,
   prepareForUpdate: (pod, old) => {
@@ -69,7 +69,7 @@ const status: SubresourceStrategy<Pod> = {
   },
 };
 
-/** Only the debugging containers are the client's. */
+/** Only ephemeralContainers can change. */
 const ephemeralcontainers: SubresourceStrategy<Pod> = {
   prepareForUpdate: (pod, old, context) => {
     const { ephemeralContainers } = pod.spec;
@@ -82,13 +82,13 @@ const ephemeralcontainers: SubresourceStrategy<Pod> = {
   validateUpdate: validateEphemeralContainersUpdate,
 };
 
-/** Only the containers' resources and how they are resized, and the pod's resources as a whole, are the client's. */
+/** Only container resources, resize policies and pod-level resources can change. */
 const resize: SubresourceStrategy<Pod> = {
   prepareForUpdate: (pod, old) => {
     const asked = pod.spec;
     const sameCount = (kind: 'containers' | 'initContainers'): boolean =>
       (asked[kind]?.length ?? 0) === (old.spec[kind]?.length ?? 0);
-    // Containers that came, went or changed places are left for validation to find.
+    // Validation reports added, removed or reordered containers.
     if (sameCount('containers') && sameCount('initContainers')) {
       const take = (kind: 'containers' | 'initContainers') => {
         const now = asked[kind] ?? [];
@@ -147,7 +147,7 @@ export const pod = define<Pod>({
   validateUpdate: validatePodUpdate,
   subresources: { status, ephemeralcontainers, resize },
   graceSeconds: (pod, requested) => {
-    // Nothing runs anywhere: there is nothing to wait for.
+    // An unscheduled or finished pod is deleted at once.
     if (!pod.spec.nodeName || finished(pod)) return 0;
     const seconds = requested ?? pod.spec.terminationGracePeriodSeconds ?? 0;
     return seconds < 0 ? 1 : seconds;
@@ -162,7 +162,7 @@ export const pod = define<Pod>({
     'status.podIP': status?.podIPs?.[0]?.ip ?? '',
     'status.nominatedNodeName': status?.nominatedNodeName ?? '',
   }),
-  // People hardly change pods directly, and kubelets and controllers do not read warnings.
+  // No warnings on update: pods are mostly updated by kubelets and controllers, which ignore them.
   warnings: (pod, old) => (old ? [] : podWarnings(pod)),
   tableCells: podCells,
   rowConditions: ({ status }) => {

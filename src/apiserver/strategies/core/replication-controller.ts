@@ -41,7 +41,7 @@ export const replicationController = define<ReplicationController>({
       const why = 'this is used in Pod names and hostnames, which can result in surprising behavior';
       found.push(`metadata.name: ${why}; a DNS label is recommended: [${problems.join(' ')}]`);
     }
-    // Kubernetes looks at the old template here.
+    // Kubernetes checks the old template here.
     if (!old) found.push(...podTemplateWarnings(spec.template));
     else if (old.metadata.generation !== metadata.generation) found.push(...podTemplateWarnings(old.spec.template));
     return found;

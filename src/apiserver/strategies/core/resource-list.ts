@@ -1,6 +1,6 @@
 import { formatQuantity, parseQuantity, quantityMilliValue } from '../../../schema/quantity.ts';
 
-/** Amounts finer than a thousandth are rounded up to one: nothing measures finer. */
+/** Rounds quantities up to milli-units. */
 export function roundQuantities(list: Record<string, string>): void {
   for (const name of Object.keys(list)) {
     const text = list[name] ?? '';
@@ -11,5 +11,5 @@ export function roundQuantities(list: Record<string, string>): void {
   }
 }
 
-/** Only these ways of writing can mean less than a thousandth. */
+/** Only these notations can be finer than a milli-unit. */
 const mayBeFine = (text: string): boolean => /[nu.e]/.test(text);

@@ -52,7 +52,7 @@ function externalCell({ spec, status }: Service): string {
   }
 }
 
-/** Fields that a service of its kind does not heed, and ways of writing that are going. */
+/** Warns about deprecated forms, and fields that this type of Service ignores. */
 function serviceWarnings({ metadata, spec }: Service): readonly string[] {
   const found: string[] = [];
   if (metadata.annotations?.[HINTS] !== undefined) {
@@ -91,7 +91,7 @@ function serviceWarnings({ metadata, spec }: Service): readonly string[] {
 
 const HINTS = 'service.kubernetes.io/topology-aware-hints';
 
-/** What the former type had, the new one cannot have, and the client has not touched goes; validation judges the rest. */
+/** On a type change, drops unchanged fields that the new type cannot have. Validation reports the changed ones. */
 function dropTypeDependent(service: Mutable<Service>, { spec: old }: Service): void {
   const { spec } = service;
   const forget = (...fields: readonly (keyof ServiceSpec)[]): void => {

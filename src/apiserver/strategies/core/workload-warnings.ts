@@ -3,7 +3,7 @@ import { dns1123LabelProblems } from '../../../api/names.ts';
 import type { KubeObject } from '../../../api/resource.ts';
 import { podTemplateWarnings } from './pod-warnings.ts';
 
-/** Objects whose pods are called after them: names that are no DNS labels make odd host names. */
+/** Pods are named after the workload, so a name that is not a DNS label gives surprising hostnames. */
 export function nameWarnings({ metadata: { name } }: KubeObject, old: KubeObject | undefined): readonly string[] {
   const problems = old ? [] : dns1123LabelProblems(name);
   if (problems.length === 0) return [];
@@ -11,7 +11,7 @@ export function nameWarnings({ metadata: { name } }: KubeObject, old: KubeObject
   return [`metadata.name: ${what}; a DNS label is recommended: [${problems.join(' ')}]`];
 }
 
-/** What the pods of a new workload, or of one whose spec has changed, give to think about. */
+/** Pod template warnings for a new workload or a changed spec. */
 export const templateWarnings = (
   object: KubeObject,
   old: KubeObject | undefined,

@@ -24,7 +24,7 @@ export const flowSchema = define<FlowSchema>({
   subresources: {
     status: { prepareForUpdate: updateOnlyStatus<FlowSchema>, validateUpdate: validateFlowSchemaStatusUpdate },
   },
-  // What is tried first comes first; lists come by name already.
+  // By matching precedence. Lists are already sorted by name.
   tableOrder: (a, b) => (a.spec.matchingPrecedence ?? 0) - (b.spec.matchingPrecedence ?? 0),
   tableCells: (schema, now) => [
     schema.metadata.name,

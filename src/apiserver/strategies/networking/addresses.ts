@@ -19,7 +19,7 @@ export const ipAddress = define<IPAddress>({
     const { group, resource, namespace, name } = parentRef;
     const kind = (group ? `${resource}.${group}` : resource).toLowerCase();
     const parent = namespace ? `${kind}/${namespace}/${name}` : `${kind}/${name}`;
-    // Kubernetes' rows have an age that its columns do not.
+    // As in Kubernetes, rows have an age cell without a matching column.
     return [metadata.name, parent, age(address, now)];
   },
 });

@@ -9,7 +9,7 @@ import { age, UNSET } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { incrementGeneration } from '../shared/spec-and-status.ts';
 
-/** Ports and addresses that fit into a cell. */
+/** Maximum number of ports or addresses in a table cell. */
 const SHOWN = 3;
 
 function list(all: readonly string[]): string {
@@ -19,7 +19,7 @@ function list(all: readonly string[]): string {
 
 const HOST_LABEL = 'kubernetes.io/hostname';
 
-/** The labels that told of an endpoint's node before fields did are not written any more; a node's name moves on. */
+/** deprecatedTopology cannot be written any more. Its hostname moves to nodeName. */
 function dropTopology(slice: Mutable<EndpointSlice>, old: EndpointSlice | undefined): void {
   if (old && deepEqual(slice.endpoints, old.endpoints)) return;
   const known = new Set((old?.endpoints ?? []).map(({ deprecatedTopology }) => deprecatedTopology?.[HOST_LABEL]));

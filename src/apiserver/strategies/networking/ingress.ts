@@ -11,7 +11,7 @@ import { age, classNameCell, NONE } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { countsChanges, updateSpec, updateStatus } from '../shared/spec-and-status.ts';
 
-/** Hosts that fit into the cell. */
+/** Maximum number of hosts in the table cell. */
 const SHOWN = 3;
 
 function hostsCell({ spec }: Ingress): string {
@@ -20,7 +20,7 @@ function hostsCell({ spec }: Ingress): string {
   if (named.length === 0) return '*';
   const shown = named.slice(0, SHOWN);
   const hosts = shown.map(({ host }) => host).join(',');
-  // Rules are what counts as more, with a host or without, when any comes after the last one shown.
+  // "more" counts the remaining rules, with or without a host.
   const last = shown[SHOWN - 1];
   return last && last !== rules.at(-1) ? `${hosts} + ${rules.length - SHOWN} more...` : hosts;
 }

@@ -38,7 +38,7 @@ function setClaimDefaults({ devices }: Mutable<ResourceClaimSpec>): void {
   }
 }
 
-/** Devices that a claim no longer has, have no status in it: who frees them need not know of that. */
+/** Drops the status of deallocated devices, so that the deallocating client need not. */
 function dropFreedDevices({ status }: Mutable<ResourceClaim>, old: ResourceClaim): void {
   const kept = new Set((status.allocation?.devices?.results ?? []).map(deviceKey));
   const freed = new Set((old.status.allocation?.devices?.results ?? []).map(deviceKey).filter((key) => !kept.has(key)));
@@ -109,7 +109,7 @@ export const deviceClass = define<DeviceClass>({
   tableCells: nameAndAge,
 });
 
-/** Fields whose features v1.36 has switched off are forgotten. */
+/** Drops fields whose feature gates are off in v1.36. */
 function dropDisabled({ spec }: Mutable<ResourceSlice>): void {
   for (const device of spec.devices ?? []) {
     delete device.nodeAllocatableResourceMappings;
@@ -136,7 +136,7 @@ export const resourceSlice = define<ResourceSlice>({
   },
   prepareForUpdate: (slice, old, { now }) => {
     setTaintTimes(slice, now);
-    // As in v1.36, what is forgotten afterwards is a change, too.
+    // As in v1.36, the generation is compared before disabled fields are dropped.
     countsChanges.prepareForUpdate(slice, old);
     dropDisabled(slice);
   },

@@ -10,7 +10,7 @@ import {
 import { define } from '../shared/define.ts';
 import { keepStatus, updateOnlyStatus } from '../shared/spec-and-status.ts';
 
-/** Fields of features that are off: constraints of topology, shared devices, preemption of whole groups. */
+/** Drops fields of disabled features: topology constraints, shared devices and group preemption. */
 function dropDisabledFields(group: Mutable<PodGroup['spec']> | Mutable<PodGroupTemplate>): void {
   delete group.schedulingConstraints;
   delete group.resourceClaims;

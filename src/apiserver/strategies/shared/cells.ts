@@ -6,7 +6,7 @@ import type { KubeObject } from '../../../api/resource.ts';
 import { humanDuration } from '../../../schema/duration.ts';
 import { timeToMs } from '../../../schema/time.ts';
 
-/** Parts of table cells that several kinds share. What is not there prints as these. */
+/** Placeholders for missing values in table cells. */
 export const NONE = '<none>';
 export const UNKNOWN = '<unknown>';
 export const UNSET = '<unset>';

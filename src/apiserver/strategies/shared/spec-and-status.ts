@@ -1,13 +1,12 @@
 import type { KubeObject, Mutable } from '../../../api/resource.ts';
 import { deepEqual } from '../../../schema/equal.ts';
 
-/** An object with the two halves that most kinds have. */
 export interface WithSpec extends KubeObject {
   readonly spec?: unknown;
   readonly status?: unknown;
 }
 
-/** An update is of the spec: the status stays, and generation counts the changes of the spec. */
+/** Keeps the old status, and increments the generation if the spec changed. */
 export function updateSpec<T extends WithSpec>(object: Mutable<T>, old: T): void {
   keepStatus(object, old);
   const halves = object as Mutable<WithSpec>;
@@ -25,7 +24,7 @@ export function updateStatus<T extends WithSpec>(object: Mutable<T>, old: T): vo
   (object as Mutable<WithSpec>).spec = old.spec;
 }
 
-/** The same for kinds whose metadata is not the status writers' either. */
+/** Like `updateStatus`, for kinds whose status updates cannot change metadata either. */
 export function updateOnlyStatus<T extends WithSpec>(object: Mutable<T>, old: T): void {
   updateStatus(object, old);
   const meta = (object as Mutable<WithSpec>).metadata;
@@ -37,7 +36,7 @@ export function incrementGeneration<T extends KubeObject>(object: Mutable<T>, ol
   (object as Mutable<KubeObject>).metadata.generation = (old.metadata.generation ?? 0) + 1;
 }
 
-/** For kinds without a status that count their changes: all of the object but its metadata is the spec. */
+/** Generation tracking for kinds without a status. Any change outside metadata counts. */
 export const countsChanges = {
   prepareForCreate: (object: Mutable<KubeObject>): void => {
     object.metadata.generation = 1;

@@ -87,7 +87,7 @@ export const volumeAttributesClass = define<VolumeAttributesClass>({
 const TOKENS_IN_ATTRIBUTES =
   'spec.serviceAccountTokenInSecrets is unset; if supported by this CSI driver, set to true to prevent possible logging of tokens in volume attributes';
 
-/** Pods are scheduled whether or not a node has the driver. */
+/** Drops preventPodSchedulingIfMissing, whose feature is off. */
 function dropDisabledFields({ spec }: Mutable<CSIDriver>): void {
   delete spec.preventPodSchedulingIfMissing;
 }
