@@ -9,7 +9,7 @@ const run = (command: string, ...args: string[]): boolean =>
   spawnSync(`node_modules/.bin/${command}`, args, { cwd: root, stdio: 'inherit' }).status === 0;
 
 /** Each check returns whether it passed. */
-export const checks: Readonly<Record<string, () => boolean>> = {
+const checks: Readonly<Record<string, () => boolean>> = {
   types: () => run('tsc', '-p', '.'),
   // A project of its own, so that only the UI has DOM types.
   'dashboard UI types': () => run('tsc', '-p', 'src/dashboard/ui'),
@@ -24,10 +24,8 @@ export const checks: Readonly<Record<string, () => boolean>> = {
   },
 };
 
-if (import.meta.main) {
-  const failed = Object.entries(checks).flatMap(([name, passes]) => (passes() ? [] : name));
-  if (failed.length > 0) {
-    console.error(`failed: ${failed.join(', ')}`);
-    process.exit(1);
-  }
+const failed = Object.entries(checks).flatMap(([name, passes]) => (passes() ? [] : name));
+if (failed.length > 0) {
+  console.error(`failed: ${failed.join(', ')}`);
+  process.exit(1);
 }

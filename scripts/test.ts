@@ -1,12 +1,12 @@
 // Everything that can be checked on this machine: the static checks, unit tests, the build, and the
 // end-to-end tests. Ends with the line "N passed, N failed, N skipped"; exits 1 when anything failed.
 // With --long it runs the suites in test/long, and with --vm those in test/vm, instead of the unit and end-to-end tests.
-import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join, relative } from 'node:path';
 import { missingTestTools } from '../test/e2e/requirements.ts';
-import { checks } from './check.ts';
 
 const root = new URL('..', import.meta.url).pathname;
 const scratch = mkdtempSync(join(tmpdir(), 'skiff-test-'));
@@ -14,9 +14,9 @@ const total = { passed: 0, failed: 0, skipped: 0 };
 /** Repeated at the end, because CI systems show only the end of a long log. */
 const failures: string[] = [];
 
-function count(name: string, ok: boolean): void {
+function count(name: string, ok: boolean, output = ''): void {
   total[ok ? 'passed' : 'failed']++;
-  if (!ok) failures.push(name);
+  if (!ok) failures.push(`${name}\n${output.slice(-2000)}`);
   console.log(`${ok ? 'ok' : 'FAILED'}: ${name}`);
 }
 
@@ -72,20 +72,35 @@ function vitest(name: string, config: string): void {
   failures.push(...(named.length > 0 ? named : [`${name}: an error outside any test`]));
 }
 
+/** Runs the static checks at the lowest priority, so that they use the time in which tests wait. */
+async function staticChecks(): Promise<void> {
+  const file = join(scratch, 'checks.log');
+  const log = openSync(file, 'w');
+  const child = spawn('nice', ['-n19', process.execPath, 'scripts/check.ts'], {
+    cwd: root,
+    stdio: ['ignore', log, log],
+  });
+  const [status] = await once(child, 'exit');
+  const output = readFileSync(file, 'utf8');
+  process.stdout.write(output);
+  count('static checks', status === 0, output);
+}
+
 // Where scripts/install.sh puts kubectl and Helm.
 process.env.PATH = [join(root, '.tools', 'bin'), process.env.PATH].join(delimiter);
 
 try {
   // Tests skip without their tools, which in CI would hide them for good.
   if (process.env.CI) for (const reason of missingTestTools()) count(`test prerequisite: ${reason}`, false);
-  for (const [name, passes] of Object.entries(checks)) count(name, passes());
   count('build', spawnSync(process.execPath, ['scripts/build.ts'], { cwd: root, stdio: 'inherit' }).status === 0);
+  const checked = staticChecks();
   if (process.argv.includes('--long')) vitest('long', 'vitest.long.config.ts');
   else if (process.argv.includes('--vm')) vitest('vm', 'vitest.vm.config.ts');
   else {
     vitest('unit', 'vitest.config.ts');
     vitest('e2e', 'vitest.e2e.config.ts');
   }
+  await checked;
 } finally {
   rmSync(scratch, { recursive: true, force: true });
 }
