@@ -3,7 +3,7 @@ import type { KubeObject } from './resource.ts';
 export const hasAnnotation = ({ metadata }: KubeObject, name: string): boolean =>
   metadata.annotations?.[name] !== undefined;
 
-/** The object with more annotations, or others. */
+/** Returns a copy with the annotations added or replaced. */
 export function withAnnotations<T extends KubeObject>(object: T, annotations: Readonly<Record<string, string>>): T {
   const { metadata } = object;
   return { ...object, metadata: { ...metadata, annotations: { ...metadata.annotations, ...annotations } } };

@@ -3,12 +3,12 @@ import { Path } from '../schema/field-error.ts';
 import type { AppArmorProfile, Container, EphemeralContainer, Pod } from './core/v1.gen.ts';
 import type { Mutable } from './resource.ts';
 
-/** Before the name of a container: its profile, as it was named before there was a field. */
+/** Prefix of the deprecated per-container AppArmor annotation. */
 export const APPARMOR_PREFIX = 'container.apparmor.security.beta.kubernetes.io/';
 const LOCALHOST = 'localhost/';
 const MAX_PATH = 4095;
 
-/** Undefined where the annotation makes no sense. */
+/** Undefined for an invalid value. */
 export function profileOfAnnotation(value: string): AppArmorProfile | undefined {
   if (value === 'unconfined') return { type: 'Unconfined' };
   if (value === 'runtime/default') return { type: 'RuntimeDefault' };
@@ -22,7 +22,7 @@ const usable = (profile: AppArmorProfile | undefined): profile is AppArmorProfil
 };
 
 /**
- * Old clients annotate where new ones have a field; a new pod gets the field from the annotation.
+ * Sets a new pod's appArmorProfile fields from the deprecated annotations, which old clients still use.
  * https://github.com/kubernetes/enhancements/tree/master/keps/sig-node/24-apparmor#version-skew-strategy
  */
 export function fillInAppArmor({ metadata, spec }: Mutable<Pod>, warn: (text: string) => void): void {

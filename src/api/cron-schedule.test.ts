@@ -28,7 +28,7 @@ test.each([
   expect(next(schedule, from)).toBe(expected);
 });
 
-test('follows the clocks of its zone', () => {
+test('follows its time zone across DST changes', () => {
   expect(next('30 2 * * *', '2026-03-28T12:00:00Z', 'Europe/Berlin')).toBe('2026-03-30T00:30');
   expect(next('0 0 * * *', '2026-03-28T23:00:00Z', 'Europe/Berlin')).toBe('2026-03-29T22:00');
   expect(next('0 0 1 * *', '2026-10-20T00:00:00Z', 'America/New_York')).toBe('2026-11-01T04:00');
@@ -56,7 +56,7 @@ test.each([
   ['@often', 'unrecognized descriptor: @often'],
   ['@every soon', 'failed to parse duration @every soon: time: invalid duration "soon"'],
   ['TZ=Nowhere 0 6 * * *', 'provided bad location Nowhere: unknown time zone Nowhere'],
-])('%s is no schedule: %s', (schedule, message) => {
+])('rejects %s: %s', (schedule, message) => {
   expect(() => parseSchedule(schedule, 'Etc/UTC')).toThrow(message);
 });
 

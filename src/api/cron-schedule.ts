@@ -2,7 +2,6 @@ import { parseDuration } from '../schema/duration.ts';
 import { LocalTime, timeZoneProblem } from '../utils/local-time.ts';
 import { type FieldRange, type FieldValues, parseField } from './cron-field.ts';
 
-/** When something recurs. */
 export interface Schedule {
   /** The first time after `ms`, both in milliseconds since the epoch; undefined when there is none within five years. */
   next(ms: number): number | undefined;
@@ -36,9 +35,9 @@ const MINUTE_MS = 60_000;
 const FIVE_YEARS_MS = 5 * 366 * 24 * 60 * MINUTE_MS;
 
 /**
- * Reads a schedule as CronJobs have it: five fields, "@daily" and its like, "@every 1h30m", each after an optional
- * "TZ=zone" or "CRON_TZ=zone". `timeZone` is what holds otherwise; absent, it is this process' own. Throws for what is
- * none, in the words of Kubernetes' parser. https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/#schedule-syntax
+ * Parses a CronJob schedule: five fields, a descriptor such as "@daily", or "@every 1h30m". A "TZ=zone" or
+ * "CRON_TZ=zone" prefix overrides `timeZone`, which defaults to the process's. Throws with Kubernetes' messages.
+ * https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/#schedule-syntax
  */
 export function parseSchedule(text: string, timeZone?: string): Schedule {
   if (text === '') throw new Error('empty spec string');
@@ -59,11 +58,11 @@ export function parseSchedule(text: string, timeZone?: string): Schedule {
   });
 }
 
-/** Takes "TZ=zone" off the front; the zone is undefined where there is none, or where it is this process' own. */
+/** Splits off a "TZ=zone" prefix. `zone` is undefined without one, or for the local zone. */
 function withoutZone(text: string): { readonly zone?: string; readonly spec: string } {
   if (!/^(?:CRON_)?TZ=/.test(text)) return { spec: text };
   const end = text.indexOf(' ');
-  // Kubernetes' parser reaches out of the text here, and tells what came of it.
+  // Kubernetes' parser panics here, and reports the recovered panic.
   if (end < 0) throw new Error('invalid schedule format: runtime error: slice bounds out of range [:-1]');
   const zone = text.slice(text.indexOf('=') + 1, end);
   const problem = timeZoneProblem(zone);
@@ -95,7 +94,7 @@ class CronSchedule implements Schedule {
     let at = (Math.floor(ms / MINUTE_MS) + 1) * MINUTE_MS;
     while (at <= end) {
       const { year, month, day, hour, minute } = this.#local.at(at);
-      // A jump that a change of the clock swallows still has to get on.
+      // Advance at least a minute, because a DST change can cancel out a jump.
       if (!months.has(month))
         at = Math.max(
           at + MINUTE_MS,
@@ -114,13 +113,13 @@ class CronSchedule implements Schedule {
     return undefined;
   }
 
-  /** Of this month, or the day after its last. */
+  /** The next matching day of this month, or the day after its last. */
   #nextDay(year: number, month: number, day: number): number {
     const length = new Date(Date.UTC(year, month, 0)).getUTCDate();
     return firstAfter(day, length + 1, (next) => this.#isDay(year, month, next));
   }
 
-  /** Where both day fields say something, one of them is enough, as cron has it. */
+  /** As in cron, if both day fields are restricted, either may match. */
   #isDay(year: number, month: number, day: number): boolean {
     const { days, weekdays } = this.#fields;
     const byDay = days.values.has(day);
@@ -136,7 +135,7 @@ function firstAfter(value: number, end: number, isWanted: (next: number) => bool
   return next;
 }
 
-/** "@every 1h30m": a period counted from the last time on, in whole seconds, one at least. */
+/** "@every 1h30m": an interval from the previous time, in whole seconds and at least one. */
 function everySchedule(text: string): Schedule {
   let period: bigint;
   try {

@@ -1,7 +1,7 @@
 import type { KubeObject } from './resource.ts';
 
 /**
- * Of classes the one that is meant where none is named.
+ * Annotations that mark a default class.
  * https://kubernetes.io/docs/reference/labels-annotations-taints/#storageclass-kubernetes-io-is-default-class
  */
 const marks: Readonly<Record<string, readonly string[]>> = {
@@ -12,7 +12,7 @@ const marks: Readonly<Record<string, readonly string[]>> = {
 export const isDefaultClass = ({ kind, metadata }: KubeObject): boolean =>
   marks[kind]?.some((mark) => metadata.annotations?.[mark] === 'true') ?? false;
 
-/** Of several defaults the newest, by name where they are of one age. */
+/** The newest default class. Ties go to the first name. */
 export function defaultClass<T extends KubeObject>(classes: Iterable<T>): T | undefined {
   const [chosen] = [...classes]
     .filter(isDefaultClass)

@@ -4,7 +4,7 @@ import { quote } from '../schema/quote.ts';
 import type { Status, StatusCause, StatusDetails } from './meta/v1.gen.ts';
 import { type GroupResource, groupResourceName } from './resource.ts';
 
-/** Every way in which a request fails: metav1.StatusReason and its HTTP code. */
+/** The HTTP code of each metav1.StatusReason. */
 const codes = {
   Unauthorized: 401,
   Forbidden: 403,
@@ -27,7 +27,7 @@ const codes = {
 } as const;
 export type StatusReason = keyof typeof codes;
 
-/** An answer other than success. What a client sees is `status`; nothing else of the error leaves the server. */
+/** An API error. Only `status` is sent to the client. */
 export class ApiError extends Error {
   readonly status: Status;
 
@@ -87,7 +87,7 @@ const about = (gr: GroupResource, name: string): StatusDetails => ({
   ...(gr.resource && { kind: gr.resource }),
 });
 
-/** The one table of errors, in Kubernetes' words (k8s.io/apimachinery/pkg/api/errors). */
+/** Error constructors with Kubernetes' messages (k8s.io/apimachinery/pkg/api/errors). */
 export const errors = {
   notFound: (gr: GroupResource, name: string) =>
     fail('NotFound', `${groupResourceName(gr)} ${quote(name)} not found`, about(gr, name)),
@@ -149,7 +149,7 @@ export const errors = {
       `The ${operation} operation against ${groupResourceName(gr)} could not be completed at this time, please try again.`,
       { ...about(gr, operation), retryAfterSeconds },
     ),
-  /** An error that Kubernetes has no reason for: it says what its storage said, and 500. */
+  /** A 500 without a reason, as Kubernetes returns for unclassified storage errors. */
   unknown: (message: string) =>
     new ApiError({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', message, code: 500 }),
   internal: (why: string) => fail('InternalError', `Internal error occurred: ${why}`, { causes: [{ message: why }] }),
@@ -165,7 +165,6 @@ export const errors = {
     ),
 };
 
-/** Whether an error is an answer of that reason. */
 export function isReason(error: unknown, ...reasons: readonly StatusReason[]): error is ApiError {
   return error instanceof ApiError && (reasons as readonly string[]).includes(error.reason);
 }
@@ -178,7 +177,7 @@ export function unlessNotFound(error: unknown): undefined {
 }
 export const isAlreadyExists = (error: unknown): error is ApiError => isReason(error, 'AlreadyExists');
 
-/** The namespace is going away, so that nothing can be created in it any more. */
+/** Whether a create was rejected because its namespace is terminating. */
 export function isNamespaceTerminating(error: unknown): boolean {
   return (
     error instanceof ApiError &&

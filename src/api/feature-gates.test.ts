@@ -3,19 +3,19 @@ import { readFeatureGates } from './feature-gates.ts';
 
 const on = (...pairs: readonly string[]) => [...readFeatureGates(pairs).gates];
 
-test('gates are off until they are turned on', () => {
+test('gates are off by default, and the last setting wins', () => {
   expect(on()).toEqual([]);
   expect(on('GenericWorkload=true', 'kube:GangScheduling=T')).toEqual(['GenericWorkload', 'GangScheduling']);
   expect(on('GenericWorkload=true', 'GenericWorkload=false')).toEqual([]);
 });
 
-test('all of a kind are turned on at once, but for those that are named', () => {
+test('AllAlpha and AllBeta apply to gates that are not set explicitly', () => {
   expect(on('AllAlpha=true').sort()).toEqual(['GangScheduling', 'GenericWorkload']);
   expect(on('AllAlpha=true', 'GangScheduling=false')).toEqual(['GenericWorkload']);
   expect(on('AllBeta=true')).toEqual(['MaxUnavailableStatefulSet', 'StorageVersionMigrator']);
 });
 
-test('what is as it is asked for is no matter; what Skiff does not heed is told', () => {
+test('reports only the settings that Skiff cannot honor', () => {
   const pairs = ['SidecarContainers=true', 'WatchList=true', 'SELinuxMount=false', 'EnvFiles=false', 'MemoryQoS=true'];
   expect(readFeatureGates(pairs).unsupported).toEqual(['EnvFiles=false', 'MemoryQoS=true']);
 });

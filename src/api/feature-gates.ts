@@ -1,11 +1,11 @@
 /**
- * Feature gates of v1.36: what users turn on that is off by itself.
+ * The feature gates of v1.36.
  * https://kubernetes.io/docs/reference/command-line-tools-reference/feature-gates/
  */
 import { parseBool } from '../schema/go-type-names.ts';
 import { quote } from '../schema/quote.ts';
 
-/** Those that make a difference in Skiff. */
+/** The gates that Skiff implements. */
 const supported = ['GenericWorkload', 'GangScheduling', 'MaxUnavailableStatefulSet', 'StorageVersionMigrator'] as const;
 
 export type FeatureGate = (typeof supported)[number];
@@ -16,7 +16,7 @@ export type FeatureGates = ReadonlySet<FeatureGate>;
 export const noGates: FeatureGates = new Set();
 export const allGates: FeatureGates = new Set(supported);
 
-/** Features that are nothing without another one. */
+/** Each gate requires the one that it maps to. */
 const dependencies: Partial<Record<FeatureGate, FeatureGate>> = { GangScheduling: 'GenericWorkload' };
 
 const alpha = words(`
@@ -65,7 +65,7 @@ const betaOn = words(`
   UnauthenticatedHTTP2DOSMitigation UnknownVersionInteroperabilityProxy UnlockWhileProcessingFIFO
   WatchCacheInitializationPostStartHook WatchList WatchListClient WindowsGracefulNodeShutdown`);
 
-/** They are part of Kubernetes by now; scripts name them still. */
+/** GA gates, which scripts may still set. */
 const general = words(`
   APIServerTracing AnonymousAuthConfigurableEndpoints AnyVolumeDataSource AuthorizeNodeWithSelectors
   AuthorizeWithSelectors BtreeWatchCache CPUManagerPolicyOptions CRDValidationRatcheting CSIMigrationPortworx
@@ -90,13 +90,13 @@ const known = new Set([...isOff, ...betaOn, ...general]);
 
 export interface FeatureGateSettings {
   readonly gates: FeatureGates;
-  /** Gates that were to be other than they are by default, and that make no difference here: worth a warning. */
+  /** Non-default settings that have no effect in Skiff, for a warning. */
   readonly unsupported: readonly string[];
 }
 
 /**
- * Reads what --feature-gates was given: "GenericWorkload=true". The last word on a gate counts. Throws an Error, in the
- * words of Kubernetes, for what its components would not start with.
+ * Parses --feature-gates entries such as "GenericWorkload=true". Later entries override earlier ones. Throws with
+ * Kubernetes' message for settings that its components reject.
  */
 export function readFeatureGates(pairs: readonly string[]): FeatureGateSettings {
   const asked = new Map<string, boolean>();
@@ -107,7 +107,7 @@ export function readFeatureGates(pairs: readonly string[]): FeatureGateSettings 
     if (on === undefined) {
       throw new Error(`invalid value of ${pair}, err: strconv.ParseBool: parsing ${quote(value)}: invalid syntax`);
     }
-    // What is not said to be of another component is of Kubernetes.
+    // "kube" is the default component prefix.
     asked.set(name.trim().replace(/^kube:/, ''), on);
   }
   const takeAll = (name: string, gates: readonly string[]) => {

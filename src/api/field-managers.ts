@@ -6,7 +6,7 @@ import { getOrCreate } from '../utils/get-or-create.ts';
 import type { ManagedFieldsEntry } from './meta/v1.gen.ts';
 import type { Mutable } from './resource.ts';
 
-/** Who owns which fields, and since when: an entry of managedFields. */
+/** A parsed managedFields entry. */
 export interface ManagerEntry {
   readonly manager: string;
   readonly operation: 'Apply' | 'Update';
@@ -14,14 +14,14 @@ export interface ManagerEntry {
   readonly subresource: string;
   readonly time: string | undefined;
   readonly set: FieldSet;
-  /** The shape that the set is known to fit; see `reconcileWithSchema`. */
+  /** The shape that the set was last reconciled with; see `reconcileWithSchema`. */
   readonly fits?: object | undefined;
 }
 
-/** Owners by what makes them one: an applier keeps its identity over versions. */
+/** Entries by `managerKey`. An applier keeps its identity across API versions. */
 export type Managers = Map<string, ManagerEntry>;
 
-/** Ordered as Kubernetes' identifiers are, which are JSON. */
+/** Sorts like Kubernetes' manager identifiers, which are JSON. */
 export const managerKey = (owner: Pick<ManagerEntry, 'manager' | 'operation' | 'apiVersion' | 'subresource'>): string =>
   `${JSON.stringify(owner.manager)}\0${owner.operation}\0${owner.operation === 'Apply' ? '' : owner.apiVersion}\0${owner.subresource}`;
 
@@ -86,7 +86,7 @@ function entryOf({ manager, operation, apiVersion, time, set, subresource, fits 
 export const order = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 const seconds = (owner: ManagerEntry): number => (owner.time ? timeToMs(owner.time) / 1000 : 0);
 
-/** Not more owners by update than these; the oldest become one. */
+/** Maximum number of Update entries. The oldest are merged. */
 const MAX_UPDATERS = 10;
 
 export function capUpdateManagers(managers: Managers): void {

@@ -10,7 +10,7 @@ export interface FieldRequirement {
   readonly value: string;
 }
 
-/** Selects the objects whose fields fulfil every requirement; a field that an object does not have is "". */
+/** Matches objects that meet every requirement. A missing field counts as "". */
 export class FieldSelector {
   readonly requirements: readonly FieldRequirement[];
 
@@ -18,7 +18,6 @@ export class FieldSelector {
     this.requirements = requirements;
   }
 
-  /** Whether it selects everything. */
   get everything(): boolean {
     return this.requirements.length === 0;
   }
@@ -31,7 +30,7 @@ export class FieldSelector {
     return true;
   }
 
-  /** The value that a field must have, where a requirement says so. */
+  /** The value that an equality requirement demands of the field, if any. */
   exact(field: string): string | undefined {
     return this.requirements.find((r) => r.field === field && r.operator === '=')?.value;
   }
@@ -43,10 +42,9 @@ export class FieldSelector {
 
 export const selectAllFields = new FieldSelector([]);
 
-/** A value as it is written in a field selector. */
 export const escapeValue = (value: string): string => value.replace(/[\\,=]/g, '\\$&');
 
-/** Reads the text form; whether the fields exist is for the resource to say. Throws SelectorError. */
+/** Parses a field selector without checking that its fields exist. Throws SelectorError. */
 export function parseFieldSelector(text: string): FieldSelector {
   checkSelectorLength(text);
   const terms = (text.match(/(?:\\.|[^\\,]|\\$)+/gs) ?? []).sort();
@@ -56,7 +54,7 @@ export function parseFieldSelector(text: string): FieldSelector {
     const [, field = '', operator, value = ''] = match;
     return { field, operator: operator === '!=' ? '!=' : '=', value: unescapeValue(value) };
   });
-  // A term that names nothing and wants nothing is no requirement.
+  // A term with an empty field and value is ignored.
   const requirements = read.filter(({ field, value }) => field !== '' || value !== '');
   return requirements.length ? new FieldSelector(requirements) : selectAllFields;
 }

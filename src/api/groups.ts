@@ -1,4 +1,4 @@
-/** Every built-in group-version, in the order in which discovery names them. */
+/** Every built-in group version, in discovery order. */
 
 import type { GroupVersionData } from '../schema/model.ts';
 import { admissionV1 } from './admission/v1.ts';

@@ -15,11 +15,11 @@ const kinds = model.groups.flatMap(({ group, version, resources }) =>
   }),
 );
 
-/** Objects of a kind, each choice of which fast-check can make simpler. */
+/** A shrinkable fast-check arbitrary for objects of a kind. */
 const objectsOf = (schema: (typeof kinds)[number]['schema']) =>
   fc.gen().map((choose) => generateObject(schema, { below: (bound) => choose(fc.nat, { max: bound - 1 }) }));
 
-/** Without what protobuf does not tell from absent (empty lists and maps), and with keys in order. */
+/** Normalizes for comparison: sorts keys and drops empty lists and maps, which protobuf treats as absent. */
 function told(value: unknown, schema?: Schema): unknown {
   if (Array.isArray(value)) return value.map((item) => told(item, schema?.node === 'list' ? schema.items : undefined));
   if (typeof value !== 'object' || value === null) return value;
@@ -32,10 +32,10 @@ function told(value: unknown, schema?: Schema): unknown {
   return there.map(([key, part]) => [key, told(part, partOf(key))] as const).sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
-describe.each(kinds)('$name, whatever is in it', ({ schema, gvk }) => {
+describe.each(kinds)('a random $name', ({ schema, gvk }) => {
   const decode = (value: unknown, defaults: boolean) => decodeKind(schema, gvk, value, { defaults }).object;
 
-  test('has one canonical form, with defaults and without', () => {
+  test('decoding is idempotent, with and without defaults', () => {
     fc.assert(
       fc.property(objectsOf(schema), fc.boolean(), (value, defaults) => {
         const once = JSON.stringify(decode(value, defaults));
@@ -45,7 +45,7 @@ describe.each(kinds)('$name, whatever is in it', ({ schema, gvk }) => {
     );
   });
 
-  test('loses nothing in protobuf', () => {
+  test('round-trips through protobuf', () => {
     fc.assert(
       fc.property(objectsOf(schema), fc.boolean(), (value, defaults) => {
         const object = decode(value, defaults);

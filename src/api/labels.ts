@@ -18,7 +18,7 @@ export { type LabelOperator, type Requirement, SelectorError };
 /** A selector with more requirements and values than this is indexed. */
 const MAX_SCANNED = 32;
 
-/** Selects the objects whose labels fulfil every requirement. */
+/** Matches objects whose labels meet every requirement. */
 export class Selector {
   readonly requirements: readonly Requirement[];
   readonly #none: boolean;
@@ -32,7 +32,6 @@ export class Selector {
     this.#index = size > MAX_SCANNED ? new RequirementIndex(requirements) : undefined;
   }
 
-  /** Whether it selects everything. */
   get everything(): boolean {
     return !this.#none && this.requirements.length === 0;
   }
@@ -44,7 +43,7 @@ export class Selector {
     return true;
   }
 
-  /** The value that a key must have, where a requirement leaves only one: what an index can look up. */
+  /** The single value that a requirement allows for the key, if any. Used for index lookups. */
   exact(key: string): string | undefined {
     if (this.#index) return this.#index.exact(key);
     for (const { key: k, operator, values } of this.requirements) {
@@ -55,7 +54,7 @@ export class Selector {
     return undefined;
   }
 
-  /** The text form; reads back as the same selector. */
+  /** The text form, which parses to the same selector. */
   toString(): string {
     return this.requirements.map(textOf).join(',');
   }
@@ -158,8 +157,8 @@ const operators: ReadonlyMap<string, LabelOperator> = new Map([
 const compiled = new WeakMap<LabelSelector, Selector>();
 
 /**
- * Compiles a metav1.LabelSelector: none at all selects nothing, an empty one everything. Throws SelectorError.
- * The result is kept with the selector, which must not change (objects from the API do not).
+ * Compiles a metav1.LabelSelector: an absent one matches nothing, an empty one everything. Throws SelectorError. The
+ * result is cached per selector object, which must not be modified.
  */
 export function labelSelector(selector: LabelSelector | undefined): Selector {
   if (!selector) return selectNothing;
@@ -182,7 +181,7 @@ export function labelSelector(selector: LabelSelector | undefined): Selector {
 
 const byKey = (a: Requirement, b: Requirement) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0);
 
-/** A selector as Go prints the type, which is what messages and the tables of policy bindings show. */
+/** Go's String() of the selector, as shown in messages and in the tables of policy bindings. */
 export function printedSelector(selector: LabelSelector | undefined): string {
   if (!selector) return 'nil';
   const { matchLabels = {}, matchExpressions = [] } = selector;
@@ -194,7 +193,9 @@ export function printedSelector(selector: LabelSelector | undefined): string {
   return `&LabelSelector{MatchLabels:map[string]string{${labels.map(([key, value]) => `${key}: ${value},`).join('')}},MatchExpressions:[]LabelSelectorRequirement{${requirements.join('')}},}`;
 }
 
-/** Selects what has all of these labels; an empty set or none selects everything (replication controllers, services). */
+/**
+ * A selector from a label map, as in ReplicationControllers and Services. An empty or absent map matches everything.
+ */
 export function labelSet(labels: Labels | undefined): Selector {
   const entries = Object.entries(labels ?? {});
   if (entries.length === 0) return selectEverything;
@@ -213,7 +214,7 @@ function checkKey(key: string): void {
   if (problems.length) throw new SelectorError(aggregate([fieldErrors.invalid(Path.root, key, problems.join('; '))]));
 }
 
-/** Reads the text form. Throws SelectorError in the words that kube-apiserver uses. */
+/** Throws SelectorError with kube-apiserver's messages. */
 export function parseLabelSelector(text: string): Selector {
   if (text === '') return selectEverything;
   checkSelectorLength(text);

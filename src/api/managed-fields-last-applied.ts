@@ -1,6 +1,6 @@
 /**
- * The way from client-side apply, which keeps what was applied in an annotation, to server-side apply: `kubectl apply
- * --server-side` takes over without conflicts what `kubectl apply` had applied, and keeps the annotation up to date.
+ * Migration from client-side to server-side apply: `kubectl apply --server-side` takes over the fields in the
+ * last-applied-configuration annotation without conflicts, and keeps the annotation up to date.
  * https://kubernetes.io/docs/reference/using-api/server-side-apply/#migration-between-client-side-and-server-side-apply
  */
 
@@ -14,7 +14,7 @@ import { fieldSetOf } from '../schema/typed-value.ts';
 import { MAX_ANNOTATION_BYTES } from './annotations.ts';
 
 const ANNOTATION = 'kubectl.kubernetes.io/last-applied-configuration';
-/** The manager's name that `kubectl apply --server-side` has unless told otherwise; others are no such migration. */
+/** The default field manager of `kubectl apply --server-side`. Other managers are not migrated. */
 export const MIGRATING_MANAGER = 'kubectl';
 
 function annotationsOf(object: JsonObject): JsonObject | undefined {
@@ -27,7 +27,7 @@ function lastAppliedText(object: JsonObject): string | undefined {
   return typeof text === 'string' && text !== '' ? text : undefined;
 }
 
-/** Fields that client-side apply set and that are still as it set them; none where it was never used. */
+/** Fields that client-side apply set and that have not changed since. */
 export function lastAppliedFields(schema: ObjectSchema, apiVersion: string, live: JsonObject): FieldSet {
   const text = lastAppliedText(live);
   if (text === undefined) return FieldSet.none;
@@ -38,14 +38,14 @@ export function lastAppliedFields(schema: ObjectSchema, apiVersion: string, live
     return FieldSet.none;
   }
   if (!isJsonObject(last) || last.apiVersion !== apiVersion) return FieldSet.none;
-  // A live object may have elements with the same keys, of which nobody can say who set which.
+  // Ownership is ambiguous if a list has duplicate keys, which a live object may.
   if ([last, live].some((object) => configurationProblems(schema, object).length > 0)) return FieldSet.none;
   const shape = shapeOf(schema);
   const { changed, removed } = compareValues(shape, last, live);
   return fieldSetOf(shape, last).difference(changed).difference(removed);
 }
 
-/** The object with the configuration in its annotation, where it has one; without it where it would grow too large. */
+/** Updates an existing last-applied annotation, or removes it if it would exceed the size limit. */
 export function withLastApplied(object: JsonObject, config: JsonObject): JsonObject {
   const annotations = annotationsOf(object);
   if (!annotations || lastAppliedText(object) === undefined || !isJsonObject(object.metadata)) return object;
@@ -63,7 +63,7 @@ function withoutAnnotation(config: JsonObject): JsonObject {
   return { ...config, metadata: { ...config.metadata, annotations: rest } };
 }
 
-/** JSON as Go writes it: keys in order, and nothing in it that HTML would take for its own. */
+/** JSON as Go encodes it: sorted keys, with HTML characters escaped. */
 function goJson(value: JsonObject): string {
   const text = JSON.stringify(sorted(value));
   return text.replace(/[<>&\u2028\u2029]/g, (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, '0')}`);

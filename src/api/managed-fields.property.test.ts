@@ -55,7 +55,7 @@ const play = (steps: readonly (readonly [string, JsonObject])[]): Live | undefin
   steps.reduce<Live | undefined>((live, [manager, config]) => apply(live, manager, config), undefined);
 
 describe('server-side apply', () => {
-  test('the same again changes nothing, not even the time', () => {
+  test('reapplying changes nothing, not even the timestamp', () => {
     fc.assert(
       fc.property(history, ([...steps]) => {
         const live = play(steps);
@@ -73,7 +73,7 @@ describe('server-side apply', () => {
     );
   });
 
-  test('what was applied last is there, in its order, and is its manager’s', () => {
+  test('the last applied items are present, in order, and owned by their manager', () => {
     fc.assert(
       fc.property(history, (steps) => {
         const live = play(steps);
@@ -90,7 +90,7 @@ describe('server-side apply', () => {
     );
   });
 
-  test('every element is somebody’s, and what nobody applies any more is gone', () => {
+  test('a list holds exactly the items that some manager still applies', () => {
     fc.assert(
       fc.property(history, (steps) => {
         const live = play(steps);
@@ -142,11 +142,11 @@ const set: fc.Arbitrary<FieldSet> = fc
 const members = (s: FieldSet) => new Set(s.paths());
 
 describe('field sets', () => {
-  test('are read back as they were written', () => {
+  test('round-trip through FieldsV1', () => {
     fc.assert(fc.property(set, (a) => FieldSet.fromFieldsV1(a.toFieldsV1())?.equals(a) === true));
   });
 
-  test('are sets of paths', () => {
+  test('union, intersection and difference match sets of paths', () => {
     fc.assert(
       fc.property(set, set, (a, b) => {
         const [x, y] = [members(a), members(b)];
@@ -157,7 +157,7 @@ describe('field sets', () => {
     );
   });
 
-  test('leave out whole branches', () => {
+  test('excluding removes whole subtrees', () => {
     fc.assert(
       fc.property(set, set, (a, b) => {
         const under = (path: string) =>

@@ -17,7 +17,7 @@ function kind(group: string, version: string, name: string): ObjectSchema {
   return schema;
 }
 
-/** A server with one object: what the registry does with these functions. */
+/** Holds one object and calls the field manager functions as the registry does. */
 class Server {
   schema: ObjectSchema;
   readonly #gvk: { apiVersion: string; kind: string };
@@ -70,7 +70,7 @@ const configMaps = () => new Server('', 'v1', 'ConfigMap');
 const data = (values: Record<string, string>) => ({ metadata: { name: 'x' }, data: values });
 
 describe('apply', () => {
-  it('keeps a field that is applied as empty after its last member goes', () => {
+  it('keeps a field that is applied as empty after its last member is removed', () => {
     const server = new Server('', 'v1', 'Pod');
     const applied = (securityContext: object) =>
       server.apply('a', {
@@ -81,7 +81,7 @@ describe('apply', () => {
     expect(applied({})).toHaveProperty('spec.containers.0.securityContext', {});
   });
 
-  it('lets two managers share an object, and tells conflicts', () => {
+  it('lets two managers share an object, and reports conflicts', () => {
     const server = configMaps();
     server.apply('a', data({ a: '1', b: '1' }));
     expect(server.owned('a')).toEqual({ 'f:data': { 'f:a': {}, 'f:b': {} } });
@@ -95,7 +95,7 @@ describe('apply', () => {
     expect(server.apply('b', data({}))).toHaveProperty('data', { a: '1' });
   });
 
-  it('goes by the schema of today: who owned parts of what is atomic now owns the whole', () => {
+  it('owners of parts of a field own all of it once the schema makes it atomic', () => {
     const server = configMaps();
     server.apply('a', data({ a: '1' }));
     server.update('u', data({ a: '1', b: '1' }));
@@ -126,7 +126,7 @@ describe('apply', () => {
     }
   });
 
-  it('owns elements of lists by their keys, with defaults', () => {
+  it('owns list items by their keys, including defaulted keys', () => {
     const server = new Server('apps', 'v1', 'Deployment');
     const spec = (containers: unknown[]) => ({ metadata: { name: 'd' }, spec: { template: { spec: { containers } } } });
     server.apply('a', spec([{ name: 'c', image: 'i', ports: [{ containerPort: 80 }] }]));
@@ -188,7 +188,7 @@ describe('apply', () => {
     expect(() => server.apply('a', data({ a: '3' }))).toThrow('conflict with "before-first-apply" using v1: .data.a');
   });
 
-  it('refuses what the schema does not have', () => {
+  it('rejects fields that are not in the schema', () => {
     const server = configMaps();
     expect(() => server.apply('a', { metadata: { name: 'x', namespace: 'n' }, foo: 1 })).toThrow(
       new ApplyError(
@@ -212,14 +212,14 @@ describe('updates', () => {
     expect(server.owned('b', 'Update')).toEqual({ 'f:data': { 'f:b': {} } });
   });
 
-  it('forget owners on request', () => {
+  it('reset managedFields when sent [{}]', () => {
     const server = configMaps();
     server.apply('a', data({ a: '1' }));
     server.update('u', { metadata: { name: 'x', managedFields: [{}] }, data: { a: '1' } });
     expect(server.entries).toEqual([]);
   });
 
-  it('are not told where an element of a list has none of its keys, unless they have defaults', () => {
+  it('are not tracked if a list item lacks its keys, unless the keys have defaults', () => {
     const accounts = new Server('', 'v1', 'ServiceAccount');
     accounts.update('u', { metadata: { name: 'x' }, secrets: [{ kind: 'Secret' }] });
     expect(accounts.entries).toEqual([]);
@@ -228,7 +228,7 @@ describe('updates', () => {
     expect(pods.owned('u', 'Update')).toMatchObject({ 'f:spec': { 'f:imagePullSecrets': { 'k:{"name":""}': {} } } });
   });
 
-  it('fold the oldest into one when there are many', () => {
+  it('merge the oldest entries when there are more than ten', () => {
     const server = configMaps();
     const values: Record<string, string> = {};
     for (let i = 0; i < 15; i++) {
@@ -245,14 +245,14 @@ describe('updates', () => {
   });
 });
 
-describe('elements with the same keys', () => {
+describe('list items with duplicate keys', () => {
   const named = (...env: string[]) => {
     const variables = env.map((text) => ({ name: text[0], value: text }));
     return { metadata: { name: 'p' }, spec: { containers: [{ name: 'c', image: 'i', env: variables }] } };
   };
   const envOf = (object: JsonObject) => JSON.stringify(object).match(/(?<="value":")\w+/g);
 
-  it('are owned as one, stay where others apply, and go for the one that is applied', () => {
+  it('are owned as one, survive unrelated applies, and are replaced by an applied item', () => {
     const server = new Server('', 'v1', 'Pod');
     server.update('u', named('a1', 'b', 'a2'));
     expect(JSON.stringify(server.entries[0]?.fieldsV1)).toContain('"k:{\\"name\\":\\"a\\"}":{},');
@@ -282,7 +282,7 @@ describe('for any object', () => {
     { requiredKeys: [] },
   );
 
-  it('nothing differs from itself, and what is merged in is there', () => {
+  it('an object equals itself, and a merge contains the configuration', () => {
     fc.assert(
       fc.property(objects, objects, (live, config) => {
         const none = compareValues(shape, live, structuredClone(live));
@@ -294,7 +294,7 @@ describe('for any object', () => {
     );
   });
 
-  it('what is added is what goes when it is taken away', () => {
+  it('removing the fields that a merge added undoes the additions', () => {
     fc.assert(
       fc.property(objects, objects, (live, config) => {
         const merged = mergeValues(shape, live, config);
@@ -306,7 +306,7 @@ describe('for any object', () => {
     );
   });
 
-  it('sets survive their JSON form, and obey the laws of sets', () => {
+  it('field sets round-trip through JSON and obey set laws', () => {
     fc.assert(
       fc.property(objects, objects, (left, right) => {
         const [a, b] = [fieldSetOf(shape, left), fieldSetOf(shape, right)];

@@ -1,5 +1,5 @@
 /**
- * Server-side apply: who owns which fields of an object. Pure functions over an object and its managedFields.
+ * Server-side apply and field ownership, as pure functions of an object and its managedFields.
  * https://kubernetes.io/docs/reference/using-api/server-side-apply/
  */
 
@@ -29,7 +29,7 @@ import {
 import { lastAppliedFields, MIGRATING_MANAGER, withLastApplied } from './managed-fields-last-applied.ts';
 import type { ManagedFieldsEntry } from './meta/v1.gen.ts';
 
-/** Who writes, and how. */
+/** The field manager and context of a write. */
 export interface FieldManager {
   /** Name given by the client or derived from its user agent; "" becomes "unknown". */
   readonly manager: string;
@@ -38,14 +38,14 @@ export interface FieldManager {
   readonly subresource: string;
   /** Milliseconds since the epoch. */
   readonly now: number;
-  /** Fields of the object that this endpoint resets, which nobody comes to own through it. */
+  /** Fields that this endpoint resets. The manager does not gain ownership of them. */
   readonly ignore?: FieldSet;
   /**
-   * An object as another version of its kind shows it: owners by other versions are compared in theirs. Undefined
-   * where the versions do not differ.
+   * Converts an object to another API version, because each manager is compared in its own version. Undefined if the
+   * versions do not differ.
    */
   readonly convert?: (object: JsonObject, apiVersion: string) => VersionedObject | undefined;
-  /** Whether the kind has such a version: owners by versions that are gone are forgotten. Absent: it has any. */
+  /** Whether the API version exists. Entries of removed versions are dropped. Default: every version exists. */
   readonly knows?: (apiVersion: string) => boolean;
 }
 
@@ -59,7 +59,7 @@ export interface Conflict {
   readonly paths: readonly string[];
 }
 
-/** Others own fields that an apply would change. `status.details.causes` has an entry for each. */
+/** An apply would change fields that other managers own. `status.details.causes` has an entry for each. */
 export class ApplyConflict extends Error {
   readonly causes: readonly {
     readonly reason: 'FieldManagerConflict';
@@ -96,7 +96,7 @@ export class ApplyError extends Error {
   }
 }
 
-/** Fields that nobody owns. */
+/** Metadata fields that are never owned. */
 const unowned = new Set(
   [
     'name',
@@ -111,7 +111,7 @@ const unowned = new Set(
   ].map(nameStep),
 );
 
-/** Without the fields that nobody owns. */
+/** Removes the fields that are never owned. */
 const stripped = (set: FieldSet): FieldSet =>
   filtered(set, (step, child) => {
     if (step === 'f:apiVersion' || step === 'f:kind') return FieldSet.none;
@@ -119,7 +119,7 @@ const stripped = (set: FieldSet): FieldSet =>
     return filtered(child, (name, field) => (unowned.has(name) ? FieldSet.none : field));
   });
 
-/** A set of the children that `keep` leaves; the node itself is no member. */
+/** Maps a set's children through `keep`, dropping empty results and the node's own membership. */
 function filtered(set: FieldSet, keep: (step: string, child: FieldSet) => FieldSet): FieldSet {
   const steps: string[] = [];
   const sets: FieldSet[] = [];
@@ -132,7 +132,6 @@ function filtered(set: FieldSet, keep: (step: string, child: FieldSet) => FieldS
   return FieldSet.of(false, steps, sets);
 }
 
-/** An object's metadata and the object without its managedFields. */
 function withoutManagedFields(object: JsonObject): JsonObject {
   if (!isJsonObject(object.metadata) || !('managedFields' in object.metadata)) return object;
   const { managedFields: _, ...metadata } = object.metadata;
@@ -144,20 +143,17 @@ const entriesOf = (object: JsonObject): readonly ManagedFieldsEntry[] | undefine
   return Array.isArray(entries) ? entries : undefined;
 };
 
-/** `[]` or one empty entry: the client asks to forget all owners. */
+/** `[]` or `[{}]` asks to reset managedFields. */
 export const isReset = (entries: readonly ManagedFieldsEntry[] | undefined): boolean =>
   entries !== undefined && (entries.length === 0 || (entries.length === 1 && deepEqual(entries[0], {})));
 
-/**
- * Puts back into a decoded object the empty list of owners that its client sent: decoding drops empty lists, but this
- * one asks to forget all owners.
- */
+/** Restores a `managedFields: []` that the client sent. Decoding drops empty lists, but this one requests a reset. */
 export function keepReset(object: { readonly metadata: { managedFields?: unknown } }, sent: unknown): void {
   const entries = isJsonObject(sent) ? entriesOf(sent) : undefined;
   if (entries?.length === 0) object.metadata.managedFields = [];
 }
 
-/** What of other owners' fields a change touches; their sets without it. */
+/** Finds other managers' fields that a change touches (`conflicts`), and their sets without those fields (`left`). */
 function* release(
   managers: Managers,
   self: string,
@@ -182,7 +178,7 @@ function* release(
   return { conflicts, left };
 }
 
-/** What changes between two objects, in any version; `own` is the comparison in the writer's. */
+/** Returns a cached comparison of two objects per API version. `own` is the one in the writer's version. */
 function comparisons(own: Comparison, before: JsonObject, after: unknown, by: FieldManager) {
   const known = new Map<string, Comparison>([[by.apiVersion, own]]);
   return (apiVersion: string): Comparison => {
@@ -208,7 +204,7 @@ function ignoring(comparison: Comparison, ignore: FieldSet | undefined): Compari
 
 const empties = new WeakMap<ObjectSchema, JsonObject>();
 
-/** An object of the kind with nothing set, as Go's zero value is; shared, not to be changed. */
+/** The kind's Go zero value. Shared and frozen. */
 function emptyObject(schema: ObjectSchema): JsonObject {
   let object = empties.get(schema);
   if (!object) {
@@ -221,8 +217,8 @@ function emptyObject(schema: ObjectSchema): JsonObject {
 const asJson = (object: object): JsonObject => object as JsonObject; // API objects are plain JSON objects
 
 /**
- * The managedFields of an object after a create, update or patch: who wrote owns what changed, others lose it.
- * `live` is undefined on create; both objects are in canonical form, `next` as it will be stored.
+ * The managedFields after a create, update or patch: the writer takes ownership of the changed fields. `live` is
+ * undefined on create. Both objects are in canonical form, `next` as it will be stored.
  */
 export function* trackingUpdate(
   schema: ObjectSchema,
@@ -239,14 +235,14 @@ export function* trackingUpdate(
     else if (given?.length) managers = readManagers(given, entriesOf(before));
   }
   managers ??= readManagers(entriesOf(before)) ?? new Map();
-  // Objects that were never tracked stay untracked until somebody applies.
+  // An object without managedFields stays untracked until the first apply.
   if (managers.size === 0 && live) return undefined;
   yield;
   try {
     const compared = given === entriesOf(before) ? asJson : withoutManagedFields;
     return writeManagers(yield* update(shapeOf(schema), compared(before), compared(after), managers, by));
   } catch (error) {
-    // The write is as good as any; who owns what cannot be said any more.
+    // The write succeeds, but ownership can no longer be tracked.
     if (error instanceof KeylessElement) return undefined;
     throw error;
   }
@@ -254,7 +250,7 @@ export function* trackingUpdate(
 
 export const trackUpdate = (...args: Parameters<typeof trackingUpdate>) => atOnce(trackingUpdate(...args));
 
-/** Brings owners in line with a schema that was changed since they wrote. */
+/** Updates field sets for schema changes made since they were written. */
 function reconcileManagers(shape: Shape, managers: Managers, apiVersion: string): void {
   for (const [id, entry] of managers) {
     if (entry.apiVersion !== apiVersion || entry.fits === shape) continue;
@@ -300,8 +296,9 @@ export interface Applied {
 }
 
 /**
- * Merges an applied configuration into the live object (undefined: it is created). Fields that the manager applied
- * before and does not apply now go, unless somebody else owns them, be it by update. Throws ApplyConflict unless `force`, ApplyError.
+ * Merges an applied configuration into the live object (undefined on create). Fields that the manager no longer applies
+ * are removed, unless another manager owns them by apply or update. Throws ApplyError, and ApplyConflict unless `force`
+ * is set.
  */
 export function* applyingConfiguration(
   schema: ObjectSchema,
@@ -366,7 +363,7 @@ export function* applyingConfiguration(
   const changed = !(whole.changed.empty && whole.removed.empty);
   const unchanged = live !== undefined && !changed && deepEqual(before, merged);
   if (set.empty) left.delete(id);
-  // An apply that changes nothing leaves the time as it was; who joins with one has none.
+  // A no-op apply keeps the entry's time; a new manager's entry then has none.
   else left.set(id, { ...self, set, time: unchanged ? last?.time : self.time });
   const object = isJsonObject(merged) ? merged : {};
   yield;
@@ -381,7 +378,7 @@ function* prune(shape: Shape, merged: unknown, managers: Managers, last: FieldSe
   if (!last || last.empty) return merged;
   const owned = FieldSet.unionOf([...managers.values()].map(({ set }) => set));
   yield;
-  // What was applied before is owned still: nothing goes.
+  // Everything applied before is still owned, so there is nothing to prune.
   if (last.difference(owned).empty) return merged;
   yield;
   const before = withNamedFields(shape, last);
@@ -395,14 +392,14 @@ function* prune(shape: Shape, merged: unknown, managers: Managers, last: FieldSe
   return abandoned.empty ? merged : removeFields(shape, merged, abandoned);
 }
 
-/** How conflicts name an owner. */
+/** The manager's name in conflict messages. */
 function describe(entry: ManagerEntry): string {
   const name = quote(entry.manager) + (entry.subresource ? ` with subresource ${quote(entry.subresource)}` : '');
   return entry.operation === 'Update' ? `${name} using ${entry.apiVersion}` : name;
 }
 
 /** "namespace/name; group/version, Kind=Kind". */
-/** Names that are no text are none. */
+/** Non-string names count as empty. */
 export function nameOf(object: JsonObject): string {
   const metadata = isJsonObject(object.metadata) ? object.metadata : {};
   const text = (value: unknown) => (typeof value === 'string' ? value : '');

@@ -1,7 +1,7 @@
 import { volumeAnnotations } from './persistent-volumes.ts';
 
 /**
- * Drivers that Kubernetes once had built in, and the CSI drivers that do their work.
+ * In-tree volume plugins and the CSI drivers that replace them.
  * https://kubernetes.io/docs/concepts/storage/volumes/#csi-migration
  */
 const drivers: ReadonlyMap<string, string> = new Map([
@@ -14,14 +14,14 @@ const drivers: ReadonlyMap<string, string> = new Map([
   ['kubernetes.io/vsphere-volume', 'csi.vsphere.vmware.com'],
 ]);
 
-/** Who provisions for a class, which may name one of the old drivers. */
+/** The CSI driver for an in-tree provisioner name; other names are unchanged. */
 export const provisionerFor = (name: string): string => drivers.get(name) ?? name;
 
 type Annotations = Readonly<Record<string, string>>;
 
 /**
- * The annotations of a claim or volume with the one that tells its CSI driver that it is meant, where `provisioner` is an
- * old driver; the same object where there is nothing to change.
+ * Adds the migrated-to annotation of a claim or volume if `provisioner` is in-tree. Returns the same object if nothing
+ * changes.
  */
 export function withMigratedTo(annotations: Annotations | undefined, provisioner: string | undefined) {
   const driver = provisioner && drivers.get(provisioner);

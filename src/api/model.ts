@@ -1,5 +1,5 @@
 import { resolveModel } from '../schema/resolve.ts';
 import { groupVersions } from './groups.ts';
 
-/** The built-in kinds. Cheap at start-up: a type is resolved when it is first asked for. */
+/** The built-in kinds. Types are resolved lazily, to keep startup fast. */
 export const model = resolveModel(groupVersions);

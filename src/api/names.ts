@@ -1,6 +1,6 @@
 /**
- * What names may look like, in Kubernetes' words (k8s.io/apimachinery/pkg/util/validation). Each function answers with
- * what is wrong with a text; nothing is wrong with it when the list is empty.
+ * Name format validation with Kubernetes' messages (k8s.io/apimachinery/pkg/util/validation). Each function returns the
+ * problems, or an empty list for a valid name.
  */
 
 const label = '[a-z0-9]([-a-z0-9]*[a-z0-9])?';
@@ -13,7 +13,7 @@ const labelPattern = new RegExp(`^${label}$`);
 const label1035Pattern = new RegExp(`^${label1035}$`);
 const subdomainPattern = new RegExp(`^${subdomain}$`);
 const qualifiedPattern = new RegExp(`^${qualified}$`);
-/** Most qualified names there are, as long as they are short; the others are looked at part by part. */
+/** Fast path for short qualified names. Others are checked part by part. */
 const plainQualifiedPattern = new RegExp(`^(${subdomain}/)?${qualified}$`);
 const nothing: readonly string[] = [];
 
@@ -23,8 +23,8 @@ function explain(what: string, pattern: string, ...examples: readonly string[]):
 }
 
 /**
- * Both count bytes. Kubernetes says "characters" in the rules that stand in code, "bytes" in those that its types
- * declare, among them those of labels.
+ * The unit in the error message; both count bytes. Kubernetes says "characters" in handwritten validation and "bytes"
+ * in declarative validation, which includes labels.
  */
 export type Unit = 'characters' | 'bytes';
 
@@ -35,7 +35,7 @@ const tooLong = (text: string, most: number, unit: Unit): readonly string[] =>
 
 /** A DNS subdomain: names of most objects, prefixes of label keys. */
 export function dns1123SubdomainProblems(text: string, unit: Unit = 'characters'): readonly string[] {
-  // What matches has one byte a character.
+  // A match is ASCII, so its length is its size in bytes.
   if (text.length <= 253 && subdomainPattern.test(text)) return nothing;
   const found = [...tooLong(text, 253, unit)];
   if (!subdomainPattern.test(text)) {
@@ -58,7 +58,7 @@ export function dns1123LabelProblems(text: string, unit: Unit = 'characters'): r
   return found;
 }
 
-/** A DNS label of the older kind, which begins with a letter: names of Services, versions. */
+/** An RFC 1035 label, which starts with a letter: names of Services and versions. */
 export function dns1035LabelProblems(text: string): readonly string[] {
   const found = [...tooLong(text, 63, 'characters')];
   if (!label1035Pattern.test(text)) {
@@ -93,7 +93,6 @@ export function qualifiedNameProblems(text: string): readonly string[] {
   return found;
 }
 
-/** The value of a label. */
 export function labelValueProblems(text: string): readonly string[] {
   if (text === '' || (text.length <= 63 && qualifiedPattern.test(text))) return nothing;
   const found = [...tooLong(text, 63, 'bytes')];

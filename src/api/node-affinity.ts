@@ -1,6 +1,6 @@
 import type { Node, NodeSelector, NodeSelectorRequirement, NodeSelectorTerm, PodSpec } from './core/v1.gen.ts';
 
-/** Compiled once for a pod, then asked of many nodes. */
+/** Compiled once per pod, then run against many nodes. */
 export type NodeMatcher = (node: Node) => boolean;
 
 /**
@@ -19,7 +19,7 @@ export function requiredNodes({ nodeSelector, affinity }: PodSpec): NodeMatcher 
   return allOf(required ? [...tests, compileNodeSelector(required)] : tests);
 }
 
-/** Terms are alternatives; an empty one matches nothing. */
+/** Terms are ORed; an empty term matches nothing. */
 export function compileNodeSelector(selector: NodeSelector): NodeMatcher {
   const terms = selector.nodeSelectorTerms.map(compileNodeTerm);
   return (node) => {
@@ -28,7 +28,7 @@ export function compileNodeSelector(selector: NodeSelector): NodeMatcher {
   };
 }
 
-/** The nodes that a selector allows by their names; undefined where others may do, too. */
+/** The node names that a selector is restricted to; undefined if it can match other nodes too. */
 export function nodesNamedBy({ nodeSelectorTerms }: NodeSelector): ReadonlySet<string> | undefined {
   const names = new Set<string>();
   for (const { matchFields = [] } of nodeSelectorTerms) {
@@ -40,7 +40,7 @@ export function nodesNamedBy({ nodeSelectorTerms }: NodeSelector): ReadonlySet<s
   return nodeSelectorTerms.length > 0 ? names : undefined;
 }
 
-/** The requirements of a term all have to hold; a term without any matches nothing. */
+/** Requirements are ANDed; an empty term matches nothing. */
 export function compileNodeTerm({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm): NodeMatcher {
   const tests: NodeMatcher[] = [];
   for (const requirement of matchExpressions) {
@@ -48,7 +48,7 @@ export function compileNodeTerm({ matchExpressions = [], matchFields = [] }: Nod
     tests.push((node) => test(node.metadata.labels?.[requirement.key]));
   }
   for (const requirement of matchFields) {
-    // The only field there is.
+    // The only supported field.
     const test = requirement.key === 'metadata.name' ? compileRequirement(requirement) : () => false;
     tests.push((node) => test(node.metadata.name));
   }

@@ -5,7 +5,7 @@ const NOT_READY = 'node.kubernetes.io/not-ready';
 const UNREACHABLE = 'node.kubernetes.io/unreachable';
 const UNSCHEDULABLE = 'node.kubernetes.io/unschedulable';
 
-/** Condition type and status, and the taint that goes with it. */
+/** Taint keys by condition type and status. */
 const TAINTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   Ready: { False: NOT_READY, Unknown: UNREACHABLE },
   MemoryPressure: { True: 'node.kubernetes.io/memory-pressure' },
@@ -16,7 +16,7 @@ const TAINTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 const NO_SCHEDULE_KEYS = new Set([UNSCHEDULABLE, ...Object.values(TAINTS).flatMap((by) => Object.values(by))]);
 const NO_EXECUTE_KEYS = new Set([NOT_READY, UNREACHABLE]);
 
-/** What only the kubelet knows. NetworkUnavailable is the network's to say. */
+/** Conditions that the kubelet reports. The network plugin owns NetworkUnavailable. */
 const FROM_KUBELET = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'];
 
 export function readyCondition(node: Node): NodeCondition | undefined {
@@ -27,7 +27,7 @@ export function isNodeReady(node: Node): boolean {
   return readyCondition(node)?.status === 'True';
 }
 
-/** The conditions of a node that has not been heard of for too long. */
+/** The conditions of a node whose heartbeats have stopped. */
 export function unknownConditions(node: Node, now: number): NodeCondition[] {
   const lastTransitionTime = formatTime(now);
   const conditions = (node.status.conditions ?? []).map((condition) =>
@@ -55,7 +55,7 @@ export function unknownConditions(node: Node, now: number): NodeCondition[] {
   return conditions;
 }
 
-/** Which NoExecute taint the node's state asks for, if any. */
+/** The NoExecute taint key for the node's Ready condition, if any. */
 export function evictingTaint(node: Node): string | undefined {
   return TAINTS.Ready?.[readyCondition(node)?.status ?? ''];
 }
@@ -66,8 +66,8 @@ export function isEvicting(node: Node, key: string): boolean {
 }
 
 /**
- * The node's taints as its conditions ask for them, and `evicting` for those that drive pods away. Undefined when it
- * has them. https://kubernetes.io/docs/concepts/scheduling-eviction/taint-and-toleration/#taint-nodes-by-condition
+ * The node's desired taints: NoSchedule by condition, and NoExecute for `evicting`. Undefined if nothing changes.
+ * https://kubernetes.io/docs/concepts/scheduling-eviction/taint-and-toleration/#taint-nodes-by-condition
  */
 export function taintsOf(node: Node, evicting: string | undefined, now: number): Taint[] | undefined {
   const wanted: Taint[] = [];
@@ -91,7 +91,7 @@ function isOurs({ key, effect }: Taint): boolean {
   return effect === 'NoExecute' && NO_EXECUTE_KEYS.has(key);
 }
 
-/** Labels that old clients look for, where they differ from those that replaced them. */
+/** The beta os and arch labels that must be updated to match their stable counterparts. */
 export function betaLabels(node: Node): Record<string, string> | undefined {
   const labels = node.metadata.labels ?? {};
   const wrong = ['os', 'arch'].filter((name) => {

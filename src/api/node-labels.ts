@@ -1,4 +1,4 @@
-/** Labels of nodes that have other names now, or no meaning: what to say of each. */
+/** Warnings for deprecated node labels. */
 const deprecated: ReadonlyMap<string, string> = new Map([
   ['beta.kubernetes.io/arch', 'deprecated since v1.14; use "kubernetes.io/arch" instead'],
   ['beta.kubernetes.io/os', 'deprecated since v1.14; use "kubernetes.io/os" instead'],
@@ -10,7 +10,7 @@ const deprecated: ReadonlyMap<string, string> = new Map([
   ['node-role.kubernetes.io/master', 'use "node-role.kubernetes.io/control-plane" instead'],
 ]);
 
-/** Undefined where the label is in use. */
+/** The warning for a deprecated label, or undefined. */
 export const deprecatedNodeLabel = (label: string): string | undefined => deprecated.get(label);
 
 const standardKubeletLabels: ReadonlySet<string> = new Set([

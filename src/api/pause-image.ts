@@ -1,2 +1,2 @@
-/** The name of the sandbox image; the version is of its contents. */
+/** The sandbox image. The tag versions its contents. */
 export const pauseImage = 'localhost/skiff/pause:1';

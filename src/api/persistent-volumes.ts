@@ -1,5 +1,5 @@
 /**
- * What controllers, scheduler and kubelet have to agree on about claims and the volumes behind them.
+ * PersistentVolume binding rules shared by the controllers, scheduler and kubelet.
  * https://kubernetes.io/docs/concepts/storage/persistent-volumes/
  */
 import { compareQuantities } from '../schema/quantity.ts';
@@ -16,19 +16,19 @@ export const volumeAnnotations = {
   bindCompleted: 'pv.kubernetes.io/bind-completed',
   /** On claims and volumes: the binding is the controller's, not the user's, and may be undone. */
   boundByController: 'pv.kubernetes.io/bound-by-controller',
-  /** On claims: the node whose pod waits for the volume. */
+  /** On claims: the node that the scheduler selected for delayed binding. */
   selectedNode: 'volume.kubernetes.io/selected-node',
-  /** On claims: who is to make a volume. */
+  /** On claims: the provisioner that should create the volume. */
   storageProvisioner: 'volume.kubernetes.io/storage-provisioner',
   betaStorageProvisioner: 'volume.beta.kubernetes.io/storage-provisioner',
-  /** On volumes: who made it. */
+  /** On volumes: the provisioner that created it. */
   provisionedBy: 'pv.kubernetes.io/provisioned-by',
-  /** On claims and volumes: the CSI driver that does the work of a provisioner that Kubernetes once had built in. */
+  /** On claims and volumes: the CSI driver that replaces an in-tree plugin. */
   migratedTo: 'pv.kubernetes.io/migrated-to',
 } as const;
 
 /**
- * The name of the claim behind a pod's volume, its own or the one that is made for it; undefined where there is none.
+ * The PVC name of a persistentVolumeClaim or ephemeral volume; undefined for other volumes.
  * https://kubernetes.io/docs/concepts/storage/ephemeral-volumes/#persistentvolumeclaim-naming
  */
 export function claimNameOf(pod: Pod, volume: Volume): string | undefined {
@@ -41,7 +41,7 @@ export function claimNamesOf(pod: Pod): string[] {
   return (pod.spec.volumes ?? []).map((volume) => claimNameOf(pod, volume)).filter((name) => name !== undefined);
 }
 
-/** Why a claim that an ephemeral volume needs cannot be used for it; undefined where it was made for this pod. */
+/** Returns an error message unless the pod controls the claim of its ephemeral volume. */
 export function ephemeralClaimProblem(pod: Pod, claim: PersistentVolumeClaim): string | undefined {
   if (claim.metadata.ownerReferences?.some(({ controller, uid }) => controller && uid === pod.metadata.uid))
     return undefined;
@@ -52,7 +52,7 @@ export function ephemeralClaimProblem(pod: Pod, claim: PersistentVolumeClaim): s
 export const isFullyBound = (claim: PersistentVolumeClaim): boolean =>
   !!claim.spec.volumeName && hasAnnotation(claim, volumeAnnotations.bindCompleted);
 
-/** Whether a volume is bound to or reserved for a claim: by its name, and by its uid where the volume knows that. */
+/** Whether the volume's claimRef matches the claim by name, and by UID if it has one. */
 export function isReservedFor({ spec }: PersistentVolume, { metadata }: PersistentVolumeClaim): boolean {
   const { claimRef } = spec;
   return (
@@ -63,13 +63,13 @@ export function isReservedFor({ spec }: PersistentVolume, { metadata }: Persiste
   );
 }
 
-/** The volume, reserved for the claim; the same object where it is already. */
+/** Sets the volume's claimRef. Returns the same object if it is already complete. */
 export function reserveFor(volume: PersistentVolume, claim: PersistentVolumeClaim): PersistentVolume {
   const reserved = isReservedFor(volume, claim);
   if (reserved && volume.spec.claimRef?.uid) return volume;
   const { namespace, name, uid, resourceVersion } = claim.metadata;
   const claimRef = { kind: 'PersistentVolumeClaim', namespace, name, uid, apiVersion: 'v1', resourceVersion };
-  // What the user reserved stays the user's.
+  // A volume that the user pre-bound is not marked as bound by the controller.
   const ours = reserved ? volume : withAnnotations(volume, { [volumeAnnotations.boundByController]: 'yes' });
   return { ...ours, spec: { ...volume.spec, claimRef } };
 }
@@ -93,7 +93,7 @@ export function isReachableFrom(volume: PersistentVolume, node: Node): boolean {
 export const storageOf = (amounts: { readonly [resource: string]: string } | undefined): string =>
   amounts?.storage ?? '0';
 
-/** Why a volume will not do for a claim, whoever has it; undefined where it will. */
+/** Why a volume does not satisfy a claim, ignoring its binding; undefined if it does. */
 export function volumeMismatch(volume: PersistentVolume, claim: PersistentVolumeClaim): string | undefined {
   const { spec, metadata } = volume;
   if (metadata.deletionTimestamp) return `the volume is marked for deletion "${metadata.name}"`;
@@ -114,9 +114,9 @@ const hasAccessModes = ({ spec }: PersistentVolume, claim: PersistentVolumeClaim
   claim.spec.accessModes?.every((mode) => spec.accessModes?.includes(mode)) ?? true;
 
 /**
- * The best of some volumes for a claim: the one that is reserved for it, else the smallest that is large enough. With a
- * node (the scheduler asks) the volume is one that can be reached from there; without, volumes that can do little more
- * than was asked come first. `reservedOnly`: whoever schedules the claim's pod chooses among the others.
+ * The best volume for a claim: one that is pre-bound to it, else the smallest that is large enough. With `node` (the
+ * scheduler's case) it must be reachable from that node; without, volumes with fewer access modes come first.
+ * `reservedOnly` considers only pre-bound volumes, for delayed binding.
  */
 export function findVolume(
   claim: PersistentVolumeClaim,
@@ -131,10 +131,10 @@ export function findVolume(
     if (spec.claimRef) {
       if (!isReservedFor(volume, claim) || !isSameMode(volume, claim) || metadata.deletionTimestamp) continue;
       if (!hasAccessModes(volume, claim) || compareQuantities(storageOf(spec.capacity), requested) < 0) continue;
-      // It is meant for this claim, so that no node will do from where it cannot be reached.
+      // The volume is pre-bound, so a node that cannot reach it has no match.
       return node && !isReachableFrom(volume, node) ? undefined : volume;
     }
-    // Others are about to change, and writing them would fail.
+    // A volume in another phase is about to be updated, so binding it would conflict.
     if (reservedOnly || status.phase !== 'Available' || volumeMismatch(volume, claim)) continue;
     if (selector && !selector.matches(metadata.labels)) continue;
     if (node && !isReachableFrom(volume, node)) continue;

@@ -2,10 +2,10 @@ import type { Container, EphemeralContainer, Pod, Volume } from './core/v1.gen.t
 import { claimNameOf } from './persistent-volumes.ts';
 import { resourceClaimNamesOf } from './resource-claims.ts';
 
-/** Told of a resource ("secrets") and the name of an object of the pod's namespace. */
+/** Receives a resource ("secrets") and the name of an object in the pod's namespace. */
 type Add = (resource: string, name: string | undefined) => void;
 
-/** Tells of everything in its namespace that a pod names and its node must read, some of it more than once. */
+/** Visits every object in the pod's namespace that it references and its node must read. May repeat objects. */
 export function visitReferences(pod: Pod, add: Add): void {
   const { spec } = pod;
   add('serviceaccounts', spec.serviceAccountName);

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { podTotals } from './pod-resources.ts';
 
-// Pods come to admission before anybody has looked at their names.
-test('resources may be called what every object has', () => {
+// Admission sees pods before their resource names are validated.
+test('handles resources named like Object.prototype members', () => {
   const limits = JSON.parse('{"constructor": "3", "__proto__": "100m", "toString": "1"}');
   const containers = [
     { name: 'a', resources: { limits } },

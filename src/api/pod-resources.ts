@@ -4,7 +4,7 @@ import type { PodSpec } from './core/v1.gen.ts';
 /** Quantities by resource name. */
 export type ResourceList = Readonly<Record<string, string>>;
 
-/** The quantity of a resource whose name a client made up: lists are no dictionaries, and inherit a "constructor". */
+/** Looks up a client-supplied resource name, ignoring inherited properties such as "constructor". */
 export const quantityOf = (list: ResourceList, name: string): string | undefined =>
   Object.hasOwn(list, name) ? list[name] : undefined;
 
@@ -48,14 +48,14 @@ export function containerTotals(spec: PodSpec, kind: 'requests' | 'limits'): Tot
 }
 
 /**
- * What a pod needs at its peak: its containers and sidecars together, or an init container beside the sidecars started
- * before it, whichever is more; what the pod asks for as a whole takes the place of that; and the sandbox's overhead.
+ * A pod's effective requests or limits: the larger of its containers plus sidecars, and each init container plus the
+ * sidecars before it. Pod-level resources override that, and overhead is added.
  * https://kubernetes.io/docs/concepts/workloads/pods/sidecar-containers/#resource-sharing-within-containers
  */
 export function podTotals(spec: PodSpec, kind: 'requests' | 'limits'): Record<string, string> {
   const total: Record<string, string> = { ...containerTotals(spec, kind), ...spec.resources?.[kind] };
   const overhead = spec.overhead ?? {};
-  // A limit that is not there is no limit: overhead must not make it one.
+  // Overhead must not turn an absent limit into a limit.
   const counted =
     kind === 'requests'
       ? overhead

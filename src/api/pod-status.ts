@@ -15,7 +15,7 @@ export function isPodTerminating(pod: Pod): boolean {
   return !isPodTerminal(pod) && pod.metadata.deletionTimestamp !== undefined;
 }
 
-/** By index, since V8 iterates frozen arrays slowly: controllers ask it of every pod at every look. */
+/** An index loop, because V8 iterates frozen arrays slowly and controllers call this for every pod in every sync. */
 export function podCondition({ status }: Pod, type: string): PodCondition | undefined {
   const { conditions } = status;
   if (conditions) for (let i = 0; i < conditions.length; i++) if (conditions[i]?.type === type) return conditions[i];
@@ -32,7 +32,7 @@ export function readySince(pod: Pod): number | undefined {
   return ready?.status === 'True' && ready.lastTransitionTime ? timeToMs(ready.lastTransitionTime) : undefined;
 }
 
-/** When a ready pod has been so for `minReadySeconds`; undefined when it is not ready. */
+/** When a ready pod becomes available; undefined if it is not ready. */
 function availableAt(pod: Pod, minReadySeconds: number): number | undefined {
   if (!isPodReady(pod)) return undefined;
   if (minReadySeconds === 0) return Number.NEGATIVE_INFINITY;
@@ -45,7 +45,7 @@ export function isPodAvailable(pod: Pod, minReadySeconds: number, now: number): 
   return at !== undefined && at <= now;
 }
 
-/** Milliseconds until the next of the pods becomes available by mere waiting; undefined when none will. */
+/** Milliseconds until `minReadySeconds` elapses for the next pod; undefined if none is waiting. */
 export function untilNextAvailable(pods: Iterable<Pod>, minReadySeconds: number, now: number): number | undefined {
   if (minReadySeconds === 0) return undefined;
   let next: number | undefined;

@@ -2,7 +2,7 @@ import { quantityMilliValue, quantityNumber } from '../schema/quantity.ts';
 import type { Pod, PodSpec } from './core/v1.gen.ts';
 import { podTotals } from './pod-resources.ts';
 
-/** Amounts of resources. CPU in thousandths of a core, the rest in bytes or pieces. */
+/** CPU in millicores; other resources in bytes or counts. */
 export interface Resources {
   milliCpu: number;
   memory: number;
@@ -15,14 +15,14 @@ export const noResources = (): Resources => ({ milliCpu: 0, memory: 0, ephemeral
 
 type ResourceList = Readonly<Record<string, string>>;
 
-/** What pods without requests count for when nodes are ranked, so that they spread (kube-scheduler's non-zero requests). */
+/** Assumed when scoring pods without requests, so that they spread (kube-scheduler's non-zero requests). */
 const defaultMilliCpu = 100;
 const defaultMemory = 200 * 1024 * 1024;
 
 const parsed = new Map<string, number>();
 const rememberAtMost = 10_000;
 
-/** Quantities repeat from pod to pod; each text is read once. */
+/** Cached, because quantities repeat across pods. */
 function amount(name: string, text: string): number {
   const key = name === 'cpu' ? `m${text}` : text;
   let value = parsed.get(key);
@@ -51,7 +51,7 @@ export function readResources(list: ResourceList | undefined): Resources {
   return r;
 }
 
-/** CPU in thousandths of a core, as everywhere here. */
+/** CPU is in millicores. */
 export function amountOf(r: Resources, name: string): number {
   if (name === 'cpu') return r.milliCpu;
   if (name === 'memory') return r.memory;
@@ -81,9 +81,8 @@ function raiseTo(most: Resources, r: Resources): void {
 }
 
 /**
- * What a pod needs at its peak: all containers and sidecars together, or one init container beside the sidecars
- * started before it, whichever is more; pod-level requests take the place of that; plus overhead. `nonZero` counts
- * containers without requests with the defaults above.
+ * A pod's effective requests, computed like `podTotals`. With `nonZero`, containers without requests count with the
+ * defaults above.
  */
 export function podRequests(pod: Pod, nonZero = false): Resources {
   const { spec } = pod;
@@ -98,7 +97,8 @@ export function podRequests(pod: Pod, nonZero = false): Resources {
         addTo(total, own);
         addTo(sidecars, own);
       } else {
-        // What only the sidecars ask for is within the total, and would cost their number for each init container.
+        // Skip resources that only sidecars request: the total has them, and copying them per init container is
+        // quadratic.
         const shared = [...(own.scalar?.keys() ?? [])].map((name) => [name, amountOf(sidecars, name)] as const);
         addTo(own, { ...sidecars, scalar: own.scalar && new Map(shared) });
         raiseTo(peak, own);
@@ -117,7 +117,7 @@ export function podRequests(pod: Pod, nonZero = false): Resources {
   }
   if (spec.overhead) addTo(total, readResources(spec.overhead));
   if (nonZero && spec.resources?.requests) {
-    // With pod-level requests, the defaults stand in only for what nothing in the pod asks for.
+    // With pod-level requests, the defaults apply only to resources that nothing in the pod requests.
     const asked = podTotals(spec, 'requests');
     if (asked.cpu) total.milliCpu = amount('cpu', asked.cpu);
     if (asked.memory) total.memory = amount('memory', asked.memory);

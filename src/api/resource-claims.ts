@@ -1,20 +1,20 @@
 /**
- * What controllers, scheduler and kubelet have to agree on about pods and the ResourceClaims they use.
+ * ResourceClaim rules shared by the controllers, scheduler and kubelet.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/
  */
 import type { Pod, PodResourceClaim } from './core/v1.gen.ts';
 import type { ResourceClaim } from './resource/v1.gen.ts';
 
-/** On claims made from a template: which of its pod's `spec.resourceClaims` each is for. */
+/** On generated claims: the name of the entry in the pod's `spec.resourceClaims`. */
 export const podClaimNameAnnotation = 'resource.kubernetes.io/pod-claim-name';
-/** On claims that the scheduler makes for devices that a pod asks for as extended resources. */
+/** On claims that the scheduler creates for a pod's extended resources. */
 export const extendedResourceClaimAnnotation = 'resource.kubernetes.io/extended-resource-claim';
-/** On allocated claims: they stay until nobody uses them any more. */
+/** Keeps an allocated claim until it is no longer in use. */
 export const deleteProtectionFinalizer = 'resource.kubernetes.io/delete-protection';
 
 /**
- * The name of the claim behind an entry of a pod's `spec.resourceClaims`: "" where it was decided that the pod needs
- * none, undefined while the claim is yet to be made from its template.
+ * The claim name for an entry of `spec.resourceClaims`: "" if the pod needs no claim, undefined until the claim has
+ * been generated from its template.
  */
 export function resourceClaimNameOf(pod: Pod, entry: PodResourceClaim): string | undefined {
   if (entry.resourceClaimName !== undefined) return entry.resourceClaimName;
@@ -25,17 +25,16 @@ export function resourceClaimNameOf(pod: Pod, entry: PodResourceClaim): string |
 /** A pod with more gets no generated claims and is not scheduled. */
 export const MAX_POD_RESOURCE_CLAIMS = 100;
 
-/** The names of all claims that a pod has, in its namespace: those it names, those made for it, extended resources'. */
+/** All of a pod's claim names: referenced, generated, and for extended resources. */
 export function resourceClaimNamesOf(pod: Pod): string[] {
   const named = (pod.spec.resourceClaims ?? []).map((entry) => resourceClaimNameOf(pod, entry));
   return [...named, pod.status.extendedResourceClaimStatus?.resourceClaimName].flatMap((name) => name || []);
 }
 
-/** Whether a claim was made for a pod: what a pod's template asks for is nobody else's. */
+/** Whether the pod controls the claim. A generated claim must not be used by another pod. */
 export const isClaimForPod = ({ metadata }: ResourceClaim, pod: Pod): boolean =>
   metadata.ownerReferences?.some(({ controller, uid }) => controller && uid === pod.metadata.uid) ?? false;
 
-/** Whether the scheduler made it for a pod that asks for devices as extended resources. */
 export const isForExtendedResources = ({ metadata }: ResourceClaim): boolean =>
   metadata.annotations?.[extendedResourceClaimAnnotation] === 'true';
 

@@ -29,14 +29,14 @@ export function groupResourceName(gr: GroupResource): string {
   return gr.group === '' ? gr.resource : `${gr.resource}.${gr.group}`;
 }
 
-/** T with every property optional, all the way down: what a client may send. */
+/** A deep Partial: what a client may send. */
 export type Draft<T> = T extends readonly (infer E)[]
   ? readonly Draft<E>[]
   : T extends object
     ? { readonly [K in keyof T]?: Draft<T[K]> }
     : T;
 
-/** T with `readonly` taken off, all the way down: for code that builds or changes a copy of its own. */
+/** Removes `readonly` deeply, for code that modifies its own copy. */
 export type Mutable<T> = T extends readonly (infer E)[]
   ? Mutable<E>[]
   : T extends object

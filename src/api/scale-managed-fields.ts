@@ -4,7 +4,6 @@ import type { ManagedFieldsEntry } from './meta/v1.gen.ts';
 
 const SCALE_VERSION = 'autoscaling/v1';
 
-/** The set of one field, and whether a set has it. */
 const fieldAt = (path: readonly string[]): FieldSet =>
   path.reduceRight((below, name) => FieldSet.node(false, [[nameStep(name), below]]), FieldSet.leaf);
 const owns = (set: FieldSet, path: readonly string[]): boolean =>
@@ -12,7 +11,7 @@ const owns = (set: FieldSet, path: readonly string[]): boolean =>
 
 const replicas = ['spec', 'replicas'];
 
-/** The owners of an object's Scale: of its `spec.replicas` those of the object's field at `path`. */
+/** The managedFields of an object's Scale: the owners of the field at `path` own `spec.replicas`. */
 export function scaleManagedFields(
   entries: readonly ManagedFieldsEntry[] | undefined,
   apiVersion: string,
@@ -26,7 +25,7 @@ export function scaleManagedFields(
   return writeManagers(owners);
 }
 
-/** The other way: the owners of an object after its Scale was applied and has got the owners `scale`. */
+/** The inverse: an object's managedFields after a write to its Scale resulted in the entries `scale`. */
 export function parentManagedFields(
   entries: readonly ManagedFieldsEntry[] | undefined,
   apiVersion: string,

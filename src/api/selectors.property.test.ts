@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { FieldSelector, parseFieldSelector } from './fields.ts';
 import { type LabelOperator, labelSelector, parseLabelSelector, type Requirement, Selector } from './labels.ts';
 
-/** Few keys and values, so that they meet; operators' names are keys and values like any other. */
+/** Few keys and values, so that selectors often match. Includes operator names, which are valid keys and values. */
 const key = fc.constantFrom('a', 'b', 'example.com/a', 'in', 'notin', 'x-y_z.9', 'constructor');
 const value = fc.constantFrom('', '1', '2', '10', '007', 'v', 'in', 'A.b_c-d');
 const labels = fc.dictionary(key, value, { noNullPrototype: true });
@@ -37,7 +37,7 @@ const meaning = (r: readonly Requirement[]): string[] =>
   r.map(({ key, operator, values }) => JSON.stringify([key, operator, [...values].sort()])).sort();
 
 describe('label selectors', () => {
-  test('are read back as they were printed', () => {
+  test('round-trip through their text form', () => {
     fc.assert(
       fc.property(fc.array(requirement, { maxLength: 4 }), (requirements) => {
         const text = new Selector(requirements).toString();
@@ -48,7 +48,7 @@ describe('label selectors', () => {
     );
   });
 
-  test('match what fulfils every requirement', () => {
+  test('match labels that meet every requirement', () => {
     fc.assert(
       fc.property(fc.array(requirement, { maxLength: 3 }), labels, (requirements, have) => {
         const expected = requirements.every((r) => modelMatch(new Map(Object.entries(have)), r));
@@ -59,7 +59,7 @@ describe('label selectors', () => {
     );
   });
 
-  test('of objects mean the same as their text', () => {
+  test('a LabelSelector matches like its text form', () => {
     const names = { in: 'In', notin: 'NotIn', exists: 'Exists', '!': 'DoesNotExist' } as const;
     const expression = requirement.filter(({ operator }) => operator in names);
     fc.assert(
@@ -88,7 +88,7 @@ describe('field selectors', () => {
     maxLength: 4,
   });
 
-  test('are read back as they were printed', () => {
+  test('round-trip through their text form', () => {
     fc.assert(
       fc.property(wanted, (requirements) => {
         const read = parseFieldSelector(new FieldSelector(requirements).toString()).requirements;
@@ -99,7 +99,7 @@ describe('field selectors', () => {
     );
   });
 
-  test('match what fulfils every requirement; what is not there is empty', () => {
+  test('match fields that meet every requirement, with missing fields as empty', () => {
     fc.assert(
       fc.property(wanted, fc.dictionary(field, text, { noNullPrototype: true }), (requirements, have) => {
         const model = new Map(Object.entries(have));

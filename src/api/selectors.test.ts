@@ -46,7 +46,7 @@ describe('label selectors', () => {
     ],
   ])('refuses %j', (text, message) => expect(() => parseLabelSelector(text)).toThrow(message));
 
-  it('read back as what they were', () => {
+  it('round-trip through their text form', () => {
     const key = fc.stringMatching(/^[a-z]([-a-z0-9]{0,10}[a-z0-9])?$/);
     const values = fc.array(fc.stringMatching(/^([a-z0-9]{1,5})?$/), { minLength: 1, maxLength: 3 });
     const term = fc.oneof(
@@ -65,7 +65,7 @@ describe('label selectors', () => {
     );
   });
 
-  it('of objects: none selects nothing, an empty one everything', () => {
+  it('an absent LabelSelector matches nothing, an empty one everything', () => {
     expect(labelSelector(undefined).matches({})).toBe(false);
     expect(labelSelector({}).matches({})).toBe(true);
     expect(labelSet(undefined).matches({})).toBe(true);
@@ -86,7 +86,7 @@ describe('label selectors', () => {
 });
 
 describe('field selectors', () => {
-  it('match fields that are there or not', () => {
+  it('match present and missing fields', () => {
     const selector = parseFieldSelector('spec.nodeName=n,status.phase!=Running');
     expect(selector.matches({ 'spec.nodeName': 'n', 'status.phase': 'Pending' })).toBe(true);
     expect(selector.matches({ 'spec.nodeName': 'n', 'status.phase': 'Running' })).toBe(false);
@@ -102,7 +102,7 @@ describe('field selectors', () => {
     ['a=b\\', 'invalid field selector: invalid escape sequence: \\'],
   ])('refuse %j', (text, message) => expect(() => parseFieldSelector(text)).toThrow(message));
 
-  it('read back as what they were', () => {
+  it('round-trip through their text form', () => {
     fc.assert(
       fc.property(fc.string(), fc.constantFrom('=', '!='), (value, operator) => {
         const text = `a${operator}${value.replace(/[\\,=]/g, '\\$&')}`;

@@ -1,7 +1,7 @@
 import { parseQuantity, quantityNumber } from '../schema/quantity.ts';
 import type { Node, Pod } from './core/v1.gen.ts';
 
-/** What each container of a pod uses, as quantities: "250m", "64Mi". Pods that do not say use nothing. */
+/** The simulated usage of each container of a pod, as quantities: "250m", "64Mi". Default: zero. */
 export const usageAnnotations = {
   cpu: 'simulated.skiff.dev/cpu-usage',
   memory: 'simulated.skiff.dev/memory-usage',
@@ -17,7 +17,7 @@ export function simulatedUsage({ metadata }: Pod): { readonly cpu: number; reado
     try {
       return quantityNumber(parseQuantity(text));
     } catch {
-      return 0; // anybody writes annotations
+      return 0; // annotations are not validated
     }
   };
   return { cpu: amount(usageAnnotations.cpu), memory: amount(usageAnnotations.memory) };

@@ -12,7 +12,7 @@ const words: Readonly<Record<number, string>> = {
   504: 'the server was unable to return a response in the time allotted, but may still be processing the request',
 };
 
-/** What client-go says of an answer that is no success and no Status. `text`: what the answer said. */
+/** client-go's message for an error response without a Status. `text` is the response body. */
 export function genericStatusMessage(status: number, text: string): string {
   if (status === 403 || status === 415) return text;
   if (status === 406) {

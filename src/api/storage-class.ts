@@ -1,10 +1,10 @@
 import type { Node, PersistentVolume, PersistentVolumeClaim } from './core/v1.gen.ts';
 import type { StorageClass } from './storage/v1.gen.ts';
 
-/** Where the class stood before it had a field; it still counts more than the field. */
+/** The deprecated annotation, which takes precedence over the field. */
 const CLASS_ANNOTATION = 'volume.beta.kubernetes.io/storage-class';
 
-/** The name of the StorageClass of a claim or volume; "" where it wants none, undefined where it does not say. */
+/** The StorageClass name of a claim or volume; "" for no class, undefined if unset. */
 export const storageClassOf = ({ metadata, spec }: PersistentVolume | PersistentVolumeClaim): string | undefined =>
   metadata.annotations?.[CLASS_ANNOTATION] ?? spec.storageClassName;
 

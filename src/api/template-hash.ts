@@ -1,12 +1,12 @@
 import { sorted } from '../schema/sorted-keys.ts';
 import type { PodTemplateSpec } from './core/v1.gen.ts';
 
-/** Letters and digits that make no words (apimachinery's rand.SafeEncodeString). */
+/** No vowels, so that no words form (apimachinery's rand.SafeEncodeString). */
 const ALPHABET = 'bcdfghjklmnpqrstvwxz2456789';
 
 /**
- * A short name for a pod template, for labels like pod-template-hash. Equal templates have equal hashes whatever the
- * order of their fields; `collisionCount` gives another one to a template whose hash was taken.
+ * A short hash for labels such as pod-template-hash, independent of field order. `collisionCount` changes it to resolve
+ * a collision.
  */
 export function templateHash(template: PodTemplateSpec, collisionCount = 0): string {
   return safeEncode(fnv32a(stableStringify(template) + (collisionCount > 0 ? `#${collisionCount}` : '')).toString());

@@ -1,10 +1,10 @@
 import { getOrCreate } from '../utils/get-or-create.ts';
 import type { Taint, Toleration } from './core/v1.gen.ts';
 
-/** Of nodes and of devices, which differ in their effects. */
+/** Covers node and device taints, which have different effects. */
 type AnyEffect<T extends Toleration | Taint> = Omit<T, 'effect'> & { readonly effect?: string };
 
-/** Whether a toleration is for that taint (v1.Toleration.ToleratesTaint). */
+/** Equivalent to v1.Toleration.ToleratesTaint. */
 export function tolerates(toleration: AnyEffect<Toleration>, taint: AnyEffect<Taint>): boolean {
   const { key = '', operator = '', value = '', effect = '' } = toleration;
   if (effect !== '' && effect !== taint.effect) return false;
@@ -26,11 +26,10 @@ function isInteger(text: string | undefined): text is string {
   return text !== undefined && /^-?[0-9]+$/.test(text);
 }
 
-/** Longer lists remember their answers: many nodes have the same taints. */
+/** Results for longer lists are cached, because many nodes have the same taints. */
 const MAX_SCANNED = 32;
 const answers = new WeakMap<readonly Toleration[], Map<string, boolean>>();
 
-/** Whether any of the tolerations is for that taint. */
 export function tolerated(taint: Taint, tolerations: readonly Toleration[] | undefined): boolean {
   if (!tolerations) return false;
   const scan = () => tolerations.some((toleration) => tolerates(toleration, taint));
@@ -39,7 +38,7 @@ export function tolerated(taint: Taint, tolerations: readonly Toleration[] | und
   return getOrCreate(known, `${taint.key}=${taint.value ?? ''}:${taint.effect}`, scan);
 }
 
-/** The first taint of one of the effects that no toleration is for. */
+/** The first untolerated taint with one of the effects. */
 export function untolerated(
   taints: readonly Taint[] | undefined,
   tolerations: readonly Toleration[] | undefined,

@@ -3,10 +3,10 @@ import { DepthError, isJsonObject } from '../schema/json.ts';
 import { jsonSyntaxError } from '../schema/json-syntax.ts';
 import { type ApiError, errors } from './errors.ts';
 
-/** How much of a body is shown to who sent it. */
+/** How much of the body an error quotes. */
 const SHOWN = 30;
 
-/** A body that does not even say what it is; `kind` is what a good one would hold. */
+/** The error for a body whose kind cannot be determined. `kind` is the expected one. */
 export function unrecognized(kind: string, why: string, bytes: Buffer): ApiError {
   return errors.badRequest(
     `the object provided is unrecognized (must be of type ${kind}): ${why} (${beginning(bytes)})`,
@@ -20,17 +20,16 @@ function beginning(bytes: Buffer): string {
   return bytes.length > SHOWN ? `${text} ...` : text;
 }
 
-/** What complaints about a text's type begin with. */
 export const KIND_PARSE_ERROR = "couldn't get version/kind; json parse error: ";
 const META = 'struct { APIVersion string "json:\\"apiVersion,omitempty\\""; Kind string "json:\\"kind,omitempty\\"" }';
 
-/** Why JSON.parse refused a text. */
+/** Kubernetes' message for a JSON parse error. */
 export function parseErrorMessage(error: unknown, bytes: Buffer): string {
   const why = error instanceof DepthError ? error.message : (jsonSyntaxError(bytes) ?? 'unexpected end of JSON input');
   return KIND_PARSE_ERROR + why;
 }
 
-/** Why a JSON value has no kind to read; undefined where it may have one. */
+/** Kubernetes' message if apiVersion and kind cannot be decoded from the value; otherwise undefined. */
 export function typeMetaError(value: unknown): string | undefined {
   if (value === null) return undefined;
   if (!isJsonObject(value))

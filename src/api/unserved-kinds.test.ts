@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { isUnservedKind } from './unserved-kinds.ts';
 
-test('kinds of versions that are gone are known, and their lists', () => {
+test('recognizes kinds and lists of removed API versions', () => {
   expect(isUnservedKind('extensions/v1beta1', 'Deployment')).toBe(true);
   expect(isUnservedKind('apps/v1beta1', 'StatefulSetList')).toBe(true);
   expect(isUnservedKind('policy/v1beta1', 'Eviction')).toBe(true);

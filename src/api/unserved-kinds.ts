@@ -1,6 +1,6 @@
 /**
- * Kinds in versions that nobody serves (any more, or yet) and that Kubernetes' types still know: an object of such a
- * version is refused for its version, not as unknown.
+ * Kinds in unserved API versions that Kubernetes' scheme still knows. Such an object is rejected for its version, not
+ * as an unknown kind.
  */
 const unserved: Readonly<Record<string, string>> = {
   'admissionregistration.k8s.io/v1alpha1':
@@ -42,7 +42,7 @@ const unserved: Readonly<Record<string, string>> = {
 
 export const isUnservedVersion = (apiVersion: string): boolean => Object.hasOwn(unserved, apiVersion);
 
-/** Whether a version that is not served has the kind, or a list of it. */
+/** Also true for the kind's List. */
 export function isUnservedKind(apiVersion: string, kind: string): boolean {
   const kinds = Object.hasOwn(unserved, apiVersion) ? unserved[apiVersion] : undefined;
   const item = kind.endsWith('List') ? kind.slice(0, -'List'.length) : kind;

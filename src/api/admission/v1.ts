@@ -1,6 +1,5 @@
 import type { GroupVersionData } from '../../schema/model.ts';
 
-/** admission.k8s.io/v1. */
 export const admissionV1: GroupVersionData = {
   group: 'admission.k8s.io',
   version: 'v1',

@@ -1,6 +1,5 @@
 import type { GroupVersionData } from '../../schema/model.ts';
 
-/** admissionregistration.k8s.io/v1. */
 export const admissionregistrationV1: GroupVersionData = {
   group: 'admissionregistration.k8s.io',
   version: 'v1',

@@ -1,6 +1,5 @@
 import type { GroupVersionData } from '../../schema/model.ts';
 
-/** apidiscovery.k8s.io/v2. */
 export const apidiscoveryV2: GroupVersionData = {
   group: 'apidiscovery.k8s.io',
   version: 'v2',

@@ -1,6 +1,5 @@
 import type { GroupVersionData } from '../../schema/model.ts';
 
-/** apiextensions.k8s.io/v1. */
 export const apiextensionsV1: GroupVersionData = {
   group: 'apiextensions.k8s.io',
   version: 'v1',

@@ -1,6 +1,5 @@
 import type { GroupVersionData } from '../../schema/model.ts';
 
-/** apiregistration.k8s.io/v1. */
 export const apiregistrationV1: GroupVersionData = {
   group: 'apiregistration.k8s.io',
   version: 'v1',

@@ -1,6 +1,5 @@
 import type { GroupVersionData } from '../../schema/model.ts';
 
-/** apps/v1. */
 export const appsV1: GroupVersionData = {
   group: 'apps',
   version: 'v1',

@@ -1,6 +1,5 @@
 import type { GroupVersionData } from '../../schema/model.ts';
 
-/** authentication.k8s.io/v1. */
 export const authenticationV1: GroupVersionData = {
   group: 'authentication.k8s.io',
   version: 'v1',

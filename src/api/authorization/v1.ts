@@ -1,6 +1,5 @@
 import type { GroupVersionData } from '../../schema/model.ts';
 
-/** authorization.k8s.io/v1. */
 export const authorizationV1: GroupVersionData = {
   group: 'authorization.k8s.io',
   version: 'v1',

@@ -1,6 +1,5 @@
 import type { GroupVersionData } from '../../schema/model.ts';
 
-/** autoscaling/v1. */
 export const autoscalingV1: GroupVersionData = {
   group: 'autoscaling',
   version: 'v1',

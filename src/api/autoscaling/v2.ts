@@ -1,6 +1,5 @@
 import type { GroupVersionData } from '../../schema/model.ts';
 
-/** autoscaling/v2. */
 export const autoscalingV2: GroupVersionData = {
   group: 'autoscaling',
   version: 'v2',

@@ -1,6 +1,5 @@
 import type { GroupVersionData } from '../../schema/model.ts';
 
-/** batch/v1. */
 export const batchV1: GroupVersionData = {
   group: 'batch',
   version: 'v1',

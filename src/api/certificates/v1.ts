@@ -1,6 +1,5 @@
 import type { GroupVersionData } from '../../schema/model.ts';
 
-/** certificates.k8s.io/v1. */
 export const certificatesV1: GroupVersionData = {
   group: 'certificates.k8s.io',
   version: 'v1',

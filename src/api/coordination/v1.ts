@@ -1,6 +1,5 @@
 import type { GroupVersionData } from '../../schema/model.ts';
 
-/** coordination.k8s.io/v1. */
 export const coordinationV1: GroupVersionData = {
   group: 'coordination.k8s.io',
   version: 'v1',

@@ -1,6 +1,5 @@
 import type { GroupVersionData } from '../../schema/model.ts';
 
-/** core/v1. */
 export const coreV1: GroupVersionData = {
   group: '',
   version: 'v1',

@@ -12,7 +12,7 @@ export const conditionOf = (
 ): CustomResourceDefinitionCondition | undefined =>
   (status.conditions ?? []).find((condition) => condition.type === type);
 
-/** The conditions with one set; when its status last changed is kept while it stays. `now` in milliseconds. */
+/** Sets a condition. Its `lastTransitionTime` changes only with its status. `now` is in milliseconds. */
 export function withCondition(conditions: Conditions | undefined, condition: Condition, now: number): Conditions {
   const all = conditions ?? [];
   const at = all.findIndex(({ type }) => type === condition.type);

@@ -1,10 +1,10 @@
 /**
- * The schema of a custom resource in the form that everything here walks: what a definition says about a value, read
- * once. https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#specifying-a-structural-schema
+ * A custom resource's schema, parsed once into the form that the schema traversals use.
+ * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#specifying-a-structural-schema
  */
 import type { JSONSchemaProps, ValidationRule } from '../apiextensions/v1.gen.ts';
 
-/** A schema as definitions write it in JSON. */
+/** The JSON form of a CRD's schema. */
 export interface JsonSchema
   extends Omit<
     JSONSchemaProps,
@@ -33,21 +33,21 @@ export interface JsonSchema
   readonly definitions?: Readonly<Record<string, JsonSchema>>;
 }
 
-/** The model describes schemas by their Go types; in JSON, `items` and its like are schemas themselves. */
+/** The model follows the Go types, which wrap `items` and similar fields. In JSON they are plain schemas. */
 export const toJsonSchema = (schema: JSONSchemaProps): JsonSchema => schema as unknown as JsonSchema;
 
-/** A node on the spine of a schema: one value of an object. */
+/** A node of a structural schema. */
 export interface Structural {
   readonly schema: JsonSchema;
-  /** "" where the schema names none. */
+  /** "" if unspecified. */
   readonly type: string;
   readonly nullable: boolean;
-  /** Undefined where there is none: null is none as well. */
+  /** Undefined if absent or null. */
   readonly default: unknown;
   readonly properties: ReadonlyMap<string, Structural>;
-  /** Schema of the values of other names. */
+  /** The schema in `additionalProperties`. */
   readonly additional: Structural | undefined;
-  /** Other names may be there: `additionalProperties` says so, as a schema or as true. */
+  /** Whether `additionalProperties` is a schema or true. */
   readonly allowsAdditional: boolean;
   readonly items: Structural | undefined;
   readonly preserveUnknown: boolean;
@@ -57,21 +57,21 @@ export interface Structural {
   readonly listMapKeys: readonly string[];
   readonly mapType: string;
   readonly rules: readonly ValidationRule[];
-  /** Whether this node or one below it has what a walk looks for; without it the walk need not go there. */
+  /** Features used at or below this node, so that traversals can skip subtrees. */
   readonly below: SubtreeFeatures;
 }
 
 export interface SubtreeFeatures {
   readonly defaults: boolean;
   readonly embedded: boolean;
-  /** Lists that are sets or maps. */
+  /** Has lists with x-kubernetes-list-type set or map. */
   readonly uniqueLists: boolean;
   readonly rules: boolean;
 }
 
 const noProperties: ReadonlyMap<string, Structural> = new Map();
 
-/** Reads a schema. It should have been validated: what structural schemas may not have is ignored. */
+/** Expects a validated schema: constructs that structural schemas forbid are ignored. */
 export function structuralOf(schema: JsonSchema): Structural {
   const { items, additionalProperties } = schema;
   const properties = schema.properties
@@ -111,7 +111,7 @@ export function structuralOf(schema: JsonSchema): Structural {
 const text: JsonSchema = { type: 'string' };
 const metadata: JsonSchema = { type: 'object', properties: { name: text, generateName: text } };
 
-/** The same with what expressions may always read of an object of a kind: its apiVersion, kind and names. */
+/** Adds the fields that CEL rules can always read: apiVersion, kind and the names in metadata. */
 export function withTypeAndMetadata(node: Structural): Structural {
   const known = completed.get(node);
   if (known) return known;
@@ -133,6 +133,6 @@ function complete(node: Structural): Structural {
 
 export const isSchema = (items: JsonSchema | readonly JsonSchema[]): items is JsonSchema => !Array.isArray(items);
 
-/** The schema of a member of an object: of its own, or that of all other names. */
+/** A field's schema, from `properties` or else `additionalProperties`. */
 export const memberOf = (node: Structural, name: string): Structural | undefined =>
   node.properties.get(name) ?? node.additional;

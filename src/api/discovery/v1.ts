@@ -1,6 +1,5 @@
 import type { GroupVersionData } from '../../schema/model.ts';
 
-/** discovery.k8s.io/v1. */
 export const discoveryV1: GroupVersionData = {
   group: 'discovery.k8s.io',
   version: 'v1',

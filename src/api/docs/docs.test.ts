@@ -22,7 +22,7 @@ test('every kind has a description, and every field of every type', async () => 
   expect(missing).toEqual([]);
 });
 
-test('every description is of something that there is', () => {
+test('every description belongs to an existing type or field', () => {
   const stray: string[] = [];
   for (const [file, text] of Object.entries(texts)) {
     const types = files.get(file)?.types ?? {};
@@ -36,7 +36,7 @@ test('every description is of something that there is', () => {
   expect(stray).toEqual([]);
 });
 
-test('sentences are sentences', () => {
+test('every description ends with a period', () => {
   for (const text of Object.values(texts)) {
     for (const { type, fields } of parseDocs(text).values()) {
       for (const sentence of [type, ...fields.values()]) expect(sentence).toMatch(/^\S.*[.]$/);

@@ -2,15 +2,15 @@ import type { GroupVersionData } from '../../schema/model.ts';
 import { fileOf } from '../../schema/resolve.ts';
 import { groupVersions } from '../groups.ts';
 
-/** What a type and its fields are for, in a sentence each. */
+/** Descriptions of a type and its fields. */
 export interface TypeDocs {
   readonly type: string;
   readonly fields: ReadonlyMap<string, string>;
-  /** Type, of the same package, that says what this one does not. */
+  /** A type of the same package from which missing field descriptions are inherited. */
   readonly like?: string;
 }
 
-/** What fields of these names are for wherever nothing else is said. */
+/** Fallback descriptions by field name. */
 const common: ReadonlyMap<string, string> = new Map([
   ['apiVersion', 'Group and version of the kind: apps/v1, or v1 for the core group.'],
   ['kind', 'Kind of this object.'],
@@ -38,8 +38,8 @@ const condition: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * The project's own words for `kubectl explain`. They are as large as the rest of the type model, and nobody needs them
- * but OpenAPI: load them when a document is to be made.
+ * Loads the descriptions for `kubectl explain` lazily: they are as large as the rest of the type model, and only
+ * OpenAPI documents need them.
  */
 export async function loadDocs(): Promise<Docs> {
   const { texts } = await import('./texts.ts');
@@ -53,11 +53,11 @@ export class Docs {
     this.#files = files;
   }
 
-  /** `name` as schemas have it: "core/v1.PodSpec". */
+  /** `name` is a schema name such as "core/v1.PodSpec". */
   type(name: string): string | undefined {
     const [file, type] = split(name);
     const types = this.#files.get(file);
-    // Custom resources say themselves what they are for.
+    // Custom resources have their own descriptions.
     if (!types) return undefined;
     const found = types.get(type);
     if (found) return found.type;
@@ -76,7 +76,7 @@ export class Docs {
     const docs = this.#files.get(file)?.get(type);
     const said = docs?.fields.get(field);
     if (said !== undefined) return said;
-    // Types are like one another a few steps at most.
+    // Bounds the chain of inherited descriptions.
     if (depth > 4) return undefined;
     if (docs?.like !== undefined) {
       const found = this.#find(file, docs.like, field, depth + 1);
@@ -90,7 +90,7 @@ export class Docs {
   }
 }
 
-/** Lines of "Type: sentence", "Type < Like: sentence", and with two spaces before them "field: sentence". */
+/** Parses lines of "Type: text", "Type < Base: text" and, indented by two spaces, "field: text". */
 export function parseDocs(text: string): ReadonlyMap<string, TypeDocs> {
   const types = new Map<string, TypeDocs & { readonly fields: Map<string, string> }>();
   let fields = new Map<string, string>();
@@ -118,7 +118,7 @@ function split(name: string): readonly [file: string, type: string] {
 
 const byFile: ReadonlyMap<string, GroupVersionData> = new Map(groupVersions.map((gv) => [fileOf(gv), gv]));
 
-/** Types whose fields are lifted into this one, of the same package. */
+/** The types of the same package that are inlined into this one. */
 function inlined(file: string, type: string): readonly string[] {
   const fields = Object.values(byFile.get(file)?.types[type]?.fields ?? {});
   return fields.flatMap((field) => (field.inline && field.type && !field.type.includes('.') ? [field.type] : []));

@@ -28,7 +28,7 @@ import { schedulingV1alpha2Docs } from './scheduling-v1alpha2.ts';
 import { storageV1Docs } from './storage-v1.ts';
 import { storagemigrationV1beta1Docs } from './storagemigration-v1beta1.ts';
 
-/** By the file of src/api that the types are in. */
+/** Keyed by the types' file in src/api. */
 export const texts: Readonly<Record<string, string>> = {
   'admission/v1': admissionV1Docs,
   'admissionregistration/v1': admissionregistrationV1Docs,

@@ -1,6 +1,5 @@
 import type { GroupVersionData } from '../../schema/model.ts';
 
-/** events.k8s.io/v1. */
 export const eventsV1: GroupVersionData = {
   group: 'events.k8s.io',
   version: 'v1',

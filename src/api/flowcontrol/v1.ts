@@ -1,6 +1,5 @@
 import type { GroupVersionData } from '../../schema/model.ts';
 
-/** flowcontrol.apiserver.k8s.io/v1. */
 export const flowcontrolV1: GroupVersionData = {
   group: 'flowcontrol.apiserver.k8s.io',
   version: 'v1',

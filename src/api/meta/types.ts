@@ -18,7 +18,7 @@ export interface GroupVersionResource extends GroupResource {
   readonly version: string;
 }
 
-/** A resource that objects of type T are kept under; one constant for each is generated from the model (`pods`). */
+/** A resource whose objects have type T. Constants such as `pods` are generated from the model. */
 export interface ResourceType<T extends KubeObject = KubeObject> extends GroupVersionResource {
   readonly kind: string;
   readonly namespaced: boolean;

@@ -1,6 +1,5 @@
 import type { GroupVersionData } from '../../schema/model.ts';
 
-/** meta.k8s.io/v1. */
 export const metaV1: GroupVersionData = {
   group: 'meta.k8s.io',
   version: 'v1',

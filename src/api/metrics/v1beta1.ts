@@ -7,7 +7,7 @@ const columns: readonly ColumnData[] = [
   ['Window', 'string', 'duration', 0, ''],
 ];
 
-/** metrics.k8s.io/v1beta1: what nodes and pods use. https://github.com/kubernetes/metrics */
+/** metrics.k8s.io/v1beta1: resource usage of nodes and pods. https://github.com/kubernetes/metrics */
 export const metricsV1beta1: GroupVersionData = {
   group: 'metrics.k8s.io',
   version: 'v1beta1',

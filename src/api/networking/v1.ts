@@ -1,6 +1,5 @@
 import type { GroupVersionData } from '../../schema/model.ts';
 
-/** networking.k8s.io/v1. */
 export const networkingV1: GroupVersionData = {
   group: 'networking.k8s.io',
   version: 'v1',

@@ -1,6 +1,5 @@
 import type { GroupVersionData } from '../../schema/model.ts';
 
-/** node.k8s.io/v1. */
 export const nodeV1: GroupVersionData = {
   group: 'node.k8s.io',
   version: 'v1',

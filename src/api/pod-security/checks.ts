@@ -3,11 +3,11 @@ import type { Container, EphemeralContainer, Pod, SecurityContext } from '../cor
 import { safeSysctls } from '../sysctls.ts';
 
 /*
- * The controls of the Pod Security Standards, each a pure function that says what a pod breaks.
+ * The controls of the Pod Security Standards, as pure functions that return a pod's violation.
  * https://kubernetes.io/docs/concepts/security/pod-security-standards/
  */
 
-/** What a pod breaks: the control, and the details in brackets. */
+/** Printed as "reason (detail)". */
 export interface Violation {
   readonly reason: string;
   readonly detail: string;
@@ -60,7 +60,7 @@ const defaultCapabilities: ReadonlySet<string> = new Set(
   ),
 );
 
-/** Capabilities that containers add beyond those allowed, and who adds them. */
+/** The forbidden capabilities that are added, and the containers that add them. */
 function addedBeyond(spec: Spec, allowed: ReadonlySet<string>): { who: string[]; what: string[] } {
   const what = new Set<string>();
   const who = offenders(spec, (context) => {
@@ -151,7 +151,7 @@ const isAllowedAppArmor = (profile: string): boolean =>
   profile === '' || profile === 'runtime/default' || profile.startsWith('localhost/');
 
 const seLinuxTypes = ['', 'container_t', 'container_init_t', 'container_kvm_t'];
-/** `types`: what else is allowed. */
+/** `types`: additional allowed SELinux types. */
 export const seLinux = (...types: readonly string[]): Check => {
   const allowed: ReadonlySet<string> = new Set([...seLinuxTypes, ...types]);
   return ({ spec }) => seLinuxViolation(spec, allowed);
@@ -204,7 +204,7 @@ export const procMount: Check = ({ spec }) => {
 const podSeccomp = 'seccomp.security.alpha.kubernetes.io/pod';
 const containerSeccomp = 'container.seccomp.security.alpha.kubernetes.io/';
 
-/** How pods named their filter before v1.19. */
+/** Seccomp profiles were set by annotation before v1.19. */
 export const seccompAnnotations: Check = ({ spec, annotations }) => {
   const keys = [podSeccomp, ...everyContainer(spec).map(({ name }) => containerSeccomp + name)];
   const wrong = [...new Set(keys)]
@@ -259,13 +259,13 @@ export const hostProcess: Check = ({ spec }) => {
 
 /* ---- restricted ---- */
 
-/** The same check for pods that do not run on Windows, which knows nothing of what it asks for. */
+/** Skips a Linux-only check for Windows pods. */
 export const unlessWindows =
   (check: Check): Check =>
   (subject) =>
     subject.spec.os?.name === 'windows' ? undefined : check(subject);
 
-/** The same check for pods whose root is nobody outside of them. */
+/** Skips a check for pods in a user namespace, whose root is unprivileged on the host. */
 export const unlessUserNamespace =
   (check: Check): Check =>
   (subject) =>

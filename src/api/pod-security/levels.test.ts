@@ -5,7 +5,7 @@ import { policyOf } from './policy.ts';
 
 const broken = (level: Level, version: Version, spec: object, annotations: Record<string, string> = {}) =>
   describeViolations(
-    // Only what the checks look at.
+    // Only the fields that the checks read.
     violations(
       { level, version },
       { containers: [{ name: 'a', image: 'i', resources: {} }], ...spec } as Pod['spec'],
@@ -16,7 +16,7 @@ const broken = (level: Level, version: Version, spec: object, annotations: Recor
 const selinux = { securityContext: { seLinuxOptions: { type: 'container_engine_t' } } };
 const probe = { containers: [{ name: 'a', image: 'i', livenessProbe: { httpGet: { host: 'h', port: 1 } } }] };
 
-// As v1.36 answers; 8,626 requests of 227 pods in 38 namespaces were compared with it.
+// The messages of v1.36, against which 8,626 requests of 227 pods in 38 namespaces were compared.
 test.each<[Level, Version, object, string]>([
   ['privileged', 'latest', { hostNetwork: true }, ''],
   ['baseline', 0, { hostNetwork: true, hostPID: true }, 'host namespaces (hostNetwork=true, hostPID=true)'],
@@ -46,7 +46,7 @@ test.each<[Level, Version, object, string]>([
   expect(broken(level, version, spec)).toBe(words);
 });
 
-test('filters were annotations before v1.19', () => {
+test('checks seccomp annotations only before v1.19', () => {
   const annotations = { 'seccomp.security.alpha.kubernetes.io/pod': 'unconfined' };
   expect(broken('baseline', 18, {}, annotations)).toBe(
     'seccompProfile (forbidden annotation seccomp.security.alpha.kubernetes.io/pod="unconfined")',
@@ -54,7 +54,7 @@ test('filters were annotations before v1.19', () => {
   expect(broken('baseline', 19, {}, annotations)).toBe('');
 });
 
-test('a namespace that enforces warns of the same; labels that make no sense enforce the strictest', () => {
+test('warn follows enforce, and an invalid enforce label means restricted', () => {
   const privileged = { level: 'privileged', version: 'latest' } as const;
   const defaults = { enforce: privileged, audit: privileged, warn: privileged };
   const label = (labels: Record<string, string>) =>

@@ -3,12 +3,12 @@ import type { Check, Violation } from './checks.ts';
 import * as checks from './checks.ts';
 
 /*
- * Which checks make up a level of the Pod Security Standards, in every version of Kubernetes.
+ * The checks of each Pod Security Standards level, by Kubernetes version.
  * https://kubernetes.io/docs/concepts/security/pod-security-standards/
  */
 
 export type Level = 'privileged' | 'baseline' | 'restricted';
-/** The minor version of a v1.x; latest is later than all. */
+/** The minor version of v1.x. */
 export type Version = number | 'latest';
 
 export interface LevelVersion {
@@ -16,11 +16,11 @@ export interface LevelVersion {
   readonly version: Version;
 }
 
-/** A check as it was from one minor version on; in the restricted level it stands in for a baseline one. */
+/** A check and the first minor version that has it. `insteadOf` names the baseline check that it overrides. */
 type Since = readonly [minor: number, check: Check, insteadOf?: string];
 type Series = readonly (readonly [id: string, ...Since[]])[];
 
-/** By their ids, which is the order in which violations are told. */
+/** Sorted by ID, which is the order of reported violations. */
 const baseline: Series = [
   ['appArmorProfile', [0, checks.appArmor]],
   ['capabilities_baseline', [0, checks.baselineCapabilities]],
@@ -58,7 +58,7 @@ const restricted: Series = [
   ],
 ];
 
-/** The version in which a check last changed; what comes after it is no different. */
+/** The last version that changed a check. Later versions are equivalent. */
 const newest = Math.max(...[...baseline, ...restricted].flatMap(([, ...versions]) => versions.map(([minor]) => minor)));
 
 function checksAt({ level, version }: LevelVersion): readonly Check[] {
@@ -76,10 +76,10 @@ function checksAt({ level, version }: LevelVersion): readonly Check[] {
   return [...basic.filter(({ id }) => !replaced.has(id)), ...strict].map(({ check }) => check);
 }
 
-/** Lists of checks that have been asked for; there are no more than two for each version with a change, and one. */
+/** Caches the checks by level and version. Bounded, because versions are clamped to `newest`. */
 const known = new Map<string, readonly Check[]>();
 
-/** What a pod of these annotations breaks, in Kubernetes' order. */
+/** A pod's violations, in Kubernetes' order. */
 export function violations(
   { level, version }: LevelVersion,
   spec: Pod['spec'],
@@ -102,9 +102,7 @@ export function violations(
   return broken;
 }
 
-/** The violations as messages list them. */
 export const describeViolations = (list: readonly Violation[]): string =>
   list.map(({ reason, detail }) => (detail ? `${reason} (${detail})` : reason)).join(', ');
 
-/** The same without details. */
 export const describeReasons = (list: readonly Violation[]): string => list.map(({ reason }) => reason).join(', ');

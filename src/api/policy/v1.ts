@@ -1,6 +1,5 @@
 import type { GroupVersionData } from '../../schema/model.ts';
 
-/** policy/v1. */
 export const policyV1: GroupVersionData = {
   group: 'policy',
   version: 'v1',

@@ -3,7 +3,7 @@ import type { Container, ContainerStatus, Pod, PodSpec } from '../core/v1.gen.ts
 import type { ResourceList } from '../pod-resources.ts';
 
 /**
- * What a pod counts for while its containers are being resized: the most of what they ask for, were granted and have.
+ * The spec that quota charges during an in-place resize: the maximum of desired, allocated and actual resources.
  * https://kubernetes.io/docs/tasks/configure-pod-container/resize-container-resources/
  */
 export function effectiveSpec({ spec, status }: Pod): PodSpec {
@@ -11,7 +11,7 @@ export function effectiveSpec({ spec, status }: Pod): PodSpec {
   for (const one of [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])])
     if (one.resources) states.set(one.name, one);
   if (states.size === 0) return spec;
-  // What cannot be will not be: then only what the pod has counts.
+  // An infeasible resize is not charged.
   const infeasible = status?.conditions?.some((c) => c.type === 'PodResizePending' && c.reason === 'Infeasible');
   const wanted = (list: ResourceList | undefined) => (infeasible ? undefined : list);
   const resized = (container: Container, isInit: boolean): Container => {

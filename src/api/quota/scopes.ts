@@ -2,10 +2,7 @@ import type { PersistentVolumeClaim, Pod, ResourceQuotaSpec } from '../core/v1.g
 import { qosClass } from '../pod-qos.ts';
 import type { GroupResource, KubeObject } from '../resource.ts';
 
-/*
- * Which objects a quota with scopes is about.
- * https://kubernetes.io/docs/concepts/policy/resource-quotas/#quota-scopes
- */
+/* ResourceQuota scope matching. https://kubernetes.io/docs/concepts/policy/resource-quotas/#quota-scopes */
 
 export interface ScopeRequirement {
   readonly scopeName: string;
@@ -13,7 +10,7 @@ export interface ScopeRequirement {
   readonly values?: readonly string[];
 }
 
-/** What a quota asks of objects: scopes ask that they are so. */
+/** Combines `scopes`, as Exists requirements, with `scopeSelector`. */
 export const requirementsOf = ({ scopes, scopeSelector }: ResourceQuotaSpec): readonly ScopeRequirement[] =>
   scopes || scopeSelector
     ? [
@@ -24,16 +21,16 @@ export const requirementsOf = ({ scopes, scopeSelector }: ResourceQuotaSpec): re
 
 const nothing: readonly ScopeRequirement[] = [];
 
-/** Whether the object is what a scope asks for. Only pods and claims of volumes can be. */
+/** Only pods and PersistentVolumeClaims can match a scope. */
 export function isInScope({ group, resource }: GroupResource, object: KubeObject, scope: ScopeRequirement): boolean {
   if (group !== '') return false;
-  // The resource names the kind.
+  // The resource determines the type.
   if (resource === 'pods') return isPodInScope(object as Pod, scope);
   if (resource === 'persistentvolumeclaims') return isClaimInScope(object as PersistentVolumeClaim, scope);
   return false;
 }
 
-/** Until a pod ends by itself: then it is another sort of load. */
+/** The Terminating scope means that the pod has a deadline, not that it is being deleted. */
 export const isTerminating = ({ spec }: Pod): boolean => (spec.activeDeadlineSeconds ?? -1) >= 0;
 
 function isPodInScope(pod: Pod, scope: ScopeRequirement): boolean {
@@ -68,7 +65,7 @@ function isClaimInScope({ spec, status }: PersistentVolumeClaim, scope: ScopeReq
   );
 }
 
-/** As label selectors read the operators; what has no name is not in any list. */
+/** Label selector semantics. An absent name counts as "". */
 function selects({ operator, values = [] }: ScopeRequirement, names: readonly (string | undefined)[]): boolean {
   switch (operator) {
     case 'Exists':

@@ -16,20 +16,20 @@ import { effectiveSpec } from './resizing.ts';
 import { isInScope, requirementsOf } from './scopes.ts';
 
 /*
- * What objects count for against a quota. Pure; the quota controller uses the same functions to count what is there.
+ * Quota usage of objects, shared by admission and the quota controller.
  * https://kubernetes.io/docs/concepts/policy/resource-quotas/
  */
 
-/** Kinds whose number a quota can name without "count/"; pods, services and claims count for more than one. */
+/** Object counts that a quota can name without "count/". Pods, services and claims have their own evaluators. */
 const aliased: ReadonlySet<string> = new Set('configmaps replicationcontrollers resourcequotas secrets'.split(' '));
 
 const storageClass = '.storageclass.storage.k8s.io/';
 const deviceClass = '.deviceclass.resource.k8s.io/devices';
 const implicitDevices = 'requests.deviceclass.resource.kubernetes.io/';
-/** As many devices as one claim can get. */
+/** Maximum devices per claim. */
 const mostDevices = 32;
 
-/** Resources that are not stored, and events: no quota is for them. */
+/** Exempt from quota: virtual resources and events. */
 const ignored: ReadonlySet<string> = new Set([
   'bindings',
   'componentstatuses',
@@ -48,7 +48,7 @@ export const isIgnored = (group: string, resource: string): boolean =>
 
 const countName = (resource: GroupResource): string => `count/${groupResourceName(resource)}`;
 
-/** Usage by resource name of a quota ("pods", "requests.cpu", "count/deployments.apps"). Objects are of the resource's kind. */
+/** An object's usage by quota resource name ("pods", "requests.cpu", "count/deployments.apps"). */
 export function usageOf(resource: GroupResource, object: KubeObject): ResourceList {
   const usage: Record<string, string> = { [countName(resource)]: '1' };
   const name = resource.resource;
@@ -56,14 +56,14 @@ export function usageOf(resource: GroupResource, object: KubeObject): ResourceLi
     Object.assign(usage, deviceUsage(object as ResourceClaim));
   if (resource.group !== '') return usage;
   if (aliased.has(name)) usage[name] = '1';
-  // The resource names the kind.
+  // The resource determines the type.
   else if (name === 'pods') Object.assign(usage, podUsage(object as Pod));
   else if (name === 'services') Object.assign(usage, serviceUsage(object as Service));
   else if (name === 'persistentvolumeclaims') Object.assign(usage, claimUsage(object as PersistentVolumeClaim));
   return usage;
 }
 
-/** Whether a quota's resource name is about objects of the resource. */
+/** Whether a quota resource name applies to objects of the resource. */
 export function quotaNameMatches(name: string, resource: GroupResource): boolean {
   if (name === countName(resource)) return true;
   if (resource.group === 'resource.k8s.io' && resource.resource === 'resourceclaims') return name.endsWith(deviceClass);
@@ -96,7 +96,7 @@ function isAboutPods(name: string): boolean {
 }
 
 function podUsage(pod: Pod): Record<string, string> {
-  // A finished pod holds nothing but its place in the store.
+  // A terminal pod counts only towards count/pods.
   if (pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed') return {};
   const usage: Record<string, string> = { pods: '1' };
   const spec = effectiveSpec(pod);
@@ -128,7 +128,7 @@ function claimUsage(claim: PersistentVolumeClaim): Record<string, string> {
   const { spec, status } = claim;
   const className = storageClassOf(claim);
   const [asked, allocated] = [spec.resources?.requests?.storage, status?.allocatedResources?.storage];
-  // A claim that grew too far and was taken back still holds what it was given.
+  // After a failed expansion is reduced, the claim is still charged for its allocated storage.
   let storage = asked === undefined ? undefined : wholeUnits(asked);
   if (storage !== undefined && allocated !== undefined && compareQuantities(allocated, storage) > 0)
     storage = wholeUnits(allocated);
@@ -141,7 +141,7 @@ function claimUsage(claim: PersistentVolumeClaim): Record<string, string> {
   };
 }
 
-/** Rounded up: there is no part of a byte. */
+/** Rounds up to whole bytes. */
 function wholeUnits(quantity: string): string {
   const whole = newQuantity(quantityValue(quantity), parseQuantity(quantity).format);
   return compareQuantities(whole, quantity) === 0 ? quantity : formatQuantity(whole);
@@ -154,7 +154,7 @@ function deviceUsage({ spec }: ResourceClaim): Record<string, string> {
     allocationMode === 'All' ? mostDevices : (count ?? 0);
   for (const { exactly, firstAvailable = [] } of spec.devices?.requests ?? []) {
     if (firstAvailable.length > 0) {
-      // Only one of them will be allocated; of each class the largest counts.
+      // Only one alternative is allocated, so charge the largest per device class.
       const most = new Map<string, number>();
       for (const one of firstAvailable)
         most.set(one.deviceClassName, Math.max(most.get(one.deviceClassName) ?? 0, countOf(one)));
@@ -166,7 +166,7 @@ function deviceUsage({ spec }: ResourceClaim): Record<string, string> {
   return Object.fromEntries([...devices].map(([className, count]) => [className + deviceClass, String(count)]));
 }
 
-/** Whether a quota counts an object: all its scopes must be for it. */
+/** Whether an object matches all of a quota's scopes. */
 export function quotaCounts(spec: ResourceQuotaSpec, resource: GroupResource, object: KubeObject): boolean {
   for (const scope of requirementsOf(spec)) if (!isInScope(resource, object, scope)) return false;
   return true;
@@ -174,7 +174,7 @@ export function quotaCounts(spec: ResourceQuotaSpec, resource: GroupResource, ob
 
 const mustBeExplicit = ['cpu', 'limits.cpu', 'limits.memory', 'memory', 'requests.cpu', 'requests.memory'];
 
-/** "must specify cpu for: a,b; ..." where containers leave out what the quota limits; undefined where none does. */
+/** "must specify cpu for: a,b; ..." if containers omit a resource that the quota limits; otherwise undefined. */
 export function missingRequests({ spec }: Pod, hard: ResourceList): string | undefined {
   if (spec.resources?.requests || spec.resources?.limits) return undefined;
   const containers: readonly Container[] = [...spec.containers, ...(spec.initContainers ?? [])];

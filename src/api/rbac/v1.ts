@@ -1,6 +1,5 @@
 import type { GroupVersionData } from '../../schema/model.ts';
 
-/** rbac.authorization.k8s.io/v1. */
 export const rbacV1: GroupVersionData = {
   group: 'rbac.authorization.k8s.io',
   version: 'v1',

@@ -1,6 +1,5 @@
 import type { GroupVersionData } from '../../schema/model.ts';
 
-/** resource.k8s.io/v1. */
 export const resourceV1: GroupVersionData = {
   group: 'resource.k8s.io',
   version: 'v1',

@@ -1,6 +1,5 @@
 import type { GroupVersionData } from '../../schema/model.ts';
 
-/** scheduling.k8s.io/v1. */
 export const schedulingV1: GroupVersionData = {
   group: 'scheduling.k8s.io',
   version: 'v1',

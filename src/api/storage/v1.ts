@@ -1,6 +1,5 @@
 import type { GroupVersionData } from '../../schema/model.ts';
 
-/** storage.k8s.io/v1. */
 export const storageV1: GroupVersionData = {
   group: 'storage.k8s.io',
   version: 'v1',

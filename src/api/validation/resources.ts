@@ -53,7 +53,7 @@ const quotaResources: ReadonlySet<string> = new Set([...standard].filter((name) 
 const isHugePages = (name: string): boolean => name.startsWith('hugepages-');
 export const isNative = (name: string): boolean => !name.includes('/') || name.includes('kubernetes.io/');
 const isStandard = (name: string): boolean => standard.has(name) || isHugePages(name);
-/** Whether more of it may be asked for in total than there is. */
+/** Whether a request may be lower than its limit. */
 export const mayOvercommit = (name: string): boolean => isNative(name) && !isHugePages(name);
 
 export function isExtended(name: string): boolean {
