@@ -46,7 +46,7 @@ import type {
 } from './interfaces/core.ts';
 import { managerOf } from './metadata/manager-names.ts';
 import { AdmissionMetrics } from './metrics/admission.ts';
-import { decodingObject, type ExpectedKind, kindOf, parseBody } from './registry/body.ts';
+import { decodingObject, type ExpectedKind, kindOf } from './registry/body.ts';
 import { deleteObject, warnOfOrphans } from './registry/delete.ts';
 import { evictPod } from './registry/eviction.ts';
 import { exceedsLimits } from './registry/object-size.ts';
@@ -305,11 +305,7 @@ export class Core implements ApiCore {
     if (target.subresource === 'scale') return updateScale(this.#registry, versions, write, () => decoded);
     let fresh: Mutable<KubeObject> | undefined = decoded;
     const decodeAgain = async () =>
-      this.#forWriting(
-        write,
-        versions,
-        await paced(decodingObject(expected, parseBody(body, expected), 'Ignore', () => {})),
-      );
+      this.#forWriting(write, versions, await paced(decodingObject(expected, body, 'Ignore', () => {})));
     const { stored, created } = await this.#registry.update(write, () => {
       // Preparation changes the object, so a second attempt needs another copy.
       const object = fresh;
@@ -452,9 +448,7 @@ export class Core implements ApiCore {
     body: Body,
     options: WriteParameters,
   ): Steps<Mutable<KubeObject>> {
-    const parsed = parseBody(body, expected);
-    yield;
-    const object = yield* decodingObject(expected, parsed, options.fieldValidation, (message) => context.warn(message));
+    const object = yield* decodingObject(expected, body, options.fieldValidation, (message) => context.warn(message));
     context.observer?.decoded(object);
     yield;
     return object;

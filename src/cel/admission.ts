@@ -3,12 +3,13 @@
  * parameters and variables, and questions to the authorizer.
  * https://kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/
  */
+import type { Steps } from '../utils/turns.ts';
 import { AUTHORIZER_TYPE, authorizerTypes } from './authorizer.ts';
 import { declare } from './declare.ts';
 import type { Environment, ObjectType } from './environment.ts';
 import { kubernetesEnvironment } from './kubernetes.ts';
 import { objectOfTypes, objectType } from './object-types.ts';
-import { type Compiled, compile, type Program } from './program.ts';
+import { type Compiled, compileNow, compiling, type Program } from './program.ts';
 import { type CelType, DYN, declaredTypeName, sameType, structType } from './types.ts';
 
 const groupVersion = { group: 'string', version: 'string' };
@@ -129,8 +130,9 @@ export class AdmissionCompiler {
   }
 
   /** `types`: what it may evaluate to; none for anything. */
-  condition(expression: string, scope: AdmissionScope, types: readonly CelType[]): Condition {
-    const compiled = this.#compile(expression, scope);
+  *condition(expression: string, scope: AdmissionScope, types: readonly CelType[]): Steps<Condition> {
+    yield;
+    const compiled = yield* compiling(expression, this.#environment(scope));
     if ('issues' in compiled) return { problem: `compilation failed: ${compiled.issues}` };
     const { type } = compiled.program.ast;
     if (types.length === 0 || types.some((wanted) => sameType(wanted, type))) return compiled;
@@ -140,21 +142,16 @@ export class AdmissionCompiler {
   }
 
   /** Compiles a variable, and makes it known to what follows, as dyn where it does not compile. */
-  variable(name: string, expression: string, scope: AdmissionScope): Condition {
-    const condition = this.condition(expression, scope, []);
+  *variable(name: string, expression: string, scope: AdmissionScope): Steps<Condition> {
+    const condition = yield* this.condition(expression, scope, []);
     const type = 'program' in condition ? condition.program.ast.type : DYN;
     this.#variables.set(name, variableType(type));
     return condition;
   }
 
-  #compile(expression: string, scope: AdmissionScope): Compiled {
+  #environment(scope: AdmissionScope): Environment {
     const env = environmentOf(scope);
-    if (!this.#composed) return compile(expression, env);
-    const composed = env.extend({
-      objects: [objectOfTypes(VARIABLES, this.#variables)],
-      variables: { variables: structType(VARIABLES) },
-    });
-    return compile(expression, composed);
+    return this.#composed ? withVariables(env, this.#variables) : env;
   }
 }
 
@@ -201,13 +198,12 @@ export class TypeChecker {
   }
 
   #compile(expression: string): Compiled {
-    const composed = this.#env.extend({
-      objects: [objectOfTypes(VARIABLES, this.#variables)],
-      variables: { variables: structType(VARIABLES) },
-    });
-    return compile(expression, composed);
+    return compileNow(expression, withVariables(this.#env, this.#variables));
   }
 }
+
+const withVariables = (env: Environment, variables: ReadonlyMap<string, CelType>): Environment =>
+  env.extend({ objects: [objectOfTypes(VARIABLES, variables)], variables: { variables: structType(VARIABLES) } });
 
 const plain = new Set(['bool', 'bytes', 'double', 'duration', 'int', 'null', 'string', 'timestamp', 'uint']);
 

@@ -1,7 +1,9 @@
 /** Expressions from text to answer: compile once, evaluate often. */
 
+import { getOrCreate } from '../utils/get-or-create.ts';
 import { LruMap } from '../utils/lru-map.ts';
 import { messageOf } from '../utils/message-of.ts';
+import { atOnce, type Steps } from '../utils/turns.ts';
 import type { CheckedAst } from './checked-ast.ts';
 import { check } from './checker.ts';
 import type { Environment } from './environment.ts';
@@ -89,7 +91,7 @@ export type Compiled = { readonly program: Program } | { readonly issues: string
 const caches = new WeakMap<Environment, LruMap<string, Compiled>>();
 const CACHE_LIMIT = 1024;
 /** The approximate size of a program, by the length of its source. */
-const BYTES_PER_CHARACTER = 32;
+const BYTES_PER_CHARACTER = 100;
 const BYTES_PER_TYPE = 100;
 
 /** How many list, map and other types with parameters a type consists of. Those without are shared. */
@@ -103,13 +105,9 @@ export function cachedBytes(source: string, result: Program | string): number {
   return result.ast.types.values().reduce((sum, type) => sum + compositeTypes(type) * BYTES_PER_TYPE, bytes);
 }
 
-/** Parses, checks and plans an expression. The latest of an environment are kept. */
+/** Parses, checks and plans an expression. The latest of an environment are kept, so use it for environments that last. */
 export function compile(source: string, env: Environment): Compiled {
-  let cache = caches.get(env);
-  if (!cache) {
-    cache = new LruMap(CACHE_LIMIT);
-    caches.set(env, cache);
-  }
+  const cache = getOrCreate(caches, env, () => new LruMap<string, Compiled>(CACHE_LIMIT));
   const known = cache.get(source);
   if (known) return known;
   const compiled = compileNow(source, env);
@@ -118,11 +116,16 @@ export function compile(source: string, env: Environment): Compiled {
 }
 
 /** The same without the cache. */
-export function compileNow(source: string, env: Environment): Compiled {
+export const compileNow = (source: string, env: Environment): Compiled => atOnce(compiling(source, env));
+
+/** The same with a pause between passes: the longest expression takes over 100 ms. */
+export function* compiling(source: string, env: Environment): Steps<Compiled> {
   const parsed = parse(source, env.macros);
   if ('issues' in parsed) return { issues: displayIssues(source, parsed.issues) };
+  yield;
   const checked = check(parsed.ast, env);
   if ('issues' in checked) return { issues: displayIssues(source, checked.issues) };
+  yield;
   try {
     return { program: new Program(checked.ast, plan(checked.ast)) };
   } catch (error) {

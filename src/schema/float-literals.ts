@@ -4,8 +4,8 @@
  * nothing that JSON could hold. `decode` refuses these symbols where Go refuses the numbers.
  */
 
-import { endOfString, jsonParse } from '../utils/json-parse.ts';
-import { MAX_DEPTH, nestsDeeper, reviveInt64 } from './json.ts';
+import { endOfString } from '../utils/json-parse.ts';
+import { exactNumber, MAX_DEPTH, nestsDeeper, parseLiterals } from './json.ts';
 
 /** The end of such a number, within strings too: rules out nearly all texts at the speed of a search. */
 const floatEnd = /\d[.eE][+-]?\d+\s*[,}\]]/;
@@ -16,9 +16,7 @@ const floatEnd = /\d[.eE][+-]?\d+\s*[,}\]]/;
  */
 export function withFloatLiterals(text: string): unknown {
   if (!floatEnd.test(text) || !hasFloatLiteral(text) || nestsDeeper(text, MAX_DEPTH)) return undefined;
-  return jsonParse(text, (key, value: unknown, { source = '' }: { source?: string } = {}) =>
-    typeof value === 'number' && /[.eE]/.test(source) ? Symbol(source) : reviveInt64(key, value, { source }),
-  );
+  return parseLiterals(text, (literal) => (/[.eE]/.test(literal) ? Symbol(literal) : exactNumber(literal)));
 }
 
 function hasFloatLiteral(text: string): boolean {

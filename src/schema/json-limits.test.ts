@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { LargeInt } from './int64.ts';
 import { checkText, countValues, excesses, MAX_KEYS, MAX_VALUES, ValueCounter } from './json-limits.ts';
 
 const zeros = (count: number) => new Array(count).fill(0);
@@ -16,6 +17,11 @@ function excessOfText(text: string): unknown {
 describe('limits on values', () => {
   test('every object, list and scalar counts once', () => {
     expect(countValues({ a: [1, {}, []], b: null, c: undefined })).toBe(6);
+  });
+
+  test('integers beyond 2^53 have a lower limit', () => {
+    const excess = (count: number) => new ValueCounter().add(new Array(count).fill(LargeInt.of(2n ** 53n + 1n))).excess;
+    expect([excess(10_000), excess(10_001)]).toEqual([undefined, excesses.largeInts]);
   });
 
   test.each<readonly [string, unknown, string | undefined]>([

@@ -3,6 +3,7 @@
  * million empty objects. Kubernetes stores at most 1.5 MiB, which real objects fill with 15 bytes or more per value.
  */
 import { endOfString } from '../utils/json-parse.ts';
+import { LargeInt } from './int64.ts';
 import { isJsonContainer, MAX_DEPTH } from './json.ts';
 
 /** Objects, lists and scalars, without managedFields. */
@@ -14,6 +15,8 @@ export const MAX_KEYS = 50_000;
 /** Paths and indentation make a value cost in proportion to its depth. */
 const DEEP = 100;
 const MAX_DEEP_VALUES = 10_000;
+/** Each is an interned object, which costs as much as ten other values. */
+const MAX_LARGE_INTS = 10_000;
 
 /** No text of this length or less can exceed a limit. */
 export const ALWAYS_WITHIN_LIMITS = 2 * MAX_DEEP_VALUES;
@@ -23,6 +26,7 @@ export const excesses = {
   managed: `metadata.managedFields has more than ${MAX_MANAGED_VALUES} values`,
   keys: `a map has more than ${MAX_KEYS} keys`,
   depth: `more than ${MAX_DEEP_VALUES} values are nested deeper than ${DEEP} levels`,
+  largeInts: `the object has more than ${MAX_LARGE_INTS} integers beyond 2^53`,
 } as const;
 
 /** A value exceeds one of these limits. */
@@ -74,20 +78,27 @@ export class ValueCounter {
   values = 1;
   excess: string | undefined;
   #deep = 0;
+  #largeInts = 0;
   readonly #maxValues: number;
   readonly #maxKeys: number;
   readonly #maxDeep: number;
+  readonly #maxLargeInts: number;
 
   /** `allowance` raises every limit. */
   constructor(allowance = 0) {
     this.#maxValues = Math.max(MAX_VALUES, allowance);
     this.#maxKeys = Math.max(MAX_KEYS, allowance);
     this.#maxDeep = Math.max(MAX_DEEP_VALUES, allowance);
+    this.#maxLargeInts = Math.max(MAX_LARGE_INTS, allowance);
   }
 
   /** Adds what is inside `value`, which lies at `depth`, except in `skipped`. */
   add(value: unknown, depth = 0, skipped?: unknown): this {
-    if (!isJsonContainer(value) || value === skipped || this.excess) return this;
+    if (!isJsonContainer(value)) {
+      if (value instanceof LargeInt && ++this.#largeInts > this.#maxLargeInts) this.excess ??= excesses.largeInts;
+      return this;
+    }
+    if (value === skipped || this.excess) return this;
     let count = 0;
     // Decoding refuses what is deeper.
     if (depth > MAX_DEPTH) return this;

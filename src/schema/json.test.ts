@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { LargeInt } from './int64.ts';
 import { DepthError, parseJson } from './json.ts';
 
 test('texts that nest without end are refused before they are parsed', () => {
@@ -12,4 +13,17 @@ test('texts that nest without end are refused before they are parsed', () => {
 
 test('half letters are none', () => {
   expect(parseJson('{"a":"\\ud83d\\ude00 \\ud83dx","b":"\\\\ud83d"}')).toEqual({ a: '😀 \ufffdx', b: '\\ud83d' });
+});
+
+test('large integers stay exact beside other numbers, digits in strings, and keys that V8 confuses', () => {
+  const earlier = parseJson('{"second":1,"a\\\\u":2}');
+  const text = '{"second":[0.5,-1e3,1.0,1e999,12345678901234567890,"9007199254740993"],"a\\u003e%":-9007199254740993}';
+  expect(parseJson(text)).toStrictEqual({
+    second: [0.5, -1000, 1, Number.POSITIVE_INFINITY, 12345678901234567e3, '9007199254740993'],
+    'a>%': LargeInt.of(-9007199254740993n),
+  });
+  expect(JSON.stringify(parseJson('[9007199254740993]'))).toBe('[9007199254740993]');
+  expect(earlier).toEqual({ second: 1, 'a\\u': 2 });
+  for (const number of ['09007199254740993', '9007199254740993.', '1e', '1.5.5'])
+    expect(() => parseJson(`[9007199254740993,${number}]`)).toThrow(SyntaxError);
 });

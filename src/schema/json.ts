@@ -1,7 +1,7 @@
 /** Plain JSON objects and what keeps them safe to copy: own keys only, `__proto__` as data, bounded depth. */
 
-import { jsonParse } from '../utils/json-parse.ts';
-import { fromBigInt, LargeInt } from './int64.ts';
+import { endOfString, jsonParse } from '../utils/json-parse.ts';
+import { fromBigInt, type JsonNumber, LargeInt } from './int64.ts';
 
 export type JsonObject = { [key: string]: unknown };
 
@@ -16,7 +16,7 @@ export class DepthError extends Error {
 }
 
 /** How deep a text may nest: Go's bound. JSON.parse has none, and takes a second and gigabytes for a megabyte of brackets. */
-const MAX_TEXT_DEPTH = 10_000;
+export const MAX_TEXT_DEPTH = 10_000;
 /** Texts up to this length cannot nest deeper. */
 const SHALLOW_TEXT = 2 * MAX_TEXT_DEPTH;
 
@@ -26,39 +26,64 @@ const half = /\\u[dD][89a-fA-F]/;
 /** JSON.parse for texts of strangers. Throws SyntaxError or DepthError. */
 export function parseJson(text: string): unknown {
   if (text.length > SHALLOW_TEXT && nestsDeeper(text, MAX_TEXT_DEPTH)) throw new DepthError();
-  if (!text.includes('\\u') || !half.test(text)) return parseExactJson(text);
-  // No UTF-8 has half letters: Go puts U+FFFD in their place.
-  return parseWith(text, (key, value, context) =>
-    typeof value === 'string' ? value.toWellFormed() : reviveInt64(key, value, context),
-  );
+  const value = parseExactJson(text);
+  if (!text.includes('\\u') || !half.test(text)) return value;
+  // UTF-8 has no lone surrogates: Go puts U+FFFD in their place.
+  return replaceScalars(value, (one) => (typeof one === 'string' ? one.toWellFormed() : one));
 }
 
 /** JSON.parse that keeps int64 values exact. Use it for any text that holds API objects. */
 export const parseExactJson = (text: string): unknown =>
-  mayHaveLargeInt(text) ? parseWith(text, reviveInt64) : jsonParse(text);
+  mayHaveLargeInt(text) ? parseLiterals(text, exactNumber) : jsonParse(text);
 
-type Reviver = (key: string, value: unknown, context?: { source?: string }) => unknown;
+export const exactNumber = (literal: string): JsonNumber =>
+  /^-?\d{16,19}$/.test(literal) ? fromBigInt(BigInt(literal)) : Number(literal);
 
-function parseWith(text: string, reviver: Reviver): unknown {
-  try {
-    return jsonParse(text, reviver);
-  } catch (error) {
-    // With a reviver, JSON.parse recurses.
-    throw error instanceof RangeError ? new DepthError() : error;
+const numberLiteral = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
+
+/**
+ * Parses a text, with `read` for numbers that have a fraction, an exponent or many digits. A reviver would make every
+ * value ten times slower, so such a number is replaced in the text by its index plus 0.5.
+ */
+export function parseLiterals(text: string, read: (literal: string) => unknown): unknown {
+  const next = /"|[-\d][-+\d.eE]*/g;
+  const literals: string[] = [];
+  let marked = '';
+  let copied = 0;
+  for (let found = next.exec(text); found; found = next.exec(text)) {
+    const [token] = found;
+    if (token === '"') next.lastIndex = endOfString(text, found.index) + 1;
+    else if ((token.length >= LARGE_DIGITS || /[.eE]/.test(token)) && numberLiteral.test(token)) {
+      marked += `${text.slice(copied, found.index)}${literals.push(token) - 1}.5`;
+      copied = next.lastIndex;
+    }
   }
+  return replaceScalars(jsonParse(marked + text.slice(copied)), (one) =>
+    typeof one === 'number' && !Number.isInteger(one) ? read(literals[one - 0.5] ?? '') : one,
+  );
 }
 
-export const reviveInt64: Reviver = (_, value, context) => {
-  if (typeof value !== 'number' || Number.isSafeInteger(value)) return value;
-  const source = context?.source ?? '';
-  return /^-?\d{16,19}$/.test(source) ? fromBigInt(BigInt(source)) : value;
-};
+/** Changes a freshly parsed value in place. Not recursive, because `JSON.parse` has no depth limit. */
+function replaceScalars(root: unknown, replace: (scalar: unknown) => unknown): unknown {
+  const pending: object[] = [];
+  const visit = (value: unknown): unknown => {
+    if (!isJsonContainer(value)) return replace(value);
+    pending.push(value);
+    return value;
+  };
+  const result = visit(root);
+  for (let next = pending.pop(); next; next = pending.pop()) {
+    if (Array.isArray(next)) for (let i = 0; i < next.length; i++) next[i] = visit(next[i]);
+    else if (isJsonObject(next)) for (const key of Object.keys(next)) setOwn(next, key, visit(next[key]));
+  }
+  return result;
+}
 
 /** Digits of 2^53. */
 const LARGE_DIGITS = 16;
 const isDigit = (code: number): boolean => code >= 0x30 && code <= 0x39;
 
-/** A reviver is slow. A run of 16 digits covers one of every 16 positions, so only those are probed. */
+/** A run of 16 digits covers one of every 16 positions, so only those are probed. */
 function mayHaveLargeInt(text: string): boolean {
   for (let i = LARGE_DIGITS - 1; i < text.length; i += LARGE_DIGITS) {
     if (!isDigit(text.charCodeAt(i))) continue;

@@ -1,10 +1,14 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { model } from '../api/model.ts';
+import { atOnce } from '../utils/turns.ts';
 import { deepFreeze } from './freeze.ts';
 import { applyJsonPatch } from './json-patch.ts';
 import { applyMergePatch } from './merge-patch.ts';
-import { applyStrategicMerge } from './strategic-merge.ts';
+import { applyingStrategicMerge } from './strategic-merge.ts';
+
+const applyStrategicMerge = (...args: Parameters<typeof applyingStrategicMerge>) =>
+  atOnce(applyingStrategicMerge(...args));
 
 const podSpec = model.type('core/v1.PodSpec');
 const meta = model.type('meta/v1.ObjectMeta');

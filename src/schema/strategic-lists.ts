@@ -1,5 +1,6 @@
 /** Element identity and order in the lists of a strategic merge patch. An empty merge key means a list of scalars. */
 
+import type { Effort, Steps } from '../utils/turns.ts';
 import { goText } from './go-text.ts';
 import { isJsonObject } from './json.ts';
 import { ACTION, goKind, patchFailure, SET_ORDER } from './strategic-directives.ts';
@@ -44,18 +45,23 @@ export function checkOrder(patch: readonly unknown[], order: readonly unknown[],
  * Sorts a merged list. Elements that `order` names follow it; the others keep their place in `live`. To do both with one
  * sort, a named element takes the furthest live position among itself and the named elements before it.
  */
-export function sortElements(
+export function* sortElements(
   elements: readonly unknown[],
   order: readonly unknown[],
   live: readonly unknown[],
   mergeKey: string,
-): unknown[] {
+  effort: Effort,
+): Steps<unknown[]> {
+  if (effort.add(order.length)) yield;
   const ordered = indexByKey(order, mergeKey);
+  if (effort.add(live.length)) yield;
   const positions = indexByKey(live, mergeKey);
+  if (effort.add(elements.length)) yield;
   const rows = elements.map((element) => {
     const key = elementKey(element, mergeKey);
     return { element, rank: ordered.get(key) ?? order.length, position: positions.get(key) };
   });
+  if (effort.add(rows.length)) yield;
   let furthest = -1;
   return rows
     .sort((a, b) => a.rank - b.rank)

@@ -1,9 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { model } from '../api/model.ts';
+import { atOnce } from '../utils/turns.ts';
 import { deepFreeze } from './freeze.ts';
 import type { JsonObject } from './json.ts';
-import { applyStrategicMerge } from './strategic-merge.ts';
+import { applyingStrategicMerge } from './strategic-merge.ts';
+
+const applyStrategicMerge = (...args: Parameters<typeof applyingStrategicMerge>) =>
+  atOnce(applyingStrategicMerge(...args));
 
 /**
  * A pod's spec in small: `containers` is merged by name and has `env`, merged by name too; `nodeSelector` is a map,

@@ -6,8 +6,9 @@
  * `$deleteFromPrimitiveList/FIELD`, `$setElementOrder/FIELD`.
  */
 
+import { Effort, type Steps } from '../utils/turns.ts';
 import { goText } from './go-text.ts';
-import { DepthError, getOwn, isJsonObject, type JsonObject, MAX_DEPTH, setOwn } from './json.ts';
+import { DepthError, getOwn, isJsonContainer, isJsonObject, type JsonObject, MAX_DEPTH, setOwn } from './json.ts';
 import { countValues, MAX_VALUES } from './json-limits.ts';
 import type { Field, ObjectSchema, Schema } from './model.ts';
 import { notAnObject, PatchError } from './patch-error.ts';
@@ -26,12 +27,12 @@ import {
 import { checkOrder, elementKey, indexByKey, sortElements } from './strategic-lists.ts';
 
 /** The patched value; inputs stay as they are and may be shared by the result. Throws PatchError. */
-export function applyStrategicMerge(schema: ObjectSchema, original: unknown, patch: unknown): unknown {
+export function* applyingStrategicMerge(schema: ObjectSchema, original: unknown, patch: unknown): Steps<unknown> {
   if (patch === null) return original;
   if (!isJsonObject(patch)) throw new PatchError('bad', notAnObject(patch));
   if (!isJsonObject(original)) throw new PatchError('bad', 'invalid JSON document');
   try {
-    return patchObject(schema, original, patch, 0, { remerged: 0 });
+    return yield* patchObject(schema, original, patch, 0, { remerged: 0, effort: new Effort() });
   } catch (error) {
     if (error instanceof DepthError) throw new PatchError('bad', error.message);
     throw error;
@@ -46,28 +47,34 @@ interface Slot {
   readonly cost: Cost;
 }
 
-/** Values in elements that one patch changes more than once. Each time copies the element. */
 interface Cost {
+  readonly effort: Effort;
+  /** Values in elements that one patch changes more than once. Each time copies the element. */
   remerged: number;
 }
 
-function patchObject(
+function* patchObject(
   schema: Schema | undefined,
   original: JsonObject,
   patch: JsonObject,
   depth: number,
   cost: Cost,
-): JsonObject {
+): Steps<JsonObject> {
   if (depth > MAX_DEPTH) throw new DepthError();
   const action = actionOf(patch, false);
   if (action)
     return Object.fromEntries(Object.entries(patch).filter(([key]) => action === 'replace' && key !== ACTION));
   const { retain, fields } = readObjectEdit(patch);
+  if (cost.effort.add(1 + fields.size)) yield;
   const out = retain
     ? Object.fromEntries(Object.entries(original).filter(([key]) => retain.has(key)))
     : { ...original };
   for (const [name, edit] of fields) {
-    const value = editField({ parent: schema, name, depth: depth + 1, cost }, getOwn(out, name), edit);
+    const slot = { parent: schema, name, depth: depth + 1, cost };
+    const live = getOwn(out, name);
+    const isPlain = !isJsonContainer(live) && !edit.order && edit.remove === undefined;
+    const value = isPlain ? replaced(slot, live, edit.value) : yield* editField(slot, live, edit);
+    if (cost.effort.add()) yield;
     if (value === undefined) delete out[name];
     else setOwn(out, name, value);
   }
@@ -75,40 +82,44 @@ function patchObject(
 }
 
 /** The new value of a field; undefined removes it. */
-function editField(slot: Slot, live: unknown, { value, order, remove }: FieldEdit): unknown {
-  const next = order ? patchInOrder(slot, live, value, order) : patchValue(slot, live, value);
+function* editField(slot: Slot, live: unknown, { value, order, remove }: FieldEdit): Steps<unknown> {
+  const next = yield* order ? patchInOrder(slot, live, value, order) : patchValue(slot, live, value);
   if (remove === undefined) return next;
   if (remove === null) return undefined;
   if (goKind(next) !== goKind(remove)) return next;
-  if (!Array.isArray(next) || !Array.isArray(remove)) return patchValue(slot, next, remove);
+  if (!Array.isArray(next) || !Array.isArray(remove)) return yield* patchValue(slot, next, remove);
   const field = fieldOf(slot);
   // On anything but scalars, Kubernetes treats the directive as an ordinary patch.
-  if (holdsObjects(next, remove)) return patchList(field, next, remove, slot);
+  if (holdsObjects(next, remove)) return yield* patchList(field, next, remove, slot);
   const removed = new Set(remove);
   return next.filter((element) => !removed.has(element));
 }
 
-function patchValue(slot: Slot, live: unknown, patch: unknown): unknown {
-  if (patch === undefined) return live;
+function* patchValue(slot: Slot, live: unknown, patch: unknown): Steps<unknown> {
   if (Array.isArray(live) && Array.isArray(patch)) {
     const field = fieldOf(slot);
-    return isMerged(field) ? patchList(field, live, patch, slot) : patch;
+    return isMerged(field) ? yield* patchList(field, live, patch, slot) : patch;
   }
   if (isJsonObject(live) && isJsonObject(patch)) {
     const field = fieldOf(slot);
-    return field.patch === 'replace' ? patch : patchObject(field.schema, live, patch, slot.depth, slot.cost);
+    return field.patch === 'replace' ? patch : yield* patchObject(field.schema, live, patch, slot.depth, slot.cost);
   }
-  return withoutDirectives(patch, slot.depth) ?? undefined;
+  return replaced(slot, live, patch);
 }
 
-function patchInOrder(slot: Slot, live: unknown, patch: unknown, order: readonly unknown[]): unknown {
+const replaced = ({ depth }: Slot, live: unknown, patch: unknown): unknown =>
+  patch === undefined ? live : (withoutDirectives(patch, depth) ?? undefined);
+
+function* patchInOrder(slot: Slot, live: unknown, patch: unknown, order: readonly unknown[]): Steps<unknown> {
   const [before = [], changes = []] = [live, patch].map((list) => (list === undefined ? [] : expectList(list)));
   const { mergeKey = '' } = fieldOf(slot);
   checkOrder(changes, order, mergeKey);
-  const merged = patchValue(slot, live, patch);
+  const merged = yield* patchValue(slot, live, patch);
   if (merged === undefined) return undefined;
   if (before.length + changes.length === 0) throw patchFailure('no elements in any of the given slices');
-  return order.length === 0 ? merged : sortElements(expectList(merged), order, before, mergeKey);
+  return order.length === 0
+    ? merged
+    : yield* sortElements(expectList(merged), order, before, mergeKey, slot.cost.effort);
 }
 
 /** Whether the elements of two lists are objects, not scalars. Throws if they are mixed or nested. */
@@ -121,21 +132,24 @@ function holdsObjects(live: readonly unknown[], patch: readonly unknown[]): bool
   return isJsonObject(elements[0]);
 }
 
-function patchList(
+function* patchList(
   field: Field,
   live: readonly unknown[],
   patch: readonly unknown[],
   { depth, cost }: Slot,
-): unknown[] {
-  if (!holdsObjects(live, patch)) return sortElements([...new Set([...live, ...patch])], patch, live, '');
+): Steps<unknown[]> {
+  const { effort } = cost;
+  if (!holdsObjects(live, patch))
+    return yield* sortElements([...new Set([...live, ...patch])], patch, live, '', effort);
   const { mergeKey, schema } = field;
   if (!mergeKey) throw patchFailure(`cannot merge lists without merge key for ${goName(schema)}`);
   const edits = patch.filter(isJsonObject).map((element) => ({ element, action: actionOf(element, true) }));
   const having = (wanted?: string) => edits.filter(({ action }) => action === wanted).map(({ element }) => element);
   const deleted = new Set(having('delete').map((element) => elementKey(element, mergeKey)));
   const upserts = having(undefined);
-  if (having('replace').length > 0) return sortElements(upserts, [], upserts, mergeKey);
+  if (having('replace').length > 0) return yield* sortElements(upserts, [], upserts, mergeKey, effort);
 
+  if (effort.add(live.length + patch.length)) yield;
   const survivors = live.filter(isJsonObject).filter((element) => !deleted.has(element[mergeKey]));
   const merged = [...survivors];
   const index = indexByKey(survivors, mergeKey);
@@ -151,10 +165,11 @@ function patchList(
         `the patch repeats ${mergeKey} ${goText(key)} too often; name each element once`,
       );
     }
-    merged[position] = current ? patchObject(items, current, element, depth, cost) : element;
+    merged[position] = current ? yield* patchObject(items, current, element, depth, cost) : element;
     index.set(key, position);
+    if (effort.add()) yield;
   }
-  return sortElements(merged, upserts, survivors, mergeKey);
+  return yield* sortElements(merged, upserts, survivors, mergeKey, effort);
 }
 
 function fieldOf({ parent, name }: Slot): Field {

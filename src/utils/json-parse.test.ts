@@ -51,22 +51,11 @@ describe('jsonParse', () => {
         const decoy = JSON.parse(decoyFor(source));
         const expected = entriesOf(parseYaml(source, { schema: 'json', mapAsMap: true, uniqueKeys: false }));
         expect(entriesOf(jsonParse(source))).toEqual(expected);
-        expect(entriesOf(jsonParse(source, (_, value) => value))).toEqual(expected);
         // Keeps the decoy's hidden classes alive until here.
         expect(decoy).toBeDefined();
       }),
       { seed: 31, numRuns: 2000 },
     );
-  });
-
-  it('passes the right key and source text to a reviver', () => {
-    const earlier = jsonParse('{"second":1,"a\\\\u":2}');
-    const revived = jsonParse(
-      '{"second":1,"a\\u003e%":9007199254740993}',
-      (key, value, context?: { source: string }) => (key === 'a>%' ? context?.source : value),
-    );
-    expect(revived).toEqual({ second: 1, 'a>%': '9007199254740993' });
-    expect(Object.keys(earlier)).toEqual(['second', 'a\\u']);
   });
 
   it('keeps the last of two spellings of a key', () => {

@@ -4,15 +4,11 @@
  * The cut always includes the key's first backslash, so a result in which no key has a backslash is correct.
  */
 
-/** A reviver may replace values. It must not remove members, which could hide a wrong key. */
-export const jsonParse: typeof JSON.parse = (text, reviver) => {
-  const value = JSON.parse(text, reviver);
+export const jsonParse = (text: string): ReturnType<typeof JSON.parse> => {
+  const value = JSON.parse(text);
   if (!text.includes('\\') || !someObject(value, hasBackslashKey)) return value;
 
-  const exact = JSON.parse(
-    withEncodedKeys(text),
-    reviver && ((key, ...valueAndContext) => reviver(decodeKey(key), ...valueAndContext)),
-  );
+  const exact = JSON.parse(withEncodedKeys(text));
   someObject(exact, restoreKeys);
   return exact;
 };

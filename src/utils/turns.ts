@@ -8,6 +8,7 @@ import { setImmediate } from './event-loop.ts';
 const SHARE_MS = 5;
 /** A large write takes fewer turns than this, so one ends before the next starts. */
 const START_EVERY = 32;
+const UNITS_PER_STEP = 2000;
 
 class Turns {
   readonly #waiting: (() => void)[] = [];
@@ -50,11 +51,6 @@ class Turns {
     });
   }
 
-  /** Whether work that began at `since` (performance.now()) has had its share of a turn and should take the next. */
-  over(since: number): boolean {
-    return !this.isUntimed && performance.now() - since > SHARE_MS;
-  }
-
   readonly #give = (): void => {
     const starts = this.#starting.length > 0 && (this.#waiting.length === 0 || this.given % START_EVERY === 0);
     const resolve = (starts ? this.#starting : this.#waiting).shift();
@@ -69,6 +65,13 @@ export const turns = new Turns();
 /** One piece of work's share of turns: it asks `over` between its parts, and rests where it is. */
 export class Pacer {
   #until = performance.now() + SHARE_MS;
+
+  /** For work that continues a turn of which an unknown part is used. */
+  static spent(): Pacer {
+    const pace = new Pacer();
+    pace.#until = 0;
+    return pace;
+  }
 
   /** Until when it may work, on performance.now()'s clock. */
   get until(): number {
@@ -88,6 +91,19 @@ export class Pacer {
 /** Work that may pause at each `yield`. */
 export type Steps<T> = Generator<void, T, void>;
 
+/** Counts work too fine for a `yield` after each unit, which would slow small inputs. A unit is about one JSON value. */
+export class Effort {
+  #units = 0;
+
+  /** Whether it is time to yield. */
+  add(units = 1): boolean {
+    this.#units += units;
+    if (this.#units < UNITS_PER_STEP) return false;
+    this.#units = 0;
+    return true;
+  }
+}
+
 /** Runs the steps, in several turns if they take long. Short work is done before this returns. */
 export function paced<T>(steps: Steps<T>): T | Promise<T> {
   const pace = new Pacer();
@@ -104,4 +120,10 @@ export function atOnce<T>(steps: Steps<T>): T {
     const step = steps.next();
     if (step.done) return step.value;
   }
+}
+
+export function* mapSteps<T, R>(items: readonly T[], convert: (item: T) => Steps<R>): Steps<R[]> {
+  const results: R[] = [];
+  for (const item of items) results.push(yield* convert(item));
+  return results;
 }

@@ -233,6 +233,35 @@ it('a CRD may have 128 versions, and a policy 500 expressions', async () => {
   expect((await policy(501)).body.message).toContain('split the policy');
 });
 
+it('the CEL of a policy or webhook configuration has a total length limit', async () => {
+  const root = '/apis/admissionregistration.k8s.io/v1';
+  const conditions = (count: number) =>
+    times(count, (i) => ({ name: `c${i}`, expression: `'${'a'.repeat(90_000)}' == ''` }));
+  const resourceRules = [{ apiGroups: ['a'], apiVersions: ['v1'], resources: ['a'], operations: ['CREATE'] }];
+  const webhook = {
+    name: 'w.example.com',
+    clientConfig: { url: 'https://127.0.0.1:1/' },
+    sideEffects: 'None',
+    admissionReviewVersions: ['v1'],
+  };
+  const messages = async (count: number) => {
+    const metadata = { name: 'long' };
+    const spec = {
+      matchConstraints: { resourceRules },
+      variables: conditions(count),
+      validations: [{ expression: 'true' }],
+    };
+    const webhooks = [{ ...webhook, matchConditions: conditions(count) }];
+    const replies = [
+      await server.ask('POST', `${root}/validatingadmissionpolicies?dryRun=All`, { metadata, spec }),
+      await server.ask('POST', `${root}/mutatingwebhookconfigurations?dryRun=All`, { metadata, webhooks }),
+    ];
+    return replies.map(({ body }) => body.message);
+  };
+  expect(await messages(5)).toEqual([undefined, undefined]);
+  expect(await messages(6)).toEqual(times(2, () => expect.stringContaining('more than 524288 characters in total')));
+});
+
 it('a JSON patch can change managedFields, and otherwise leaves them alone', async () => {
   await server.done('POST', `${MAPS}?fieldManager=a`, { metadata: { name: 'fields' }, data: { x: '', y: '' } });
   const patch = async (operation: object) => {

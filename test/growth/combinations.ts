@@ -1,7 +1,7 @@
 /** Cases that the type model cannot generate: two lists that refer to each other, special syntax, other encodings. */
 import type { JsonObject } from '../../src/schema/json.ts';
 import { emptyContainersInProtobuf } from '../support/protobuf-pod.ts';
-import { NAME, NAMESPACE } from './samples.ts';
+import { NAME, NAMESPACE, noResource, webhook } from './samples.ts';
 
 export interface Call {
   readonly method: string;
@@ -34,6 +34,10 @@ const widgets = inNamespace('/apis/growth.example.com/v1', 'widgets');
 const cronJobs = inNamespace('/apis/batch/v1', 'cronjobs');
 const crds = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const reviews = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
+const admission = '/apis/admissionregistration.k8s.io/v1';
+const validatingWebhooks = `${admission}/validatingwebhookconfigurations`;
+const policies = `${admission}/validatingadmissionpolicies`;
+const policyBindings = `${admission}/validatingadmissionpolicybindings`;
 const CRD_NAME = 'larges.growth.example.com';
 
 const one = (collection: string) => `${collection}/${NAME}`;
@@ -205,6 +209,40 @@ export const combinations: Readonly<Record<string, Combination>> = {
   'text/large-integers': on(widgets, 140_000, (n) => [
     post(widgets, JSON.stringify(widget({ free: { list: times(n, () => 0) } })).replaceAll('0', '9007199254740993')),
   ]),
+  'text/distinct-large-integers': on(widgets, 9900, (n) => {
+    const list = [...times(n, (i) => `${2n ** 60n + BigInt(2 * i + 1)}`), ...times(13 * n, () => '0.5')];
+    const body = JSON.stringify(widget({ free: { list: [] } })).replace('[]', `[${list}]`);
+    return [post(widgets, body), apply(one(widgets), body), get(one(widgets), 'application/yaml')];
+  }),
+  'text/escaped-keys': on(widgets, 45_000, (n) => {
+    const map = Object.fromEntries(times(n, (i) => [`\\"${i}`, 0]));
+    const body = widget({ free: { a: map, b: map, c: map } });
+    return [post(widgets, body), apply(one(widgets), body), get(one(widgets), 'application/yaml')];
+  }),
+  'text/pattern': on(widgets, 1_040_000, (n) => [post(widgets, widget({ pattern: times(2, () => 'a'.repeat(n)) }))]),
+  'cel/match-conditions': on(validatingWebhooks, 600, (n) => {
+    const matchConditions = (i: number) => times(60, (j) => ({ name: `c${j}`, expression: `${i} == -${j + 1}` }));
+    const rules = [{ ...noResource, apiGroups: [''], resources: ['configmaps'] }];
+    const webhooks = times(n, (i) => ({
+      ...webhook,
+      name: `w${i}.example.com`,
+      rules,
+      matchConditions: matchConditions(i),
+    }));
+    return [post(validatingWebhooks, { metadata, webhooks }), post(`${configMaps}?dryRun=All`, configMap({}))];
+  }),
+  'cel/long-expressions': {
+    size: 4500,
+    creates: [one(policyBindings), one(policies)],
+    calls: (n) => {
+      const validations = times(5, (i) => ({ expression: `${'object.a.all(x,x>1)||'.repeat(n)}${i}>0` }));
+      return [
+        post(policies, { metadata, spec: { matchConstraints: { resourceRules: [noResource] }, validations } }),
+        post(policyBindings, { metadata, spec: { policyName: NAME, validationActions: ['Deny'] } }),
+        post(`${configMaps}?dryRun=All`, configMap({})),
+      ];
+    },
+  },
   'metadata/controllers': on(configMaps, 20_000, (n) => {
     const ownerReferences = names(n, 'o').map((name) => ({
       apiVersion: 'v1',

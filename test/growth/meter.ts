@@ -18,6 +18,8 @@ export interface Cost {
 export type Meter = (work: () => Promise<void>) => Promise<Cost>;
 
 function cpuMs(): number {
+  // Makes Linux update the thread's time, which otherwise advances in ticks of 4 ms.
+  process.cpuUsage();
   const { user, system } = process.threadCpuUsage();
   return (user + system) / 1000;
 }

@@ -75,6 +75,22 @@ export function findingsOf({ id, size, small, large, failure }: Result, unit: 'c
   });
 }
 
+/** The lower cost of each step in two runs. A full garbage collection or a timer's work falls on either. */
+export function lowerOf(first: Result, second: Result): Result {
+  const lower = (steps: readonly Step[], again: readonly Step[]): Step[] =>
+    steps.map((step, i) => {
+      const least = (key: keyof Cost) => Math.min(step[key], (again[i] ?? step)[key]);
+      return {
+        ...step,
+        request: least('request'),
+        background: least('background'),
+        requestStall: least('requestStall'),
+        backgroundStall: least('backgroundStall'),
+      };
+    });
+  return { ...first, small: lower(first.small, second.small), large: lower(first.large, second.large) };
+}
+
 export function summaryOf(results: readonly Result[]): string[] {
   const steps = results.flatMap(({ id, large }) => large.map((step) => ({ id, ...step })));
   const worst = (key: keyof Cost, unit: string): string => {

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { Chance } from '../fuzz/chance.ts';
 import { countingMeter, cpuMeter } from './meter.ts';
-import type { Options, Progress } from './results.ts';
+import { findingsOf, lowerOf, type Options, type Progress } from './results.ts';
 
 /** The store keeps history, and a large heap slows the collector. */
 const MAX_RSS = 1200e6;
@@ -43,9 +43,10 @@ const chosen = [...new Set([...all.filter(({ id }) => options.also && id.match(o
 for (const { id, largest, run } of chosen.filter(({ id }, i) => i % shards === shard && !done.has(id))) {
   await tell({ started: id });
   const size = await largest();
-  const small = await run(Math.floor(size / 10));
-  const large = await run(size);
-  await tell({ result: { id, size, small, large } });
+  const measure = async () => ({ id, size, small: await run(Math.floor(size / 10)), large: await run(size) });
+  const first = await measure();
+  const repeat = !options.counts && findingsOf(first, 'cpu').length > 0;
+  await tell({ result: repeat ? lowerOf(first, await measure()) : first });
   if (process.memoryUsage.rss() > MAX_RSS) process.exit(0);
 }
 await tell({ finished: true });

@@ -8,7 +8,7 @@ import type { Stored } from '../interfaces/core.ts';
 import { canonicalMetadata } from '../metadata/object-meta.ts';
 import { metadataEnd, metadataStart, resourceVersionOffset } from './json-bytes.ts';
 import { parseStored, parseWritten } from './parse-stored.ts';
-import { changedSections } from './stored-text.ts';
+import { changedSections, objectJson } from './stored-text.ts';
 
 const VERSION = '"resourceVersion":"';
 /** For values until they are in the store. */
@@ -117,7 +117,7 @@ export class Entry implements Stored {
       revision,
       object,
       get json() {
-        json ??= Buffer.from(JSON.stringify(object));
+        json ??= Buffer.from(objectJson(object));
         return json;
       },
     };

@@ -47,6 +47,19 @@ export function metadataJson(metadata: KubeObject['metadata']): string {
   return text.slice(0, mark - 1) + ownersText(managedFields) + text.slice(mark);
 }
 
+/** `JSON.stringify(object)`, without parsing its FieldsV1 values. */
+export function objectJson(object: { readonly metadata?: KubeObject['metadata'] }): string {
+  const { metadata } = object;
+  if (!metadata?.managedFields) return JSON.stringify(object);
+  const members = Object.entries(object)
+    .filter(([, value]) => value !== undefined)
+    .map(
+      ([name, value]) =>
+        `${JSON.stringify(name)}:${name === 'metadata' ? metadataJson(metadata) : JSON.stringify(value)}`,
+    );
+  return `{${members.join()}}`;
+}
+
 // Nothing in metadata or in an entry has this form but the field itself: within strings quotes are escaped, and what
 // else has names that clients choose has strings for values.
 const MANAGED_FIELDS = '"managedFields":0';

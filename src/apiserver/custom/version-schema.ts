@@ -69,7 +69,9 @@ export class CrdVersionSchema implements VersionSchema {
   decode(value: unknown, unknown: string[] | undefined): Mutable<KubeObject> {
     if (!isJsonObject(value)) throw new DecodeError('the body is not a JSON object');
     try {
-      const own = cloneJson(value) as JsonObject; // of an object comes an object
+      // `read` makes its own copy of the metadata, in which managedFields stay text.
+      const own = cloneJson({ ...value, metadata: undefined }) as JsonObject; // of an object comes an object
+      if (value.metadata !== undefined) own.metadata = value.metadata;
       return this.#put(this.compiled.read(own, { stored: false, ...(unknown && { unknown }) }));
     } catch (error) {
       if (error instanceof ExcessError) throw errors.entityTooLarge(`${error.message}; split it into several objects`);

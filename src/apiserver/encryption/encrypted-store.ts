@@ -12,7 +12,7 @@ import type {
 import { StoreView } from '../../store/store-view.ts';
 import type { Logger } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import { turns } from '../../utils/turns.ts';
+import { Pacer } from '../../utils/turns.ts';
 import type { Decrypted, Provider } from './provider.ts';
 
 /** What a writer gave to this store along with its value; the value itself need not be decrypted for it. */
@@ -54,13 +54,11 @@ export class EncryptedStore extends StoreView {
     const result = await this.store.range(start, end, options);
     if (options.keysOnly || options.countOnly) return result;
     const items: KeyValue[] = [];
-    let began = performance.now();
+    const pace = new Pacer();
     for (const item of result.items) {
       const opened = this.#opened(item);
       items.push(opened instanceof Promise ? await opened : opened);
-      if (!turns.over(began)) continue;
-      await turns.take();
-      began = performance.now();
+      if (pace.over) await pace.rest();
     }
     return { ...result, items };
   }

@@ -7,6 +7,7 @@ import type {
 } from '../../api/admissionregistration/v1.gen.ts';
 import { AdmissionCompiler, type AdmissionScope, JSON_PATCH_TYPE, OBJECT_TYPE } from '../../cel/admission.ts';
 import { BOOL, type CelType, listOf, NULL, STRING } from '../../cel/types.ts';
+import { mapSteps, type Steps } from '../../utils/turns.ts';
 import type { Expression } from './activation.ts';
 
 /** What both kinds of policies have. */
@@ -44,59 +45,65 @@ class Compiler {
     this.#params = params;
   }
 
-  expression(text: string, types: readonly CelType[], scope: AdmissionScope = { authorizer: true }): Expression {
-    return { text, compiled: this.#compiler.condition(text, { ...scope, params: this.#params }, types) };
+  *expression(
+    text: string,
+    types: readonly CelType[],
+    scope: AdmissionScope = { authorizer: true },
+  ): Steps<Expression> {
+    return { text, compiled: yield* this.#compiler.condition(text, { ...scope, params: this.#params }, types) };
   }
 
   /** The variables first: the others are compiled with their types. */
-  shared(
+  *shared(
     variables: readonly Variable[] | undefined,
     conditions: readonly MatchCondition[] | undefined,
-  ): CompiledPolicy {
+  ): Steps<CompiledPolicy> {
     const scope = { params: this.#params, authorizer: true };
     const compiled = new Map<string, Expression>();
     for (const { name, expression } of variables ?? []) {
-      compiled.set(name, { text: expression, compiled: this.#compiler.variable(name, expression, scope) });
+      compiled.set(name, { text: expression, compiled: yield* this.#compiler.variable(name, expression, scope) });
     }
     return {
       variables: compiled,
-      conditions: (conditions ?? []).map(({ expression }) => this.expression(expression, [BOOL])),
+      conditions: yield* mapSteps(conditions ?? [], ({ expression }) => this.expression(expression, [BOOL])),
     };
   }
 }
 
-export function compileValidating({ spec }: ValidatingAdmissionPolicy): CompiledValidatingPolicy {
+export function* compileValidating({ spec }: ValidatingAdmissionPolicy): Steps<CompiledValidatingPolicy> {
   const compiler = new Compiler(spec.paramKind !== undefined);
   return {
-    ...compiler.shared(spec.variables, spec.matchConditions),
-    validations: (spec.validations ?? []).map(({ expression, messageExpression, message = '', reason }) => ({
-      expression: compiler.expression(expression, [BOOL]),
-      messageExpression: messageExpression ? compiler.expression(messageExpression, [STRING], {}) : undefined,
-      message,
-      reason: reason ?? 'Invalid',
-    })),
-    annotations: (spec.auditAnnotations ?? []).map(({ key, valueExpression }) => ({
-      key,
-      expression: compiler.expression(valueExpression, [STRING, NULL]),
-    })),
+    ...(yield* compiler.shared(spec.variables, spec.matchConditions)),
+    validations: yield* mapSteps(
+      spec.validations ?? [],
+      function* ({ expression, messageExpression, message, reason }) {
+        return {
+          expression: yield* compiler.expression(expression, [BOOL]),
+          messageExpression: messageExpression
+            ? yield* compiler.expression(messageExpression, [STRING], {})
+            : undefined,
+          message: message ?? '',
+          reason: reason ?? 'Invalid',
+        };
+      },
+    ),
+    annotations: yield* mapSteps(spec.auditAnnotations ?? [], function* ({ key, valueExpression }) {
+      return { key, expression: yield* compiler.expression(valueExpression, [STRING, NULL]) };
+    }),
   };
 }
 
-export function compileMutating({ spec }: MutatingAdmissionPolicy): CompiledMutatingPolicy {
+export function* compileMutating({ spec }: MutatingAdmissionPolicy): Steps<CompiledMutatingPolicy> {
   const compiler = new Compiler(spec.paramKind !== undefined);
   const scope = { authorizer: true, patchTypes: true };
   return {
-    ...compiler.shared(spec.variables, spec.matchConditions),
-    mutations: (spec.mutations ?? []).map((mutation) =>
-      mutation.patchType === 'JSONPatch'
-        ? {
-            patchType: 'JSONPatch',
-            expression: compiler.expression(mutation.jsonPatch?.expression ?? '', [listOf(JSON_PATCH_TYPE)], scope),
-          }
-        : {
-            patchType: 'ApplyConfiguration',
-            expression: compiler.expression(mutation.applyConfiguration?.expression ?? '', [OBJECT_TYPE], scope),
-          },
-    ),
+    ...(yield* compiler.shared(spec.variables, spec.matchConditions)),
+    mutations: yield* mapSteps(spec.mutations ?? [], function* (mutation): Steps<CompiledMutation> {
+      const [patchType, patch, type] =
+        mutation.patchType === 'JSONPatch'
+          ? (['JSONPatch', mutation.jsonPatch, listOf(JSON_PATCH_TYPE)] as const)
+          : (['ApplyConfiguration', mutation.applyConfiguration, OBJECT_TYPE] as const);
+      return { patchType, expression: yield* compiler.expression(patch?.expression ?? '', [type], scope) };
+    }),
   };
 }

@@ -1,4 +1,6 @@
 import type { KubeObject } from '../../api/resource.ts';
+import { getOrCreate } from '../../utils/get-or-create.ts';
+import { Pacer, paced, type Steps } from '../../utils/turns.ts';
 import type { ObjectReader } from '../cache/object-reader.ts';
 import type { ServedResource, Stored } from '../interfaces/core.ts';
 import type { Resources } from '../resources/resource-table.ts';
@@ -21,15 +23,15 @@ export class PolicySource<P extends KubeObject, B extends Binding, E> {
   readonly #resources: Resources;
   readonly #policies: string;
   readonly #bindings: string;
-  readonly #compile: (policy: P) => E;
-  readonly #compiled = new WeakMap<KubeObject, E>();
+  readonly #compile: (policy: P) => Steps<E>;
+  readonly #compiled = new WeakMap<KubeObject, E | Promise<E>>();
   #policyResource: ServedResource | undefined;
   #bindingResource: ServedResource | undefined;
   #last:
     | {
         readonly policies: readonly Stored[];
         readonly bindings: readonly Stored[];
-        readonly hooks: readonly Hook<P, B, E>[];
+        readonly hooks: Promise<readonly Hook<P, B, E>[]>;
       }
     | undefined;
 
@@ -38,7 +40,7 @@ export class PolicySource<P extends KubeObject, B extends Binding, E> {
     objects: ObjectReader,
     resources: Resources,
     names: { readonly policies: string; readonly bindings: string },
-    compile: (policy: P) => E,
+    compile: (policy: P) => Steps<E>,
   ) {
     this.#objects = objects;
     this.#resources = resources;
@@ -68,7 +70,7 @@ export class PolicySource<P extends KubeObject, B extends Binding, E> {
     return hooks;
   }
 
-  #join(policies: readonly Stored[], bindings: readonly Stored[]): readonly Hook<P, B, E>[] {
+  async #join(policies: readonly Stored[], bindings: readonly Stored[]): Promise<readonly Hook<P, B, E>[]> {
     const byPolicy = new Map<string, B[]>();
     for (const { object } of bindings) {
       // The resource's own schema has decoded it; policies alike.
@@ -79,20 +81,16 @@ export class PolicySource<P extends KubeObject, B extends Binding, E> {
       else byPolicy.set(policyName, [binding]);
     }
     const hooks: Hook<P, B, E>[] = [];
+    const pace = new Pacer();
     for (const { object } of policies) {
       const bound = byPolicy.get(object.metadata.name);
-      if (bound) hooks.push({ policy: object as P, evaluator: this.#evaluatorOf(object as P), bindings: bound });
+      if (!bound) continue;
+      const policy = object as P;
+      const evaluator = await getOrCreate(this.#compiled, policy, () => paced(this.#compile(policy)));
+      hooks.push({ policy, evaluator, bindings: bound });
+      if (pace.over) await pace.rest();
     }
     return hooks;
-  }
-
-  #evaluatorOf(policy: P): E {
-    let evaluator = this.#compiled.get(policy);
-    if (evaluator === undefined) {
-      evaluator = this.#compile(policy);
-      this.#compiled.set(policy, evaluator);
-    }
-    return evaluator;
   }
 
   #find(resource: string): ServedResource {

@@ -4,7 +4,7 @@ import { apiVersionOf, type KubeObject, type Mutable, parseApiVersion } from '..
 import { DecodeError } from '../../schema/decode.ts';
 import type { FieldSet } from '../../schema/field-set.ts';
 import { isJsonObject, type JsonObject } from '../../schema/json.ts';
-import { turns } from '../../utils/turns.ts';
+import { Pacer } from '../../utils/turns.ts';
 import { WorkerLimitError } from '../../utils/worker-queue.ts';
 import { decodeExpected, type ExpectedKind } from './body.ts';
 import { objectTooLarge } from './object-size.ts';
@@ -39,13 +39,12 @@ export async function appliedObject(
   if (Array.isArray(metadata.managedFields)) {
     throw errors.badRequest('metadata.managedFields must be nil');
   }
-  const began = performance.now();
+  const pace = new Pacer();
   try {
     const applied = await applyOwned(expected, live, config, { ...options, apiVersion: apiVersionOf(expected) });
-    if (turns.over(began)) await turns.take();
-    const decoding = performance.now();
+    if (pace.over) await pace.rest();
     const { object } = decodeExpected(expected, applied.object);
-    if (turns.over(decoding)) await turns.take();
+    if (pace.over) await pace.rest();
     // Entries are made anew for every apply and belong to the object.
     object.metadata.managedFields = applied.managedFields as Mutable<typeof applied.managedFields>;
     return object;

@@ -7,7 +7,8 @@ import { isUnservedKind } from '../../api/unserved-kinds.ts';
 import { DecodeError, decodeKind } from '../../schema/decode.ts';
 import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
 import { withFloatLiterals } from '../../schema/float-literals.ts';
-import { isJsonObject, type JsonObject, parseJson } from '../../schema/json.ts';
+import { isJsonObject, type JsonObject } from '../../schema/json.ts';
+import { parsingJson } from '../../schema/json-pieces.ts';
 import { MAX_REPORTED } from '../../schema/message-limits.ts';
 import type { ObjectSchema } from '../../schema/model.ts';
 import { quote } from '../../schema/quote.ts';
@@ -41,7 +42,7 @@ export const kindOf = (resource: ServedResource): ExpectedKind => ({
 });
 
 /** A body as a JSON value, with its text where it came as one. */
-export interface ParsedBody {
+interface ParsedBody {
   readonly value: unknown;
   readonly text: string | undefined;
   /** Names given twice in a text that is not JSON. */
@@ -49,12 +50,12 @@ export interface ParsedBody {
 }
 
 /** Throws BadRequest where the bytes are no JSON. */
-export function parseBody(body: Body, expected: ExpectedKind): ParsedBody {
+function* parsingBody(body: Body, expected: ExpectedKind): Steps<ParsedBody> {
   if ('object' in body) return { value: body.object, text: undefined, repeated: body.repeated ?? [] };
   const text = body.bytes.toString();
   let value: unknown;
   try {
-    value = parseJson(text);
+    value = yield* parsingJson(text);
   } catch (error) {
     throw unrecognized(expected.kind, parseErrorMessage(error, body.bytes), body.bytes);
   }
@@ -75,11 +76,13 @@ export function parseBody(body: Body, expected: ExpectedKind): ParsedBody {
  */
 export function* decodingObject(
   expected: ExpectedKind,
-  parsed: ParsedBody,
+  body: Body,
   fieldValidation: string | undefined,
   warn: (message: string) => void,
 ): Steps<Mutable<KubeObject>> {
+  const parsed = yield* parsingBody(body, expected);
   const { value } = parsed;
+  yield;
   checkKind(expected, value);
   const literal = parsed.text === undefined || expected.shape ? undefined : withFloatLiterals(parsed.text);
   if (literal) {

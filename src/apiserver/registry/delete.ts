@@ -4,6 +4,7 @@ import { apiVersionOf, type KubeObject, type Mutable } from '../../api/resource.
 import { decodeKind } from '../../schema/decode.ts';
 import { formatTime, timeToMs } from '../../schema/time.ts';
 import { Entry } from '../cache/entry.ts';
+import { objectJson } from '../cache/stored-text.ts';
 import type {
   DeleteParameters,
   DeleteResult,
@@ -69,7 +70,7 @@ export async function deleteObject(registry: Registry, write: Write, options: De
 function blank(storage: ServedResource, { key, revision }: Entry): DeleteResult {
   const gvk = { apiVersion: apiVersionOf(storage), kind: storage.data.kind };
   const { object } = decodeKind<KubeObject>(storage.schema, gvk, {}, { defaults: false });
-  return { gone: true, blank: true, stored: { key, revision, object, json: Buffer.from(JSON.stringify(object)) } };
+  return { gone: true, blank: true, stored: { key, revision, object, json: Buffer.from(objectJson(object)) } };
 }
 
 /** Whoever watches has seen the mark before the object goes. Others may remove it first. */

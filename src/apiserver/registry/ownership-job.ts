@@ -41,8 +41,7 @@ export type OwnershipResult =
   | { readonly conflicts: ApplyConflict['conflicts'] }
   | { readonly problem: string };
 
-export function parseObject(text: string): JsonObject {
-  const value = parseExactJson(text);
+export function asObject(value: unknown): JsonObject {
   if (!isJsonObject(value)) throw new Error('the text is not a JSON object');
   return value;
 }
@@ -64,8 +63,8 @@ export function runOwnershipJob(job: OwnershipJob): OwnershipResult {
     convert: inVersion,
     knows: versionsKnown(job.group, job.kind, schema),
   };
-  const live = job.live === undefined ? undefined : parseObject(job.live);
-  const given = parseObject(job.given);
+  const live = job.live === undefined ? undefined : asObject(parseExactJson(job.live));
+  const given = asObject(parseExactJson(job.given));
   if (!job.apply) return { object: undefined, entries: withTexts(trackUpdate(schema, live, given, by)) };
   try {
     const { object, managedFields } = applyConfiguration(schema, live, given, { ...by, ...job.apply });

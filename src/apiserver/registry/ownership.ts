@@ -15,14 +15,15 @@ import type { KubeObject } from '../../api/resource.ts';
 import { canonicalFields, restoredFields, sourceOf, splitFields } from '../../schema/fields-v1.ts';
 import { isJsonObject, type JsonObject } from '../../schema/json.ts';
 import { countValues } from '../../schema/json-limits.ts';
+import { parsingJson } from '../../schema/json-pieces.ts';
 import type { ObjectSchema } from '../../schema/model.ts';
 import { shapeOf } from '../../schema/shape.ts';
 import { paced, turns } from '../../utils/turns.ts';
 import { WorkerQueue } from '../../utils/worker-queue.ts';
-import { metadataJson } from '../cache/stored-text.ts';
+import { objectJson } from '../cache/stored-text.ts';
 import { inVersion, versionsKnown } from '../conversion/conversion.ts';
 import type { VersionSchema } from '../interfaces/version-schema.ts';
-import { type OwnershipJob, type OwnershipResult, parseObject } from './ownership-job.ts';
+import { asObject, type OwnershipJob, type OwnershipResult } from './ownership-job.ts';
 
 export interface OwnedKind {
   readonly group: string;
@@ -81,7 +82,7 @@ export function trackOwners(
     values + Math.max(ownedValues(before), given === before ? 0 : ownedValues(given)) <= MAX_INLINE_VALUES
   )
     return paced(trackingUpdate(kind.schema, live, next, managerOf(kind, by)));
-  return inWorker(kind, live, () => textOf(next), by, undefined).then(({ managedFields }) => managedFields);
+  return inWorker(kind, live, () => objectJson(next), by, undefined).then(({ managedFields }) => managedFields);
 }
 
 /** Server-side apply. Throws ApplyConflict, ApplyError and WorkerLimitError. */
@@ -97,10 +98,6 @@ export function applyOwned(
   return inWorker(kind, live, () => JSON.stringify(config), by, { force });
 }
 
-/** Without parsing the FieldsV1 values. */
-const textOf = (object: object): string =>
-  `${JSON.stringify({ ...object, metadata: undefined }).slice(0, -1)},"metadata":${metadataJson(metadataOf(object))}}`;
-
 async function inWorker(
   { group, kind, schema, shape }: OwnedKind,
   live: object | undefined,
@@ -111,7 +108,7 @@ async function inWorker(
   if (queue.full) throw errors.tooManyRequests('too many writes of very large objects are waiting; try again later', 1);
   const result = await queue.run(async () => {
     await turns.take();
-    const before = live && textOf(live);
+    const before = live && objectJson(live);
     await turns.take();
     const { root, preserves } = shape?.described ?? {};
     return {
@@ -136,5 +133,5 @@ async function inWorker(
     return { ...entry, fieldsV1: canonicalFields(entry.fieldsV1, keys) };
   });
   await turns.take();
-  return { object: parseObject(result.object ?? '{}'), managedFields };
+  return { object: asObject(await paced(parsingJson(result.object ?? '{}'))), managedFields };
 }

@@ -16,7 +16,7 @@ import { MAX_SHOWN_VALUE } from '../../schema/message-limits.ts';
 import { PatchError } from '../../schema/patch-error.ts';
 import { quote } from '../../schema/quote.ts';
 import { sorted as wholly } from '../../schema/sorted-keys.ts';
-import { applyStrategicMerge, restOfPatch } from '../../schema/strategic-merge.ts';
+import { applyingStrategicMerge, restOfPatch } from '../../schema/strategic-merge.ts';
 import type { Steps } from '../../utils/turns.ts';
 import type { PatchBody } from '../interfaces/core.ts';
 import { canonicalMetadata } from '../metadata/object-meta.ts';
@@ -220,7 +220,7 @@ function* apply({ expected, original, patch }: Patching, lenient: boolean): Step
       case 'merge':
         return applyMergePatch(original, patch.value, lenient);
       case 'strategic':
-        return applyStrategicMerge(expected.schema, original, patch.value);
+        return yield* applyingStrategicMerge(expected.schema, original, patch.value);
     }
   } catch (error) {
     if (!(error instanceof PatchError)) throw error;

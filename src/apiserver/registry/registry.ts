@@ -1,40 +1,27 @@
 import { ApiError, errors } from '../../api/errors.ts';
 import type { FeatureGates } from '../../api/feature-gates.ts';
-import { apiVersionOf, groupResourceName, type KubeObject, type Mutable } from '../../api/resource.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
-import type { JsonObject } from '../../schema/json.ts';
+import { groupResourceName, type KubeObject, type Mutable } from '../../api/resource.ts';
+import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { storedForm, untypedForm } from '../../schema/stored-form.ts';
-import { formatTime } from '../../schema/time.ts';
 import { tooLong } from '../../store/operations.ts';
 import { type Store, type TxnResult, ValueTooLargeError } from '../../store/store.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { Pacer, turns } from '../../utils/turns.ts';
-import { WorkerLimitError } from '../../utils/worker-queue.ts';
 import type { AdmissionChain } from '../admission/chain.ts';
 import { Entry, EntryPut } from '../cache/entry.ts';
 import type { Reader } from '../cache/reader.ts';
 import { parseResourceVersion } from '../cache/resource-version.ts';
-import { inVersion } from '../conversion/conversion.ts';
 import { toServedVersion } from '../conversion/versions.ts';
 import type { AdmissionOperation, AdmissionRequest } from '../interfaces/admission.ts';
 import type { RequestContext, ServedResource, Stored, Target } from '../interfaces/core.ts';
 import type { ExtraAuthorization, StrategyContext } from '../interfaces/strategy.ts';
-import {
-  createdMetadataProblems,
-  orderedOnCreate,
-  orderedOnUpdate,
-  updatedMetadataProblems,
-} from '../metadata/metadata-rules.ts';
-import { generateName, newUid } from '../metadata/names.ts';
+import { generateName } from '../metadata/names.ts';
 import { canonicalMetadata } from '../metadata/object-meta.ts';
-import { managedFieldsProblem } from './custom-field-managers.ts';
-import { defaultPrepareForCreate, defaultPrepareForUpdate, subresourceStrategy } from './defaults.ts';
 import type { RegistryHooks, Reservation } from './hooks.ts';
 import { dedupeOwnerReferences, runMutatingAdmission } from './mutating-admission.ts';
 import { checkValues, LARGE_BYTES, maxStoredBytes, objectTooLarge } from './object-size.ts';
-import { trackOwners } from './ownership.ts';
-import { resetFields } from './reset-fields.ts';
+import { invalidObject, prepareCreate, prepareUpdate } from './prepare.ts';
+import { trackWrite } from './track-write.ts';
 import { checkVersion, isNoOpUpdate, MODIFIED, revisionOf, withSharedParts } from './update-checks.ts';
 import { groupResourceOf, keyOf, setNamespace, type Write } from './write.ts';
 
@@ -67,6 +54,7 @@ const MAX_RACES = 100;
  * the strategy's preparation and validation, and one transaction on the store.
  * Order of an update, as in kube-apiserver: object made from the old one, managedFields, mutating admission,
  * resourceVersion, preparation, validation, validating admission, write.
+ * Only a large write has a Pacer, and yields between these steps.
  */
 export class Registry {
   readonly store: Store;
@@ -110,13 +98,13 @@ export class Registry {
       throw errors.forbidden(groupResourceOf(target.resource), object.metadata.name ?? '', why);
     }
     const values = checkValues(object);
-    const pace = values > 0 ? new Pacer() : undefined;
+    const pace = values > 0 ? Pacer.spent() : undefined;
     setNamespace(object.metadata, target);
     object.metadata.selfLink = undefined;
     if (!write.patches) dedupeOwnerReferences(object, write.context);
     const request = this.admissionOf('CREATE', write, object, undefined, object.metadata.name ?? '');
     if (pace?.over) await pace.rest();
-    const tracking = this.#track(write, object, undefined, values);
+    const tracking = trackWrite(write, object, undefined, values, this.clock);
     if (tracking) await tracking;
     if (pace?.over) await pace.rest();
     await runMutatingAdmission(this.admission, request, object, write.context);
@@ -128,10 +116,9 @@ export class Registry {
     if (generated !== undefined) meta.name = generateName(generated, this.random);
     const reservation = await this.hooksOf(write.storage)?.beginCreate?.(object, dryRun);
     try {
-      const prepared = performance.now();
-      const validated = this.#prepareCreate(write, object);
+      const validated = prepareCreate(write, object, this.#strategyContext(write, 'create'));
       if (validated) await validated;
-      if (turns.over(prepared)) await turns.take();
+      if (pace?.over) await pace.rest();
       // Admission and the strategy may have added to every item.
       if (pace) checkValues(object);
       if (request) await this.admission.validate(request);
@@ -161,51 +148,7 @@ export class Registry {
     return { operation, context, target, object, oldObject, dryRun, options, name };
   }
 
-  /** Notes in managedFields who changed what: before admission and the server add things of their own, which nobody owns. */
-  #track(
-    write: Write,
-    object: Mutable<KubeObject>,
-    live: KubeObject | undefined,
-    values: number,
-  ): Promise<void> | undefined {
-    const { storage, target, tracking } = write;
-    if (!tracking) return undefined;
-    const keep = (entries: KubeObject['metadata']['managedFields']): undefined => {
-      // Entries are made anew for every write and belong to the object.
-      object.metadata.managedFields = entries as Mutable<typeof entries>;
-    };
-    if (storage.custom && managedFieldsProblem(storage, live, [live, object]) !== undefined) return keep(undefined);
-    // In the version that the client speaks.
-    const own = apiVersionOf(target.resource);
-    const shown = (stored: KubeObject) => inVersion(stored as object as JsonObject, own); // API objects are plain JSON objects
-    const now = shown(object);
-    const entries = trackOwners(
-      {
-        group: target.resource.group,
-        kind: storage.data.kind,
-        schema: now?.schema ?? storage.schema,
-        shape: storage.custom?.shape,
-      },
-      live && (shown(live)?.object ?? live),
-      now?.object ?? object,
-      {
-        manager: tracking.manager,
-        subresource: tracking.subresource,
-        apiVersion: now ? own : apiVersionOf(storage),
-        now: this.clock.now(),
-        ignore: resetFields(storage, tracking.subresource),
-      },
-      values,
-    );
-    if (!(entries instanceof Promise)) return keep(entries);
-    return entries.then(keep, (error: unknown) => {
-      if (!(error instanceof WorkerLimitError)) throw error;
-      const remedy = 'split the object, or clear metadata.managedFields by setting it to [{}]';
-      throw errors.entityTooLarge(`updating managedFields ${error.message}; ${remedy}`);
-    });
-  }
-
-  #strategyContext({ context, target, patches }: Write, now: number, verb: 'create' | 'update'): StrategyContext {
+  #strategyContext({ context, target, patches }: Write, verb: 'create' | 'update'): StrategyContext {
     return {
       group: target.resource.group,
       user: context.user,
@@ -213,37 +156,9 @@ export class Registry {
       refusal: (asked) => this.#refusal(context, target, asked),
       warn: (text) => context.warn(text),
       namespaceLabels: this.#namespaceLabels,
-      now,
+      now: this.clock.now(),
       gates: this.#gates,
     };
-  }
-
-  /** Fills in what the server gives, and validates: in this turn, where that takes no longer. */
-  #prepareCreate(write: Write, object: Mutable<KubeObject>): Promise<void> | undefined {
-    const { context, storage } = write;
-    const { strategy } = storage;
-    const now = this.clock.now();
-    const meta = object.metadata;
-    meta.uid = newUid();
-    meta.creationTimestamp = formatTime(now);
-    const strategyContext = this.#strategyContext(write, now, 'create');
-    if (strategy.prepareForCreate) strategy.prepareForCreate(object, strategyContext);
-    else defaultPrepareForCreate(storage, object);
-    object.metadata = canonicalMetadata(object.metadata);
-    const ofMetadata = createdMetadataProblems(write.target.resource, object.metadata);
-    const conclude = (found: readonly FieldError[]): void => {
-      if (ofMetadata.length + found.length > 0)
-        throw this.#invalid(write, object.metadata.name, orderedOnCreate(storage, ofMetadata, found));
-      if (strategy.warnings) for (const warning of strategy.warnings(object, undefined)) context.warn(warning);
-    };
-    const found = strategy.validateCreate?.(object, knowing(strategyContext, ofMetadata)) ?? [];
-    if (found instanceof Promise) return found.then(conclude);
-    conclude(found);
-    return undefined;
-  }
-
-  #invalid({ storage }: Write, name: string | undefined, found: readonly FieldError[]): ApiError {
-    return errors.invalid({ group: storage.group, kind: storage.data.kind }, name ?? '', found);
   }
 
   async #insert(
@@ -286,7 +201,7 @@ export class Registry {
     const key = old?.key ?? keyOf(storage, namespace ?? '', name);
     if (tooLong(key)) {
       const why = 'too long for a storage key: use a name of at most 1024 bytes';
-      throw this.#invalid(write, name, [fieldErrors.invalid(Path.of('metadata', 'name'), name, why)]);
+      throw invalidObject(write, name, [fieldErrors.invalid(Path.of('metadata', 'name'), name, why)]);
     }
     // Reading gives the defaults of the stored version, which another version's object may lack until then.
     if (!storage.custom && target.resource !== storage) storage.strategy.setDefaults?.(object);
@@ -372,10 +287,7 @@ export class Registry {
         }
       }
       if (write.patches && race === 0 && old.bytes >= LARGE_BYTES) await turns.start();
-      const began = performance.now();
-      const made = await make(old);
-      if (turns.over(began)) await turns.take();
-      const stored = await this.#replace(write, old, made);
+      const stored = await this.#replace(write, old, await make(old));
       if (!('conflict' in stored)) return { stored, created: false };
       old = stored.conflict;
     }
@@ -393,12 +305,12 @@ export class Registry {
     if (meta.uid && meta.uid !== before.metadata.uid && !write.patches)
       throw this.#uidConflict(write, meta.uid, before.metadata.uid);
     const values = checkValues(object, old);
-    const pace = values > 0 ? new Pacer() : undefined;
+    const pace = values > 0 ? Pacer.spent() : undefined;
     setNamespace(meta, target);
     if (!write.patches) dedupeOwnerReferences(object, write.context);
     const request = this.admissionOf('UPDATE', write, object, before, target.name);
     if (pace?.over) await pace.rest();
-    const tracking = this.#track(write, object, before, values);
+    const tracking = trackWrite(write, object, before, values, this.clock);
     if (tracking) await tracking;
     if (pace?.over) await pace.rest();
     await runMutatingAdmission(this.admission, request, object, write.context);
@@ -410,10 +322,9 @@ export class Registry {
     const hooks = target.subresource === '' ? this.hooksOf(storage) : undefined;
     const reservation = await hooks?.beginUpdate?.(object, before, dryRun);
     try {
-      const prepared = performance.now();
-      const validated = this.#prepareUpdate(write, object, before);
+      const validated = prepareUpdate(write, object, before, this.#strategyContext(write, 'update'));
       if (validated) await validated;
-      if (turns.over(prepared)) await turns.take();
+      if (pace?.over) await pace.rest();
       // Admission and the strategy may have added to every item.
       if (pace) checkValues(object, old);
       if (request) await this.admission.validate(request);
@@ -423,41 +334,6 @@ export class Registry {
     } finally {
       reservation?.done();
     }
-  }
-
-  #prepareUpdate(write: Write, object: Mutable<KubeObject>, old: KubeObject): Promise<void> | undefined {
-    const { context, target, storage } = write;
-    const { strategy } = storage;
-    const strategyContext = this.#strategyContext(write, this.clock.now(), 'update');
-    const sub = target.subresource === '' ? undefined : subresourceStrategy(storage, target.subresource);
-    object.metadata.generation = old.metadata.generation;
-    if (sub) sub.prepareForUpdate(object, old, strategyContext);
-    else if (strategy.prepareForUpdate) strategy.prepareForUpdate(object, old, strategyContext);
-    else defaultPrepareForUpdate(storage, object, old);
-    const meta = object.metadata;
-    meta.uid ||= old.metadata.uid;
-    meta.creationTimestamp = old.metadata.creationTimestamp;
-    if (old.metadata.deletionTimestamp) meta.deletionTimestamp = old.metadata.deletionTimestamp;
-    meta.deletionGracePeriodSeconds ??= old.metadata.deletionGracePeriodSeconds;
-    meta.selfLink = undefined;
-    // Pods of one template share their labels and owners as long as nobody changes them.
-    if (deepEqual(meta.labels, old.metadata.labels)) meta.labels = old.metadata.labels as typeof meta.labels;
-    const { ownerReferences } = old.metadata;
-    if (deepEqual(meta.ownerReferences, ownerReferences)) Object.assign(meta, { ownerReferences });
-    object.metadata = canonicalMetadata(meta);
-    const validate = sub ? sub.validateUpdate : strategy.validateUpdate;
-    const { resource, subresource } = target;
-    const ofMetadata = updatedMetadataProblems(resource, subresource, object.metadata, old.metadata);
-    const conclude = (found: readonly FieldError[]): void => {
-      if (ofMetadata.length + found.length > 0)
-        throw this.#invalid(write, object.metadata.name, orderedOnUpdate(storage, subresource, ofMetadata, found));
-      const warnings = sub ? sub.warnings : strategy.warnings;
-      if (warnings) for (const warning of warnings(object, old)) context.warn(warning);
-    };
-    const found = validate?.(object, old, knowing(strategyContext, ofMetadata)) ?? [];
-    if (found instanceof Promise) return found.then(conclude);
-    conclude(found);
-    return undefined;
   }
 
   #uidConflict({ target, storage, dryRun }: Write, wanted: string, found: string): ApiError {
@@ -506,13 +382,10 @@ export class Registry {
     object: Mutable<KubeObject>,
   ): Promise<Entry | Stored | { readonly conflict: Entry | undefined }> {
     object.metadata = canonicalMetadata(object.metadata);
-    return this.#put(write, object, old, undefined, old.bytes < LARGE_BYTES ? undefined : new Pacer());
+    return this.#put(write, object, old, undefined, old.bytes < LARGE_BYTES ? undefined : Pacer.spent());
   }
 }
 
 /** Built-in kinds are stored in their types; custom resources have none. */
 const formed = (storage: ServedResource, object: Mutable<KubeObject>, old?: KubeObject): Mutable<KubeObject> =>
   storage.custom ? untypedForm(object, old) : storedForm(storage.schema, object, old);
-
-const knowing = (context: StrategyContext, metadataProblems: readonly FieldError[]): StrategyContext =>
-  metadataProblems.length === 0 ? context : { ...context, metadataProblems };

@@ -1,9 +1,11 @@
 /** Built-in kinds in tests: what their strategies make of objects, and say of them, without a server. */
+
 import { noGates } from '../../api/feature-gates.ts';
 import { model } from '../../api/model.ts';
 import { apiVersionOf, type KubeObject, type Mutable } from '../../api/resource.ts';
 import { loopbackUser } from '../../component-base/authentication/user.ts';
 import type { FieldError } from '../../schema/field-error.ts';
+import { turns } from '../../utils/turns.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import type { StrategyContext } from '../interfaces/strategy.ts';
 import { decodeAs, kindOf } from '../registry/body.ts';
@@ -41,15 +43,20 @@ function decoded(resource: ServedResource, body: unknown): Mutable<KubeObject> {
   return object;
 }
 
-function atOnce(found: ReturnType<NonNullable<ServedResource['strategy']['validateCreate']>> = []) {
-  if (found instanceof Promise) throw new Error('built-in kinds are validated at once');
-  return found;
+function atOnce(validate: () => ReturnType<typeof created>): StrategyResult {
+  const resume = turns.stopTiming();
+  try {
+    const { object, found = [] } = validate();
+    if (found instanceof Promise) throw new Error('the strategy waits for something');
+    return { object, found };
+  } finally {
+    resume();
+  }
 }
 
 /** What becomes of a body up to the point where it would be written, without what other parts of the server add. */
 export function create(resource: ServedResource, body: unknown): StrategyResult {
-  const { object, found } = created(resource, body);
-  return { object, found: atOnce(found) };
+  return atOnce(() => created(resource, body));
 }
 
 /** `create` for kinds whose validation may yield. */
@@ -66,8 +73,7 @@ function created(resource: ServedResource, body: unknown) {
 
 /** The same of an update of `old`, which is as `create` gives it; with `subresource` of that. */
 export function update(resource: ServedResource, body: unknown, old: KubeObject, subresource = ''): StrategyResult {
-  const { object, found } = updated(resource, body, old, subresource);
-  return { object, found: atOnce(found) };
+  return atOnce(() => updated(resource, body, old, subresource));
 }
 
 /** The same where the strategy asks others. */

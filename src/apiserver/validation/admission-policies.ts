@@ -20,7 +20,6 @@ import {
   missingIf,
   oneOf,
   required,
-  satisfies,
   unique,
   unsupported,
 } from '../../api/validation/constraints.ts';
@@ -35,6 +34,7 @@ import {
   type Nested,
   optional,
   orEmpty,
+  pacedValidator,
   type Rule,
   type Rules,
   rules,
@@ -43,14 +43,13 @@ import {
   when,
   whenParent,
   withContext,
-  writeValidator,
 } from '../../api/validation/rules.ts';
 import { AdmissionCompiler, type AdmissionScope, JSON_PATCH_TYPE, OBJECT_TYPE } from '../../cel/admission.ts';
 import { BOOL, type CelType, listOf, NULL, STRING } from '../../cel/types.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { failurePolicy, matchResources, mutableOperations, reinvocationPolicy } from './admission-matching.ts';
 import { conditions } from './conditions.ts';
-import { isBlank, matchConditions, problemOf, trim } from './match-conditions.ts';
+import { compilable, isBlank, limitedExpressions, matchConditions, trim } from './match-conditions.ts';
 import { pathSegmentName } from './path-segment.ts';
 
 type Policy = ValidatingAdmissionPolicy | MutatingAdmissionPolicy;
@@ -81,9 +80,7 @@ const compiles = (
   scope: Omit<AdmissionScope, 'params'>,
   prepare = (text: string) => text,
 ): Rule<string, PolicyScope> =>
-  satisfies((text, _, { compiler, params }) =>
-    problemOf(compiler.condition(prepare(text), { ...scope, params }, types)),
-  );
+  compilable((text, _, { compiler, params }) => compiler.condition(prepare(text), { ...scope, params }, types));
 
 const specified = <C, P>(detail: string, part: Nested<string, C, P>): Rule<string, C, P> =>
   orEmpty(when(isBlank, missing(detail), part));
@@ -120,9 +117,7 @@ const variable = define<Variable, PolicyScope>(() => ({
   ),
   expression: specified(
     'expression is not specified',
-    satisfies((text, { name }, { compiler, params }) =>
-      problemOf(compiler.variable(name, text, { params, authorizer: true })),
-    ),
+    compilable((text, { name }, { compiler, params }) => compiler.variable(name, text, { params, authorizer: true })),
   ),
 }));
 
@@ -174,7 +169,7 @@ const nothingToDo = define<unknown>(() =>
   required([], 'validations or auditAnnotations must contain at least one item'),
 );
 
-/** All are compiled within one turn of the event loop. */
+/** Each is compiled with the types of all variables before it. */
 const MAX_EXPRESSIONS = 500;
 
 const expressionsOf = (spec: Policy['spec']): number =>
@@ -193,9 +188,10 @@ const fewExpressions = define<Policy['spec'], Write<Policy>>(() =>
   ),
 );
 
-export const validateValidatingPolicy = writeValidator<ValidatingAdmissionPolicy>(() => ({
+export const validateValidatingPolicy = pacedValidator<ValidatingAdmissionPolicy>(() => ({
   spec: firstError(
     fewExpressions,
+    limitedExpressions<Policy, 'spec'>('spec'),
     withContext(scopeOf(false), [
       policySpec([]),
       when(
@@ -244,9 +240,10 @@ const mutation = define<Mutation, PolicyScope>(() =>
 );
 
 /** https://kubernetes.io/docs/reference/access-authn-authz/mutating-admission-policy/ */
-export const validateMutatingPolicy = writeValidator<MutatingAdmissionPolicy>(() => ({
+export const validateMutatingPolicy = pacedValidator<MutatingAdmissionPolicy>(() => ({
   spec: firstError(
     fewExpressions,
+    limitedExpressions<Policy, 'spec'>('spec'),
     withContext(scopeOf(true), [
       policySpec(mutableOperations),
       {

@@ -13,15 +13,15 @@ import {
   each,
   firstError,
   optional,
+  pacedValidator,
   rules,
   type Write,
   whenParent,
   withContext,
-  writeValidator,
 } from '../../api/validation/rules.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { failurePolicy, matchPolicy, reinvocationPolicy, requestRule } from './admission-matching.ts';
-import { matchConditions } from './match-conditions.ts';
+import { limitedExpressions, matchConditions } from './match-conditions.ts';
 import { hasKnownReviewVersion, knownReviewVersion, reviewVersion, webhookClient } from './webhook-client.ts';
 
 type Configuration = ValidatingWebhookConfiguration | MutatingWebhookConfiguration;
@@ -76,6 +76,9 @@ const webhook = define<MutatingWebhook, ReturnType<typeof exemptions>>(() => [
   { name: whenParent((_, exempt) => !exempt.names, optional(unique())) },
 ]);
 
-export const validateWebhooks = writeValidator<Configuration>(() => ({
-  webhooks: withContext(exemptions, each(webhook)),
+export const validateWebhooks = pacedValidator<Configuration>(() => ({
+  webhooks: firstError(
+    limitedExpressions<Configuration, 'webhooks'>('webhooks'),
+    withContext(exemptions, each(webhook)),
+  ),
 }));

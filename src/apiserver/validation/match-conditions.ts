@@ -1,10 +1,13 @@
 /** https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/#matching-requests-matchconditions */
 import type { MatchCondition } from '../../api/admissionregistration/v1.gen.ts';
-import { maxItems, required, satisfies, unique } from '../../api/validation/constraints.ts';
+import { forbiddenIf, maxItems, required, unique } from '../../api/validation/constraints.ts';
 import { qualifiedName } from '../../api/validation/formats.ts';
-import { define, derived, each, orEmpty } from '../../api/validation/rules.ts';
-import { AdmissionCompiler } from '../../cel/admission.ts';
+import { custom, define, derived, each, type Getter, orEmpty, type Write } from '../../api/validation/rules.ts';
+import { AdmissionCompiler, type Condition } from '../../cel/admission.ts';
 import { BOOL } from '../../cel/types.ts';
+import { type FieldError, fieldErrors, type Path } from '../../schema/field-error.ts';
+import { isJsonContainer } from '../../schema/json.ts';
+import type { Steps } from '../../utils/turns.ts';
 
 const spaces = /^[\t-\r \u0085\p{Z}]+|(?<![\t-\r \u0085\p{Z}])[\t-\r \u0085\p{Z}]+$/gu;
 
@@ -12,9 +15,31 @@ const spaces = /^[\t-\r \u0085\p{Z}]+|(?<![\t-\r \u0085\p{Z}])[\t-\r \u0085\p{Z}
 export const trim = (text: string): string => text.replace(spaces, '');
 export const isBlank = (text: string): boolean => trim(text) === '';
 
-/** Why an expression does not compile. */
-export const problemOf = (compiled: object): string | undefined =>
-  'problem' in compiled && typeof compiled.problem === 'string' ? compiled.problem : undefined;
+function* compileErrors(steps: Steps<Condition>, text: string, path: Path): Steps<FieldError[]> {
+  const compiled = yield* steps;
+  return 'problem' in compiled ? [fieldErrors.invalid(path, text, compiled.problem)] : [];
+}
+
+/** Deferred, so that a write yields between expressions. They are compiled in the order of the rules. */
+export const compilable = <C, P>(compile: Getter<string, C, P, Steps<Condition>>) =>
+  custom<string, C, P>((text, parent, context, cursor) =>
+    cursor.defer(compileErrors(compile(text, parent, context), text, cursor.path)),
+  );
+
+/** A compiled expression takes up to 100 bytes for each character. */
+const MAX_CHARACTERS = 512 * 1024;
+
+const lengthOf = (value: unknown, key = ''): number => {
+  if (typeof value === 'string') return /^(?:e|messageE|valueE)xpression$/.test(key) ? value.length : 0;
+  return isJsonContainer(value) ? Object.entries(value).reduce((sum, [name, one]) => sum + lengthOf(one, name), 0) : 0;
+};
+
+/** Limits the CEL in a field of a policy or webhook configuration. A stored object may keep what it has. */
+export const limitedExpressions = <T, F extends keyof T>(field: F) =>
+  forbiddenIf<NonNullable<T[F]>, Write<T>, unknown>(
+    (value, _, { old }) => lengthOf(value) > Math.max(MAX_CHARACTERS, lengthOf(old?.[field])),
+    `CEL expressions may not have more than ${MAX_CHARACTERS} characters in total; split the object`,
+  );
 
 const stateless = new AdmissionCompiler(false);
 
@@ -25,11 +50,7 @@ export const matchConditions = define<readonly MatchCondition[], { readonly para
     expression: orEmpty(
       derived(
         trim,
-        required(
-          satisfies((text, _, { params }) =>
-            problemOf(stateless.condition(text, { params, authorizer: true }, [BOOL])),
-          ),
-        ),
+        required(compilable((text, _, { params }) => stateless.condition(text, { params, authorizer: true }, [BOOL]))),
       ),
     ),
     name: required([qualifiedName, unique()]),

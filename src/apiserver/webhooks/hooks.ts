@@ -1,5 +1,6 @@
 /** Webhooks as their configurations have them, made ready to ask. */
 import type {
+  MatchCondition,
   MutatingWebhook,
   MutatingWebhookConfiguration,
   ValidatingWebhook,
@@ -8,6 +9,7 @@ import type {
 import type { KubeObject } from '../../api/resource.ts';
 import { AdmissionCompiler } from '../../cel/admission.ts';
 import { BOOL } from '../../cel/types.ts';
+import { mapSteps, paced, type Steps } from '../../utils/turns.ts';
 import type { ObjectReader } from '../cache/object-reader.ts';
 import type { ServedResource, Stored } from '../interfaces/core.ts';
 import type { Expression } from '../policies/activation.ts';
@@ -18,7 +20,8 @@ export interface Hook<W extends MutatingWebhook | ValidatingWebhook = MutatingWe
   readonly configuration: string;
   /** Tells webhooks apart that have the same name. */
   readonly id: string;
-  readonly conditions: readonly Expression[];
+  /** Compiled when the first request matches the webhook's rules. */
+  readonly conditions: () => readonly Expression[] | Promise<readonly Expression[]>;
 }
 
 type Configuration<W> = W extends MutatingWebhook ? MutatingWebhookConfiguration : ValidatingWebhookConfiguration;
@@ -70,7 +73,7 @@ export class HookSource<W extends MutatingWebhook | ValidatingWebhook> {
           webhook,
           configuration: configuration.metadata.name,
           id: `${configuration.metadata.name}/${name}/${count}`,
-          conditions: (webhook.matchConditions ?? []).map(({ expression }) => condition(expression)),
+          conditions: compiledOnUse(webhook.matchConditions),
         };
       });
       this.#compiled.set(configuration, hooks);
@@ -81,7 +84,14 @@ export class HookSource<W extends MutatingWebhook | ValidatingWebhook> {
 
 const compiler = new AdmissionCompiler(false);
 
-const condition = (text: string): Expression => ({
-  text,
-  compiled: compiler.condition(text, { authorizer: true }, [BOOL]),
-});
+function* condition({ expression: text }: MatchCondition): Steps<Expression> {
+  return { text, compiled: yield* compiler.condition(text, { authorizer: true }, [BOOL]) };
+}
+
+function compiledOnUse(conditions: readonly MatchCondition[] = []): Hook['conditions'] {
+  let compiled: ReturnType<Hook['conditions']> | undefined;
+  return () => {
+    compiled ??= paced(mapSteps(conditions, condition));
+    return compiled;
+  };
+}

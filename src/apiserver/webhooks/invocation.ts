@@ -69,7 +69,7 @@ async function conditionsAllow(
   { matched, object, oldObject }: Invocation,
   authorizer: Authorizer,
 ): Promise<boolean> {
-  if (conditions.length === 0) return true;
+  if (!webhook.matchConditions?.length) return true;
   const { context, target } = attributes.request;
   const inputs = {
     attributes,
@@ -80,7 +80,7 @@ async function conditionsAllow(
     namespaceObject: undefined,
     authorizer: new RequestAuthorizer(authorizer, context.user),
   };
-  const verdict = await conditionsMatch(conditions, new Activation(inputs, new Map(), CONDITIONS_BUDGET));
+  const verdict = await conditionsMatch(await conditions(), new Activation(inputs, new Map(), CONDITIONS_BUDGET));
   if (typeof verdict === 'boolean') return verdict;
   if (webhook.failurePolicy === 'Ignore') return false;
   const { group, data } = target.resource;

@@ -1,10 +1,16 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type JsonSchema, structuralOf } from '../../../api/crd/structural.ts';
+import { fieldsOfText, sourceOf } from '../../../schema/fields-v1.ts';
 import type { JsonObject } from '../../../schema/json.ts';
+import { objectJson } from '../../cache/stored-text.ts';
+import { CrdVersionSchema } from '../version-schema.ts';
 import { compileSchema } from './compile.ts';
 import { applyDefaults, dropNulls } from './defaulting.ts';
+import { listTypeProblems } from './list-types.ts';
 import { pruneObject } from './pruning.ts';
+import { ValidationResult } from './validation-result.ts';
+import { compileCheck } from './validator.ts';
 
 const ofSpec = (spec: JsonSchema) => compileSchema({ type: 'object', properties: { spec } }, 'crda.dev/v1.Thing');
 const thing = (spec: unknown): JsonObject => ({
@@ -261,4 +267,47 @@ test('functions of texts say in words of their own that a number is none', async
     'no such overload',
     'no such overload: charAt(int, int)',
   ]);
+});
+
+describe('large values', () => {
+  const item: JsonSchema = { type: 'object', properties: { name: { type: 'string', allOf: [{ minLength: 1 }] } } };
+  const keyed: JsonSchema = {
+    type: 'array',
+    items: item,
+    'x-kubernetes-list-type': 'map',
+    'x-kubernetes-list-map-keys': ['name'],
+  };
+  const list = Array.from({ length: 6000 }, (_, i) => ({ name: `n${i}` }));
+
+  test('are checked with pauses, and errors after a pause are found', async () => {
+    const pauses = (steps: Iterable<void> = []) => [...steps].length;
+    expect(pauses(compileCheck(keyed)(list, '', new ValidationResult(), undefined))).toBeGreaterThan(5);
+    expect(
+      pauses(listTypeProblems({ list }, structuralOf({ type: 'object', properties: { list: keyed } }))),
+    ).toBeGreaterThan(5);
+    expect(await problems(keyed, [...list, { name: 1 }, { name: 'n0' }])).toEqual([
+      expect.stringMatching(/^spec\[6000\].name: .* must be of type string/),
+      expect.stringMatching(/^spec\[6001\]: Duplicate value/),
+    ]);
+  });
+
+  test('a pattern takes strings up to 1 MiB, and a longer stored one may stay', async () => {
+    const schema: JsonSchema = { type: 'string', pattern: '^a' };
+    const long = 'a'.repeat(2 ** 20 + 1);
+    expect(await problems(schema, long.slice(1))).toEqual([]);
+    expect(await problems(schema, long)).toEqual([expect.stringContaining('at most 1048576 chars long')]);
+    expect(await ofSpec(schema).validateUpdate({ ...thing(long), more: 1 }, thing(long), ignore)).toEqual([]);
+  });
+
+  test('decoding leaves managedFields as text', () => {
+    const fieldsV1 = fieldsOfText('{"f:spec":{"f:large":{}}}') ?? {};
+    const version = new CrdVersionSchema({ group: 'crda.dev', version: 'v1', kind: 'Thing' }, () => undefined, true);
+    const decoded = version.decode(
+      { ...thing(1), metadata: { managedFields: [{ manager: 'm', fieldsV1 }] } },
+      undefined,
+    );
+    const text = objectJson(decoded);
+    expect(sourceOf(fieldsV1)).toMatchObject({ parsed: undefined });
+    expect(text).toBe(JSON.stringify(decoded));
+  });
 });

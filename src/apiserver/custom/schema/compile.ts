@@ -7,9 +7,10 @@
 import { type JsonSchema, type Structural, structuralOf } from '../../../api/crd/structural.ts';
 import { model } from '../../../api/model.ts';
 import { type FieldError, type FieldErrorType, fieldErrors, isFull, Path } from '../../../schema/field-error.ts';
-import type { JsonObject } from '../../../schema/json.ts';
+import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
 import { MAX_VALUES } from '../../../schema/json-limits.ts';
 import type { ObjectSchema } from '../../../schema/model.ts';
+import { paced, type Steps } from '../../../utils/turns.ts';
 import { Correlated } from './correlation.ts';
 import { applyDefaults, dropNulls } from './defaulting.ts';
 import { evaluateRules, type Warn } from './evaluate.ts';
@@ -30,7 +31,7 @@ export interface ReadOptions {
 
 type Problems = readonly FieldError[];
 
-/** What is wrong with an object: at once, but for rules that take long. */
+/** What is wrong with an object: a promise if validation yields. */
 export type PendingFieldErrors = readonly FieldError[] | Promise<readonly FieldError[]>;
 
 export class CompiledSchema {
@@ -80,8 +81,7 @@ export class CompiledSchema {
   /** What is wrong with a new object, but for its own metadata: `before` tells what is wrong with that. */
   validateCreate(object: JsonObject, before: Problems = []): PendingFieldErrors {
     if (!this.root) return [];
-    const found = problems(this.#check, object, Path.root, undefined);
-    found.push(...embeddedProblems(object, this.root), ...listTypeProblems(object, this.root));
+    const found = objectProblems(this.#check, object, this.root, undefined);
     return this.#withRules(found, before, object, undefined, () => {});
   }
 
@@ -90,9 +90,7 @@ export class CompiledSchema {
     const { root } = this;
     if (!root) return [];
     const correlated = new Correlated(object, old, root);
-    const found = problems(this.#check, object, Path.root, correlated);
-    found.push(...embeddedProblems(object, root));
-    found.push(...newDuplicates(object, old, root));
+    const found = objectProblems(this.#check, object, root, correlated);
     return this.#withRules(found, before, object, correlated, warn);
   }
 
@@ -101,11 +99,7 @@ export class CompiledSchema {
     const { root } = this;
     if (!root) return [];
     const correlated = new Correlated(object, old, root);
-    const found: FieldError[] = [];
-    if (this.#checkStatus && Object.hasOwn(object, 'status')) {
-      found.push(...problems(this.#checkStatus, object.status, Path.of('status'), correlated.key('status')));
-    }
-    found.push(...newDuplicates(object, old, root));
+    const found = statusProblems(this.#checkStatus, object, root, correlated);
     return this.#withRules(found, before, object, correlated, warn);
   }
 
@@ -117,24 +111,50 @@ export class CompiledSchema {
 
   /** Rules are not evaluated on objects that may not have the shape they expect. */
   #withRules(
-    found: FieldError[],
+    steps: Steps<FieldError[]>,
     before: Problems,
     object: JsonObject,
     correlated: Correlated | undefined,
     warn: Warn,
   ): PendingFieldErrors {
-    const tree = this.#rules;
-    if (!tree) return found;
-    if (found.some(blocks) || before.some(blocks)) return [...found, notChecked];
-    const broken = evaluateRules(tree, object, correlated?.old, Path.root, correlated, warn);
-    return broken instanceof Promise ? broken.then((late) => [...found, ...late]) : [...found, ...broken];
+    const evaluate = (found: FieldError[]): PendingFieldErrors => {
+      const tree = this.#rules;
+      if (!tree) return found;
+      if (found.some(blocks) || before.some(blocks)) return [...found, notChecked];
+      const broken = evaluateRules(tree, object, correlated?.old, Path.root, correlated, warn);
+      return broken instanceof Promise ? broken.then((late) => [...found, ...late]) : [...found, ...broken];
+    };
+    const found = paced(steps);
+    return found instanceof Promise ? found.then(evaluate) : evaluate(found);
   }
 }
 
+function* objectProblems(
+  check: Check | undefined,
+  object: JsonObject,
+  root: Structural,
+  old: Correlated | undefined,
+): Steps<FieldError[]> {
+  const found = yield* problems(check, object, Path.root, old);
+  return found.concat(embeddedProblems(object, root), yield* newDuplicates(object, old?.old, root));
+}
+
+function* statusProblems(
+  check: Check | undefined,
+  object: JsonObject,
+  root: Structural,
+  old: Correlated,
+): Steps<FieldError[]> {
+  const found = Object.hasOwn(object, 'status')
+    ? yield* problems(check, object.status, Path.of('status'), old.key('status'))
+    : [];
+  return found.concat(yield* newDuplicates(object, old.old, root));
+}
+
 /** An object that was stored with duplicates may have any. */
-function newDuplicates(object: JsonObject, old: JsonObject, root: Structural): FieldError[] {
-  const found = listTypeProblems(object, root);
-  return found.length > 0 && listTypeProblems(old, root).length > 0 ? [] : found;
+function* newDuplicates(object: JsonObject, old: unknown, root: Structural): Steps<FieldError[]> {
+  const found = yield* listTypeProblems(object, root);
+  return found.length > 0 && isJsonObject(old) && (yield* listTypeProblems(old, root)).length > 0 ? [] : found;
 }
 
 const blocking: ReadonlySet<FieldErrorType> = new Set([
@@ -153,10 +173,15 @@ const notChecked = fieldErrors.invalid(
   'some validation rules were not checked because the object was invalid; correct the existing errors to complete validation',
 );
 
-function problems(check: Check | undefined, value: unknown, base: Path, old: Correlated | undefined): FieldError[] {
+function* problems(
+  check: Check | undefined,
+  value: unknown,
+  base: Path,
+  old: Correlated | undefined,
+): Steps<FieldError[]> {
   if (!check) return [];
   const outcome = new ValidationResult();
-  check(value, '', outcome, old);
+  yield* check(value, '', outcome, old) ?? [];
   if (outcome.problems.length === 0 || old?.unchanged) return [];
   const found: FieldError[] = [];
   for (const problem of outcome.problems) if (!isFull(found)) found.push(problem.at(base));

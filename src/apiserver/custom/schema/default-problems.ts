@@ -5,6 +5,7 @@ import { DecodeError } from '../../../schema/decode.ts';
 import { aggregate, type FieldError, fieldErrors, type Path } from '../../../schema/field-error.ts';
 import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
 import { sorted } from '../../../schema/sorted-keys.ts';
+import { atOnce } from '../../../utils/turns.ts';
 import { evaluateNow } from './evaluate.ts';
 import { CoerceError, coerceEmbedded, coerceMetadata, embeddedProblems } from './object-meta.ts';
 import { pruneObject, pruneValue } from './pruning.ts';
@@ -103,7 +104,8 @@ const join = (path: Path, field: string): string => (field === '<nil>' ? path.to
 /** The value itself, and then its rules, as if it had always been so and as if it were new. */
 function checkValue(node: Structural, at: Path, found: FieldError[]): void {
   const outcome = new ValidationResult();
-  compileCheck(node.schema)(node.default, '', outcome, undefined);
+  const steps = compileCheck(node.schema)(node.default, '', outcome, undefined);
+  if (steps) atOnce(steps);
   if (outcome.problems.length > 0) {
     found.push(...outcome.problems.map((problem) => problem.at(at)));
     return;

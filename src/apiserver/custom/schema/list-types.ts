@@ -2,64 +2,69 @@
 
 import { memberOf, type Structural } from '../../../api/crd/structural.ts';
 import { type FieldError, fieldErrors, isFull, Path } from '../../../schema/field-error.ts';
-import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
+import { isJsonObject, type JsonObject, setOwn } from '../../../schema/json.ts';
 import { sorted } from '../../../schema/sorted-keys.ts';
+import { Effort, type Steps } from '../../../utils/turns.ts';
+
+interface Search {
+  readonly found: FieldError[];
+  readonly effort: Effort;
+}
 
 /** Complaints about duplicates in all lists of an object. */
-export function listTypeProblems(object: JsonObject, root: Structural): FieldError[] {
+export function* listTypeProblems(object: JsonObject, root: Structural): Steps<FieldError[]> {
   const found: FieldError[] = [];
-  if (root.below.uniqueLists) checkMembers(object, root, Path.root, found);
+  if (root.below.uniqueLists) yield* check(object, root, Path.root, { found, effort: new Effort() });
   return found;
 }
 
-function check(value: unknown, node: Structural, path: Path, found: FieldError[]): void {
-  if (!node.below.uniqueLists || isFull(found)) return;
-  if (Array.isArray(value)) checkList(value, node, path, found);
-  else if (isJsonObject(value)) checkMembers(value, node, path, found);
-}
-
-function checkMembers(object: JsonObject, node: Structural, path: Path, found: FieldError[]): void {
-  for (const [name, value] of Object.entries(object)) {
-    if (typeof value !== 'object') continue;
-    const member = memberOf(node, name);
-    if (member) check(value, member, node.properties.has(name) ? path.child(name) : path.key(name), found);
+function* check(value: unknown, node: Structural, path: Path, search: Search): Steps<void> {
+  if (isFull(search.found)) return;
+  if (search.effort.add()) yield;
+  if (Array.isArray(value)) {
+    if (node.listType === 'set') yield* checkUnique(value, (item) => item, path, search);
+    else if (node.listType === 'map') yield* checkKeys(value, node.listMapKeys, path, search);
+    if (!node.items?.below.uniqueLists) return;
+    for (const [i, item] of value.entries()) yield* check(item, node.items, path.index(i), search);
+  } else if (isJsonObject(value)) {
+    for (const name of Object.keys(value)) {
+      const member = typeof value[name] === 'object' ? memberOf(node, name) : undefined;
+      if (!member?.below.uniqueLists) continue;
+      yield* check(value[name], member, node.properties.has(name) ? path.child(name) : path.key(name), search);
+    }
   }
 }
 
-function checkList(list: readonly unknown[], node: Structural, path: Path, found: FieldError[]): void {
-  if (node.listType === 'set') {
-    for (const i of duplicates(list))
-      if (!isFull(found)) found.push(fieldErrors.duplicate(path.index(i), sorted(list[i])));
-  } else if (node.listType === 'map') checkKeys(list, node.listMapKeys, path, found);
-  if (!node.items?.below.uniqueLists) return;
-  for (const [i, item] of list.entries()) check(item, node.items, path.index(i), found);
-}
-
-function checkKeys(list: readonly unknown[], keys: readonly string[], path: Path, found: FieldError[]): void {
-  for (const [i, item] of list.entries()) {
-    if (item === null || isJsonObject(item)) continue;
-    found.push(fieldErrors.invalid(path.index(i), sorted(item), 'must be an object for an array of list-type map'));
+function* checkKeys(list: readonly unknown[], keys: readonly string[], path: Path, search: Search): Steps<void> {
+  const i = list.findIndex((item) => item !== null && !isJsonObject(item));
+  if (i >= 0) {
+    const why = 'must be an object for an array of list-type map';
+    search.found.push(fieldErrors.invalid(path.index(i), sorted(list[i]), why));
     return;
   }
-  const keysOf = (item: unknown): JsonObject =>
-    isJsonObject(item)
-      ? Object.fromEntries(keys.filter((key) => Object.hasOwn(item, key)).map((key) => [key, item[key]]))
-      : {};
-  const values = list.map(keysOf);
-  for (const i of duplicates(values))
-    if (!isFull(found)) found.push(fieldErrors.duplicate(path.index(i), sorted(values[i])));
+  const keysOf = (item: unknown): JsonObject => {
+    const own: JsonObject = {};
+    if (isJsonObject(item)) for (const key of keys) if (Object.hasOwn(item, key)) setOwn(own, key, item[key]);
+    return own;
+  };
+  yield* checkUnique(list, keysOf, path, search);
 }
 
-/** Where values appear for the second time. */
-function duplicates(list: readonly unknown[]): number[] {
-  if (list.length <= 1) return [];
+/** Reports where an identity appears for the second time. */
+function* checkUnique(
+  list: readonly unknown[],
+  identityOf: (item: unknown) => unknown,
+  path: Path,
+  { found, effort }: Search,
+): Steps<void> {
+  if (list.length <= 1) return;
   const times = new Map<string, number>();
-  const out: number[] = [];
-  for (const [i, item] of list.entries()) {
-    const text = JSON.stringify(sorted(item));
+  for (let i = 0; i < list.length && !isFull(found); i++) {
+    const identity = sorted(identityOf(list[i]));
+    const text = JSON.stringify(identity);
     const before = times.get(text) ?? 0;
-    if (before === 1) out.push(i);
+    if (before === 1) found.push(fieldErrors.duplicate(path.index(i), identity));
     times.set(text, before + 1);
+    if (effort.add(1 + text.length / 8)) yield;
   }
-  return out;
 }

@@ -9,7 +9,7 @@ import { estimateCost } from '../../../cel/cost.ts';
 import { type Declaration, declarationOf, ScopeTypes, sizeAt } from '../../../cel/crd-declarations.ts';
 import type { Environment } from '../../../cel/environment.ts';
 import { kubernetesEnvironment } from '../../../cel/kubernetes.ts';
-import { compile, type Program } from '../../../cel/program.ts';
+import { compiling, type Program } from '../../../cel/program.ts';
 import { BOOL, optionalOf, STRING, sameType } from '../../../cel/types.ts';
 import { atOnce, type Steps } from '../../../utils/turns.ts';
 import { fieldPath } from './field-path.ts';
@@ -42,13 +42,18 @@ export function* compileRules(node: Structural, declared: Declaration): Steps<Co
   };
   const compiled: CompiledRule[] = [];
   for (const rule of node.rules) {
-    compiled.push(compileRule(rule, node, declared, rule.optionalOldSelf ? scopes.optional : scopes.plain));
+    compiled.push(yield* compileRule(rule, node, declared, rule.optionalOldSelf ? scopes.optional : scopes.plain));
     yield;
   }
   return compiled;
 }
 
-function compileRule(rule: ValidationRule, node: Structural, declared: Declaration, env: Environment): CompiledRule {
+function* compileRule(
+  rule: ValidationRule,
+  node: Structural,
+  declared: Declaration,
+  env: Environment,
+): Steps<CompiledRule> {
   const failed = (problem?: string): CompiledRule => ({
     rule,
     usesOldSelf: false,
@@ -58,14 +63,14 @@ function compileRule(rule: ValidationRule, node: Structural, declared: Declarati
     ...(problem !== undefined && { problem }),
   });
   if (rule.rule.trim() === '') return failed();
-  const compiled = compile(rule.rule, env);
+  const compiled = yield* compiling(rule.rule, env);
   if ('issues' in compiled) return failed(`compilation failed: ${compiled.issues}`);
   const { program } = compiled;
   if (!sameType(program.ast.type, BOOL)) return failed('cel expression must evaluate to a bool');
   const costOf = (one: Program) => estimateCost(one.ast, { size: (path) => sizeAt(declared, path) }).max;
   const at = rule.fieldPath ? fieldPath(rule.fieldPath, node, { arrays: true }) : '';
   const references = [...program.ast.references.values()];
-  const message = compileMessage(rule, env);
+  const message = yield* compileMessage(rule, env);
   return {
     rule,
     program,
@@ -77,12 +82,12 @@ function compileRule(rule: ValidationRule, node: Structural, declared: Declarati
   };
 }
 
-function compileMessage(
+function* compileMessage(
   { messageExpression }: ValidationRule,
   env: Environment,
-): { readonly message?: Program; readonly messageProblem?: string } {
+): Steps<{ readonly message?: Program; readonly messageProblem?: string }> {
   if (!messageExpression) return {};
-  const compiled = compile(messageExpression, env);
+  const compiled = yield* compiling(messageExpression, env);
   if ('issues' in compiled) return { messageProblem: `messageExpression compilation failed: ${compiled.issues}` };
   if (!sameType(compiled.program.ast.type, STRING)) {
     return { messageProblem: 'messageExpression must evaluate to a string' };

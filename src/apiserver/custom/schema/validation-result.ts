@@ -4,6 +4,7 @@ import { type FieldError, fieldErrors, MAX_ERRORS, type Path } from '../../../sc
 import { MAX_SHOWN_VALUE, truncate } from '../../../schema/message-limits.ts';
 import { quote } from '../../../schema/quote.ts';
 import { sorted } from '../../../schema/sorted-keys.ts';
+import { Effort } from '../../../utils/turns.ts';
 
 /** What is wrong with a value somewhere in an object. */
 export interface Problem {
@@ -16,7 +17,13 @@ export interface Problem {
 /** What came of checking a value. */
 export class ValidationResult {
   readonly problems: Problem[] = [];
+  /** Shared by the results of one object. */
+  readonly effort: Effort;
   #seen: Set<string> | undefined;
+
+  constructor(effort = new Effort()) {
+    this.effort = effort;
+  }
 
   get full(): boolean {
     return this.problems.length > MAX_ERRORS;

@@ -10,19 +10,28 @@ import { deepEqual } from '../../../schema/equal.ts';
 import { fieldErrors } from '../../../schema/field-error.ts';
 import { isInt64, isWhole } from '../../../schema/go-number.ts';
 import { isJsonNumber, LargeInt } from '../../../schema/int64.ts';
-import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
+import { isJsonContainer, isJsonObject, type JsonObject } from '../../../schema/json.ts';
 import { MAX_SHOWN_VALUE, truncate } from '../../../schema/message-limits.ts';
 import { quote } from '../../../schema/quote.ts';
 import { sorted } from '../../../schema/sorted-keys.ts';
 import { contains } from '../../../utils/lookup.ts';
+import type { Steps } from '../../../utils/turns.ts';
 import { closestAlternative } from './closest-alternative.ts';
 import type { Correlated } from './correlation.ts';
 import { formatCheck, knownFormat } from './formats.ts';
 import { numberCheck } from './numbers.ts';
 import { invalid, type Problem, resolvePath, rootProblem, typeProblem, ValidationResult } from './validation-result.ts';
 
-/** Checks a value at a path ("spec.rules[0]"). With an old value, problems of what did not change are passed over. */
-export type Check = (value: unknown, path: string, out: ValidationResult, old: Correlated | undefined) => void;
+/**
+ * Checks a value at a path ("spec.rules[0]"). With an old value, problems of what did not change are passed over. The
+ * caller must run the steps, if there are any: a scalar mostly needs none.
+ */
+export type Check = (
+  value: unknown,
+  path: string,
+  out: ValidationResult,
+  old: Correlated | undefined,
+) => Steps<void> | undefined;
 
 /** Compiles a schema. It must not refer to others. */
 export function compileCheck(schema: JsonSchema): Check {
@@ -30,18 +39,34 @@ export function compileCheck(schema: JsonSchema): Check {
   const logical = junctorChecks(schema);
   const string = stringCheck(schema);
   const number = numberCheck(schema);
-  const list = listCheck(schema);
   const values = enumCheck(schema);
+  const list = listCheck(schema, values);
   const object = objectCheck(schema);
-  return (value, path, out, old) => {
-    type?.(value, path, out);
-    if (value !== null) for (const check of logical) check(value, path, out);
+  const own: Check = (value, path, out, old) => {
     if (typeof value === 'string') string?.(value, path, out);
     else if (isJsonNumber(value)) number?.(value, path, out);
-    else if (Array.isArray(value)) list?.(value, path, out, old);
+    else if (list && Array.isArray(value)) return list(value, path, out, old);
     values?.(value, path, out);
-    if (isJsonObject(value)) object?.(value, path, out, old);
+    return isJsonObject(value) ? object(value, path, out, old) : undefined;
   };
+  function* withJunctors(...[value, path, out, old]: Parameters<Check>): Steps<void> {
+    for (const check of logical) yield* check(value, path, out);
+    yield* own(value, path, out, old) ?? [];
+  }
+  const weight = 1 + (schema.enum?.length ?? 0);
+  return (value, path, out, old) => {
+    type?.(value, path, out);
+    const steps = (logical.length > 0 && value !== null ? withJunctors : own)(value, path, out, old);
+    const units = typeof value === 'string' ? 1 + value.length / CHARACTERS_PER_UNIT : weight;
+    return out.effort.add(units) ? afterPause(steps) : steps;
+  };
+}
+
+const CHARACTERS_PER_UNIT = 16;
+
+function* afterPause(steps: Steps<void> | undefined): Steps<void> {
+  yield;
+  if (steps) yield* steps;
 }
 
 /** An object has few of the properties of a large schema. */
@@ -49,7 +74,7 @@ function compiledOnUse(schema: JsonSchema): Check {
   let check: Check | undefined;
   return (value, path, out, old) => {
     check ??= compileCheck(schema);
-    check(value, path, out, old);
+    return check(value, path, out, old);
   };
 }
 
@@ -60,13 +85,16 @@ function checkPart(
   path: string,
   out: ValidationResult,
   old: Correlated | undefined,
-): void {
-  if (!old) {
-    check(value, path, out, undefined);
-    return;
-  }
-  const own = new ValidationResult();
-  check(value, path, own, old);
+): Steps<void> | undefined {
+  if (!old) return check(value, path, out, undefined);
+  if (value === old.old) return undefined;
+  return isJsonContainer(value) ? ratcheted(check, path, out, old) : check(value, path, out, undefined);
+}
+
+function* ratcheted(check: Check, path: string, out: ValidationResult, old: Correlated): Steps<void> {
+  const own = new ValidationResult(out.effort);
+  const steps = check(old.value, path, own, old);
+  if (steps) yield* steps;
   if (own.problems.length > 0 && !old.unchanged) out.merge(own);
 }
 
@@ -141,6 +169,9 @@ function isSame(value: unknown, allowed: unknown): boolean {
   return value !== null && deepEqual(value, allowed);
 }
 
+/** A match cannot pause. */
+const MAX_MATCHED_LENGTH = 1024 * 1024;
+
 function stringCheck(schema: JsonSchema): ((value: string, path: string, out: ValidationResult) => void) | undefined {
   const { maxLength, minLength, pattern } = schema;
   const format = knownFormat(schema);
@@ -158,6 +189,10 @@ function stringCheck(schema: JsonSchema): ((value: string, path: string, out: Va
     if (regexp instanceof CelError) {
       const why = `but pattern is invalid: ${regexp.message}`;
       return invalid(path, value, `${path} in body should match '${pattern}, ${why}'`);
+    }
+    if (regexp && value.length > MAX_MATCHED_LENGTH) {
+      const why = `should be at most ${MAX_MATCHED_LENGTH} chars long, to be matched against a pattern`;
+      return invalid(path, value.length, `${path} in body ${why}`);
     }
     return regexp && !regexp.test(value)
       ? invalid(path, value, `${path} in body should match '${pattern}'`)
@@ -183,12 +218,15 @@ function lengthOf(text: string): number {
   return length;
 }
 
-function listCheck({ items, minItems, maxItems }: JsonSchema): ListCheck | undefined {
+function listCheck({ items, minItems, maxItems }: JsonSchema, values: SimpleCheck | undefined): ListCheck | undefined {
   const each = items && isSchema(items) ? compileCheck(items) : undefined;
   if (!each && minItems === undefined && maxItems === undefined) return undefined;
-  return (list, path, out, old) => {
-    if (each)
-      for (let i = 0; i < list.length && !out.full; i++) checkPart(each, list[i], `${path}[${i}]`, out, old?.index(i));
+  return function* (list, path, out, old) {
+    for (let i = 0; each && i < list.length && !out.full; i++) {
+      const steps = checkPart(each, list[i], `${path}[${i}]`, out, old?.index(i));
+      if (steps) yield* steps;
+      else if (out.effort.add()) yield;
+    }
     if (minItems !== undefined && list.length < minItems) {
       out.add(invalid(path, list.length, `${path} in body should have at least ${minItems} items`));
     }
@@ -196,11 +234,17 @@ function listCheck({ items, minItems, maxItems }: JsonSchema): ListCheck | undef
       const text = `${path} in body should have at most ${maxItems} items`;
       out.add({ text, at: (base) => fieldErrors.tooMany(resolvePath(base, path), list.length, maxItems) });
     }
+    values?.(list, path, out);
   };
 }
-type ListCheck = (list: readonly unknown[], path: string, out: ValidationResult, old: Correlated | undefined) => void;
+type ListCheck = (
+  list: readonly unknown[],
+  path: string,
+  out: ValidationResult,
+  old: Correlated | undefined,
+) => Steps<void>;
 
-function objectCheck(schema: JsonSchema): ObjectCheck | undefined {
+function objectCheck(schema: JsonSchema): ObjectCheck {
   const { minProperties, maxProperties, required = [], additionalProperties } = schema;
   const properties = Object.entries(schema.properties ?? {}).map(([name, property]) => ({
     name,
@@ -211,7 +255,8 @@ function objectCheck(schema: JsonSchema): ObjectCheck | undefined {
   }));
   const names = new Set(properties.map(({ name }) => name));
   const others = typeof additionalProperties === 'object' ? compileCheck(additionalProperties) : undefined;
-  return (object, path, out, old) => {
+  return function* (object, path, out, old) {
+    if (out.effort.add(properties.length + required.length)) yield;
     const size = minProperties === undefined && maxProperties === undefined ? 0 : Object.keys(object).length;
     if (minProperties !== undefined && size < minProperties) {
       out.add(invalid(path, size, `${path} in body should have at least ${minProperties} properties`));
@@ -223,7 +268,10 @@ function objectCheck(schema: JsonSchema): ObjectCheck | undefined {
     if (others) {
       for (const name of Object.keys(object)) {
         if (out.full) return;
-        if (!names.has(name)) checkPart(others, object[name], `${path}.${name}`, out, memberOld(old, path, name));
+        if (names.has(name)) continue;
+        const steps = checkPart(others, object[name], `${path}.${name}`, out, memberOld(old, path, name));
+        if (steps) yield* steps;
+        else if (out.effort.add()) yield;
       }
     }
     let present = 0;
@@ -231,7 +279,8 @@ function objectCheck(schema: JsonSchema): ObjectCheck | undefined {
       const value = isInherited && !Object.hasOwn(object, name) ? undefined : object[name];
       if (value === undefined) continue;
       if (isRequired) present++;
-      checkPart(check, value, path === '' ? name : `${path}.${name}`, out, memberOld(old, path, name));
+      const steps = checkPart(check, value, path === '' ? name : `${path}.${name}`, out, memberOld(old, path, name));
+      if (steps) yield* steps;
     }
     if (present === required.length) return;
     for (const name of required) {
@@ -242,7 +291,12 @@ function objectCheck(schema: JsonSchema): ObjectCheck | undefined {
     }
   };
 }
-type ObjectCheck = (object: JsonObject, path: string, out: ValidationResult, old: Correlated | undefined) => void;
+type ObjectCheck = (
+  object: JsonObject,
+  path: string,
+  out: ValidationResult,
+  old: Correlated | undefined,
+) => Steps<void>;
 
 /** What an object is cannot be compared with what it was: both have been converted to the same. */
 const memberOld = (old: Correlated | undefined, path: string, name: string): Correlated | undefined =>
@@ -273,14 +327,17 @@ const junctors = {
   not: { explains: 'none', failure: (matching) => (matching === 0 ? undefined : 'must not validate the schema (not)') },
 } satisfies Record<string, Junctor>;
 
+type BranchCheck = (value: unknown, path: string, out: ValidationResult) => Steps<void>;
+
 /** Ratcheting does not reach into the branches. */
-function branchCheck({ failure, explains, oneSuffices }: Junctor, branches: readonly JsonSchema[]): SimpleCheck {
+function branchCheck({ failure, explains, oneSuffices }: Junctor, branches: readonly JsonSchema[]): BranchCheck {
   const checks = branches.map(compileCheck);
-  return (value, path, out) => {
+  return function* (value, path, out) {
     const outcomes: ValidationResult[] = [];
     for (const check of checks) {
-      const outcome = new ValidationResult();
-      check(value, path, outcome, undefined);
+      const outcome = new ValidationResult(out.effort);
+      const steps = check(value, path, outcome, undefined);
+      if (steps) yield* steps;
       if (oneSuffices && outcome.problems.length === 0) return;
       outcomes.push(outcome);
     }
@@ -294,7 +351,7 @@ function branchCheck({ failure, explains, oneSuffices }: Junctor, branches: read
   };
 }
 
-function junctorChecks(schema: JsonSchema): SimpleCheck[] {
+function junctorChecks(schema: JsonSchema): BranchCheck[] {
   return (['anyOf', 'oneOf', 'allOf', 'not'] as const).flatMap((keyword) => {
     const branches = [schema[keyword] ?? []].flat();
     return branches.length > 0 ? branchCheck(junctors[keyword], branches) : [];

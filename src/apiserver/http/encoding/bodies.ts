@@ -6,13 +6,14 @@ import { withFloatLiterals } from '../../../schema/float-literals.ts';
 import { kindOf } from '../../../schema/go-type-names.ts';
 import { DepthError, isJsonObject, type JsonObject, parseJson } from '../../../schema/json.ts';
 import { ALWAYS_WITHIN_LIMITS, checkText, ExcessError } from '../../../schema/json-limits.ts';
+import { parsingJson } from '../../../schema/json-pieces.ts';
 import { jsonSyntaxError } from '../../../schema/json-syntax.ts';
 import { MAX_REPORTED } from '../../../schema/message-limits.ts';
 import { ProtobufError } from '../../../schema/protobuf.ts';
 import { quote } from '../../../schema/quote.ts';
 import { mayHaveDuplicates, strictProblems } from '../../../schema/strict.ts';
 import { YamlError } from '../../../schema/yaml/parse.ts';
-import { turns } from '../../../utils/turns.ts';
+import { Pacer, paced, turns } from '../../../utils/turns.ts';
 import type { Body, DeleteParameters, PatchBody, PatchType } from '../../interfaces/core.ts';
 import { LARGE_BYTES, objectTooLarge } from '../../registry/object-size.ts';
 import { BodyTooLargeError, type Exchange } from '../transport/exchange.ts';
@@ -37,7 +38,7 @@ async function parseLimited<T>(
   isExempt?: () => Promise<boolean>,
 ): Promise<T> {
   if (bytes.length >= LARGE_BYTES) await turns.start();
-  const began = performance.now();
+  const pace = new Pacer();
   try {
     return await parse(true);
   } catch (error) {
@@ -45,7 +46,7 @@ async function parseLimited<T>(
     if (await isExempt?.()) return await parse(false);
     throw objectTooLarge(error);
   } finally {
-    if (turns.over(began)) await turns.take();
+    if (pace.over) await pace.rest();
   }
 }
 
@@ -161,8 +162,7 @@ async function parsePatch(bytes: Buffer, type: PatchType, lenient: boolean, limi
   const text = bytes.toString();
   if (limited) checkText(text);
   try {
-    const value = parseJson(text);
-    if (bytes.length >= LARGE_BYTES) await turns.take();
+    const value = bytes.length < LARGE_BYTES ? parseJson(text) : await paced(parsingJson(text));
     const source = type === 'strategic' ? undefined : text;
     if (lenient) return { type, value, text: source };
     const repeated = mayHaveDuplicates(text, value) ? strictProblems(text, undefined, false) : [];

@@ -1,13 +1,14 @@
 import { model } from '../../../api/model.ts';
 import { apiVersionOf, type KubeObject } from '../../../api/resource.ts';
 import { parseExactJson } from '../../../schema/json.ts';
+import { parsingJson } from '../../../schema/json-pieces.ts';
 import { storedForm as typedForm } from '../../../schema/stored-form.ts';
 import { Entry } from '../../cache/entry.ts';
 import { metadataOffset } from '../../cache/json-bytes.ts';
 import { metadataJson } from '../../cache/stored-text.ts';
 import { storedForm } from '../../conversion/versions.ts';
 import type { ServedResource, Stored, StoredList } from '../../interfaces/core.ts';
-import type { Part } from '../transport/chunks.ts';
+import { type Part, withPauses } from '../transport/chunks.ts';
 import { framedBodies } from '../transport/framed.ts';
 import { indentJson } from './indent-json.ts';
 import type { Representation } from './negotiate.ts';
@@ -114,5 +115,7 @@ export function render(json: Buffer, rep: Representation): Buffer {
 export const isRendered = (rep: Representation): boolean => rep.pretty || rep.mediaType === 'application/yaml';
 
 /** The same piece by piece. */
-export const renderedParts = (json: Buffer, rep: Representation): Iterable<Part> =>
-  rep.mediaType === 'application/yaml' ? yamlParts(parseExactJson(json.toString())) : indentJson(json.toString());
+export function* renderedParts(json: Buffer, rep: Representation): Iterable<Part> {
+  if (rep.mediaType !== 'application/yaml') return yield* indentJson(json.toString());
+  yield* yamlParts(yield* withPauses(parsingJson(json.toString())));
+}

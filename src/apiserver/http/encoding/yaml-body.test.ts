@@ -11,8 +11,9 @@ test('short texts, JSON, and flow collections', async () => {
 test('JSON of a megabyte never comes to the parser of YAML', async () => {
   const parse = vi.spyOn(JSON, 'parse');
   const value = { data: Object.fromEntries(Array.from({ length: 50_000 }, (_, i) => [`key-${i}`, `${i}`])) };
-  expect(await readYaml(JSON.stringify(value))).toEqual(value);
-  expect(parse).toHaveBeenCalledOnce();
+  expect(await readYaml(JSON.stringify(value, null, 1))).toEqual(value);
+  // The YAML worker answers in compact JSON.
+  expect(parse).toHaveBeenCalledWith(expect.stringContaining('\n'));
   parse.mockRestore();
 });
 

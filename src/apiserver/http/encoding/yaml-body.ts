@@ -1,9 +1,11 @@
 import { errors } from '../../../api/errors.ts';
-import { DepthError, MAX_DEPTH, nestsDeeper, parseExactJson, parseJson } from '../../../schema/json.ts';
+import { DepthError, MAX_DEPTH, nestsDeeper, parseJson } from '../../../schema/json.ts';
 import { checkText } from '../../../schema/json-limits.ts';
+import { parsingJson } from '../../../schema/json-pieces.ts';
 import { mayHaveDuplicates } from '../../../schema/strict.ts';
 import { type ParsedYaml, parseYaml, YamlError } from '../../../schema/yaml/parse.ts';
 import { detectEncoding } from '../../../utils/text-file.ts';
+import { paced } from '../../../utils/turns.ts';
 import { WorkerLimitError, WorkerQueue } from '../../../utils/worker-queue.ts';
 import type { YamlResult } from './yaml-worker.ts';
 
@@ -41,7 +43,7 @@ export async function readYamlStrictly(text: string, limited = true): Promise<Pa
   if (/^\s*[{[]/.test(text)) {
     if (limited) checkText(text);
     try {
-      const value = parseJson(text);
+      const value = text.length > SMALL ? await paced(parsingJson(text)) : parseJson(text);
       // Those who would read it as YAML have no deeper values either.
       if (nestsDeeper(text, MAX_DEPTH)) throw new DepthError();
       if (text.length > SMALL || !mayHaveDuplicates(text, value)) return { value, repeated: [] };
@@ -60,7 +62,7 @@ export async function readYamlStrictly(text: string, limited = true): Promise<Pa
     });
   if ('error' in answer) throw new YamlError(answer.error);
   if (limited) checkText(answer.json);
-  return { value: parseExactJson(answer.json), repeated: answer.repeated };
+  return { value: await paced(parsingJson(answer.json)), repeated: answer.repeated };
 }
 
 /** Aliases make a short text a large value. */

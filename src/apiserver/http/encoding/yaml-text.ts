@@ -3,7 +3,7 @@ import { LargeInt } from '../../../schema/int64.ts';
 import { isJsonContainer } from '../../../schema/json.ts';
 import { sortingKeys } from '../../../schema/yaml/key-order.ts';
 import { yamlKey, yamlScalar } from '../../../schema/yaml/scalar.ts';
-import { PAUSE, type Part } from '../transport/chunks.ts';
+import { type Part, withPauses } from '../transport/chunks.ts';
 
 /**
  * Plain values as YAML the way sigs.k8s.io/yaml writes it: keys sorted, sequences not indented, no anchors, text as
@@ -61,10 +61,8 @@ interface Block {
 
 function* blockOf(value: object, indent: string): Generator<Part, Block> {
   if (Array.isArray(value)) return { keys: undefined, items: value, indent, next: 0 };
-  const sorting = sortingKeys(value);
-  let step = sorting.next();
-  for (; !step.done; step = sorting.next()) yield PAUSE;
-  return { keys: step.value, items: step.value.map((key) => Reflect.get(value, key)), indent, next: 0 };
+  const keys = yield* withPauses(sortingKeys(value));
+  return { keys, items: keys.map((key) => Reflect.get(value, key)), indent, next: 0 };
 }
 
 /** Writes the next item, or returns it as a block. A block's first line follows what stands there already. */

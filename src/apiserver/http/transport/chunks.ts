@@ -1,3 +1,5 @@
+import type { Steps } from '../../../utils/turns.ts';
+
 /** What is made of a long answer, and waits for the client, at a time. */
 export const CHUNK_BYTES = 64 * 1024;
 
@@ -6,6 +8,14 @@ export type Part = string | Uint8Array;
 
 /** A part, and then a chunk, that stands for much work with little output. Other requests get a turn there. */
 export const PAUSE = Buffer.alloc(0);
+
+/** Runs steps in the course of making a body. */
+export function* withPauses<T>(steps: Steps<T>): Generator<Part, T> {
+  for (let step = steps.next(); ; step = steps.next()) {
+    if (step.done) return step.value;
+    yield PAUSE;
+  }
+}
 
 export function joinParts(parts: readonly Part[]): Buffer {
   let size = 0;

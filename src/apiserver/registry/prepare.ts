@@ -1,0 +1,81 @@
+/** Sets the fields that the server owns, and validates. The result is a promise only if validation yields. */
+import { type ApiError, errors } from '../../api/errors.ts';
+import type { KubeObject, Mutable } from '../../api/resource.ts';
+import { deepEqual } from '../../schema/equal.ts';
+import type { FieldError } from '../../schema/field-error.ts';
+import { formatTime } from '../../schema/time.ts';
+import type { StrategyContext } from '../interfaces/strategy.ts';
+import {
+  createdMetadataProblems,
+  orderedOnCreate,
+  orderedOnUpdate,
+  updatedMetadataProblems,
+} from '../metadata/metadata-rules.ts';
+import { newUid } from '../metadata/names.ts';
+import { canonicalMetadata } from '../metadata/object-meta.ts';
+import { defaultPrepareForCreate, defaultPrepareForUpdate, subresourceStrategy } from './defaults.ts';
+import type { Write } from './write.ts';
+
+export const invalidObject = ({ storage }: Write, name: string | undefined, found: readonly FieldError[]): ApiError =>
+  errors.invalid({ group: storage.group, kind: storage.data.kind }, name ?? '', found);
+
+const withProblems = (context: StrategyContext, metadataProblems: readonly FieldError[]): StrategyContext =>
+  metadataProblems.length === 0 ? context : { ...context, metadataProblems };
+
+export function prepareCreate(
+  write: Write,
+  object: Mutable<KubeObject>,
+  context: StrategyContext,
+): Promise<void> | void {
+  const { storage } = write;
+  const { strategy } = storage;
+  object.metadata.uid = newUid();
+  object.metadata.creationTimestamp = formatTime(context.now);
+  if (strategy.prepareForCreate) strategy.prepareForCreate(object, context);
+  else defaultPrepareForCreate(storage, object);
+  object.metadata = canonicalMetadata(object.metadata);
+  const ofMetadata = createdMetadataProblems(write.target.resource, object.metadata);
+  const conclude = (found: readonly FieldError[]): void => {
+    if (ofMetadata.length + found.length > 0)
+      throw invalidObject(write, object.metadata.name, orderedOnCreate(storage, ofMetadata, found));
+    if (strategy.warnings) for (const warning of strategy.warnings(object, undefined)) context.warn(warning);
+  };
+  const found = strategy.validateCreate?.(object, withProblems(context, ofMetadata)) ?? [];
+  return found instanceof Promise ? found.then(conclude) : conclude(found);
+}
+
+export function prepareUpdate(
+  write: Write,
+  object: Mutable<KubeObject>,
+  old: KubeObject,
+  context: StrategyContext,
+): Promise<void> | void {
+  const { storage } = write;
+  const { resource, subresource } = write.target;
+  const { strategy } = storage;
+  const sub = subresource === '' ? undefined : subresourceStrategy(storage, subresource);
+  object.metadata.generation = old.metadata.generation;
+  if (sub) sub.prepareForUpdate(object, old, context);
+  else if (strategy.prepareForUpdate) strategy.prepareForUpdate(object, old, context);
+  else defaultPrepareForUpdate(storage, object, old);
+  const meta = object.metadata;
+  meta.uid ||= old.metadata.uid;
+  meta.creationTimestamp = old.metadata.creationTimestamp;
+  if (old.metadata.deletionTimestamp) meta.deletionTimestamp = old.metadata.deletionTimestamp;
+  meta.deletionGracePeriodSeconds ??= old.metadata.deletionGracePeriodSeconds;
+  meta.selfLink = undefined;
+  // Pods of one template share their labels and owners as long as nobody changes them.
+  if (deepEqual(meta.labels, old.metadata.labels)) meta.labels = old.metadata.labels as typeof meta.labels;
+  const { ownerReferences } = old.metadata;
+  if (deepEqual(meta.ownerReferences, ownerReferences)) Object.assign(meta, { ownerReferences });
+  object.metadata = canonicalMetadata(meta);
+  const { validateUpdate, warnings } = sub ?? strategy;
+  const ofMetadata = updatedMetadataProblems(resource, subresource, object.metadata, old.metadata);
+  const conclude = (found: readonly FieldError[]): void => {
+    if (ofMetadata.length + found.length > 0)
+      throw invalidObject(write, object.metadata.name, orderedOnUpdate(storage, subresource, ofMetadata, found));
+    if (warnings) for (const warning of warnings(object, old)) context.warn(warning);
+  };
+  const found = validateUpdate?.(object, old, withProblems(context, ofMetadata)) ?? [];
+  return found instanceof Promise ? found.then(conclude) : conclude(found);
+}
