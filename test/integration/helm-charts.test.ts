@@ -4,7 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type HelmChartSpec, helmchartconfigs, helmcharts, UNMANAGED_ANNOTATION } from '../../src/addons/helm/api.ts';
+import {
+  ADOPT_ANNOTATION,
+  type HelmChartSpec,
+  helmchartconfigs,
+  helmcharts,
+  UNMANAGED_ANNOTATION,
+} from '../../src/addons/helm/api.ts';
 import { customresourcedefinitions } from '../../src/api/apiextensions/v1.gen.ts';
 import { findCondition } from '../../src/api/conditions.ts';
 import { configmaps, namespaces, persistentvolumeclaims, secrets, serviceaccounts } from '../../src/api/core/v1.gen.ts';
@@ -13,6 +19,7 @@ import type { Client } from '../../src/client/client.ts';
 import { createHttpClient } from '../../src/client/http/http-client.ts';
 import { parseKubeconfig } from '../../src/client/http/kubeconfig.ts';
 import { setAddon } from '../../src/cluster/addons/commands.ts';
+import { HELM_CHART_LABEL } from '../../src/packages/releases.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { realClock } from '../../src/utils/clock.ts';
 import { whyNoHelm, whyNoProgram } from '../e2e/requirements.ts';
@@ -285,6 +292,55 @@ describe.skipIf(reason !== undefined)('HelmChart', () => {
     await api.create(namespace, { metadata: { name: 'mine', labels: { owner: 'helm', name: 'other' } } });
     await client.resource(helmcharts).delete(namespace, 'app');
     await expect.poll(() => edit('values')).toBeDefined();
+  });
+
+  const annotate = (namespace: string, annotations: object) =>
+    client.resource(helmcharts).patch(namespace, 'app', { type: 'merge', body: { metadata: { annotations } } });
+  const revisionsIn = async (namespace: string) =>
+    (await client.resource(secrets).list(namespace)).items.map(({ metadata }) => metadata.labels?.version);
+
+  test("an administrator's HelmChart neither upgrades nor uninstalls revisions that a tenant planted", async () => {
+    const { namespace, alice } = await tenant();
+    const labels = { owner: 'helm', name: 'app', version: '1', status: 'deployed', [HELM_CHART_LABEL]: namespace };
+    await alice.resource(secrets).create(namespace, { metadata: { name: 'sh.helm.release.v1.app.v1', labels } });
+    await create(namespace, { chartContent });
+    await reaches(namespace, /^Failed: .*adopt-release=true/);
+    await change(namespace, { backOffLimit: 0 });
+    await reaches(namespace, /^Failed: .*adopt-release=true/);
+    await client.resource(helmcharts).delete(namespace, 'app');
+    await isGone(namespace);
+    expect([await installed(namespace), await revisionsIn(namespace)]).toEqual([undefined, ['1']]);
+  });
+
+  test("a tenant's release needs adoption when its HelmChart loses the ServiceAccount; an earlier release's does not", async () => {
+    const { namespace, alice } = await tenant();
+    await create(namespace, { chartContent, serviceAccountName: 'deployer' }, alice);
+    await reaches(namespace, /^Deployed/);
+    await change(namespace, { serviceAccountName: null });
+    await reaches(namespace, /^Failed: .*adopt-release=true/);
+    await annotate(namespace, { [ADOPT_ANNOTATION]: 'true' });
+    await reaches(namespace, /^Deployed/);
+    const body = { status: { revisionsTrusted: null } };
+    await client.resource(helmcharts).patch(namespace, 'app', { type: 'merge', body }, { subresource: 'status' });
+    await annotate(namespace, { [ADOPT_ANNOTATION]: null });
+    const isTrusted = async () => (await client.resource(helmcharts).get(namespace, 'app')).status?.revisionsTrusted;
+    await expect.poll(isTrusted).toBe(true);
+    await annotate(namespace, { [UNMANAGED_ANNOTATION]: '' });
+    await expect.poll(isTrusted).toBe(false);
+  });
+
+  test('only its own failed revisions are pruned', async () => {
+    const { namespace, alice } = await tenant();
+    for (const [version, owner] of Object.entries({ 1: '', 2: 'elsewhere', 3: namespace, 4: namespace })) {
+      const labels = { owner: 'helm', name: 'app', version, status: 'failed', [HELM_CHART_LABEL]: owner };
+      await alice
+        .resource(secrets)
+        .create(namespace, { metadata: { name: `sh.helm.release.v1.app.v${version}`, labels } });
+    }
+    // The archive is refused after the pruning, so Helm adds no revision.
+    await create(namespace, { chartContent: 'AA==', serviceAccountName: 'deployer', backOffLimit: 0 }, alice);
+    await reaches(namespace, /^Failed/);
+    expect(await revisionsIn(namespace)).toEqual(['1', '2', '4']);
   });
 
   test('the right to create HelmCharts does not include using a ServiceAccount', async () => {

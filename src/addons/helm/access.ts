@@ -4,14 +4,15 @@ import {
   validatingadmissionpolicybindings,
 } from '../../api/admissionregistration/v1.gen.ts';
 import { clusterroles } from '../../api/rbac/v1.gen.ts';
+import type { ResourceType } from '../../api/resource.ts';
 import type { Client } from '../../client/client.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { GROUP, helmchartconfigs, helmcharts } from './api.ts';
 
 const POLICY = 'skiff-helm-identity';
-/** The policy refuses an object of this name, which shows that it is in force. */
-const PROBE = 'skiff-admission-probe';
+/** The policies refuse an object of this name, which shows that they are in force. */
+export const PROBE = 'skiff-admission-probe';
 const PROBE_TIMEOUT_MS = 5000;
 const APPLY = { fieldManager: 'skiff-helm', force: true };
 
@@ -72,17 +73,27 @@ export async function applyPolicy(client: Client, name: string, policySpec: obje
 }
 
 /** Throws unless the API server enforces the policy. */
-export async function requirePolicy(client: Client, clock: Clock): Promise<void> {
+export const requirePolicy = (client: Client, clock: Clock): Promise<void> =>
+  awaitEnforcement(client, clock, POLICY, helmchartconfigs, POLICY);
+
+/** Waits until creating the probe in kube-system is refused with a message that contains `text`. */
+export async function awaitEnforcement(
+  client: Client,
+  clock: Clock,
+  name: string,
+  type: ResourceType,
+  text: string,
+): Promise<void> {
   let refusal = '';
-  for (const deadline = clock.now() + PROBE_TIMEOUT_MS; clock.now() < deadline; await clock.sleep(100)) {
+  for (const deadline = clock.now() + PROBE_TIMEOUT_MS; clock.now() < deadline; await clock.sleep(20)) {
     refusal = await client
-      .resource(helmchartconfigs)
+      .resource(type)
       .create('kube-system', { metadata: { name: PROBE } }, { dryRun: true })
       .then(() => '', messageOf);
-    if (refusal.includes(POLICY)) return;
+    if (refusal.includes(text)) return;
   }
   const cause = refusal || 'enable the admission plugin ValidatingAdmissionPolicy';
-  throw new Error(`the policy ${POLICY}, which guards HelmCharts, is not enforced: ${cause}`);
+  throw new Error(`the policy ${name}, which guards HelmCharts, is not enforced: ${cause}`);
 }
 
 /** Extends the roles edit and admin. Not view, because values may hold passwords. */

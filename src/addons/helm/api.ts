@@ -59,12 +59,19 @@ export interface HelmChartSpec extends HelmChartConfigSpec {
 
 export interface HelmChart extends KubeObject {
   readonly spec: HelmChartSpec;
-  readonly status?: { readonly revision?: number; readonly conditions?: readonly Condition[] };
+  readonly status?: {
+    readonly revision?: number;
+    readonly revisionsTrusted?: boolean;
+    readonly conditions?: readonly Condition[];
+  };
 }
 
 export interface HelmChartConfig extends KubeObject {
   readonly spec?: HelmChartConfigSpec;
 }
+
+/** Lets a HelmChart without a ServiceAccount take over revisions that it did not make. */
+export const ADOPT_ANNOTATION = 'helm.skiff.dev/adopt-release';
 
 const common = { group: GROUP, version: 'v1', namespaced: true };
 

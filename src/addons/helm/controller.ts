@@ -10,7 +10,7 @@ import type { ServerAddonContext } from '../../component-base/addon.ts';
 import type { Running } from '../../component-base/component.ts';
 import { installCrds } from '../../component-base/install-crds.ts';
 import { installPolicy, installUserRole, requirePolicy } from './access.ts';
-import { type HelmChart, helmchartconfigs, helmcharts, UNMANAGED_ANNOTATION } from './api.ts';
+import { ADOPT_ANNOTATION, type HelmChart, helmchartconfigs, helmcharts, UNMANAGED_ANNOTATION } from './api.ts';
 import { crds } from './crds.ts';
 import { InputPolicy } from './input-policy.ts';
 import { reconcileChart } from './reconciler.ts';
@@ -65,14 +65,16 @@ export async function startHelmController(context: ServerAddonContext): Promise<
   ];
 
   const recorder = createEventRecorder({ client, clock, log, component: 'helm-controller' });
-  const inputPolicy = new InputPolicy(client, charts.store, configs.store);
+  const inputPolicy = new InputPolicy(client, clock, charts.store, configs.store);
   await inputPolicy.sync();
   async function reconcile(key: string, signal: AbortSignal): Promise<void> {
     const { namespace, name } = splitKey(key);
+    const guarded = charts.store.get(namespace, name);
     await inputPolicy.sync();
     // Not from the cache, which may lack the status of the run before.
     const chart = await client.resource(helmcharts).get(namespace, name).catch(unlessNotFound);
-    if (!chart || !ownConfig) return;
+    // The policy comes from the cache. If that is behind, its event queues the key again.
+    if (!chart || !guarded || triggerOf(chart) !== triggerOf(guarded) || !ownConfig) return;
     const stores = { charts: charts.store, configs: configs.store };
     const outcome = await reconcileChart({ client, clock, ownConfig, signal, recorder, ...stores }, chart);
     if (outcome === 'blocked') queue.addAfter(key, BLOCKED_RECHECK_MS);
@@ -100,6 +102,7 @@ const triggerOf = ({ metadata }: HelmChart): string =>
     metadata.generation,
     metadata.deletionTimestamp,
     UNMANAGED_ANNOTATION in (metadata.annotations ?? {}),
+    metadata.annotations?.[ADOPT_ANNOTATION],
   ].join();
 
 const onChange = (notify: (object: KubeObject) => void): ResourceEventHandler<KubeObject> => ({

@@ -108,6 +108,7 @@ export const crds = [
       spec,
       status: schema.object('', {
         revision: schema.integer("The release's latest revision."),
+        revisionsTrusted: schema.boolean('Whether Helm may act on the stored revisions as a cluster administrator.'),
         conditions: conditionsSchema,
         jobName: schema.string('Set only by k3s.'),
       }),

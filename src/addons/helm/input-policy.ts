@@ -1,5 +1,6 @@
 // A HelmChart without a ServiceAccount runs as a cluster administrator. Whoever could write its values, or the stored
 // revisions whose hooks Helm runs and whose objects it deletes, would get those rights.
+import { hash } from 'node:crypto';
 import {
   validatingadmissionpolicies,
   validatingadmissionpolicybindings,
@@ -9,7 +10,8 @@ import { unlessNotFound } from '../../api/errors.ts';
 import type { KubeObject, ResourceType } from '../../api/resource.ts';
 import type { Client } from '../../client/client.ts';
 import { keyOf, type Lister } from '../../client/store.ts';
-import { applyPolicy } from './access.ts';
+import type { Clock } from '../../utils/clock.ts';
+import { applyPolicy, awaitEnforcement, PROBE } from './access.ts';
 import { type HelmChart, type HelmChartConfig, targetNamespaceOf, UNMANAGED_ANNOTATION } from './api.ts';
 import { storageOf } from './records.ts';
 
@@ -41,17 +43,20 @@ function validationFor(chart: HelmChart, config: HelmChartConfig | undefined) {
 /** Brings the policy into line with the HelmCharts. Like the identity policy, it stays when the add-on is disabled. */
 export class InputPolicy {
   readonly #client: Client;
+  readonly #clock: Clock;
   readonly #charts: Lister<HelmChart>;
   readonly #configs: Lister<HelmChartConfig>;
   #applied: string | undefined;
   #last: Promise<void> = Promise.resolve();
 
-  constructor(client: Client, charts: Lister<HelmChart>, configs: Lister<HelmChartConfig>) {
+  constructor(client: Client, clock: Clock, charts: Lister<HelmChart>, configs: Lister<HelmChartConfig>) {
     this.#client = client;
+    this.#clock = clock;
     this.#charts = charts;
     this.#configs = configs;
   }
 
+  /** Resolves once the API server enforces the result. */
   sync(): Promise<void> {
     const write = () => this.#write();
     this.#last = this.#last.then(write, write);
@@ -70,16 +75,24 @@ export class InputPolicy {
     );
     const wanted = JSON.stringify(validations);
     if (wanted === this.#applied) return;
+    this.#applied = undefined;
     if (charts.length === 0) {
       for (const type of [validatingadmissionpolicybindings, validatingadmissionpolicies])
         await this.#client.resource<KubeObject>(type).delete('', INPUT_POLICY).catch(unlessNotFound);
-    } else await applyPolicy(this.#client, INPUT_POLICY, policyOf(charts, validations));
+    } else {
+      const message = `this name is reserved (${hash('sha256', wanted)})`;
+      const probe = { expression: `variables.name != '${PROBE}'`, message };
+      await applyPolicy(this.#client, INPUT_POLICY, policyOf(charts, [...validations, probe]));
+      await awaitEnforcement(this.#client, this.#clock, INPUT_POLICY, configmaps, message);
+    }
     this.#applied = wanted;
   }
 }
 
 function policyOf(charts: readonly HelmChart[], validations: readonly object[]) {
-  const values = [...new Set(charts.flatMap((chart) => [chart.metadata.namespace, targetNamespaceOf(chart)]))];
+  const values = [
+    ...new Set(['kube-system', ...charts.flatMap((chart) => [chart.metadata.namespace, targetNamespaceOf(chart)])]),
+  ];
   const resources = [secrets.resource, configmaps.resource];
   const variables = {
     name: "object.metadata.?name.orValue('')",

@@ -16,6 +16,7 @@ import {
 import { setFinalizer } from './finalizer.ts';
 import { releaseRecords } from './records.ts';
 import { type ReleaseContext, type SyncResult, syncRelease, uninstallRelease } from './release.ts';
+import { hasTrustedRevisions, mayTrustRevisions, recordTrust } from './revision-trust.ts';
 import { type Report, writeStatus } from './status.ts';
 
 export interface ReconcileContext extends ReleaseContext {
@@ -33,10 +34,14 @@ export async function reconcileChart(context: ReconcileContext, chart: HelmChart
   const isUnmanaged = UNMANAGED_ANNOTATION in annotations;
   if (!isUnmanaged && !deletionTimestamp) {
     await setFinalizer(client, chart, true);
-    return install(context, chart);
+    const isTrusted = !chart.spec.serviceAccountName && (await mayTrustRevisions(client, chart));
+    await recordTrust(client, chart, isTrusted);
+    return install(context, chart, isTrusted);
   }
   if (!isUnmanaged && finalizers.includes(FINALIZER) && !(await uninstall(context, chart))) return 'failed';
   await setFinalizer(client, chart, false);
+  // The input policy does not guard an unmanaged HelmChart's revisions.
+  if (isUnmanaged && hasTrustedRevisions(chart)) await recordTrust(client, chart, false);
   return 'done';
 }
 
@@ -49,12 +54,13 @@ async function reportFailure(context: ReconcileContext, chart: HelmChart, what: 
   await report(context, chart, what);
 }
 
-async function install(context: ReconcileContext, chart: HelmChart): Promise<Outcome> {
+async function install(context: ReconcileContext, chart: HelmChart, isTrusted: boolean): Promise<Outcome> {
   const { namespace = '', name } = chart.metadata;
   let result: SyncResult;
   try {
     result = await syncRelease(context, {
       chart,
+      isTrusted,
       config: context.configs.get(namespace, name),
       rival(other) {
         const found = context.charts.get(other, name);
@@ -104,6 +110,8 @@ async function uninstall(context: ReconcileContext, chart: HelmChart): Promise<b
   // Deleting the CRD deletes every HelmChart, which is no request to uninstall every release.
   const crd = await client.resource(customresourcedefinitions).get('', groupResourceName(helmcharts));
   if (crd.metadata.deletionTimestamp) return keep('the HelmChart CRD was deleted');
+  if (!chart.spec.serviceAccountName && !(await mayTrustRevisions(client, chart)))
+    return keep('its HelmChart had not adopted it');
   const withNamespace = namespace.metadata.deletionTimestamp !== undefined;
   try {
     await uninstallRelease(context, chart, withNamespace);

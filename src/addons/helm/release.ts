@@ -17,6 +17,7 @@ import { nextStep, ownsRelease, type ReleaseRecord } from './decide.ts';
 import { downloadChart, unusedFields } from './download.ts';
 import { gatherInputs, type Inputs, setFlags, totalLength } from './inputs.ts';
 import { INPUTS_LABEL, releaseRecords, storageOf } from './records.ts';
+import { untrustedMessage } from './revision-trust.ts';
 import { withSandboxedHelm } from './sandbox.ts';
 import { sanitizeChart } from './sanitize.ts';
 
@@ -41,6 +42,8 @@ export interface ReleaseContext {
 export interface SyncRequest {
   readonly chart: HelmChart;
   readonly config: HelmChartConfig | undefined;
+  /** Whether Helm may act on the stored revisions without a ServiceAccount. */
+  readonly isTrusted: boolean;
   /** The HelmChart of the same name in another namespace, if it has the same target. */
   rival(namespace: string): HelmChart | undefined;
   /** Called before Helm changes the release. */
@@ -99,6 +102,7 @@ export function syncRelease(context: ReleaseContext, request: SyncRequest): Prom
     const latest = records.at(-1);
     if (latest?.owner && latest.owner !== owner && request.rival(latest.owner))
       throw new Error(`the release belongs to the HelmChart ${latest.owner}/${name}; choose another name or target`);
+    if (!chart.spec.serviceAccountName && !request.isTrusted) throw new Error(untrustedMessage(chart));
     const { failurePolicy = 'reinstall' } = inputs.spec;
     const wish = { owner, inputs: inputs.hash, failurePolicy, pendingLimitMs: timeoutOf(chart) + PENDING_GRACE_MS };
     const step = nextStep(latest, wish, context.clock.now());

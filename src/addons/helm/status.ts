@@ -28,7 +28,7 @@ export async function writeStatus(client: Client, chart: HelmChart, report: Repo
   const failed = { ...condition('Failed', hasFailed), message: hasFailed ? message : '' };
   const conditions = setCondition(setCondition(current.status?.conditions, deployed, now), failed, now);
   const status = { ...(revision && { revision }), conditions };
-  if (deepEqual(status, current.status)) return;
+  if (deepEqual({ ...current.status, ...status }, current.status)) return;
   await api
     .patch(namespace, name, { type: 'merge', body: { status } }, { subresource: 'status' })
     .catch(unlessNotFound);
