@@ -3,6 +3,7 @@ import { queues } from '../../src/addons/queues/addon.ts';
 import {
   ADDED_ANNOTATION,
   GATE,
+  GROUP_SIZE_ANNOTATION,
   HOLD_AFTER_ANNOTATION,
   PRIORITY_LABEL,
   QUEUE_LABEL,
@@ -480,6 +481,13 @@ describe.concurrent('a user with the role edit', () => {
       { metadata: { ownerReferences: null } },
     ])
       await expect(editPod(pod, body)).rejects.toThrow('neither leave the Job');
+    const resize = {
+      type: 'strategic',
+      body: { spec: { containers: [{ name: 'main', resources: { requests: cpu(2) } }] } },
+    } as const;
+    await expect(admin.client.resource(pods).patch(bob.name, pod, resize, { subresource: 'resize' })).rejects.toThrow(
+      'nor be resized',
+    );
     await editPod(pod, { metadata: { labels: { note: 'allowed' } } });
     await bob.editJob('runs', { metadata: { labels: { [TEMPLATE_LABEL]: 'true' } } });
     await bob.submit('later', cpu(0));
@@ -512,6 +520,15 @@ describe.concurrent('a user with the role edit', () => {
     await bob.createPod('runs', cpu(1));
     await expect.poll(bob.running, soon).toEqual(['runs']);
     await expect(editPod('runs', without('annotations', ROLE_ANNOTATION))).rejects.toThrow('after admission');
+  });
+
+  test('cannot shrink an admitted pod group, which would free its quota early', async ({ expect, onTestFinished }) => {
+    const { bob, editPod } = await tenant(onTestFinished);
+    for (const name of ['a', 'b']) await bob.createPod(name, cpu('500m'), { group: ['pair', 2] });
+    const gates = async () => (await bob.pods()).map(({ spec }) => spec.schedulingGates?.length ?? 0);
+    await expect.poll(gates, soon).toEqual([0, 0]);
+    const shrink = { metadata: { annotations: { [GROUP_SIZE_ANNOTATION]: '1' } } };
+    await expect(editPod('a', shrink)).rejects.toThrow('cannot change after admission');
   });
 });
 
