@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { placements } from '../../src/addons/federation/api/placement.ts';
 import {
+  clusteroverridepolicies,
   clusterpropagationpolicies,
   overridepolicies,
   propagationpolicies,
@@ -10,7 +11,15 @@ import { explainPlacement } from '../../src/addons/federation/commands/explain.t
 import { applyPolicy } from '../../src/addons/helm/access.ts';
 import { customresourcedefinitions } from '../../src/api/apiextensions/v1.gen.ts';
 import { deployments } from '../../src/api/apps/v1.gen.ts';
-import { configmaps, events, namespaces, resourcequotas, secrets, services } from '../../src/api/core/v1.gen.ts';
+import {
+  configmaps,
+  events,
+  namespaces,
+  resourcequotas,
+  secrets,
+  serviceaccounts,
+  services,
+} from '../../src/api/core/v1.gen.ts';
 import type { FederationPolicy } from '../../src/api/federation-rights.ts';
 import { networkpolicies } from '../../src/api/networking/v1.gen.ts';
 import { type PolicyRule, rolebindings, roles } from '../../src/api/rbac/v1.gen.ts';
@@ -212,6 +221,54 @@ describe.concurrent("a namespace's admin", () => {
     await expect.poll(() => labelsIn(services, ns, 'x')).toHaveProperty('by');
   });
 
+  test("cannot override a ConfigMap, Secret or custom resource past the hub's admission", async ({ expect }) => {
+    const types: ResourceType[] = [configmaps, secrets, await installKind('Widget')];
+    const ns = await tenant([{ apiGroups: ['*'], resources: ['*'], verbs: ['*'] }]);
+    const resources = types.map(({ resource }) => resource);
+    await applyPolicy(hub.client, ns, {
+      matchConstraints: {
+        resourceRules: [{ apiGroups: ['*'], apiVersions: ['*'], resources, operations: ['CREATE'] }],
+      },
+      validations: [{ expression: '!object.metadata.?labels.?forbidden.hasValue()', message: 'quoted content' }],
+    });
+    const probe = { metadata: { name: 'probe', labels: { forbidden: '' } } };
+    await hub.waitFor(() =>
+      alice
+        .resource(configmaps)
+        .create(ns, probe, { dryRun: true })
+        .then(
+          () => false,
+          () => true,
+        ),
+    );
+    await createOverride(alice, ns, types, '/metadata/labels/forbidden', '');
+    await createPolicy(alice, ns, { resourceSelectors: types.map(selectorFor) });
+    for (const type of types) await alice.resource(type).create(ns, named('x'));
+    for (const type of types) {
+      await expect.poll(() => problemOf(type, ns, 'x')).toContain(`ValidatingAdmissionPolicy '${ns}'`);
+      expect((await problemOf(type, ns, 'x'))?.includes('quoted content')).toBe(type !== secrets);
+      expect((await labelsIn(type, ns, 'x')) ?? {}).not.toHaveProperty('forbidden');
+    }
+    const overrideRules = [{ overriders: { labelsOverrider: [{ operator: 'add', value: { by: 'alice' } }] } }];
+    await alice.resource(overridepolicies).patch(ns, 'override', merge({ spec: { overrideRules } }));
+    for (const type of types) await expect.poll(() => labelsIn(type, ns, 'x')).toHaveProperty('by');
+  });
+
+  test('cannot undo a ClusterOverridePolicy', async ({ expect }) => {
+    const ns = await tenant();
+    await hub.client.resource(clusteroverridepolicies).create('', {
+      ...named(ns),
+      spec: {
+        resourceSelectors: [{ ...selectorFor(configmaps), namespace: ns }],
+        overrideRules: [{ overriders: { labelsOverrider: [{ operator: 'add', value: { by: 'administrator' } }] } }],
+      },
+    });
+    await createOverride(alice, ns, [configmaps], '/metadata/labels', { by: 'alice', own: 'kept' });
+    await createPolicy(alice, ns, { resourceSelectors: [selectorFor(configmaps)] });
+    await alice.resource(configmaps).create(ns, named('x'));
+    await expect.poll(() => labelsIn(configmaps, ns, 'x')).toMatchObject({ by: 'administrator', own: 'kept' });
+  });
+
   test('cannot store label selectors beyond the limit', async ({ expect }) => {
     const matchExpressions = [{ key: 'a', operator: 'In', values: Array.from({ length: 4_000 }, String) }];
     const placement = { clusterAffinity: { labelSelector: { matchExpressions } } };
@@ -254,6 +311,47 @@ describe.concurrent('the hub', () => {
       .resource(clusterpropagationpolicies)
       .create('', { ...named(ns), spec: { resourceSelectors: [{ ...selectorFor(namespaces), name: ns }] } });
     await expect.poll(() => labelsIn(namespaces, '', ns)).toMatchObject({ template: 'yes', [ENFORCE]: 'restricted' });
+  });
+
+  test('leaves no credential in a member, even if a policy selects every Secret', async ({ expect }) => {
+    const ns = await hub.createNamespace();
+    const api = hub.client.resource(secrets);
+    await hub.client.resource(serviceaccounts).create(ns, named('robot'));
+    const annotations = { 'kubernetes.io/service-account.name': 'robot' };
+    await createPolicy(hub.client, ns, { resourceSelectors: [secrets, serviceaccounts].map(selectorFor) });
+    const types = [
+      'kubernetes.io/service-account-token',
+      'bootstrap.kubernetes.io/token',
+      'federation.skiff.dev/member',
+    ];
+    for (const [i, type] of types.entries())
+      await api.create(ns, {
+        metadata: { name: `credential-${i}`, annotations },
+        type,
+        stringData: { token: 'secret' },
+      });
+    await api.create(ns, named('plain'));
+    await expect.poll(() => find(member, secrets, ns, 'plain')).toBeDefined();
+    // The other tests' Secrets are named x. The hub's token for the member is bound to an empty one.
+    const held = (await member.client.resource(secrets).list('')).items.filter(({ metadata }) => metadata.name !== 'x');
+    expect(held.map(({ metadata }) => metadata.name)).toEqual([expect.stringMatching(/^token-/), 'plain']);
+    const inMember = async (type: ResourceType) => (await member.client.resource(type).list('')).items;
+    expect(held.flatMap(({ data = {} }) => Object.keys(data))).toEqual([]);
+    const stored = JSON.stringify(await Promise.all([configmaps, serviceaccounts, deployments].map(inMember)));
+    for (const text of [hub.https?.url, 'PRIVATE KEY', 'client-key-data']) expect(stored).not.toContain(text);
+    const { server, ca } = parseKubeconfig(hub.https?.kubeconfig ?? '', { directory: '/' });
+    const { cert, key, token } = parseKubeconfig(member.https?.kubeconfig ?? '', { directory: '/' });
+    const intruder = createHttpClient({
+      config: { server, ca, cert, key, token },
+      userAgent: 'test',
+      clock: realClock,
+    });
+    await expect(
+      intruder
+        .resource(secrets)
+        .list(ns)
+        .finally(() => intruder.close()),
+    ).rejects.toMatchObject({ code: 401 });
   });
 
   test('copies none of its own annotations from a template or an export', async ({ expect }) => {

@@ -20,16 +20,18 @@ export const federation: Addon = {
         { apiGroups: ['*'], resources: ['*/status'], verbs: ['update'] },
         // For owner references with blockOwnerDeletion.
         { apiGroups: ['*'], resources: ['*/finalizers'], verbs: ['update'] },
-        // For the template label, and dry runs of overridden copies.
+        // For dry runs of overridden copies, which RBAC cannot tell from other requests.
+        { apiGroups: ['*'], resources: ['*'], verbs: ['create'] },
+        // For the template label.
         {
           apiGroups: [''],
           resources: ['pods', 'replicationcontrollers', 'services', 'persistentvolumeclaims'],
-          verbs: apply,
+          verbs: ['patch'],
         },
-        { apiGroups: ['apps'], resources: ['deployments', 'statefulsets', 'daemonsets'], verbs: apply },
-        { apiGroups: ['batch'], resources: ['jobs', 'cronjobs'], verbs: apply },
-        { apiGroups: ['networking.k8s.io'], resources: ['ingresses'], verbs: apply },
-        { apiGroups: ['autoscaling'], resources: ['horizontalpodautoscalers'], verbs: apply },
+        { apiGroups: ['apps'], resources: ['deployments', 'statefulsets', 'daemonsets'], verbs: ['patch'] },
+        { apiGroups: ['batch'], resources: ['jobs', 'cronjobs'], verbs: ['patch'] },
+        { apiGroups: ['networking.k8s.io'], resources: ['ingresses'], verbs: ['patch'] },
+        { apiGroups: ['autoscaling'], resources: ['horizontalpodautoscalers'], verbs: ['patch'] },
         // For revisions, and the pods of a workload that is handed over.
         { apiGroups: ['apps'], resources: ['replicasets', 'replicasets/status'], verbs: [...apply, 'delete'] },
         { apiGroups: [''], resources: ['pods'], verbs: ['delete'] },

@@ -5,7 +5,6 @@ import { cloneJson, type JsonObject } from '../../../schema/json.ts';
 import { messageOf } from '../../../utils/message-of.ts';
 import { kindKey } from '../api/names.ts';
 import { objectAt, objectsAt } from '../templates/json-path.ts';
-import { runnableKinds } from '../templates/workload.ts';
 
 /** When a refused copy is tried again, since no event tells of a change in the hub's admission. */
 const RETRY_MS = 10_000;
@@ -25,6 +24,10 @@ const isQuotaDenial = (error: unknown) =>
   isReason(error, 'Forbidden') &&
   /^[\w.]+ "[^"]*" is forbidden: (exceeded quota|failed quota|status unknown for quota): /.test(error.message);
 
+/** A message can quote the Secret, and viewers of the namespace can read the Placement. */
+const withoutDetails = (error: unknown) =>
+  `${/(ValidatingAdmissionPolicy '[^']*'|admission webhook "[^"]*")/.exec(messageOf(error))?.[0] ?? 'the API server'} refused the Secret`;
+
 /** Passes what a namespaced override has made through the hub's admission policies and webhooks, as a dry run. */
 export class OverrideAdmission {
   readonly #client: Client;
@@ -36,10 +39,10 @@ export class OverrideAdmission {
     this.#requeue = requeue;
   }
 
-  /** Why the hub would not create `manifest`. The add-on may create only the kinds that it can already patch. */
+  /** Why the hub would not create `manifest`. */
   async refusal(key: string, type: ResourceType, manifest: JsonObject, hash: string): Promise<string | undefined> {
     const kind = kindKey(type);
-    if (!runnableKinds.has(kind) || this.#admitted.get(key)?.has(hash)) return undefined;
+    if (this.#admitted.get(key)?.has(hash)) return undefined;
     const namespace = String(objectAt(manifest, 'metadata')?.namespace);
     try {
       const body = kind === '/Service' ? withoutAllocations(manifest) : manifest;
@@ -48,7 +51,7 @@ export class OverrideAdmission {
       // Storage finds the template only after admission.
       if (!isAlreadyExists(error) && !isQuotaDenial(error)) {
         this.#requeue(key, RETRY_MS);
-        return messageOf(error);
+        return kind === '/Secret' ? withoutDetails(error) : messageOf(error);
       }
     }
     const known = this.#admitted.get(key);

@@ -139,7 +139,10 @@ export async function claimOf(
   };
 }
 
-/** The override policies for an object, in the order in which they apply: cluster-wide first, the most specific last. */
+/**
+ * The override policies for an object, in the order in which they apply: the most specific last, and
+ * cluster-wide after namespaced ones, so that a tenant cannot undo an administrator's.
+ */
 export async function overridesOf(
   policies: readonly OverridePolicy[],
   kind: string,
@@ -160,7 +163,7 @@ export async function overridesOf(
     .filter(({ rank }) => rank > 0)
     .sort(
       (a, b) =>
-        isNamespaced(a.policy) - isNamespaced(b.policy) ||
+        isNamespaced(b.policy) - isNamespaced(a.policy) ||
         a.rank - b.rank ||
         (a.policy.metadata.name < b.policy.metadata.name ? -1 : 1),
     )
