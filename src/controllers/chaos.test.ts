@@ -6,7 +6,7 @@ import { type Pod, pods } from '../api/core/v1.gen.ts';
 import { targetNode } from './daemonset/placement.ts';
 import { controllers } from './index.ts';
 
-/** Controllers that are killed again and again, and of whose writes a third fail, reach what was asked for all the same. */
+/** Controllers must converge although they are killed repeatedly and a third of their writes fail. */
 let cluster: TestCluster;
 const ours = ['deployment-controller', 'replicaset-controller', 'daemonset-controller', 'job-controller'];
 beforeEach(async () => {
@@ -135,7 +135,7 @@ test.each(['NonIndexed', 'Indexed'] as const)('a Job (%s) counts each of its pod
   expect(status.conditions?.map((c) => c.type)).toEqual(['SuccessCriteriaMet', 'Complete']);
   expect(status).toMatchObject({ succeeded: 20, failed, uncountedTerminatedPods: {} });
   if (completionMode === 'Indexed') expect(status.completedIndexes).toBe('0-19');
-  // Nothing that ran was left out, nothing was told twice.
+  // Every pod is counted exactly once.
   expect(count('Failed')).toBe(failed);
   expect(failed).toBeGreaterThan(3);
   expect(all.every((pod) => (pod.metadata.finalizers ?? []).length === 0)).toBe(true);

@@ -59,7 +59,7 @@ import { startVolumeExpandController } from './volumeexpand/volume-expand-contro
 export type { ControllerContext, ControllerHandle } from './shared/context.ts';
 
 export interface ControllerDescriptor {
-  /** As kube-controller-manager's --controllers names it. */
+  /** The name in kube-controller-manager's --controllers. */
   readonly name: string;
   readonly start: (context: ControllerContext) => ControllerHandle;
   /** Runs only where this resource is served, which takes a feature gate and --runtime-config. */
@@ -97,7 +97,7 @@ export const controllers: readonly ControllerDescriptor[] = [
   { name: 'persistentvolume-attach-detach-controller', start: startAttachDetachController },
   { name: 'persistentvolume-expander-controller', start: startVolumeExpandController },
   { name: 'ephemeral-volume-controller', start: startEphemeralVolumeController },
-  // Kubernetes leaves provisioning to others; a cluster of Skiff's own has storage on its nodes.
+  // Kubernetes has no built-in provisioner.
   { name: 'local-path-provisioner', start: startLocalPathProvisioner },
   { name: 'simulated-storage-controller', start: startSimulatedStorageController },
   { name: 'persistentvolumeclaim-protection-controller', start: startPvcProtectionController },
@@ -107,27 +107,27 @@ export const controllers: readonly ControllerDescriptor[] = [
   { name: 'storage-version-migrator-controller', start: startStorageVersionMigrator, needs: storageversionmigrations },
   { name: 'service-cidr-controller', start: startServiceCidrsController },
   { name: 'service-ip-repair-controller', start: startIpRepairController },
-  // Of the cloud-controller-manager in Kubernetes.
+  // Part of the cloud-controller-manager in Kubernetes.
   { name: 'service-lb-controller', start: startServiceLbController },
   { name: 'job-controller', start: startJobController },
   { name: 'cronjob-controller', start: startCronJobController },
   { name: 'ttl-after-finished-controller', start: startTtlAfterFinishedController },
   { name: 'certificatesigningrequest-signing-controller', start: startCsrSigningController },
   { name: 'certificatesigningrequest-approving-controller', start: startCsrApprovingController },
-  // Kubernetes leaves serving certificates to people; a cluster of Skiff's own approves what it can check.
+  // Kubernetes requires manual approval of serving certificates.
   { name: 'kubelet-serving-approver-controller', start: startKubeletServingApprover },
   { name: 'certificatesigningrequest-cleaner-controller', start: startCsrCleanerController },
   { name: 'bootstrap-signer-controller', start: startBootstrapSignerController },
   { name: 'token-cleaner-controller', start: startTokenCleanerController },
   { name: 'validatingadmissionpolicy-status-controller', start: startValidatingAdmissionPolicyStatusController },
-  // These two are the API server's in Kubernetes.
+  // These two run in kube-apiserver in Kubernetes.
   { name: 'legacy-token-tracking-controller', start: startLegacyTokenTrackingController },
   { name: 'flow-schema-status-controller', start: startFlowSchemaStatusController },
-  // Last, so that it finds the informers of all others and needs few of its own.
+  // Last, so that it can reuse the other controllers' informers.
   { name: 'garbage-collector-controller', start: startGarbageCollector },
 ];
 
-/** Starts the controllers, all or those named; `stop` stops them all. The informers are started by the caller. */
+/** The caller starts the informers. */
 export function startControllers(
   context: ControllerContext,
   list: readonly ControllerDescriptor[] = controllers,

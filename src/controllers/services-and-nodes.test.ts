@@ -6,8 +6,8 @@ import { FakeClock, startCluster } from '../testing/index.ts';
 import { settle } from '../utils/clock.ts';
 import { seededRandom } from '../utils/seeded-random.ts';
 
-/** All parts of the control plane together: a node dies, and its pods and their Service live on elsewhere. */
-test('a Service follows its pods from a node that falls silent to those that live', { timeout: 30_000 }, async () => {
+/** Exercises the whole control plane. */
+test('when a node fails, its pods are replaced and the Service follows them', { timeout: 30_000 }, async () => {
   const clock = new FakeClock();
   const cluster = await startCluster({ nodes: 3, clock, random: seededRandom(1) });
   const { client } = cluster;

@@ -10,7 +10,7 @@ test.each([
   ['no affinity', undefined, false],
   ['affinity within its namespace', { podAffinity: required({}) }, false],
   ['namespaces by name', { podAffinity: required({ namespaces: ['a'] }) }, true],
-  ['all namespaces, be it only preferred', { podAntiAffinity: preferred({ namespaceSelector: {} }) }, true],
+  ['a preferred term for all namespaces', { podAntiAffinity: preferred({ namespaceSelector: {} }) }, true],
 ])('CrossNamespacePodAffinity: a pod with %s', (_, affinity, expected) => {
   const metadata = { name: 'p', uid: 'u', resourceVersion: '1', creationTimestamp: '2026-01-01T00:00:00Z' };
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata, spec: { affinity } };

@@ -36,19 +36,19 @@ describe('decodeConfig', () => {
   });
 
   it.each([
-    ['nothing', '', 'empty config data'],
-    ['no mapping', '- a', "couldn't get version/kind"],
-    ['no kind', 'apiVersion: garden.test/v1', "Object 'Kind' is missing"],
+    ['an empty file', '', 'empty config data'],
+    ['a list', '- a', "couldn't get version/kind"],
+    ['a missing kind', 'apiVersion: garden.test/v1', "Object 'Kind' is missing"],
     [
       'another version',
       'apiVersion: garden.test/v2\nkind: Fence',
       'no kind "Fence" is registered for version "garden.test/v2"',
     ],
     ['an unknown field', text('posts:', '- nme: a'), 'strict decoding error: unknown field "posts[0].nme"'],
-    ['a name twice', text('posts: []', 'posts: []'), 'line 4: key "posts" already set in map'],
-    ['another type', text('posts:', '- name: 5'), 'json: cannot unmarshal number into Go struct field Post.posts.name'],
+    ['a duplicate field', text('posts: []', 'posts: []'), 'line 4: key "posts" already set in map'],
+    ['a wrong type', text('posts:', '- name: 5'), 'json: cannot unmarshal number into Go struct field Post.posts.name'],
     ['a field name that holds a value', text('posts: [{secret:c2VjcmV0}]'), '"posts[0].secret:..." (line 3)'],
-    ['no YAML', text('posts: ['), 'line 3: invalid YAML: did not find expected node content'],
+    ['invalid YAML', text('posts: ['), 'line 3: invalid YAML: did not find expected node content'],
   ])('refuses %s', (_what, given, words) => {
     expect(() => decodeConfig(given, fences)).toThrow(words);
   });

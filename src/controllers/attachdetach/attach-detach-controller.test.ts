@@ -27,7 +27,7 @@ const node = (name: string) =>
     metadata: { name, annotations: { 'volumes.kubernetes.io/controller-managed-attach-detach': 'true' } },
     status: { conditions: [{ type: 'Ready', status: 'True' }] },
   });
-/** A volume with the claim that it is bound to. */
+/** Creates a bound PersistentVolume and its claim. */
 async function volume(name: string, modes: PersistentVolume['spec']['accessModes'] = ['ReadWriteOnce']) {
   const claim = await cluster.create(persistentvolumeclaims, {
     metadata: { name },
@@ -63,7 +63,7 @@ const attachments = async () => {
   const all = await cluster.list(volumeattachments);
   return all.map(({ spec }) => `${spec.nodeName} ${spec.source.persistentVolumeName}`).sort();
 };
-/** What the driver's attacher reports. */
+/** Updates attachment status as the external-attacher would. */
 async function report(change: Partial<VolumeAttachment['status']>) {
   for (const one of await cluster.list(volumeattachments))
     await cluster.client.resource(volumeattachments).updateStatus({ ...one, status: { ...one.status, ...change } });
@@ -78,7 +78,7 @@ const setNode = async (name: string, status: object, taints?: readonly Taint[]) 
 };
 const attachedTo = async (name: string) => (await cluster.get(nodes, name)).status.volumesAttached;
 
-test('attaches a volume to the node of its pod, and says so to the node when it is', async () => {
+test("attaches a volume to its pod's node and reports it in the node status", async () => {
   await volume('disk');
   await pod('web', 'a', 'disk');
   expect(await cluster.list(volumeattachments)).toMatchObject([
@@ -109,7 +109,7 @@ test('detaches a volume when its last pod is gone and the node has unmounted it'
   expect(await attachedTo('a')).toBeUndefined();
 });
 
-test('a node that is not heard of keeps a volume for six minutes', async () => {
+test('force-detaches from an unreachable node after six minutes', async () => {
   await volume('disk');
   await pod('web', 'a', 'disk');
   await setNode('a', { volumesInUse: [inUse('disk')], conditions: [{ type: 'Ready', status: 'Unknown' }] });
@@ -120,7 +120,7 @@ test('a node that is not heard of keeps a volume for six minutes', async () => {
   expect(await attachments()).toEqual([]);
 });
 
-test('a node that is out of service keeps nothing', async () => {
+test('detaches at once from a node with the out-of-service taint', async () => {
   await volume('disk');
   await pod('web', 'a', 'disk');
   await setNode('a', { volumesInUse: [inUse('disk')] });
@@ -130,7 +130,7 @@ test('a node that is out of service keeps nothing', async () => {
   expect(await attachments()).toEqual([]);
 });
 
-test('a volume for one node waits until the other has let go of it', async () => {
+test('a ReadWriteOnce volume waits until it is detached from the other node', async () => {
   await volume('disk');
   await pod('old', 'a', 'disk');
   await pod('new', 'b', 'disk');
@@ -142,14 +142,14 @@ test('a volume for one node waits until the other has let go of it', async () =>
   expect(await attachments()).toEqual(['b disk']);
 });
 
-test('a volume for many is attached to many', async () => {
+test('attaches a ReadWriteMany volume to several nodes', async () => {
   await volume('files', ['ReadWriteMany']);
   await pod('one', 'a', 'files');
   await pod('two', 'b', 'files');
   expect(await attachments()).toEqual(['a files', 'b files']);
 });
 
-test('tells the pod why its volume does not come', async () => {
+test('records attach timeouts and errors as pod events', async () => {
   await volume('disk');
   await pod('web', 'a', 'disk');
   await cluster.advance(120_000);
@@ -160,7 +160,7 @@ test('tells the pod why its volume does not come', async () => {
   ]);
 });
 
-test('leaves alone drivers that need no attaching, and attachments that others made', async () => {
+test('ignores drivers with attachRequired false, and attachments that others created', async () => {
   await cluster.create(csidrivers, { metadata: { name: DRIVER }, spec: { attachRequired: false } });
   await volume('files');
   await pod('web', 'a', 'files');
@@ -171,7 +171,7 @@ test('leaves alone drivers that need no attaching, and attachments that others m
   expect((await cluster.list(volumeattachments)).map(({ metadata }) => metadata.name)).toEqual(['by-hand']);
 });
 
-test('comes to the same end when writes fail and news is late', async () => {
+test('converges despite failed writes and lagging informers', async () => {
   cluster.failures = 0.3;
   cluster.lag = { pods: 30, volumeattachments: 200, nodes: 100 };
   for (const name of ['x', 'y', 'z']) {

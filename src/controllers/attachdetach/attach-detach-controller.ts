@@ -25,18 +25,18 @@ import { indexByClaim, podsUsing } from '../shared/pods-by-claim.ts';
 import { startReconciler } from '../shared/start.ts';
 import { allowsMultiAttach, type DesiredVolume, desiredVolumes, hasReleasedVolumes } from './desired-volumes.ts';
 
-/** How long a node that does not answer may keep a volume which its pods need no more. */
+/** An unused volume is force-detached from an unhealthy node after this long. */
 const MAX_UNMOUNT_WAIT_MS = 6 * 60_000;
-/** After so long without an answer from its driver people are told that a volume is awaited. */
+/** A FailedAttachVolume event is recorded after this long without a response from the attacher. */
 const ATTACH_TIMEOUT_MS = 2 * 60_000;
-/** Nodes that leave attaching to the controller say so. */
+/** Set on nodes that leave attach and detach to this controller. */
 const MANAGED = 'volumes.kubernetes.io/controller-managed-attach-detach';
 const BY_NODE = 'node';
 const BY_VOLUME = 'volume';
 
 /**
- * Has CSI volumes attached to the nodes whose pods need them, and detached when no pod does: by VolumeAttachments, which
- * the driver's attacher makes come true. What is attached stands in the node's status, which its kubelet waits for.
+ * Creates and deletes VolumeAttachments for the CSI volumes that each node's pods need. The driver's external-attacher
+ * acts on them. Attached volumes are listed in the node's status, which the kubelet waits for.
  * https://kubernetes.io/docs/concepts/architecture/nodes/#volume-attachments
  */
 export function startAttachDetachController(context: ControllerContext): ControllerHandle {
@@ -53,9 +53,9 @@ class AttachDetach {
   readonly #attachments;
   readonly #recorder;
   readonly #forced;
-  /** Since when attachments have been in nobody's need, by name; milliseconds since the epoch. */
+  /** When each attachment became unused, in milliseconds since the epoch. */
   readonly #unneeded = new Map<string, number>();
-  /** What has been told of the volumes of each node that are not there yet, by volume and pod. */
+  /** The last event message per node, by attachment and pod. */
   readonly #told = new Map<string, ReadonlyMap<string, string>>();
 
   constructor(context: ControllerContext) {
@@ -114,7 +114,7 @@ class AttachDetach {
         onDelete: ({ metadata, spec }) => {
           this.#unneeded.delete(metadata.name);
           queue.add(spec.nodeName);
-          // Other nodes may have waited for it.
+          // Pods on other nodes may be waiting for this volume.
           const claim = this.#volumes.store.get('', spec.source.persistentVolumeName ?? '')?.spec.claimRef;
           if (claim) wakeUsers(claim.namespace, claim.name);
         },
@@ -139,7 +139,7 @@ class AttachDetach {
     });
     const there = this.#attachments.store.byIndex(BY_NODE, nodeName).filter((one) => this.#isOurs(one));
     const leaving = there.filter((one) => this.#mayLeave(one, wanted, node, queue));
-    // The node must know that a volume is going before it goes.
+    // Remove a volume from the node's status before detaching it.
     if (node) await this.#report(node, there, leaving, wanted);
     for (const { metadata } of leaving) if (!metadata.deletionTimestamp) await this.#detach(metadata.name);
     if (!node) return;
@@ -151,7 +151,7 @@ class AttachDetach {
     this.#recordProblems(nodeName, problems);
   }
 
-  /** Whoever else makes VolumeAttachments, in tests or to keep a volume in its place, keeps them. */
+  /** VolumeAttachments that others create, in tests or to pin a volume, are left alone. */
   #isOurs({ metadata, spec }: VolumeAttachment): boolean {
     const csi = this.#volumes.store.get('', spec.source.persistentVolumeName ?? '')?.spec.csi;
     return csi !== undefined && metadata.name === attachmentName(csi.driver, csi.volumeHandle, spec.nodeName);
@@ -174,7 +174,7 @@ class AttachDetach {
     this.#unneeded.set(name, since);
     const csi = this.#volumes.store.get('', spec.source.persistentVolumeName ?? '')?.spec.csi;
     const uniqueName = uniqueVolumeName(csi?.driver ?? '', csi?.volumeHandle ?? '');
-    // A node that has been deleted may run on.
+    // A deleted node may still be running.
     if (node && !node.status.volumesInUse?.includes(uniqueName)) return true;
     const force = (reason: string) => {
       this.#forced?.add(labelText({ reason }));
@@ -188,7 +188,7 @@ class AttachDetach {
     return false;
   }
 
-  /** Writes into the node's status what is attached, and tells the pods that wait for it. */
+  /** Updates `status.volumesAttached`, and records events on the pods that were waiting. */
   async #report(
     node: Node,
     there: readonly VolumeAttachment[],
@@ -226,7 +226,7 @@ class AttachDetach {
     }
   }
 
-  /** Resolves to why it cannot be. */
+  /** Returns the problems that prevent the attachment. */
   async #attach(name: string, { volume, driver, pods }: DesiredVolume, nodeName: string): Promise<Problem[]> {
     const elsewhere = this.#attachments.store
       .byIndex(BY_VOLUME, volume.metadata.name)
@@ -260,7 +260,7 @@ class AttachDetach {
     return "Volume is already exclusively attached to one node and can't be attached to another";
   }
 
-  /** What keeps a volume from those who wait for it. */
+  /** Attach errors or a timeout, for each waiting pod. */
   #problemsOf(
     { metadata, spec, status }: VolumeAttachment,
     wanted: DesiredVolume | undefined,
@@ -281,7 +281,7 @@ class AttachDetach {
     return pods.map((pod) => ({ name: metadata.name, pod, message }));
   }
 
-  /** Each thing once, until it is over. */
+  /** Records each problem once for as long as it lasts. */
   #recordProblems(nodeName: string, problems: readonly Problem[]): void {
     const before = this.#told.get(nodeName);
     const told = new Map<string, string>();
@@ -295,7 +295,7 @@ class AttachDetach {
   }
 }
 
-/** Why a pod does not get a volume; `name` is that of the VolumeAttachment. */
+/** Why a pod's volume is not attached. `name` is the VolumeAttachment's. */
 interface Problem {
   readonly name: string;
   readonly pod: Pod;

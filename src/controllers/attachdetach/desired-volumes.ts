@@ -3,11 +3,11 @@ import { claimNamesOf } from '../../api/persistent-volumes.ts';
 import { isPodTerminal } from '../../api/pod-status.ts';
 import { attachmentName, uniqueVolumeName } from '../../api/volume-attachments.ts';
 
-/** A volume that has to be at a node, for the pods there. */
+/** A volume that pods on a node need attached. */
 export interface DesiredVolume {
   readonly volume: PersistentVolume;
   readonly driver: string;
-  /** As the node's status calls it. */
+  /** The name in the node's status. */
   readonly uniqueName: string;
   readonly pods: Pod[];
 }
@@ -15,7 +15,7 @@ export interface DesiredVolume {
 export interface VolumeLookup {
   claim(namespace: string, name: string): PersistentVolumeClaim | undefined;
   volume(name: string): PersistentVolume | undefined;
-  /** Whether a CSI driver's volumes have to be attached to nodes at all. */
+  /** Whether the CSI driver requires attachment. */
   isAttachable(driver: string): boolean;
 }
 
@@ -43,13 +43,12 @@ export function desiredVolumes(
   return wanted;
 }
 
-/** A pod needs no volumes any more: it is finished, or it is being deleted and none of its containers runs. */
+/** Whether the pod is terminal, or is being deleted and has no running container. */
 export function hasReleasedVolumes(pod: Pod): boolean {
   if (isPodTerminal(pod)) return true;
   if (!pod.metadata.deletionTimestamp) return false;
   return (pod.status.containerStatuses ?? []).every(({ state }) => state?.terminated ?? state?.waiting);
 }
 
-/** Whether a volume may be at several nodes at a time. */
 export const allowsMultiAttach = ({ spec }: PersistentVolume): boolean =>
   !spec.accessModes?.length || spec.accessModes.some((mode) => mode === 'ReadWriteMany' || mode === 'ReadOnlyMany');

@@ -10,8 +10,8 @@ const name = 'cluster-info';
 const signaturePrefix = 'jws-kubeconfig-';
 
 /**
- * Signs the cluster's description, the config map kube-public/cluster-info, with every bootstrap token that may, so
- * that a machine that knows a token can believe it before it knows the cluster's authority.
+ * Signs the ConfigMap kube-public/cluster-info with every bootstrap token that allows signing, so that a joining
+ * machine can verify it before it trusts the cluster CA.
  * https://kubernetes.io/docs/reference/access-authn-authz/bootstrap-tokens/#configmap-signing
  */
 export function startBootstrapSignerController(context: ControllerContext): ControllerHandle {
@@ -42,7 +42,7 @@ export function startBootstrapSignerController(context: ControllerContext): Cont
       try {
         await client.resource(configmaps).update({ ...map, data });
       } catch (error) {
-        // Its next version comes by the informer.
+        // The informer will deliver the newer version.
         if (!isConflict(error) && !isNotFound(error)) throw error;
       }
     },
@@ -58,7 +58,7 @@ function signatures(content: string, tokens: readonly Secret[], now: number): Re
   return found;
 }
 
-/** A JSON Web Signature (HS256) without its content: RFC 7515, appendix F. */
+/** A JWS (HS256) with detached content: RFC 7515, appendix F. */
 export function detachedSignature(content: string, token: { readonly id: string; readonly secret: string }): string {
   const head = Buffer.from(JSON.stringify({ alg: 'HS256', kid: token.id })).toString('base64url');
   const signature = createHmac('sha256', token.secret)

@@ -25,7 +25,7 @@ const info = async () => {
   return (await cluster.client.resource(configmaps).get('kube-public', 'cluster-info')).data;
 };
 
-test('the cluster signs what it says of itself, for each token', async () => {
+test('signs cluster-info with each signing token, and removes stale signatures', async () => {
   await token('abcdef');
   await token('ghijkl', { 'usage-bootstrap-signing': 'false' });
   await cluster.client.resource(configmaps).create('kube-public', {
@@ -38,7 +38,7 @@ test('the cluster signs what it says of itself, for each token', async () => {
   expect(await info()).toEqual({ kubeconfig: 'text' });
 });
 
-test('a signature is that of RFC 7515, appendix F', () => {
+test('creates a detached JWS (RFC 7515, appendix F)', () => {
   // What k8s.io/cluster-bootstrap computes for the same.
   expect(
     detachedSignature('Hello from the other side. I must have called a thousand times.', {
@@ -48,7 +48,7 @@ test('a signature is that of RFC 7515, appendix F', () => {
   ).toBe('eyJhbGciOiJIUzI1NiIsImtpZCI6Impvc2h1YSJ9..VShe2taLd-YTrmWuRkcL_8QTNDHYxQIEBsAYYiIj1_8');
 });
 
-test('tokens go when their time is over', async () => {
+test('deletes tokens that have expired or have an invalid expiration', async () => {
   const now = cluster.clock.now();
   await token('abcdef', { expiration: formatTime(now + 60_000) });
   await token('ghijkl', { expiration: 'no time' });

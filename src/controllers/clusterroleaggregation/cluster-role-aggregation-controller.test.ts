@@ -21,7 +21,7 @@ const aggregate = (name: string, ...labels: Record<string, string>[]) =>
 const granted = async (name: string) =>
   (await cluster.get(clusterroles, name)).rules?.map(({ resources }) => resources?.[0]) ?? [];
 
-test('collects the rules of selected roles, by name and each once, and follows their changes', async () => {
+test('aggregates the rules of selected roles in name order, without duplicates, and follows changes', async () => {
   await role('b', { to: 'view' }, 'pods', 'secrets');
   await role('a', { to: 'view' }, 'nodes', 'pods');
   await role('c', { to: 'edit' }, 'leases');
@@ -46,7 +46,7 @@ test('aggregates aggregated roles, and never a role into itself', async () => {
   expect(await granted('edit')).toEqual(['pods']);
 });
 
-test('takes away rules that somebody else writes into an aggregated role', async () => {
+test('reverts manual changes to the rules of an aggregated role', async () => {
   await role('leaf', { to: 'view' }, 'pods');
   await aggregate('view', { to: 'view' });
   await cluster.update(clusterroles, 'view', (object) => ({ ...object, rules: [rule('secrets')] }));
@@ -59,7 +59,7 @@ test('leaves roles without an aggregation rule alone', async () => {
   expect(await granted('mine')).toEqual(['pods']);
 });
 
-test('roles that select each other come to rest', async () => {
+test('roles that select each other converge', async () => {
   await role('leaf', { to: 'a' }, 'pods');
   for (const [name, other] of [
     ['a', 'b'],

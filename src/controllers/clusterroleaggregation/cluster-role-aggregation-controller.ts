@@ -10,7 +10,7 @@ const WORKERS = 5;
 const FIELD_MANAGER = 'clusterrole-aggregation-controller';
 
 /**
- * Fills cluster roles that have an aggregation rule ("admin", "edit", "view") with the rules of the roles it selects.
+ * Fills ClusterRoles that have an aggregationRule ("admin", "edit", "view") with the rules of the selected roles.
  * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#aggregated-clusterroles
  */
 export function startClusterRoleAggregationController(context: ControllerContext): ControllerHandle {
@@ -22,7 +22,7 @@ export function startClusterRoleAggregationController(context: ControllerContext
     workers: WORKERS,
     waitFor: [roles],
     observe: (queue) => {
-      // Aggregated roles may select each other and are few: whatever changes, all of them are looked at.
+      // Aggregated roles are few and may select each other, so any change requeues all of them.
       const wake = () => {
         for (const { aggregationRule, metadata } of roles.store.list()) if (aggregationRule) queue.add(metadata.name);
       };
@@ -41,7 +41,7 @@ export function startClusterRoleAggregationController(context: ControllerContext
   });
 }
 
-/** Selector by selector, in the order of the roles' names, each rule once. Throws for an invalid selector. */
+/** Deduplicated, and ordered by selector, then by role name. Throws for an invalid selector. */
 async function aggregatedRules(role: ClusterRole, all: readonly ClusterRole[]): Promise<PolicyRule[]> {
   const others = all
     .filter(({ metadata }) => metadata.name !== role.metadata.name)

@@ -1,4 +1,4 @@
-/** What Kubernetes' conformance suite asks of CronJobs, each behaviour under its name. */
+/** The CronJob behaviours of Kubernetes' conformance suite, under their conformance titles. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { type CronJob, cronjobs, jobs } from '../../api/batch/v1.gen.ts';
@@ -13,7 +13,7 @@ beforeEach(async () => {
 });
 afterEach(() => cluster.stop());
 
-/** Every minute a Job that does not end by itself. */
+/** Runs every minute. Its Jobs never finish by themselves. */
 const cron = (spec: Draft<CronJob['spec']> = {}): Draft<CronJob> => ({
   metadata: { name: 'cron' },
   spec: {

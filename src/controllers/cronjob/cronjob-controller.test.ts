@@ -44,7 +44,7 @@ async function finish(name: string, type: 'Complete' | 'Failed') {
 }
 const at = (minute: number) => `hello-${Date.UTC(2026, 0, 1) / MINUTE + minute}`;
 
-test('makes a Job when one is due, and accounts for it', async () => {
+test('creates a Job on schedule and tracks it in the status', async () => {
   const { metadata } = await cluster.create(cronjobs, hello());
   await cluster.advance(9 * MINUTE);
   expect(await names()).toEqual([]);
@@ -81,7 +81,7 @@ test('makes a Job when one is due, and accounts for it', async () => {
   ]);
 });
 
-test('keeps as many ended Jobs as asked for', async () => {
+test('enforces the history limits', async () => {
   await cluster.create(cronjobs, hello({ successfulJobsHistoryLimit: 1, failedJobsHistoryLimit: 0 }));
   for (const minute of [10, 20, 30]) {
     await cluster.advance(10 * MINUTE + 100);
@@ -91,7 +91,7 @@ test('keeps as many ended Jobs as asked for', async () => {
   expect(await cluster.events()).toContain(`SuccessfulDelete: Deleted job ${at(10)}`);
 });
 
-test('does not start a Job beside another with Forbid, ends the other with Replace', async () => {
+test('Forbid skips a run while a Job is active, and Replace deletes that Job', async () => {
   await cluster.create(cronjobs, hello({ concurrencyPolicy: 'Forbid' }));
   await cluster.advance(21 * MINUTE);
   expect(await names()).toEqual([at(10)]);
@@ -107,7 +107,7 @@ test('does not start a Job beside another with Forbid, ends the other with Repla
   expect((await status()).active?.map(({ name }) => name)).toEqual([at(30)]);
 });
 
-test('a suspended CronJob makes none, and the one last missed when it goes on', async () => {
+test('a suspended CronJob creates no Jobs, and starts the latest missed run on resume', async () => {
   await cluster.create(cronjobs, hello({ suspend: true }));
   await cluster.advance(35 * MINUTE);
   expect(await names()).toEqual([]);
@@ -115,7 +115,7 @@ test('a suspended CronJob makes none, and the one last missed when it goes on', 
   expect(await names()).toEqual([at(30)]);
 });
 
-test('notes that a Job was deleted, and does not make it again', async () => {
+test('reports a deleted Job and does not recreate it', async () => {
   await cluster.create(cronjobs, hello());
   await cluster.advance(10 * MINUTE + 100);
   await cluster.client.resource(jobs).delete(NAMESPACE, at(10), { propagationPolicy: 'Background' });
@@ -125,14 +125,14 @@ test('notes that a Job was deleted, and does not make it again', async () => {
   expect(await names()).toEqual([]);
 });
 
-test('says when a schedule never comes', async () => {
+test('reports a schedule that never fires', async () => {
   await cluster.create(cronjobs, hello({ schedule: '0 0 31 2 *' }));
   expect(await cluster.events()).toEqual([
     'InvalidSchedule: invalid schedule: 0 0 31 2 * : time difference between two schedules is less than 1 second',
   ]);
 });
 
-test('a new schedule counts from now on, and what was missed for longer than the deadline is not made up for', async () => {
+test('skips runs from before a schedule change, and runs past startingDeadlineSeconds', async () => {
   await cluster.create(cronjobs, hello({ schedule: '0 12 * * *' }));
   await cluster.advance(35 * MINUTE);
   const use = (spec: Partial<CronJob['spec']>) =>

@@ -23,7 +23,7 @@ const WORKERS = 5;
 const SCHEDULED = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
 
 /**
- * Makes a Job whenever one is due, and clears away old ones.
+ * Creates Jobs on schedule and prunes finished ones.
  * https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/
  */
 export function startCronJobController(context: ControllerContext): ControllerHandle {
@@ -37,7 +37,7 @@ export function startCronJobController(context: ControllerContext): ControllerHa
   });
 }
 
-/** What a CronJob's status becomes in the course of a pass. */
+/** The status that a sync builds. */
 type Progress = { -readonly [K in keyof CronJobStatus]: CronJobStatus[K] };
 
 class CronJobController {
@@ -78,7 +78,7 @@ class CronJobController {
     ];
   }
 
-  /** A new schedule counts from its next time on: what it would have started before is not made up for. */
+  /** After a schedule change, waits for the next run instead of catching up on earlier ones. */
   #reschedule(cronJob: CronJob, queue: WorkQueue): void {
     const { schedule, timeZone } = cronJob.spec;
     try {
@@ -112,7 +112,7 @@ class CronJobController {
     if (wait !== undefined) queue.addAfter(key, wait);
   }
 
-  /** Notes which Jobs have ended or gone. */
+  /** Removes finished and deleted Jobs from `status.active`. */
   async #account(cronJob: CronJob, owned: readonly Job[], status: Progress): Promise<void> {
     const active = new Set(status.active?.map(({ uid }) => uid));
     for (const job of owned) {
@@ -150,14 +150,14 @@ class CronJobController {
     this.#recorder.event(cronJob, 'Warning', 'UnexpectedJob', message);
   }
 
-  /** Makes the Job that is due, if one is. Returns when to look again. */
+  /** Creates the Job that is due, if any. Returns the requeue delay. */
   async #start(cronJob: CronJob, status: Progress): Promise<number | undefined> {
     const { spec, metadata } = cronJob;
     if (metadata.deletionTimestamp !== undefined) return undefined;
     const schedule = this.#scheduleOf(cronJob);
     if (!schedule) return undefined;
     const now = this.#context.clock.now();
-    // As the status will be, with what this pass has done.
+    // Uses the status as updated by this sync.
     const wait = () => timeUntilNextRun({ ...cronJob, status }, now, schedule);
     const at = this.#due(cronJob, schedule, now);
     if (at === undefined) return wait();
@@ -183,7 +183,7 @@ class CronJobController {
     return wait();
   }
 
-  /** Undefined for a CronJob that is not to run. */
+  /** Undefined if the CronJob is suspended or its schedule or time zone is invalid. */
   #scheduleOf(cronJob: CronJob): Schedule | undefined {
     const { schedule, timeZone, suspend } = cronJob.spec;
     const warn = (reason: string, message: string) => this.#recorder.event(cronJob, 'Warning', reason, message);
@@ -234,7 +234,7 @@ class CronJobController {
     }
   }
 
-  /** The Job, made now or by an earlier pass that was interrupted; undefined when its name is somebody else's. */
+  /** Returns the Job, which an interrupted sync may have created. Undefined if an unrelated Job has the name. */
   async #create(cronJob: CronJob, job: Draft<Job> & { readonly metadata: { readonly name: string } }, at: number) {
     const { namespace = '', uid } = cronJob.metadata;
     const resource = this.#context.client.resource(jobs);
@@ -255,7 +255,7 @@ class CronJobController {
     }
   }
 
-  /** Keeps as many ended Jobs as the CronJob asks for, the newest ones. */
+  /** Deletes the oldest finished Jobs beyond the history limits. */
   async #clearHistory(cronJob: CronJob, owned: readonly Job[], status: Progress): Promise<void> {
     const limits = { Complete: cronJob.spec.successfulJobsHistoryLimit, Failed: cronJob.spec.failedJobsHistoryLimit };
     for (const [type, limit] of Object.entries(limits)) {
@@ -293,7 +293,7 @@ class CronJobController {
   }
 }
 
-/** Its name says when it was due, so that one start makes one Job however often it is tried. */
+/** The name contains the scheduled time, so that retries cannot create duplicates. */
 function jobOf(cronJob: CronJob, name: string, at: number) {
   const { jobTemplate, timeZone } = cronJob.spec;
   const { labels, annotations } = jobTemplate.metadata ?? {};

@@ -3,7 +3,7 @@ import type { CronJob } from '../../api/batch/v1.gen.ts';
 import { parseSchedule } from '../../api/cron-schedule.ts';
 import { mostRecentRun, timeUntilNextRun } from './timing.ts';
 
-test('of starts that were missed only the last is due', () => {
+test('only the latest of several missed runs is due', () => {
   const schedule = parseSchedule('*/10 * * * *', 'Etc/UTC');
   const start = Date.UTC(2026, 0, 1);
   const cronJob = (lastScheduleTime?: string, startingDeadlineSeconds?: number) =>
@@ -11,7 +11,7 @@ test('of starts that were missed only the last is due', () => {
       metadata: { creationTimestamp: '2026-01-01T00:00:00Z' },
       spec: { startingDeadlineSeconds },
       status: { lastScheduleTime },
-    }) as unknown as CronJob; // nothing else of a CronJob is looked at
+    }) as unknown as CronJob; // no other field is read
   const minutes = (n: number) => start + n * 60_000;
   const due = (now: number, ...of: Parameters<typeof cronJob>) => {
     const { at, missed } = mostRecentRun(cronJob(...of), minutes(now), schedule, true);

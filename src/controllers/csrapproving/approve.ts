@@ -2,7 +2,7 @@ import type { CertificateSigningRequest } from '../../api/certificates/v1.gen.ts
 import { certificatesigningrequests } from '../../api/certificates/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
 
-/** Adds the condition by which signers know that they may sign. */
+/** Adds the Approved condition. */
 export const approve = (client: Client, object: CertificateSigningRequest, message: string): Promise<void> =>
   decide(client, object, { type: 'Approved', reason: 'AutoApproved', message });
 

@@ -24,7 +24,7 @@ const subjectaccessreviews: ResourceType<SubjectAccessReview> = {
 
 interface Recognizer {
   readonly recognizes: (object: CertificateSigningRequest, request: CertificateRequest) => boolean;
-  /** What the requestor must be allowed to create: certificatesigningrequests/SUBRESOURCE. */
+  /** The requester needs permission to create certificatesigningrequests/SUBRESOURCE. */
   readonly subresource: string;
   readonly message: string;
 }
@@ -46,7 +46,7 @@ const recognizers: readonly Recognizer[] = [
   },
 ];
 
-/** Between two looks at a request whose author may not have it approved, which may change. Milliseconds. */
+/** Retry bounds in milliseconds for a CSR whose requester is not authorized yet. */
 const soonest = 200;
 const latest = 1_000_000;
 
@@ -79,8 +79,8 @@ const reviewedBy =
   };
 
 /**
- * Approves requests for kubelets' client certificates by those who are allowed to have them approved: nodes for
- * themselves, bootstrap tokens for unused names and for a stopped node whose key the machine has.
+ * Approves kubelet client CSRs of authorized requesters: nodes for themselves, and bootstrap tokens for unused names or
+ * for a stopped node whose key the machine has.
  * https://kubernetes.io/docs/reference/access-authn-authz/kubelet-tls-bootstrapping/#approval
  */
 export function startCsrApprovingController(
@@ -142,7 +142,7 @@ export function startCsrApprovingController(
     async reconcile(name, queue) {
       const object = requests.store.get('', name);
       if (!object || object.status.certificate || isDecided(object)) return;
-      // Its name saves reading requests that no recognizer could know.
+      // Avoids parsing CSRs that no recognizer can match.
       if (object.spec.signerName !== signers.kubeletClient) return;
       const request = parseRequest(object);
       const { commonName } = request.subject;
@@ -156,7 +156,7 @@ export function startCsrApprovingController(
         if (!decided) queue.addAfter(name, RECHECK_NAME_MS);
         return;
       }
-      // Twice as old each time, as a backoff that needs no memory.
+      // Waiting for the CSR's age doubles the delay each time: a stateless backoff.
       const age = clock.now() - Date.parse(object.metadata.creationTimestamp ?? '');
       if (recognized) queue.addAfter(name, Math.min(Math.max(age, soonest), latest));
     },

@@ -11,9 +11,9 @@ const RECHECK_FOR_MS = 60_000;
 const message = 'Auto approving kubelet serving certificate: its SANs are addresses of the requesting node.';
 
 /**
- * Approves what a node asks to serve with, where it asks for itself and for nothing but addresses that are known as its
- * own. Kubernetes leaves that to people; without it, logs, exec and metrics of nodes that join would wait for them. What
- * it does not approve, people still may. Does nothing where there is no authority to sign.
+ * Approves kubelet serving CSRs in which a node requests only its own name and addresses. Kubernetes requires manual
+ * approval, which would block logs, exec and metrics on joined nodes. Other CSRs can still be approved manually. Does
+ * nothing without a signing CA.
  * https://kubernetes.io/docs/reference/access-authn-authz/kubelet-tls-bootstrapping/#certificate-rotation
  */
 export function startKubeletServingApprover(context: ControllerContext): ControllerHandle {
@@ -39,7 +39,7 @@ export function startKubeletServingApprover(context: ControllerContext): Control
       };
       return [
         requests.addHandler({ onAdd: enqueue, onUpdate: (_, request) => enqueue(request) }),
-        // A node asks as soon as it is there; its addresses may come after its request.
+        // A node may send its CSR before it reports its addresses.
         known.addHandler({
           onAdd: waiting,
           onUpdate: (before, node) => {

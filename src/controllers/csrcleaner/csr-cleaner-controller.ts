@@ -8,12 +8,12 @@ const hour = 3_600_000;
 const decided = hour;
 const pending = 24 * hour;
 const interval = hour;
-/** There is one key: to look at all of them. */
+/** The only queue key; a sync covers every CSR. */
 const all = '';
 
 /**
- * Takes away certificate requests that nobody needs any more, once an hour: an hour after a certificate was issued or
- * refused, a day after a request that nobody decided, and when the certificate has ended.
+ * Deletes stale CSRs in an hourly sweep: an hour after issuance, denial or failure, a day after creation if still
+ * pending, and once the certificate has expired.
  * https://kubernetes.io/docs/reference/access-authn-authz/certificate-signing-requests/#request-signing-process
  */
 export function startCsrCleanerController(context: ControllerContext): ControllerHandle {
@@ -41,7 +41,7 @@ export function startCsrCleanerController(context: ControllerContext): Controlle
   });
 }
 
-/** Whether the cleaner takes a request away at `now`, in milliseconds since the epoch. */
+/** `now` is in milliseconds since the epoch. */
 export function shouldDeleteCsr({ metadata, status }: CertificateSigningRequest, now: number): boolean {
   const conditions = status.conditions ?? [];
   const isOlder = (time: string | undefined, age: number) => time !== undefined && now - Date.parse(time) > age;

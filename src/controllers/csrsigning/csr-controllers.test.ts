@@ -74,7 +74,7 @@ describe('signers', () => {
   const issued = ({ status }: CertificateSigningRequest) =>
     new X509Certificate(Buffer.from(status.certificate ?? '', 'base64'));
 
-  test('sign what is approved, for as long as is asked, with a beginning in the past', async () => {
+  test('sign approved CSRs with a backdated start and the requested duration, up to a year', async () => {
     const now = cluster.clock.now();
     const year = issued(await decided('a', {}, { organizations: ['devs'], emails: ['jane@example.com'] }));
     expect(year.subject).toBe('O=devs\nCN=jane');
@@ -89,7 +89,7 @@ describe('signers', () => {
     expect(long.validToDate.getTime()).toBe(now + 365 * day - 5 * minute);
   });
 
-  test('do nothing before that, and nothing for signers that are others', async () => {
+  test('ignore unapproved CSRs and other signer names', async () => {
     await cluster.create(certificatesigningrequests, draft('a', {}, {}));
     expect((await cluster.get(certificatesigningrequests, 'a')).status.certificate).toBeUndefined();
     const other = await decided('b', { signerName: 'example.com/mine' });
@@ -97,7 +97,7 @@ describe('signers', () => {
     expect(other.status.conditions?.map(({ type }) => type)).toEqual(['Approved']);
   });
 
-  test('say why they do not', async () => {
+  test('report invalid CSRs in a Failed condition', async () => {
     const failure = async (name: string, spec: Partial<CertificateSigningRequest['spec']>, wanted?: Wanted) => {
       const { status } = await decided(name, spec, wanted);
       expect(status.certificate).toBeUndefined();
@@ -120,7 +120,7 @@ describe('signers', () => {
     );
   });
 
-  test("nodes serve under addresses that are their own, and under nobody else's", async () => {
+  test("approves a serving CSR only for the node's own addresses", async () => {
     await cluster.create(nodes, {
       metadata: { name: 'n1' },
       status: { addresses: [{ type: 'InternalIP', address: '192.0.2.7' }] },
@@ -153,7 +153,7 @@ describe('signers', () => {
     expect(asks({ ips: ['192.0.2.7'] }, 'admin')).toBe(false);
   });
 
-  test('what nobody needs any more goes', async () => {
+  test('deletes issued CSRs after an hour and pending ones after a day', async () => {
     await decided('issued', {});
     await cluster.create(certificatesigningrequests, draft('pending', {}, {}));
     const there = async () => (await cluster.list(certificatesigningrequests)).map(({ metadata }) => metadata.name);
@@ -175,7 +175,7 @@ const node = (wanted: Wanted = {}): Wanted => ({
   ...wanted,
 });
 
-test('what is a request for a kubelet, and what is wrong with others', () => {
+test('validates kubelet client and serving CSRs', () => {
   const check = (of: typeof kubeletClientProblem, wanted: Wanted, usages: readonly string[]) =>
     of(
       parseRequest({ spec: { request: Buffer.from(pemOf(wanted)).toString('base64') } } as CertificateSigningRequest),

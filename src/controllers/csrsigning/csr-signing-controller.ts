@@ -6,8 +6,8 @@ import { hasFailed, isApproved, parseRequest, signerRules } from './requests.ts'
 import { signRequest } from './sign.ts';
 
 /**
- * Signs approved requests for Kubernetes' own signers with the cluster's authority, or says why it does not. Does
- * nothing in a cluster without one.
+ * Signs approved CSRs for the built-in signers with the cluster CA, or sets a Failed condition. Does nothing without a
+ * CA.
  * https://kubernetes.io/docs/reference/access-authn-authz/certificate-signing-requests/#signer-control-plane
  */
 export function startCsrSigningController(context: ControllerContext): ControllerHandle {

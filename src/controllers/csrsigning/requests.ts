@@ -11,12 +11,11 @@ export const signers = {
 export const nodesGroup = 'system:nodes';
 export const nodeUserPrefix = 'system:node:';
 
-/** What is asked for. Throws where that is no request, or not signed by its own key. */
+/** Throws if the request is malformed or its signature is invalid. */
 export function parseRequest({ spec }: CertificateSigningRequest): CertificateRequest {
   return parseCertificateRequest(Buffer.from(spec.request, 'base64').toString('latin1'));
 }
 
-/** Approved, and denied by nobody. */
 export function isApproved({ status }: CertificateSigningRequest): boolean {
   const types = (status.conditions ?? []).map(({ type }) => type);
   return types.includes('Approved') && !types.includes('Denied');
@@ -35,7 +34,7 @@ function isExactly(usages: readonly string[], ...allowed: readonly (readonly str
   return allowed.some((list) => list.length === asked.size && list.every((usage) => asked.has(usage)));
 }
 
-/** Names the list in Go's form of printing one. */
+/** Formats the list as Go does. */
 const wrongUsages = (usages: readonly string[]) => `usages did not match [${[...usages].sort().join(' ')}]`;
 
 const clientUsages = ['digital signature', 'key encipherment', 'client auth'];
@@ -45,7 +44,7 @@ const withoutEncipherment = (usages: readonly string[]) => usages.filter((usage)
 const hasOnlyNodesGroup = ({ subject }: CertificateRequest) =>
   subject.organizations.length === 1 && subject.organizations[0] === nodesGroup;
 
-/** Why a request is none for a kubelet's client certificate; undefined where it is one. */
+/** Why this is not a valid kubelet client CSR; undefined if it is. */
 export function kubeletClientProblem(request: CertificateRequest, usages: readonly string[]): string | undefined {
   const { names, subject } = request;
   if (!hasOnlyNodesGroup(request)) return 'subject organization is not system:nodes';
@@ -58,7 +57,7 @@ export function kubeletClientProblem(request: CertificateRequest, usages: readon
   return undefined;
 }
 
-/** Why a request is none for a kubelet's serving certificate; undefined where it is one. */
+/** Why this is not a valid kubelet serving CSR; undefined if it is. */
 export function kubeletServingProblem(request: CertificateRequest, usages: readonly string[]): string | undefined {
   const { names, subject } = request;
   if (!hasOnlyNodesGroup(request)) return 'subject organization is not system:nodes';
@@ -76,7 +75,7 @@ function clientProblem(usages: readonly string[]): string | undefined {
   return usages.includes('client auth') ? undefined : 'missing required usage for client certificate: client auth';
 }
 
-/** The rules of each signer: why it does not sign a request. */
+/** The validation of each signer, which returns the reason for a refusal. */
 export const signerRules: ReadonlyMap<
   string,
   (request: CertificateRequest, usages: readonly string[]) => string | undefined

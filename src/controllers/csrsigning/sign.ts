@@ -2,26 +2,25 @@ import { type CertificateRequest, createCertificate, type KeyPair, loadCa } from
 import { sortUsages } from '../../utils/x509-usages.ts';
 
 const minute = 60_000;
-/** Certificates begin a little in the past, for clients whose clock is behind. */
+/** Tolerates clock skew on clients. */
 const backdate = 5 * minute;
-/** Shorter lives than this are given in full. */
+/** Backdating does not shorten certificates with a lifetime below this. */
 const short = 8 * 60 * minute;
 const shortest = 10 * minute;
 
 export interface SigningOptions {
-  /** Of the request's spec ("digital signature", "client auth", ...). */
+  /** spec.usages: "digital signature", "client auth", ... */
   readonly usages: readonly string[];
   /** spec.expirationSeconds. */
   readonly expirationSeconds?: number;
-  /** The longest life, and that of certificates that ask for none: --cluster-signing-duration. Milliseconds. */
+  /** The default and maximum lifetime in milliseconds: --cluster-signing-duration. */
   readonly duration: number;
   /** Milliseconds since the epoch. */
   readonly now: number;
 }
 
 /**
- * Signs a request: its subject and its names, for the usages of the spec and no longer than the authority lives. Throws
- * where the authority's time is over.
+ * Issues a certificate with the request's subject and SANs. It does not outlive the CA. Throws if the CA has expired.
  */
 export function signRequest(request: CertificateRequest, ca: KeyPair, options: SigningOptions): string {
   const { duration, now, expirationSeconds } = options;

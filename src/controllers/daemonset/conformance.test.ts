@@ -1,4 +1,4 @@
-/** What Kubernetes' conformance suite asks of DaemonSets and their revisions, each behaviour under its name. */
+/** The DaemonSet and ControllerRevision behaviours of Kubernetes' conformance suite, under their conformance titles. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { checkCollection, checkStatusEndpoints } from '../../../test/support/controller-conformance.ts';
@@ -27,7 +27,7 @@ const useImage = (image: string) => {
   const body = { spec: { template: { spec: { containers: [{ name: 'app', image }] } } } };
   return cluster.client.resource(daemonsets).patch(NAMESPACE, 'daemon', { type: 'strategic', body });
 };
-/** "a=old b=old": what runs where. */
+/** Running pods as NODE=IMAGE: "a=old b=old". */
 const running = async () =>
   (await cluster.list(pods))
     .filter(({ status, metadata }) => status.phase === 'Running' && !metadata.deletionTimestamp)
@@ -102,7 +102,7 @@ test('Daemon set should rollback without unnecessary restarts', async () => {
   await settle();
   const uids = async () => (await cluster.list(pods)).map(({ metadata }) => metadata.uid);
   const before = await uids();
-  // No pod of this image ever gets ready, so that the rollout stops at the first.
+  // Pods with this image never become ready, so the rollout stalls at the first.
   await useImage('foo:non-existent');
   await cluster.quiet();
   await cluster.reap();

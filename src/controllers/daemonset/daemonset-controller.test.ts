@@ -32,7 +32,7 @@ const agent = (more: Spec = {}): Draft<DaemonSet> => ({
 const change = (spec: Spec) =>
   cluster.update(daemonsets, 'agent', (d) => ({ ...d, spec: { ...d.spec, ...spec } as DaemonSet['spec'] }));
 const status = async () => (await cluster.get(daemonsets, 'agent')).status;
-/** "a:v1 b:v2": what is meant for which node. */
+/** Pods as NODE:IMAGE: "a:v1 b:v2". */
 const places = async () =>
   (await cluster.list(pods))
     .filter((pod) => !pod.metadata.deletionTimestamp)
@@ -40,7 +40,7 @@ const places = async () =>
     .sort()
     .join(' ');
 
-test('a pod for every node, tolerating what nodes in trouble have, bound by affinity to its node', async () => {
+test('creates a pod per node, with the default tolerations and node affinity', async () => {
   await cluster.create(daemonsets, agent());
   expect(await places()).toBe('a:v1 b:v1 c:v1');
   const [pod] = await cluster.list(pods);
@@ -68,7 +68,7 @@ test('a pod for every node, tolerating what nodes in trouble have, bound by affi
   expect(await status()).toMatchObject({ numberReady: 3, numberAvailable: 3 });
 });
 
-test('follows nodes as they come, go and change', async () => {
+test('follows added, relabeled and deleted nodes', async () => {
   await cluster.create(daemonsets, agent({ template: template('v1', { nodeSelector: { disk: 'ssd' } }) }));
   expect(await places()).toBe('a:v1 b:v1');
   await cluster.node('d', { disk: 'ssd' });
@@ -81,7 +81,7 @@ test('follows nodes as they come, go and change', async () => {
   expect(await places()).toBe('b:v1 c:v1');
 });
 
-test('a taint keeps pods away, but one that is there stays unless it is NoExecute', async () => {
+test('only a NoExecute taint removes an existing pod', async () => {
   await cluster.create(daemonsets, agent());
   const taint = (name: string, effect: 'NoSchedule' | 'NoExecute') =>
     cluster.update(nodes, name, (node) => ({ ...node, spec: { ...node.spec, taints: [{ key: 'k', effect }] } }));
@@ -91,7 +91,7 @@ test('a taint keeps pods away, but one that is there stays unless it is NoExecut
   expect(await status()).toMatchObject({ desiredNumberScheduled: 1, numberMisscheduled: 1 });
 });
 
-test('an update replaces one pod after the other, each after the one before is available', async () => {
+test('a rolling update replaces one pod at a time, waiting for availability', async () => {
   await cluster.create(daemonsets, agent());
   await cluster.ready();
   await change({ template: template('v2') });
@@ -106,7 +106,7 @@ test('an update replaces one pod after the other, each after the one before is a
   expect((await cluster.list(controllerrevisions)).map((r) => r.revision).sort()).toEqual([1, 2]);
 });
 
-test('with surge the new pod is there before the old one goes', async () => {
+test('maxSurge creates the new pod before deleting the old one', async () => {
   await cluster.create(
     daemonsets,
     agent({ updateStrategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } } }),
@@ -122,7 +122,7 @@ test('with surge the new pod is there before the old one goes', async () => {
   expect(await places()).toBe('a:v2 b:v2 c:v2');
 });
 
-test('OnDelete waits for somebody to delete the pods', async () => {
+test('OnDelete updates a pod only when it is deleted', async () => {
   await cluster.create(daemonsets, agent({ updateStrategy: { type: 'OnDelete' } }));
   await cluster.ready();
   await change({ template: template('v2') });
@@ -134,7 +134,7 @@ test('OnDelete waits for somebody to delete the pods', async () => {
   expect(await places()).toBe('a:v1 b:v2 c:v1');
 });
 
-test('going back takes the old revision and gives it a new number; history is kept within its limit', async () => {
+test('a rollback renumbers the old revision, and history is pruned to its limit', async () => {
   await cluster.create(daemonsets, agent({ revisionHistoryLimit: 1, updateStrategy: { type: 'OnDelete' } }));
   for (const version of ['v2', 'v1', 'v3']) await change({ template: template(version) });
   for (const pod of await cluster.list(pods)) await cluster.client.resource(pods).delete(NAMESPACE, pod.metadata.name);
@@ -144,7 +144,7 @@ test('going back takes the old revision and gives it a new number; history is ke
   expect(kept.map((r) => r.revision).sort()).toEqual([3, 4]);
 });
 
-test('failed pods are replaced, more and more slowly', async () => {
+test('replaces failed pods with exponential backoff', async () => {
   await cluster.create(
     daemonsets,
     agent({ template: template('v1', { nodeSelector: { 'kubernetes.io/hostname': 'a' } }) }),

@@ -24,7 +24,7 @@ import { type DaemonSetState, type Plan, planPlacement, planUpdate, podsByNode }
 import { calculateStatus, sameStatus } from './status.ts';
 
 const WORKERS = 2;
-/** At most so many pods are created and deleted in one pass. */
+/** Maximum pods created or deleted per sync. */
 const BURST = 250;
 
 /** Keeps a pod of each DaemonSet on every node that it selects. */
@@ -70,7 +70,7 @@ class DaemonSetController {
       this.nodes.addHandler({
         onAdd: (node) => wakeAll((set) => placement(set, node).shouldRun),
         onUpdate: (before, node) => {
-          // Nodes report every few seconds; only what decides placement matters here.
+          // Ignore heartbeats: only labels and taints affect placement.
           if (
             deepEqual(before.metadata.labels, node.metadata.labels) &&
             deepEqual(before.spec.taints, node.spec.taints)
@@ -105,7 +105,7 @@ class DaemonSetController {
       recorder.event(set, 'Warning', 'SelectingAll', message);
       return;
     }
-    // While it is being deleted its history may be gone already, and with it what its status is counted from.
+    // The revisions of a terminating DaemonSet may be gone, and its status depends on them.
     if (set.metadata.deletionTimestamp) return;
     const owned = await claimOwnedObjects({ client, objects: this.pods, owner: set, owners: daemonsets, selector });
     const { current, old } = await syncHistory(client, this.revisions, set, owned);
@@ -143,7 +143,7 @@ class DaemonSetController {
     if (wait !== undefined) queue.addAfter(key, wait);
   }
 
-  /** Tells about pods that have ended, and lets a node that fails them again and again wait. */
+  /** Plans placement. Records events for failed pods, and delays their replacement by a per-node backoff. */
   #place(key: string, view: DaemonSetState, queue: WorkQueue): Plan {
     const { recorder } = this.#context;
     const { set } = view;

@@ -4,8 +4,8 @@ const INITIAL_BACKOFF_MS = 1000;
 const MAX_BACKOFF_MS = 15 * 60_000;
 
 /**
- * How soon failed pods are replaced, for each DaemonSet and node: a node that rejects a pod rejects its successor
- * as well, and both would spin. Delays double; a node that was quiet for twice the longest delay starts over.
+ * Exponential backoff for replacing failed pods, per DaemonSet and node. It prevents a hot loop when a node rejects
+ * every pod, and resets after twice the maximum delay.
  */
 export class FailedPodBackoff {
   readonly #clock: Clock;
@@ -15,7 +15,7 @@ export class FailedPodBackoff {
     this.#clock = clock;
   }
 
-  /** Milliseconds to wait; 0 counts as a replacement now. */
+  /** Returns the milliseconds to wait. Returning 0 records a replacement. */
   check(key: string): number {
     const now = this.#clock.now();
     const entry = this.#entries.get(key);
@@ -27,7 +27,7 @@ export class FailedPodBackoff {
     return 0;
   }
 
-  /** Entries are in the order of their times only roughly; looking at the oldest few keeps the map small enough. */
+  /** Entries are only roughly in time order, but checking the first few is enough to bound the map. */
   #forgetOld(now: number): void {
     let looked = 0;
     for (const [key, { at }] of this.#entries) {

@@ -21,7 +21,7 @@ export interface History {
 
 export const hashOf = (revision: ControllerRevision): string => revision.metadata.labels?.[REVISION_LABEL] ?? '';
 
-/** Finds the revision of a DaemonSet's present template among those it has, or makes it, and gives it the highest number. */
+/** Finds or creates the ControllerRevision of the current template, and gives it the highest number. */
 export async function syncHistory(
   client: Client,
   revisions: Informer<ControllerRevision>,
@@ -45,7 +45,7 @@ export async function syncHistory(
   return { current: await client.resource(controllerrevisions).update({ ...first, revision: number }), old };
 }
 
-/** Of several revisions with one template one remains, and pods of the others become its own. */
+/** Deduplicates revisions with the same template, relabeling the pods of the deleted ones. */
 async function merge(
   client: Client,
   kept: ControllerRevision,
@@ -61,7 +61,7 @@ async function merge(
   for (const revision of others) await deleteRevision(client, revision);
 }
 
-/** Deletes old revisions beyond the limit, lowest number first, but none that a pod still has. */
+/** Deletes the oldest revisions beyond the limit, except those that pods still use. */
 export async function cleanUpHistory(
   client: Client,
   set: DaemonSet,

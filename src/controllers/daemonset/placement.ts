@@ -11,7 +11,7 @@ const GENERATION_LABEL = 'pod-template-generation';
 const GENERATION_ANNOTATION = 'deprecated.daemonset.template.generation';
 
 /**
- * What every daemon pod tolerates, because it has to run on nodes that are in trouble.
+ * Added to every daemon pod, so that it also runs on unhealthy nodes.
  * https://kubernetes.io/docs/concepts/workloads/controllers/daemonset/#taints-and-tolerations
  */
 const tolerated: readonly Toleration[] = [
@@ -38,9 +38,9 @@ function daemonTolerations(spec: PodSpec): readonly Toleration[] {
 }
 
 export interface Placement {
-  /** A pod is to be started where there is none. */
+  /** A pod should be created on the node. */
   readonly shouldRun: boolean;
-  /** A pod that is there may stay. */
+  /** An existing pod may keep running. */
   readonly mayStay: boolean;
 }
 
@@ -50,7 +50,6 @@ export interface NodePlacement extends Placement {
 
 const compiled = new WeakMap<PodSpec, { matches: NodeMatcher | undefined; tolerations: readonly Toleration[] }>();
 
-/** Whether a node is one of those the DaemonSet wants. */
 export function placement(set: DaemonSet, node: Node): Placement {
   const { spec } = set.spec.template;
   const nowhere = { shouldRun: false, mayStay: false };
@@ -65,7 +64,7 @@ export function placement(set: DaemonSet, node: Node): Placement {
   return { shouldRun: false, mayStay: !untolerated(taints, tolerations, ['NoExecute']) };
 }
 
-/** A pod for one node. The scheduler binds it, and the affinity leaves it no other choice. */
+/** Pinned to the node by affinity; the scheduler binds it. */
 export function newDaemonPod(set: DaemonSet, node: string, hash: string): Draft<Pod> {
   const pod = podFromTemplate(set.spec.template, set);
   const { spec } = set.spec.template;
@@ -96,7 +95,7 @@ export function newDaemonPod(set: DaemonSet, node: string, hash: string): Draft<
   };
 }
 
-/** The node a daemon pod runs on or is meant for; undefined for a pod that says neither. */
+/** The pod's node, from `nodeName` or its node affinity. */
 export function targetNode(pod: Pod): string | undefined {
   if (pod.spec.nodeName) return pod.spec.nodeName;
   const terms =

@@ -10,20 +10,20 @@ import { type NodePlacement, targetNode } from './placement.ts';
 export interface DaemonSetState {
   readonly set: DaemonSet;
   readonly nodes: readonly NodePlacement[];
-  /** The DaemonSet's pods by the node they are on or meant for. */
+  /** By target node. */
   readonly pods: ReadonlyMap<string, readonly Pod[]>;
   /** Hash of the current template. */
   readonly hash: string;
   readonly now: number;
 }
 
-/** Nodes to start a pod on, and pods to delete. */
+/** Nodes to create a pod on, and pods to delete. */
 export interface Plan {
   readonly create: readonly string[];
   readonly remove: readonly Pod[];
 }
 
-/** Pods that have ended and are being deleted are left out: there is nothing to be done about them. */
+/** Omits terminal pods that are already being deleted. */
 export function podsByNode(pods: readonly Pod[]): Map<string, Pod[]> {
   const byNode = new Map<string, Pod[]>();
   for (const pod of pods) {
@@ -44,7 +44,7 @@ export function byAge(a: Pod, b: Pod): number {
   return Number(!a.spec.nodeName) - Number(!b.spec.nodeName) || byCreation(a, b);
 }
 
-/** How many pods an update may have too many of or be short of. */
+/** maxSurge and maxUnavailable as pod counts. */
 function updateLimits(set: DaemonSet, wanted: number): { surge: number; unavailable: number } {
   const { type, rollingUpdate } = set.spec.updateStrategy;
   if (type !== 'RollingUpdate' || !rollingUpdate) return { surge: 0, unavailable: 0 };

@@ -3,7 +3,7 @@ import { isPodAvailable, isPodReady } from '../../api/pod-status.ts';
 import { REVISION_LABEL } from '../shared/revisions.ts';
 import { byAge, type DaemonSetState } from './plan.ts';
 
-/** `observed`: whether this pass acted upon the DaemonSet's present generation. */
+/** `observed`: whether this sync acted on the current generation. */
 export function calculateStatus(view: DaemonSetState, observed: boolean): DaemonSetStatus {
   const { set, nodes, pods, hash, now } = view;
   let desired = 0;

@@ -1,4 +1,4 @@
-/** What Kubernetes' conformance suite asks of Deployments, each behaviour under its name. */
+/** The Deployment behaviours of Kubernetes' conformance suite, under their conformance titles. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { checkScale, checkStatusEndpoints } from '../../../test/support/controller-conformance.ts';
@@ -17,7 +17,7 @@ beforeEach(async () => {
 afterEach(() => cluster.stop());
 
 const labels = { name: 'sample' };
-/** On a node, so that pods take their time to end. */
+/** Bound to a node, so that deletion is graceful. */
 const template = (image: string) => ({
   metadata: { labels },
   spec: { nodeName: 'n', containers: [{ name: 'c', image }] },
@@ -37,7 +37,7 @@ const useImage = (image: string) =>
 const container = (image: string) => ({ name: 'c', image, resources: {} });
 const imageOf = (object: Pod | ReplicaSet) =>
   ('containers' in object.spec ? object.spec : object.spec.template.spec).containers[0]?.image ?? '';
-/** Until the rollout stands still. */
+/** Runs the rollout to completion. */
 async function complete(): Promise<Deployment> {
   for (let round = 0; round < 20; round++) {
     await cluster.ready();
@@ -108,7 +108,7 @@ test('Deployment deployment should support proportional scaling', async () => {
   const rollingUpdate = { maxSurge: 3, maxUnavailable: 2 };
   await cluster.create(deployments, web(10, { strategy: { type: 'RollingUpdate', rollingUpdate } }));
   await complete();
-  // No pod of this image ever gets ready.
+  // Pods with this image never become ready.
   await useImage('webserver:404');
   const sizes = async () =>
     Object.fromEntries((await cluster.list(replicasets)).map((set) => [imageOf(set), set.spec.replicas]));
@@ -122,7 +122,7 @@ test('Deployment deployment should support rollover', async () => {
   const strategy = { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 0, maxSurge: 1 } } as const;
   await cluster.create(deployments, web(1, { strategy, minReadySeconds: 10, template: template('redis') }));
   await cluster.ready();
-  // Changed before the rollout that is under way has finished.
+  // Changes the template again in mid-rollout.
   await useImage('nonexistent');
   await useImage('agnhost');
   await cluster.ready();

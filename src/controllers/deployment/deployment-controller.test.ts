@@ -35,7 +35,7 @@ const change = (spec: Spec) =>
   cluster.update(deployments, 'web', (d) => ({ ...d, spec: { ...d.spec, ...spec } as Deployment['spec'] }));
 const now = () => cluster.get(deployments, 'web');
 const image = (set: ReplicaSet) => set.spec.template.spec.containers[0]?.image ?? '';
-/** "v1=2": how many replicas each image's ReplicaSet is to have. */
+/** The replicas of each ReplicaSet, by image: "v1=2". */
 const sizes = async () =>
   (await cluster.list(replicasets))
     .map((set) => `${image(set)}=${set.spec.replicas}`)
@@ -43,7 +43,7 @@ const sizes = async () =>
     .join(' ');
 const setOf = async (which: string) => (await cluster.list(replicasets)).find((set) => image(set) === which);
 const condition = async (type: string) => (await now()).status.conditions?.find((c) => c.type === type);
-/** Everything gets ready, round by round, until the rollout stands still. */
+/** Marks pods ready until the rollout makes no more progress. */
 const rollOut = async () => {
   for (let before = ''; ; ) {
     await cluster.ready();
@@ -54,7 +54,7 @@ const rollOut = async () => {
   }
 };
 
-test('the first rollout: a ReplicaSet named by its hash, a revision, conditions, an event', async () => {
+test('the first rollout creates a ReplicaSet named by hash, with a revision, conditions and an event', async () => {
   await cluster.create(deployments, web());
   const [set] = await cluster.list(replicasets);
   const hash = set?.metadata.labels?.['pod-template-hash'] ?? '';
@@ -95,7 +95,7 @@ test('the first rollout: a ReplicaSet named by its hash, a revision, conditions,
   expect(await cluster.events()).toContain(`ScalingReplicaSet: Scaled up replica set web-${hash} from 0 to 3`);
 });
 
-test('a rolling update never goes beyond surge and unavailable, and says each step', async () => {
+test('a rolling update stays within maxSurge and maxUnavailable, and records each step', async () => {
   await cluster.create(
     deployments,
     web({ replicas: 4, strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 1 } } }),
@@ -103,7 +103,7 @@ test('a rolling update never goes beyond surge and unavailable, and says each st
   await rollOut();
   const old = (await setOf('v1'))?.metadata.name;
   await change({ template: template('v2') });
-  // One more than wanted, and one fewer available than wanted: the new one and one in the place of an old one.
+  // The new ReplicaSet gets one pod from maxSurge and one from maxUnavailable.
   expect(await sizes()).toBe('v1=3 v2=2');
   for (let round = 0; round < 10; round++) {
     const all = await cluster.list(pods);
@@ -121,7 +121,7 @@ test('a rolling update never goes beyond surge and unavailable, and says each st
   expect((await now()).status).toMatchObject({ replicas: 4, updatedReplicas: 4, availableReplicas: 4 });
 });
 
-test('going back to an earlier template takes its ReplicaSet and gives it a new revision', async () => {
+test('a rollback reuses the old ReplicaSet with a new revision', async () => {
   await cluster.create(deployments, web());
   await rollOut();
   await change({ template: template('v2') });
@@ -136,7 +136,7 @@ test('going back to an earlier template takes its ReplicaSet and gives it a new 
   expect((await now()).metadata.annotations?.[REVISION]).toBe('3');
 });
 
-test('Recreate starts nothing new while anything old may run', async () => {
+test('Recreate waits until all old pods are gone', async () => {
   await cluster.create(deployments, web({ strategy: { type: 'Recreate', rollingUpdate: undefined } }));
   await rollOut();
   const held = (await cluster.list(pods))[0]?.metadata.name ?? '';
@@ -152,7 +152,7 @@ test('Recreate starts nothing new while anything old may run', async () => {
   expect(await sizes()).toBe('v1=0 v2=3');
 });
 
-test('a rollout that stands still is told after the deadline, and is told to go on when it does', async () => {
+test('reports ProgressDeadlineExceeded, and clears it when the rollout completes', async () => {
   await cluster.create(deployments, web({ progressDeadlineSeconds: 60 }));
   const name = (await setOf('v1'))?.metadata.name;
   await cluster.advance(58_000);
@@ -167,7 +167,7 @@ test('a rollout that stands still is told after the deadline, and is told to go 
   expect(await condition('Progressing')).toMatchObject({ status: 'True', reason: 'NewReplicaSetAvailable' });
 });
 
-test('a pause holds the rollout but not the size', async () => {
+test('a paused Deployment scales but does not roll out', async () => {
   await cluster.create(deployments, web());
   await rollOut();
   await change({ paused: true, template: template('v2') });
@@ -185,7 +185,7 @@ test('a pause holds the rollout but not the size', async () => {
   expect(await sizes()).toBe('v1=0 v2=5');
 });
 
-test('old ReplicaSets beyond the limit go, oldest revision first', async () => {
+test('deletes the oldest ReplicaSets beyond revisionHistoryLimit', async () => {
   await cluster.create(deployments, web({ revisionHistoryLimit: 1 }));
   await rollOut();
   for (const version of ['v2', 'v3', 'v4']) {
@@ -195,7 +195,7 @@ test('old ReplicaSets beyond the limit go, oldest revision first', async () => {
   expect(await sizes()).toBe('v3=0 v4=3');
 });
 
-test('a hash that another template has taken is replaced by another one', async () => {
+test('a hash collision increments collisionCount and changes the name', async () => {
   const first = await cluster.create(deployments, web());
   const name = (await setOf('v1'))?.metadata.name ?? '';
   await cluster.client.resource(deployments).delete(NAMESPACE, 'web', { propagationPolicy: 'Orphan' });
@@ -227,7 +227,7 @@ test('a hash that another template has taken is replaced by another one', async 
   expect((await now()).status.collisionCount).toBe(1);
 });
 
-test('a rollback that is asked for by annotation takes the earlier template, and what was said of it', async () => {
+test('the rollback annotation restores the earlier template and its change-cause', async () => {
   const because = (cause: string) =>
     cluster.update(deployments, 'web', (d) => ({
       ...d,
@@ -262,7 +262,7 @@ test('a rollback that is asked for by annotation takes the earlier template, and
   expect((await now()).metadata.annotations?.[ROLLBACK]).toBeUndefined();
 });
 
-test('a name that leaves no room for the hash is cut', async () => {
+test('truncates a long name to fit the hash', async () => {
   const name = 'w'.repeat(253);
   await cluster.create(deployments, { ...web(), metadata: { name } });
   const [set] = await cluster.list(replicasets);
@@ -270,7 +270,7 @@ test('a name that leaves no room for the hash is cut', async () => {
   expect(set?.metadata.name).toMatch(/^w+-[a-z0-9]+$/);
 });
 
-test('failures of the ReplicaSet are told by the Deployment', async () => {
+test('copies the ReplicaFailure condition from the ReplicaSet', async () => {
   cluster.refusePods = 'exceeded quota';
   await cluster.create(deployments, web());
   expect(await condition('ReplicaFailure')).toMatchObject({
@@ -283,7 +283,7 @@ test('failures of the ReplicaSet are told by the Deployment', async () => {
   expect(await condition('ReplicaFailure')).toBeUndefined();
 });
 
-test('pods on their way out are counted as terminatingReplicas', async () => {
+test('counts terminating pods in terminatingReplicas', async () => {
   const { metadata, spec } = template('v1');
   await cluster.create(deployments, web({ template: { metadata, spec: { ...spec, nodeName: 'n' } } }));
   await change({ replicas: 1 });

@@ -98,7 +98,7 @@ export class DeploymentSync {
     recorder.event(this.#deployment, type, reason, message);
   }
 
-  /** Brings the annotations of the current ReplicaSet up to date, and the Deployment's revision with it. */
+  /** Updates the current ReplicaSet's annotations and the Deployment's revision. */
   async #syncCurrent(current: ReplicaSet): Promise<void> {
     const { old } = this.#sets;
     const { minReadySeconds = 0 } = this.#deployment.spec;
@@ -145,7 +145,7 @@ export class DeploymentSync {
       const taken = await client.resource(replicasets).get(deployment.metadata.namespace ?? '', name);
       const mine = controllerOf(taken)?.uid === deployment.metadata.uid;
       if (!mine || !sameTemplate(taken.spec.template, deployment.spec.template)) {
-        // Another template has this hash: the next pass tries with another one.
+        // Hash collision: the next sync computes another hash.
         const collisionCount = (deployment.status.collisionCount ?? 0) + 1;
         await this.#writeStatus({ ...deployment.status, collisionCount });
         throw error;
@@ -235,7 +235,7 @@ export class DeploymentSync {
     const next = isDue ? withCondition(status, condition, this.#now()) : status;
     if (metadata.annotations?.[REVISION] === revision && next === status) return;
     const annotations = { ...metadata.annotations, [REVISION]: revision };
-    // A status write may change annotations, so that one write does for both, as in Kubernetes.
+    // A status update may change annotations, so one write sets both, as in Kubernetes.
     await this.#update({ ...this.#deployment, metadata: { ...metadata, annotations }, status: next });
   }
 
@@ -253,7 +253,6 @@ export class DeploymentSync {
   }
 }
 
-/** Long names are cut, so that the hash has room. */
 const setName = (deployment: string, hash: string): string =>
   `${deployment.slice(0, MAX_NAME_LENGTH - hash.length - 1)}-${hash}`;
 

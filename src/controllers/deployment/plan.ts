@@ -14,7 +14,7 @@ export interface Phase {
   status(deployment: Deployment, sets: ReplicaSets, now: number): DeploymentStatus;
 }
 
-/** The rollout stands still, and the existing ReplicaSets share `replicas`. */
+/** Paused or scaling: the existing ReplicaSets share `replicas`. */
 const holding: Phase = {
   needsCurrent: false,
   scale: scaleProportionally,

@@ -8,10 +8,10 @@ export const REVISION = 'deployment.kubernetes.io/revision';
 export const REVISION_HISTORY = 'deployment.kubernetes.io/revision-history';
 export const DESIRED_REPLICAS = 'deployment.kubernetes.io/desired-replicas';
 export const MAX_REPLICAS = 'deployment.kubernetes.io/max-replicas';
-/** Asks for a rollback to that revision, or to the one before where it is "0": spec.rollbackTo of extensions/v1beta1. */
+/** Requests a rollback to this revision, or to the previous one for "0" (spec.rollbackTo of extensions/v1beta1). */
 export const ROLLBACK = 'deprecated.deployment.rollback.to';
 
-/** The list of revisions a ReplicaSet once had is cut to so many characters. */
+/** Maximum length of the revision-history annotation. */
 const MAX_HISTORY_LENGTH = 2000;
 
 const own = new Set([
@@ -24,13 +24,13 @@ const own = new Set([
 ]);
 
 export interface ReplicaSets {
-  /** The ReplicaSet with the Deployment's template, where there is one. */
+  /** The ReplicaSet that has the Deployment's template. */
   readonly current: ReplicaSet | undefined;
   /** All others, oldest first. */
   readonly old: readonly ReplicaSet[];
 }
 
-/** Which of its ReplicaSets a Deployment means now. Of several with its template the oldest is taken. */
+/** If several ReplicaSets have the Deployment's template, the oldest is current. */
 export function classifyReplicaSets(deployment: Deployment, sets: readonly ReplicaSet[]): ReplicaSets {
   const sorted = [...sets].sort(byCreation);
   const current = sorted.find((set) => sameTemplate(set.spec.template, deployment.spec.template));
@@ -49,12 +49,12 @@ function withoutHash(template: PodTemplateSpec): PodTemplateSpec {
   return { ...template, metadata: { ...template.metadata, labels: others } };
 }
 
-/** Whether an annotation is about one object, and is not handed on between a Deployment and its ReplicaSets. */
+/** Whether an annotation is excluded from copying between a Deployment and its ReplicaSets. */
 export const isOwnAnnotation = (name: string): boolean => own.has(name);
 
 const parseRevision = (text = ''): bigint => (/^\+?[0-9]{1,19}$/.test(text) ? BigInt(text) : 0n);
 
-/** A ReplicaSet's revision, an int64; 0 where it has none. */
+/** An int64; 0 if absent. */
 export const revisionOf = (set: ReplicaSet): bigint => parseRevision(set.metadata.annotations?.[REVISION]);
 
 export const revisionsNewestFirst = (sets: readonly ReplicaSet[]): bigint[] =>
@@ -63,8 +63,8 @@ export const revisionsNewestFirst = (sets: readonly ReplicaSet[]): bigint[] =>
 export const nextRevision = (old: readonly ReplicaSet[]): bigint => (revisionsNewestFirst(old)[0] ?? 0n) + 1n;
 
 /**
- * The annotations that the current ReplicaSet is to have: the Deployment's own, and the revision, which moves up when
- * a Deployment goes back to an earlier template; the revision it had is remembered in the history.
+ * The current ReplicaSet's desired annotations: the Deployment's, plus the revision. A rollback raises the revision and
+ * appends the previous one to the revision history.
  */
 export function annotationsFor(
   deployment: Deployment,

@@ -11,21 +11,21 @@ import {
 } from './revisions.ts';
 import { allReplicaSets } from './scaling.ts';
 
-/** The revision that a Deployment is asked to go back to; undefined where there is none, or nothing that can be read. */
+/** The rollback target; undefined if the annotation is absent or malformed. */
 export function requestedRevision({ metadata }: Deployment): bigint | undefined {
   const text = metadata.annotations?.[ROLLBACK] ?? '';
   return /^[+-]?\d+$/.test(text) ? BigInt(text) : undefined;
 }
 
 export interface Rollback {
-  /** Without the request, and with the earlier template where there is one to go back to. */
+  /** Without the rollback annotation, and with the earlier template if it was found. */
   readonly deployment: Deployment;
   readonly type: 'Normal' | 'Warning';
   readonly reason: string;
   readonly message: string;
 }
 
-/** What a request for a rollback comes to; whatever that is, the request is done with. */
+/** The result of a rollback request. The annotation is removed even if it fails. */
 export function rollBack(deployment: Deployment, generations: ReplicaSets, revision: bigint): Rollback {
   const sets = allReplicaSets(generations);
   const wanted = revision || lastRevision(sets);
@@ -55,7 +55,7 @@ function withoutRequest(deployment: Deployment): Deployment {
   return { ...deployment, metadata: { ...deployment.metadata, annotations } };
 }
 
-/** With the template goes what was said about it: a change-cause of then is the one of now. */
+/** Also restores the revision's annotations, such as the change-cause. */
 function withTemplateOf(deployment: Deployment, set: ReplicaSet): Deployment {
   const { metadata, spec } = withoutRequest(deployment);
   const kept = Object.entries(metadata.annotations ?? {}).filter(([name]) => isOwnAnnotation(name));

@@ -55,13 +55,13 @@ const bound = fc.oneof(
   fc.nat(100).map((percent) => `${percent}%`),
 );
 
-test('limits: surge rounds up, unavailable rounds down, and never both are nothing', () => {
+test('maxSurge rounds up, maxUnavailable rounds down, and they are never both zero', () => {
   expect(limits(deployment(10, '25%', '25%'))).toEqual({ surge: 3, unavailable: 2 });
   expect(limits(deployment(1, 0, '10%'))).toEqual({ surge: 0, unavailable: 1 });
   expect(maxUnavailable(deployment(2, 0, 5))).toBe(2);
 });
 
-test('whatever gets ready when, a rollout ends, never too large and never with too few available', () => {
+test('a rollout completes within maxSurge and maxUnavailable for any readiness order', () => {
   fc.assert(
     fc.property(
       fc.nat(20),
@@ -101,7 +101,7 @@ test('whatever gets ready when, a rollout ends, never too large and never with t
   );
 });
 
-test('a change of size in a rollout gives each its part, and all of them together what is allowed', () => {
+test('proportional scaling distributes exactly replicas plus maxSurge', () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 50 }), fc.nat(50), fc.nat(50), fc.nat(10), (replicas, a, b, surge) => {
       fc.pre(a > 0 && b > 0);
@@ -115,7 +115,7 @@ test('a change of size in a rollout gives each its part, and all of them togethe
   );
 });
 
-test('a single ReplicaSet takes the whole change; when the new one is complete the old ones go', () => {
+test('a single active ReplicaSet gets all replicas, and a saturated new one scales the old ones to zero', () => {
   const wanted = deployment(5, 1, 1);
   expect(scaleProportionally(wanted, { current: set('new', 3, 3), old: [set('old', 0, 0)] })).toMatchObject([
     { replicas: 5 },

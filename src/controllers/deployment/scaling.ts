@@ -31,7 +31,7 @@ export function limits(deployment: Deployment): { surge: number; unavailable: nu
   const { maxSurge = 0, maxUnavailable = 0 } = deployment.spec.strategy.rollingUpdate ?? {};
   const surge = scaledValue(maxSurge, replicas, true);
   const unavailable = scaledValue(maxUnavailable, replicas, false);
-  // Small percentages of few replicas round to nothing; one pod at a time is the least that makes progress.
+  // Both can round to zero, which would block the rollout.
   return { surge, unavailable: surge === 0 && unavailable === 0 ? 1 : unavailable };
 }
 
@@ -40,7 +40,7 @@ export function maxUnavailable(deployment: Deployment): number {
   return Math.min(limits(deployment).unavailable, replicasOf(deployment));
 }
 
-/** The size that the current ReplicaSet may have now while the old ones are as they are. */
+/** The largest size that maxSurge allows for the current ReplicaSet. */
 export function currentSize(deployment: Deployment, all: readonly ReplicaSet[], size: number): number {
   const wanted = replicasOf(deployment);
   if (!isRolling(deployment)) return wanted;
@@ -48,7 +48,7 @@ export function currentSize(deployment: Deployment, all: readonly ReplicaSet[], 
   return room <= 0 ? size : size + Math.min(room, wanted - size);
 }
 
-/** The next step up of the current ReplicaSet, or down where it is too large. */
+/** The current ReplicaSet's next scaling step, up or down. */
 export function scaleCurrent(deployment: Deployment, generations: ReplicaSets): Scaling | undefined {
   const set = generations.current;
   if (!set || replicasOf(set) === replicasOf(deployment)) return undefined;
@@ -144,7 +144,7 @@ export function isScalingEvent(deployment: Deployment, generations: ReplicaSets)
   });
 }
 
-/** Annotations that let a later change of size know the proportions of today. */
+/** Records the current size, for later proportional scaling. */
 export function sizeAnnotations(deployment: Deployment): Record<string, string> {
   const wanted = replicasOf(deployment);
   return { [DESIRED_REPLICAS]: String(wanted), [MAX_REPLICAS]: String(wanted + limits(deployment).surge) };

@@ -4,7 +4,7 @@ import { formatTime, timeToMs } from '../../schema/time.ts';
 import type { ReplicaSets } from './revisions.ts';
 import { allReplicaSets, maxUnavailable, replicasOf, sumReplicas } from './scaling.ts';
 
-/** What a Deployment without a deadline has in this field. */
+/** The progressDeadlineSeconds that means no deadline. */
 const NO_DEADLINE = 2 ** 31 - 1;
 
 type Status = Readonly<DeploymentStatus>;
@@ -51,7 +51,7 @@ function replaceCondition(status: Status, type: string, condition: DeploymentCon
   return conditions.length > 0 ? { ...counts, conditions } : counts;
 }
 
-/** Nothing where a ReplicaSet that was looked at does not say how many of its pods are being deleted. */
+/** Omits the field if a synced ReplicaSet does not report terminatingReplicas. */
 function terminating(sets: readonly ReplicaSet[]): Pick<Status, 'terminatingReplicas'> {
   let terminatingReplicas = 0;
   for (const { status } of sets) {
@@ -168,12 +168,12 @@ function deadline(deployment: Deployment, condition: DeploymentCondition): numbe
   return timeToMs(condition.lastUpdateTime ?? '') + (deployment.spec.progressDeadlineSeconds ?? 0) * 1000;
 }
 
-/** Milliseconds until the Deployment is to be looked at again because its time may be up; undefined when never. */
+/** Milliseconds until the progress deadline must be checked; undefined if there is none. */
 export function untilDeadline(deployment: Deployment, status: Status, now: number): number | undefined {
   const condition = conditionOf(status, 'Progressing');
   if (!condition || !hasDeadline(deployment)) return undefined;
   if (isComplete(deployment, status) || condition.reason === 'ProgressDeadlineExceeded') return undefined;
-  // Times are kept in whole seconds; a second more is on the safe side.
+  // Add a second, because timestamps are truncated to seconds.
   return Math.max(deadline(deployment, condition) - now, 0) + 1000;
 }
 

@@ -52,7 +52,7 @@ async function user(name: string, device: string, ...tolerations: DeviceTolerati
 }
 const going = async (name: string) => (await cluster.get(pods, name)).metadata.deletionTimestamp !== undefined;
 
-test('pods with a tainted device go and say why, others stay', async () => {
+test('evicts only the pods that use a tainted device without tolerating it', async () => {
   await user('p', 'gpu-0');
   await user('tolerant', 'gpu-0', { key: 'broken', operator: 'Exists' });
   await user('elsewhere', 'gpu-1');
@@ -70,7 +70,7 @@ test('pods with a tainted device go and say why, others stay', async () => {
   expect(await cluster.events()).toEqual(['DeviceTaintManagerEviction: Marking for deletion']);
 });
 
-test('a taint is tolerated for as long as the claim says, counted from when it was added', async () => {
+test('tolerationSeconds counts from when the taint was added, across restarts', async () => {
   await user('p', 'gpu-0', { operator: 'Exists', tolerationSeconds: 60 });
   await setTaints(taint);
   await cluster.advance(30_000);
@@ -81,7 +81,7 @@ test('a taint is tolerated for as long as the claim says, counted from when it w
   expect(await going('p')).toBe(true);
 });
 
-test('a device that is well again in time, or published anew without the taint, keeps its pods', async () => {
+test('cancels the eviction when the taint is removed or a new pool generation lacks it', async () => {
   await user('p', 'gpu-0', { operator: 'Exists', tolerationSeconds: 60 });
   await setTaints(taint);
   await setTaints();

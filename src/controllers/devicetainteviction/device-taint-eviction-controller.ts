@@ -17,8 +17,8 @@ const DISRUPTION = {
 };
 
 /**
- * Deletes pods that use devices whose NoExecute taints their claims do not tolerate, or not for longer. Drivers taint
- * their devices in ResourceSlices; DeviceTaintRules are of an API that v1.36 does not serve unless it is told to.
+ * Evicts pods whose devices have NoExecute taints that their claims do not, or no longer, tolerate. Only taints in
+ * ResourceSlices count; v1.36 does not serve DeviceTaintRules by default.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/#device-taints-and-tolerations
  */
 export function startDeviceTaintEvictionController(context: ControllerContext): ControllerHandle {
@@ -29,7 +29,7 @@ export function startDeviceTaintEvictionController(context: ControllerContext): 
   const claims = informers.informer(resourceclaims).addIndex(POOL, poolsOf);
   const slices = informers.informer(resourceslices).addIndex(POOL, (slice) => [poolKeyOf(slice)]);
   const poolOf = (key: string) => slices.store.byIndex(POOL, key);
-  /** Pods that are to go, now or later. */
+  /** Pods with a pending eviction. */
   const scheduled = new Set<string>();
 
   const observe = (queue: WorkQueue) => {
@@ -40,7 +40,7 @@ export function startDeviceTaintEvictionController(context: ControllerContext): 
       for (const pod of podsWithClaim(allPods, claim)) podChanged(pod);
     };
     const poolChanged = (...versions: readonly ResourceSlice[]) => {
-      // Drivers publish their devices anew all the time, and taints are rare.
+      // Slices are republished often and taints are rare, so skip pools without any.
       for (const key of new Set(versions.map(poolKeyOf))) {
         const tainted = [...versions, ...poolOf(key)].some((slice) => evictingTaints(slice).length > 0);
         if (tainted) claims.store.byIndex(POOL, key).forEach(claimChanged);

@@ -3,7 +3,7 @@ import { tolerates } from '../../api/tolerations.ts';
 import { maxInt64 } from '../../schema/int64.ts';
 import { timeToMs } from '../../schema/time.ts';
 
-/** The slices of a driver's pool that count: those of its newest generation. */
+/** The slices of a pool's latest generation. */
 export function currentSlices(pool: readonly ResourceSlice[]): readonly ResourceSlice[] {
   const newest = pool.map(({ spec }) => spec.pool.generation).reduce(maxInt64, 0);
   return pool.filter(({ spec }) => spec.pool.generation === newest);
@@ -16,8 +16,8 @@ export const evictingTaints = ({ spec }: ResourceSlice): DeviceTaint[] =>
   (spec.devices ?? []).flatMap(({ taints = [] }) => taints.filter(({ effect }) => effect === 'NoExecute'));
 
 /**
- * When the pods of a claim are to go, in milliseconds since the epoch; infinity: they may stay. A taint counts from when
- * it was added, and as much later as the device's request tolerates it.
+ * When to evict a claim's pods: a taint's timeAdded plus the request's tolerationSeconds, in milliseconds since the
+ * epoch. Infinity means never.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/#device-taints-and-tolerations
  */
 export function evictionTime(claim: ResourceClaim, poolOf: (key: string) => readonly ResourceSlice[]): number {
@@ -35,7 +35,7 @@ export function evictionTime(claim: ResourceClaim, poolOf: (key: string) => read
   return earliest;
 }
 
-/** 0 where nothing tolerates the taint; the shortest time of those that do, unless one does for ever. */
+/** 0 without a matching toleration, Infinity if one has no limit, otherwise the shortest. */
 function toleratedMs(taint: DeviceTaint, tolerations: readonly DeviceToleration[]): number {
   const seconds = tolerations
     .filter((toleration) => tolerates(toleration, taint))

@@ -5,19 +5,19 @@ import type { PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../api/p
 import { deepEqual } from '../../schema/equal.ts';
 import { formatTime, timeToMs } from '../../schema/time.ts';
 
-/** An evicted pod that is not being deleted after so long was not evicted after all. */
+/** An eviction is considered failed if the pod is not terminating after this long. */
 const DELETION_TIMEOUT_MS = 2 * 60_000;
 
 export interface Disrupted {
-  /** Names of evicted pods whose deletion does not show yet, with the time of eviction. */
+  /** Eviction times of pods whose deletion has not been observed yet, by name. */
   readonly pods: Readonly<Record<string, string>>;
-  /** Pods that were expected to go and did not. */
+  /** Evicted pods whose deletion timed out. */
   readonly notDeleted: readonly Pod[];
-  /** Milliseconds until one of `pods` has been waited for too long; undefined when there are none. */
+  /** Milliseconds until the first of `pods` times out. */
   readonly recheckAfter: number | undefined;
 }
 
-/** What remains of the evictions that a budget has on record. */
+/** Prunes a budget's `status.disruptedPods`. */
 export function disruptedPods(budget: PodDisruptionBudget, pods: readonly Pod[], now: number): Disrupted {
   const known = budget.status.disruptedPods ?? {};
   const left: Record<string, string> = {};
@@ -42,7 +42,7 @@ export interface ExpectedCounts {
   readonly desiredHealthy: number;
 }
 
-/** `scale` is how many pods the controllers of the budget's pods ask for; unused where `needsScale` is false. */
+/** `scale` is the total replicas of the pods' controllers. It is unused unless `needsScale`. */
 export function expectedCounts({ spec }: PodDisruptionBudget, pods: number, scale: number): ExpectedCounts {
   if (spec.maxUnavailable !== undefined) {
     const desiredHealthy = Math.max(0, scale - scaled(spec.maxUnavailable, scale));
@@ -53,7 +53,6 @@ export function expectedCounts({ spec }: PodDisruptionBudget, pods: number, scal
   return { expectedPods: scale, desiredHealthy: scaled(spec.minAvailable, scale) };
 }
 
-/** Whether one has to know how many pods there should be. */
 export const needsScale = ({ spec }: PodDisruptionBudget): boolean =>
   spec.maxUnavailable !== undefined || typeof spec.minAvailable === 'string';
 
@@ -75,7 +74,7 @@ export function budgetStatus(
   const currentHealthy = pods.filter(
     (pod) => !pod.metadata.deletionTimestamp && !Object.hasOwn(disrupted.pods, pod.metadata.name) && isPodReady(pod),
   ).length;
-  // Without pods nothing may be disrupted: the first ones must be counted before.
+  // Allow no disruptions until the first pods have been counted.
   const disruptionsAllowed = expectedPods <= 0 ? 0 : Math.max(0, currentHealthy - desiredHealthy);
   const observedGeneration = budget.metadata.generation ?? 0;
   const allowed = disruptionsAllowed > 0;
@@ -96,7 +95,7 @@ export function budgetStatus(
   };
 }
 
-/** The status when nothing can be said: nothing may be disrupted, and why. */
+/** Fails safe: allows no disruptions, with the error in the condition. */
 export function failedStatus(budget: PodDisruptionBudget, message: string, now: number): PodDisruptionBudgetStatus {
   return {
     ...budget.status,
@@ -122,7 +121,7 @@ function withCondition(
   return old ? conditions.map((one) => (one === old ? condition : one)) : [...conditions, condition];
 }
 
-/** Absent numbers and maps are zeros and empty on the way back from the server. */
+/** Zero counts and empty maps may be absent on the wire. */
 export function sameStatus(a: PodDisruptionBudgetStatus, b: PodDisruptionBudgetStatus): boolean {
   return deepEqual(full(a), full(b));
 }

@@ -1,4 +1,4 @@
-/** What Kubernetes' conformance suite asks of PodDisruptionBudgets, each behaviour under its name. */
+/** The PodDisruptionBudget behaviours of Kubernetes' conformance suite, under their conformance titles. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { checkStatusEndpoints } from '../../../test/support/controller-conformance.ts';
@@ -21,7 +21,7 @@ const budget = (minAvailable: number, name = 'foo'): Draft<PodDisruptionBudget> 
   metadata: { name, labels },
   spec: { minAvailable, selector: { matchLabels: labels } },
 });
-/** So many ready pods, on a node, so that they take their time to end. */
+/** Creates ready pods, bound to a node so that deletion is graceful. */
 async function run(replicas: number): Promise<void> {
   const spec = { nodeName: 'n', containers: [{ name: 'c', image: 'i' }] };
   await cluster.create(replicasets, {
@@ -65,7 +65,7 @@ test('DisruptionController should block an eviction until the PDB is updated to 
   await cluster.update(poddisruptionbudgets, 'foo', (was) => ({ ...was, spec: { ...was.spec, minAvailable: 2 } }));
   await evict();
   expect((await cluster.get(pods, name)).metadata.deletionTimestamp).toBeDefined();
-  // The budget is used up until its successor is ready.
+  // The budget is used up until the replacement pod is ready.
   expect((await read()).status.disruptionsAllowed).toBe(0);
 });
 

@@ -35,7 +35,7 @@ const budget = (spec: Partial<PodDisruptionBudgetSpec>, name = 'pdb') =>
 const status = async () => (await cluster.get(poddisruptionbudgets, 'pdb')).status;
 const told = async () => (await cluster.events()).filter((event) => !event.startsWith('S'));
 
-test('counts against the scale of the Deployment what may be unavailable', async () => {
+test('computes maxUnavailable from the scale of the Deployment', async () => {
   await deployment(4);
   await budget({ maxUnavailable: '30%' });
   expect(await status()).toMatchObject({
@@ -54,7 +54,7 @@ test('counts against the scale of the Deployment what may be unavailable', async
   });
 });
 
-test('counts the pods there are against a minimum', async () => {
+test('computes an integer minAvailable from the existing pods', async () => {
   for (const name of ['a', 'b', 'c']) await lone(name);
   await cluster.ready('a', 'b');
   await budget({ minAvailable: 1 });
@@ -66,7 +66,7 @@ test('counts the pods there are against a minimum', async () => {
   });
 });
 
-test('an eviction uses the budget up until the pod is gone or has stayed for two minutes', async () => {
+test('an eviction counts against the budget until the pod is gone or two minutes pass', async () => {
   for (const name of ['a', 'b']) await lone(name);
   await cluster.ready();
   await budget({ minAvailable: 1 });
@@ -83,7 +83,7 @@ test('an eviction uses the budget up until the pod is gone or has stayed for two
   expect(await told()).toEqual(["NotDeleted: Pod was expected by PDB test/test to be deleted but it wasn't"]);
 });
 
-test('answers an eviction only as long as the budget lasts', async () => {
+test('rejects an eviction once the budget is used up', async () => {
   await deployment(2);
   await cluster.ready();
   await budget({ maxUnavailable: 1 });
@@ -97,7 +97,7 @@ test('answers an eviction only as long as the budget lasts', async () => {
   );
 });
 
-test('allows nothing, and says why, when a pod has a controller without a scale', async () => {
+test("allows no disruptions and reports SyncFailed if a pod's controller is missing", async () => {
   await cluster.create(pods, {
     metadata: {
       name: 'p',
@@ -120,7 +120,7 @@ test('allows nothing, and says why, when a pod has a controller without a scale'
 test.each([
   ['apps/v1', 'DaemonSet', 'daemonsets.apps does not implement the scale subresource'],
   ['example.com/v1', 'Thing', 'no matches for kind "Thing" in version "example.com/v1"'],
-])('says why the number of pods of a %s %s cannot be known', async (apiVersion, kind, message) => {
+])('reports why the scale of a %s %s is unavailable', async (apiVersion, kind, message) => {
   const ownerReferences = [{ apiVersion, kind, name: 'o', uid: 'u', controller: true }];
   const spec = { nodeName: 'n', containers: [{ name: 'c', image: 'i' }] };
   await cluster.create(pods, { metadata: { name: 'p', labels, ownerReferences }, spec });
@@ -128,7 +128,7 @@ test.each([
   expect((await status()).conditions).toMatchObject([{ status: 'False', reason: 'SyncFailed', message }]);
 });
 
-test('tells about budgets without pods and pods that nobody controls', async () => {
+test('records NoPods and UnmanagedPods events', async () => {
   await budget({ maxUnavailable: 1 });
   await lone('a');
   expect(await told()).toEqual([
@@ -137,7 +137,7 @@ test('tells about budgets without pods and pods that nobody controls', async () 
   ]);
 });
 
-test('takes back the condition of a pod that was to be disrupted and stays', async () => {
+test('resets a stale DisruptionTarget condition after two minutes', async () => {
   await lone('a');
   const condition = { type: 'DisruptionTarget', status: 'True', lastTransitionTime: formatTime(cluster.clock.now()) };
   await cluster.report('a', { phase: 'Running', conditions: [condition] });
@@ -149,7 +149,7 @@ test('takes back the condition of a pod that was to be disrupted and stays', asy
   expect(await found()).toBe('False');
 });
 
-test('leaves the condition of a pod that its kubelet ends', async () => {
+test('keeps a DisruptionTarget condition that the kubelet set', async () => {
   await lone('a');
   const lastTransitionTime = formatTime(cluster.clock.now());
   const condition = { type: 'DisruptionTarget', status: 'True', reason: 'TerminationByKubelet', lastTransitionTime };

@@ -22,7 +22,7 @@ import { ScaleFinder } from './scale.ts';
 import { startStaleDisruptionCleaner } from './stale-conditions.ts';
 
 /**
- * Says how many pods of each PodDisruptionBudget may be evicted now, and takes back what was said of pods that stayed.
+ * Maintains the status of PodDisruptionBudgets, and resets stale DisruptionTarget conditions.
  * https://kubernetes.io/docs/concepts/workloads/pods/disruptions/
  */
 export function startDisruptionController(context: ControllerContext): ControllerHandle {
@@ -69,19 +69,19 @@ export function startDisruptionController(context: ControllerContext): Controlle
       if (wait !== undefined) queue.addAfter(key, wait + 1);
     } catch (error) {
       if (isConflict(error)) throw error;
-      // Better nobody is evicted than too many.
+      // Fail safe: allow no evictions.
       await write(budget, failedStatus(budget, messageOf(error), clock.now()));
     }
   }
 
-  /** Returns after how many milliseconds to look again, if at all. */
+  /** Returns the requeue delay in milliseconds, if any. */
   async function sync(budget: PodDisruptionBudget, covered: readonly Pod[]): Promise<number | undefined> {
     if (covered.length === 0) recorder.event(budget, 'Normal', 'NoPods', 'No matching pods found');
     const now = clock.now();
     const expected = expectedCounts(budget, covered.length, needsScale(budget) ? await scaleOf(budget, covered) : 0);
     const disrupted = disruptedPods(budget, covered, now);
     for (const pod of disrupted.notDeleted) {
-      // Kubernetes says the namespace twice.
+      // Kubernetes' message has the namespace twice.
       const { namespace } = budget.metadata;
       const message = `Pod was expected by PDB ${namespace}/${namespace} to be deleted but it wasn't`;
       recorder.event(pod, 'Warning', 'NotDeleted', message);

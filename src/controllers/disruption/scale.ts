@@ -11,9 +11,9 @@ import { quote } from '../../schema/quote.ts';
 import type { ControllerContext } from '../shared/context.ts';
 
 export interface Scales {
-  /** Of all controllers of the pods together. */
+  /** The sum of the replicas of the pods' controllers. */
   readonly total: number;
-  /** Names of pods that nobody controls. */
+  /** Names of pods without a controller. */
   readonly unmanaged: readonly string[];
 }
 
@@ -22,7 +22,7 @@ interface Found {
   readonly scale: number;
 }
 
-/** Finds out how many pods the controllers of pods ask for. */
+/** Looks up the desired replicas of pods' controllers. */
 export class ScaleFinder {
   readonly #client: ControllerContext['client'];
   readonly #catalog: ResourceCatalog;
@@ -71,14 +71,14 @@ export class ScaleFinder {
     if (plain) return { uid: plain.metadata.uid, scale: plain.spec.replicas ?? 1 };
     const set = resolveControllerRef(replicaSets, namespace, reference);
     if (set) {
-      // A ReplicaSet of a Deployment is only a part of it.
+      // Use the Deployment's scale, since a ReplicaSet has only part of it.
       const owner = resolveControllerRef(deployments, namespace, controllerOf(set)) ?? set;
       return { uid: owner.metadata.uid, scale: owner.spec.replicas ?? 1 };
     }
     return this.#ask(namespace, reference);
   }
 
-  /** Any other controller says it through its scale subresource. Undefined where it is gone. */
+  /** Reads the scale subresource of any other controller. Undefined if the controller is gone. */
   async #ask(namespace: string, { apiVersion, kind, name, uid }: OwnerReference): Promise<Found | undefined> {
     const type = this.#catalog.byKind(parseApiVersion(apiVersion)?.group ?? '', kind);
     if (!type) throw new Error(`no matches for kind ${quote(kind)} in version ${quote(apiVersion)}`);
@@ -87,7 +87,7 @@ export class ScaleFinder {
       return scale.metadata.uid === uid ? { uid, scale: scale.spec?.replicas ?? 0 } : undefined;
     } catch (error) {
       if (!isNotFound(error)) throw error;
-      // It says which object there is not, or that there is no such subresource.
+      // The details name the object if it is missing, but not if the subresource is.
       if (error.status.details?.name === name) return undefined;
       throw new Error(`${groupResourceName(type)} does not implement the scale subresource`);
     }

@@ -9,7 +9,7 @@ import { startReconciler } from '../shared/start.ts';
 const TIMEOUT_MS = 2 * 60_000;
 const TYPE = 'DisruptionTarget';
 
-/** Sets the condition DisruptionTarget to False on pods that were to be deleted two minutes ago and are not. */
+/** Sets DisruptionTarget to False on pods that are still not terminating after two minutes. */
 export function startStaleDisruptionCleaner(context: ControllerContext): ControllerHandle {
   const { client, clock } = context;
   const informer = context.informers.informer(pods);
@@ -42,7 +42,7 @@ export function startStaleDisruptionCleaner(context: ControllerContext): Control
         reason: null,
         message: null,
       };
-      // Somebody may be about to disrupt it again.
+      // The precondition protects a new disruption from being reset.
       const { uid, resourceVersion } = pod.metadata;
       const body = { metadata: { uid, resourceVersion }, status: { conditions: [condition] } };
       try {
@@ -54,10 +54,10 @@ export function startStaleDisruptionCleaner(context: ControllerContext): Control
   });
 }
 
-/** Of a condition that a kubelet sets itself: however long the pod takes to end, it will. */
+/** Never stale: the kubelet terminates the pod, however long that takes. */
 const BY_KUBELET = 'TerminationByKubelet';
 
-/** Milliseconds since the epoch; undefined for pods that nobody was to disrupt, or that do end. */
+/** Milliseconds since the epoch; undefined without an active condition, or if the pod is terminating or terminal. */
 function staleAt(pod: Pod): number | undefined {
   const condition = podCondition(pod, TYPE);
   if (condition?.status !== 'True' || condition.reason === BY_KUBELET || !isPodActive(pod)) return undefined;

@@ -36,7 +36,7 @@ async function pod(name: string, ip: string, ready = true) {
 }
 const web = () => cluster.get(endpoints, 'web');
 
-test('holds the addresses of ready pods, apart from those that are not', async () => {
+test('separates ready and not-ready addresses', async () => {
   const { metadata } = await cluster.create(services, service());
   expect((await web()).metadata.annotations).toEqual({
     'endpoints.kubernetes.io/last-change-trigger-time': metadata.creationTimestamp,
@@ -66,14 +66,14 @@ test('holds the addresses of ready pods, apart from those that are not', async (
   expect((await web()).subsets?.[0]?.addresses).toBeUndefined();
 });
 
-test('a headless Service without ports has addresses alone', async () => {
+test('a headless Service without ports has only addresses', async () => {
   await cluster.create(services, service({ clusterIP: 'None', ports: [], publishNotReadyAddresses: true }));
   await pod('a', '10.244.0.5', false);
   expect((await web()).metadata.labels?.['service.kubernetes.io/headless']).toBe('');
   expect((await web()).subsets).toEqual([{ addresses: [expect.objectContaining({ ip: '10.244.0.5' })] }]);
 });
 
-test('goes with its Service, comes back when somebody deletes it, leaves other Endpoints alone', async () => {
+test('recreates deleted Endpoints, deletes them with their Service, and ignores others', async () => {
   await cluster.create(endpoints, { metadata: { name: 'mine' }, subsets: [] });
   await cluster.create(services, service());
   await cluster.client.resource(endpoints).delete(NAMESPACE, 'web');
@@ -84,7 +84,7 @@ test('goes with its Service, comes back when somebody deletes it, leaves other E
   expect((await cluster.list(endpoints)).map(({ metadata }) => metadata.name)).toEqual(['mine']);
 });
 
-test('holds a thousand addresses at most, and says when it left some out', async () => {
+test('truncates to 1000 addresses and sets the over-capacity annotation', async () => {
   const api = cluster.client.resource(pods);
   const spec = { nodeName: 'n1', containers: [{ name: 'c', image: 'i' }] };
   for (let i = 0; i <= 1000; i++) {

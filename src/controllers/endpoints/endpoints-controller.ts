@@ -30,11 +30,11 @@ const WORKERS = 5;
 const MANAGED_BY = 'endpoints.kubernetes.io/managed-by';
 const CONTROLLER = 'endpoint-controller';
 const HEADLESS = 'service.kubernetes.io/headless';
-/** So long the informer may be behind before somebody asks again. */
+/** Retry delay while the informer lacks this controller's last write. */
 const STALE_CACHE_RETRY_MS = 1000;
 const OVER_CAPACITY = 'endpoints.kubernetes.io/over-capacity';
 
-/** Keeps the Endpoints of Services that have a selector, for clients that do not read EndpointSlices yet. */
+/** Maintains the Endpoints of Services with a selector, for clients that do not read EndpointSlices. */
 export function startEndpointsController(context: ControllerContext): ControllerHandle {
   const controller = new EndpointsController(context);
   return startReconciler(context, {
@@ -72,7 +72,7 @@ class EndpointsController {
       }),
       this.pods.addHandler(this.#membership.observer((key) => queue.add(key))),
       this.endpoints.addHandler({
-        // Their Service may have gone while nobody was looking.
+        // The Service may have been deleted while the controller was down.
         onAdd: (object, initial) => {
           const leftOver = initial && object.metadata.labels?.[MANAGED_BY] === CONTROLLER;
           if (leftOver || this.#writes.isAwaited(keyOf(object), object)) queue.add(keyOf(object));
@@ -87,7 +87,7 @@ class EndpointsController {
 
   async reconcile(key: string, queue: WorkQueue): Promise<void> {
     if (!this.#writes.visible(key, this.endpoints.resourceVersion)) {
-      // A change of what was there before the last write would only be refused.
+      // The cache is stale, so an update would conflict.
       queue.addAfter(key, STALE_CACHE_RETRY_MS);
       return;
     }
@@ -148,7 +148,7 @@ class EndpointsController {
     current: Endpoints | undefined,
     error: unknown,
   ): void {
-    // Somebody, or this controller, was faster than the informer: not a failure that anybody should hear of.
+    // A stale cache is routine and needs no event.
     if (isConflict(error) || isAlreadyExists(error)) return;
     const cause = messageOf(error);
     const recorder = this.#context.recorder.as('endpoint-controller');
@@ -178,7 +178,7 @@ function podPortsOf(selected: readonly Pod[], service: Service): PodPorts[] {
   });
 }
 
-/** An Endpoints object has addresses of one family: that of the Service's address. */
+/** Endpoints have only the Service's primary IP family. */
 function addressOf(pod: Pod, service: Service): EndpointAddress | undefined {
   const { clusterIP = '', ipFamilies = [] } = service.spec;
   const v6 = clusterIP && clusterIP !== 'None' ? isIPv6(clusterIP) : ipFamilies[0] === 'IPv6';

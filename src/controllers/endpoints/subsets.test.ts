@@ -8,21 +8,21 @@ const at = (ip: string, port: number | undefined, ready = true): PodPorts => ({
 });
 const tcp = (port: number) => ({ port, protocol: 'TCP' });
 
-test('ports of the same addresses are together', () => {
+test('groups ports that have the same addresses', () => {
   const all = [at('1.1.1.2', 80), at('1.1.1.1', 80), at('1.1.1.1', 443), at('1.1.1.2', 443)];
   const packed = [{ addresses: [{ ip: '1.1.1.1' }, { ip: '1.1.1.2' }], ports: [tcp(443), tcp(80)] }];
   expect(packSubsets(all)).toEqual(packed);
   expect(packSubsets([...all].reverse())).toEqual(packed);
 });
 
-test('and apart where addresses or their states differ', () => {
+test('separates ports whose addresses or readiness differ', () => {
   expect(packSubsets([at('1.1.1.1', 80), at('1.1.1.1', 443, false), at('1.1.1.2', 80)])).toEqual([
     { notReadyAddresses: [{ ip: '1.1.1.1' }], ports: [tcp(443)] },
     { addresses: [{ ip: '1.1.1.1' }, { ip: '1.1.1.2' }], ports: [tcp(80)] },
   ]);
 });
 
-test('addresses without ports are kept, and not ready trumps ready', () => {
+test('keeps addresses without ports, and prefers not-ready for a duplicate address', () => {
   expect(packSubsets([at('1.1.1.1', undefined)])).toEqual([{ addresses: [{ ip: '1.1.1.1' }] }]);
   expect(packSubsets([at('1.1.1.1', 80), at('1.1.1.1', 80, false), at('1.1.1.1', 80)])).toEqual([
     { notReadyAddresses: [{ ip: '1.1.1.1' }], ports: [tcp(80)] },
@@ -30,7 +30,7 @@ test('addresses without ports are kept, and not ready trumps ready', () => {
   expect(packSubsets([])).toEqual([]);
 });
 
-test('what is too much is left out in proportion, what is not ready first', () => {
+test('truncates subsets proportionally, not-ready addresses first', () => {
   const ips = (n: number) => Array.from({ length: n }, (_, i) => ({ ip: `1.1.1.${i}` }));
   const sizes = (subsets: ReturnType<typeof truncate>) =>
     subsets?.map(({ addresses, notReadyAddresses }) => [addresses?.length, notReadyAddresses?.length]);

@@ -11,8 +11,8 @@ export interface PodPorts {
 }
 
 /**
- * Ports that the same addresses serve in the same state, together: the least number of subsets that says it all. The
- * order depends on nothing but the contents, so that equal endpoints are equal objects.
+ * Packs endpoints into the fewest subsets, grouping ports that have the same addresses and readiness. The order is
+ * canonical, so that equal endpoints give equal objects.
  */
 export function packSubsets(pods: readonly PodPorts[]): EndpointSubset[] {
   const groups = [...Map.groupBy(pods, ({ ports }) => ports)];
@@ -32,7 +32,7 @@ export function packSubsets(pods: readonly PodPorts[]): EndpointSubset[] {
     const addresses = new Map<string, PodPorts>();
     for (const pod of alike[0]?.groups.flatMap((i) => groups[i]?.[1] ?? []) ?? []) {
       const key = addressKey(pod.address);
-      // Not ready trumps ready.
+      // For a duplicate address, not-ready wins.
       if (!addresses.has(key) || !pod.ready) addresses.set(key, pod);
     }
     const sorted = [...addresses].sort(byKey);
@@ -57,12 +57,11 @@ export function packSubsets(pods: readonly PodPorts[]): EndpointSubset[] {
   });
 }
 
-/** An Endpoints object may have so many addresses. */
+/** Maximum addresses in an Endpoints object. */
 const CAPACITY = 1000;
 
 /**
- * Leaves out what is more than `CAPACITY`: first addresses that are not ready, from each subset in proportion.
- * Undefined when nothing is too much.
+ * Drops addresses beyond the capacity, proportionally from each subset and not-ready ones first. Undefined if all fit.
  */
 export function truncate(subsets: readonly EndpointSubset[], capacity = CAPACITY): EndpointSubset[] | undefined {
   const count = (list: keyof Pick<EndpointSubset, 'addresses' | 'notReadyAddresses'>) =>
@@ -86,7 +85,7 @@ export function truncate(subsets: readonly EndpointSubset[], capacity = CAPACITY
   });
 }
 
-/** Pods on their node's network share its address. */
+/** Includes the UID, because hostNetwork pods share their node's address. */
 function addressKey({ ip, targetRef }: EndpointAddress): string {
   return `${ip} ${targetRef?.uid ?? ''}`;
 }

@@ -7,7 +7,7 @@ import { seededRandom } from '../../utils/seeded-random.ts';
 import { startEndpointsController } from '../endpoints/endpoints-controller.ts';
 import { startEndpointSliceController } from './endpointslice-controller.ts';
 
-/** Informers that lag, writes that fail, controllers that are killed: every pod ends up in exactly one slice. */
+/** Every pod must end up in exactly one slice despite lagging informers, failed writes and controller restarts. */
 let cluster: TestCluster;
 beforeEach(async () => {
   cluster = await testCluster(startEndpointSliceController, startEndpointsController);
@@ -24,7 +24,7 @@ beforeEach(async () => {
 afterEach(() => cluster.stop());
 
 let serial = 0;
-/** Without waiting for anybody to take notice. */
+/** Does not wait for the controllers. */
 async function pod(): Promise<void> {
   const name = `p${++serial}`;
   await cluster.client.resource(pods).create(NAMESPACE, {
@@ -64,7 +64,7 @@ async function settled(): Promise<{ slices: number[]; exact: boolean; legacy: bo
   };
 }
 
-/** Sees the slices as every node does, write by write. */
+/** Observes every write to the slices, as a node does. */
 async function watchSlices() {
   const { items, metadata } = await cluster.client.resource(endpointslices).list('');
   const slices = new Map(items.map((slice) => [slice.metadata.name, slice]));
@@ -90,7 +90,7 @@ async function watchSlices() {
   return { seen, deleted, stop: () => watching.stop() };
 }
 
-test('with informers that are late nothing is made twice', async () => {
+test('creates no duplicates while informers lag', async () => {
   cluster.lag = { endpointslices: 3000, endpoints: 2000 };
   for (let round = 0; round < 6; round++) {
     for (let i = 0; i < 20; i++) await pod();
@@ -102,7 +102,7 @@ test('with informers that are late nothing is made twice', async () => {
 });
 
 test.each([1, 2])(
-  'pods that live are in one slice at every moment, and few slices are written (seed %i)',
+  'live pods are always in exactly one slice, with few writes (seed %i)',
   { timeout: 60_000 },
   async (seed) => {
     const random = seededRandom(seed);
@@ -118,7 +118,7 @@ test.each([1, 2])(
       for (const name of await pick(0.03)) await report(name, random() < 0.5);
       if (round % 4 === 3) await cluster.restart();
       await cluster.advance(2000);
-      // Of what happened together only the first pod is written alone.
+      // In a burst, only the first pod gets its own write.
       most += 2 * ((await cluster.list(endpointslices)).length + 1);
     }
     watcher.stop();
@@ -131,7 +131,7 @@ test.each([1, 2])(
   },
 );
 
-test('with writes that fail and controllers that die', { timeout: 30_000 }, async () => {
+test('converges despite failed writes and controller restarts', { timeout: 30_000 }, async () => {
   cluster.lag = { endpointslices: 700, endpoints: 300, pods: 200 };
   cluster.failures = 0.33;
   for (let round = 0; round < 8; round++) {

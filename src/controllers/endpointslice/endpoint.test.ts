@@ -38,14 +38,14 @@ const addresses = (type: 'IPv4' | 'IPv6', of: Service, pods: Pod[], nodeOf: () =
     endpoints.map((endpoint) => endpoint.addresses.join()),
   ]);
 
-test('a pod is in the slices of those families that it has addresses of', () => {
+test('a pod is an endpoint in each IP family in which it has an address', () => {
   const pods = [pod('a', ['10.0.0.1', 'fd00::1']), pod('b', ['10.0.0.2']), pod('c', ['fd00::3'])];
   const of = service({ ports: [{ protocol: 'TCP', port: 80, targetPort: 80 }] });
   expect(addresses('IPv4', of, pods)).toEqual([[[80], ['10.0.0.1', '10.0.0.2']]]);
   expect(addresses('IPv6', of, pods)).toEqual([[[80], ['fd00::1', 'fd00::3']]]);
 });
 
-test('a named port is what its container, or a sidecar, calls so; protocols must agree', () => {
+test('resolves a named port in containers and sidecars, by name and protocol', () => {
   const pods = [
     pod('a', ['10.0.0.1'], { containers: [web(8080)] }),
     pod('b', ['10.0.0.2'], { initContainers: [{ ...web(9090), restartPolicy: 'Always' as const }] }),
@@ -60,7 +60,7 @@ test('a named port is what its container, or a sidecar, calls so; protocols must
   ]);
 });
 
-test('pods that have ended, have no address yet, or whose node nobody knows, are no endpoints', () => {
+test('skips pods that are terminal, have no IP, or are on an unknown node', () => {
   const pods = [pod('a', ['10.0.0.1'], {}, 'Succeeded'), pod('b', []), pod('c', ['10.0.0.3'])];
   const of = service({ ports: [] });
   expect(addresses('IPv4', of, pods)).toEqual([[[], ['10.0.0.3']]]);

@@ -17,14 +17,13 @@ interface GrowingGroup extends EndpointGroup {
   readonly endpoints: Endpoint[];
 }
 
-/** Whether the pod has, or has not lost yet, an address behind which something may answer. */
 export function isEndpoint(pod: Pod): boolean {
   return !isPodTerminal(pod) && (pod.status.podIPs?.length ?? 0) > 0;
 }
 
 /**
- * The pods as endpoints of a Service, in one address family, by their ports. `nodeOf` finds a pod's node; a pod whose
- * node nobody knows is no endpoint, unless the Service wants addresses whatever their state.
+ * A Service's endpoints in one address family, grouped by ports. A pod whose node is unknown is skipped, unless the
+ * Service has publishNotReadyAddresses.
  */
 export function endpointGroups(
   service: Service,

@@ -94,7 +94,7 @@ test('a Service without pods has one empty slice, which its first pod fills', as
   });
 });
 
-test('shows pods that are not ready, and those that go, as such', async () => {
+test('sets the conditions of not-ready and terminating pods', async () => {
   await cluster.create(services, service());
   await pod('a', '10.244.0.5', { ready: false });
   expect((await only()).endpoints?.[0]?.conditions).toEqual({ ready: false, serving: false, terminating: false });
@@ -116,7 +116,7 @@ test('pods that resolve a port to different numbers are in different slices', as
   expect(ports.sort()).toEqual([8080, 9090]);
 });
 
-test('a headless Service is marked, and tells the names of its pods', async () => {
+test('labels the slice of a headless Service and sets pod hostnames', async () => {
   await cluster.create(services, service({ clusterIP: 'None', ports: [] }));
   await pod('a', '10.244.0.5', { spec: { hostname: 'a', subdomain: 'web' } });
   await pod('b', '10.244.0.6', { spec: { hostname: 'b', subdomain: 'other' } });
@@ -133,7 +133,7 @@ test('waits for the node of a pod', async () => {
   expect((await only()).endpoints?.[0]?.zone).toBe('z2');
 });
 
-test('follows labels of pods and of the Service, and puts right what others change', async () => {
+test('follows pod and Service labels, and reverts changes by others', async () => {
   await cluster.create(services, service());
   await pod('a', '10.244.0.5');
   await cluster.update(services, 'web', (was) => ({ ...was, metadata: { ...was.metadata, labels: { team: 'b' } } }));
@@ -167,7 +167,7 @@ test.each([
   ['PreferClose', { forZones: [{ name: 'z1' }] }],
   ['PreferSameZone', { forZones: [{ name: 'z1' }] }],
   ['PreferSameNode', { forZones: [{ name: 'z1' }], forNodes: [{ name: 'n1' }] }],
-])('%s: hints for what is ready, gone with the preference', async (trafficDistribution, hints) => {
+])('%s sets hints on ready endpoints, and removing it clears them', async (trafficDistribution, hints) => {
   await cluster.create(services, service({ trafficDistribution }));
   await pod('a', '10.244.0.5');
   await pod('b', '10.244.0.6', { ready: false });
@@ -176,7 +176,7 @@ test.each([
   expect((await only()).endpoints?.map((endpoint) => endpoint.hints)).toEqual([undefined, undefined]);
 });
 
-test('the annotation topology-mode has zones get endpoints by their size, and tells of it', async () => {
+test('the topology-mode annotation assigns endpoints by zone size and records events', async () => {
   for (const [name, zone] of [
     ['big', 'z1'],
     ['other', 'z2'],
@@ -207,7 +207,7 @@ test('the annotation topology-mode has zones get endpoints by their size, and te
   expect(events).toContain('TopologyAwareHintsDisabled: Topology Aware Hints has been disabled, addressType: IPv4');
 });
 
-test('a pod that is made anew with its name and address keeps its place', async () => {
+test('a pod recreated with the same name and address replaces its endpoint', async () => {
   await cluster.create(services, service());
   await pod('a', '10.244.0.5');
   await pod('b', '10.244.0.6');
@@ -218,7 +218,7 @@ test('a pod that is made anew with its name and address keeps its place', async 
   expect((await only()).endpoints).toContainEqual(last);
 });
 
-test('slices of others are left alone', async () => {
+test('ignores slices of other managers', async () => {
   const labels = { 'kubernetes.io/service-name': 'web', 'endpointslice.kubernetes.io/managed-by': 'somebody.example' };
   const own = await cluster.create(endpointslices, {
     metadata: { name: 'mine', labels },
@@ -233,7 +233,7 @@ test('slices of others are left alone', async () => {
   expect(await slices()).toHaveLength(2);
 });
 
-test('tells of writes that fail, and of pods whose nodes nobody knows', async () => {
+test('records events for failed writes and for pods on unknown nodes', async () => {
   await cluster.create(services, service());
   await pod('a', '10.244.0.5', { spec: { nodeName: 'lost' } });
   expect(await cluster.events()).toContain(
@@ -252,7 +252,7 @@ test('tells of writes that fail, and of pods whose nodes nobody knows', async ()
   expect((await only()).endpoints).toHaveLength(1);
 });
 
-test('an empty Service is looked at again without a failure, and without a write', async () => {
+test('resyncing an empty Service succeeds without a write', async () => {
   const registry = new Registry();
   await cluster.stop();
   cluster = await testCluster((context) => startEndpointSliceController({ ...context, metrics: registry }));

@@ -20,9 +20,9 @@ import { TriggerTimes, withTriggerTime } from './trigger-time.ts';
 
 const WORKERS = 5;
 const BY_SERVICE = 'endpointslice-controller.service';
-/** Somebody else's changes of slices are put right together. */
+/** Delay that batches the repair of slices changed by others. */
 const FOREIGN_CHANGE_MS = 1000;
-/** Not a Service's key, which has a namespace: the zones may have other sizes now. */
+/** The queue key for a change of zone sizes. It cannot clash with a Service's key, which has a namespace. */
 const ZONES = 'zones';
 
 /** Keeps the EndpointSlices of every Service that has a selector. */
@@ -126,7 +126,7 @@ class EndpointSliceController {
     const { namespace, name } = splitKey(key);
     const service = this.services.store.get(namespace, name);
     if (!service) {
-      // Its slices have it as their owner and go with it.
+      // The garbage collector deletes its slices.
       this.#triggers.forget(key);
       this.#writer.own.forget(key);
       this.#topology.forget(key);
@@ -135,7 +135,7 @@ class EndpointSliceController {
     }
     if (service.spec.type === 'ExternalName' || service.spec.selector === undefined) return;
     if (!this.#writer.own.visible(key, this.slices.resourceVersion)) {
-      // Deciding on what was there before the last write would make it again. Its event comes back here.
+      // A stale cache would repeat the last write. That write's event requeues the Service.
       queue.addAfter(key, FOREIGN_CHANGE_MS);
       this.#metrics?.synced('stale');
       return;
@@ -165,7 +165,7 @@ class EndpointSliceController {
       return this.#hinted(key, service, addressType, planSlices(service, addressType, ofType, groups));
     });
     this.#metrics?.planned(key, plans);
-    // Who makes slices for a Service that is going makes work for the garbage collector.
+    // New slices of a terminating Service would only be garbage collected.
     const stays = service.metadata.deletionTimestamp === undefined;
     const changes = {
       create: stays ? plans.flatMap(({ create }) => create.map((slice) => withTriggerTime(slice, triggerTime))) : [],
@@ -182,7 +182,7 @@ class EndpointSliceController {
     return this.nodes.store.get('', pod.spec.nodeName ?? '');
   }
 
-  /** They are left out until the node is there, which has the Service looked at again, or the pod is collected. */
+  /** Such pods are skipped until their node appears, which requeues the Service, or they are garbage collected. */
   #recordUnknownNodes(service: Service, selected: readonly Pod[]): void {
     if (service.spec.publishNotReadyAddresses) return;
     const of = keyOf(service);

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import type { EndpointSlice } from '../../api/discovery/v1.gen.ts';
 import { withHints } from './hints.ts';
 
-test('a slice without endpoints, as it is stored, has no hints to be put right', () => {
-  // The API server shows the field whatever is in it.
+test('a stored slice with null endpoints needs no hint update', () => {
+  // The API server returns null for an empty list here.
   const slice = { addressType: 'IPv4', metadata: { name: 'web' }, endpoints: null } as unknown as EndpointSlice;
   const plan = withHints({ create: [], update: [], remove: [], unchanged: [slice], added: 0, removed: 0 }, () => ({
     forZones: [],

@@ -3,11 +3,11 @@ import type { Endpoint, EndpointHints } from '../../api/discovery/v1.gen.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import type { SlicePlan } from './plan.ts';
 
-/** From where an endpoint should get its traffic; undefined: from anywhere. */
+/** Returns an endpoint's hints; undefined means traffic from anywhere. */
 export type HintOf = (endpoint: Endpoint) => EndpointHints | undefined;
 
 /**
- * What a Service's trafficDistribution asks for (KEP-4444, KEP-3015).
+ * Hints for a Service's trafficDistribution (KEP-4444, KEP-3015).
  * https://kubernetes.io/docs/concepts/services-networking/service/#traffic-distribution
  */
 export function distributionHints(distribution: Service['spec']['trafficDistribution']): HintOf {
@@ -21,7 +21,7 @@ export function distributionHints(distribution: Service['spec']['trafficDistribu
   };
 }
 
-/** The plan with hints at its endpoints; slices that nothing else changes are written where theirs are others. */
+/** Adds hints to a plan. Unchanged slices whose hints differ become updates. */
 export function withHints(plan: SlicePlan, hintOf: HintOf): SlicePlan {
   const hinted = <T extends { readonly endpoints?: readonly Endpoint[] }>(slice: T): T => ({
     ...slice,

@@ -6,10 +6,9 @@ import { keyOf } from '../../client/store.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { podsSelected } from '../shared/pods-by-label.ts';
 
-/** Which Services select a pod, without looking at every Service of the namespace. */
+/** An index from a pod to the Services that select it. */
 export class ServiceMembership {
   readonly #services: Informer<Service>;
-  /** The Services that select a pod. */
   readonly selecting: (pod: Pod) => Service[];
 
   constructor(services: Informer<Service>) {
@@ -17,7 +16,6 @@ export class ServiceMembership {
     this.selecting = indexBySelector(services, ({ spec }) => spec.selector);
   }
 
-  /** Their keys. */
   servicesOf(pod: Pod): string[] {
     return this.selecting(pod).map(keyOf);
   }

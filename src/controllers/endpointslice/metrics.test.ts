@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { Registry } from '../../utils/metrics.ts';
 import { SliceMetrics } from './metrics.ts';
 
-test('what there is, by the names of kube-controller-manager; a Service that goes is subtracted', () => {
+test("exports kube-controller-manager's metrics, and subtracts deleted Services", () => {
   const registry = new Registry();
   const metrics = new SliceMetrics(registry, 'endpoint_slice_controller');
   const value = (name: string) => {

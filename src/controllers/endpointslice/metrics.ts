@@ -8,19 +8,19 @@ import {
 } from '../../utils/metrics.ts';
 import { MAX_ENDPOINTS, type SlicePlan } from './plan.ts';
 
-/** kube-controller-manager's. */
+/** kube-controller-manager's buckets. */
 const bounds = exponential(2, 2, 15);
 
 interface ServiceCounts {
   readonly endpoints: number;
   readonly slices: number;
-  /** With which the endpoints could do. */
+  /** The minimum number of slices for the endpoints. */
   readonly needed: number;
 }
 
 const nothing: ServiceCounts = { endpoints: 0, slices: 0, needed: 0 };
 
-/** What becomes of EndpointSlices, under kube-controller-manager's names. */
+/** EndpointSlice metrics, under kube-controller-manager's names. */
 export class SliceMetrics {
   readonly #changes: Values;
   readonly #added: Histogram;
@@ -32,10 +32,10 @@ export class SliceMetrics {
   readonly #syncs: Values;
   readonly #changed: Histogram;
   readonly #services: Values;
-  /** What Services ask for, by key. */
+  /** trafficDistribution by Service key. */
   readonly #distributions = new Map<string, string>();
 
-  /** `subsystem` is what all names begin with. */
+  /** `subsystem` is the prefix of the metric names. */
   constructor(registry: Registry, subsystem: string) {
     this.#changes = registry.counter(`${subsystem}_changes`, '[ALPHA] Number of EndpointSlice changes.');
     this.#added = registry.histogram(
@@ -70,7 +70,7 @@ export class SliceMetrics {
     this.#syncs.add(labelText({ result }));
   }
 
-  /** A look at a Service ended; `topology`: its hints follow the size of zones. */
+  /** Records a Service sync. `topology`: whether it uses topology aware hints. */
   changed(key: string, slices: number, topology: boolean, distribution = ''): void {
     const labels = { topology: topology ? 'Auto' : 'Disabled', traffic_distribution: distribution };
     this.#changed.observe(labelText(labels), slices);
@@ -89,7 +89,7 @@ export class SliceMetrics {
     this.#changes.add(labelText({ operation }));
   }
 
-  /** `plans` are all there are for the slices of a Service or Endpoints. */
+  /** `plans` must cover all slices of the Service or Endpoints. */
   planned(key: string, plans: readonly SlicePlan[]): void {
     const kept = { ...nothing };
     for (const { create, update, unchanged, added, removed } of plans) {

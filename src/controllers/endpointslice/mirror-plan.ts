@@ -10,22 +10,21 @@ import { TRIGGER_TIME } from './trigger-time.ts';
 
 export const MIRROR = 'endpointslicemirroring-controller.k8s.io';
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
-/** Addresses of one subset that are mirrored. */
+/** Maximum mirrored addresses per subset. */
 export const MAX_MIRRORED_ENDPOINTS = 1000;
 /** Each slice repeats the labels and annotations of the Endpoints, so their number is limited. */
 export const MAX_MIRRORED_SLICES = 100;
-/** Of an object. */
 const MAX_NAME_LENGTH = 253;
 
 export interface MirrorPlan extends SlicePlan {
-  /** Addresses that are not mirrored: those that are none, and all that are too many. */
+  /** Addresses that are not mirrored: invalid ones, and those beyond the limit. */
   readonly invalid: number;
   readonly skipped: number;
   /** Addresses that would need more slices than the limit. */
   readonly overflow: number;
 }
 
-/** What to write so that there is a slice for each set of ports and each family of addresses of the Endpoints. */
+/** Plans one slice per set of ports and address family of the Endpoints. */
 export function planMirror(object: Endpoints, existing: readonly EndpointSlice[]): MirrorPlan {
   const { wanted, invalid, skipped, overflow } = slicesOf(object);
   const create: NewSlice[] = [];
@@ -42,7 +41,7 @@ export function planMirror(object: Endpoints, existing: readonly EndpointSlice[]
     else if (sameContents(known, slice)) unchanged.push(known);
     else update.push(changed(known, slice));
   }
-  // One write in place of two: a slice that is not needed becomes one that is. Its family cannot change.
+  // Reuse an obsolete slice to save a write. Its addressType is immutable.
   const made = create.filter((slice) => {
     const spare = take((one) => one.addressType === slice.addressType);
     if (spare) update.push(changed(spare, slice));

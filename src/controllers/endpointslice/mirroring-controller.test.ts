@@ -22,7 +22,7 @@ const keep = (ips: string[], labels: Record<string, string> = {}) =>
   });
 const slices = () => cluster.list(endpointslices);
 
-test('Endpoints that people keep are mirrored, changed and taken away', async () => {
+test('mirrors the creation, update and deletion of custom Endpoints', async () => {
   await serve();
   const kept = await keep(['192.0.2.1', '2001:db8::1']);
   const [v4, v6, ...others] = [...(await slices())].sort((a, b) => (a.addressType < b.addressType ? -1 : 1));
@@ -59,14 +59,14 @@ test('Endpoints that people keep are mirrored, changed and taken away', async ()
 
 test.each<[string, Record<string, string> | undefined, Record<string, string>]>([
   ['of a Service with a selector', { app: 'db' }, {}],
-  ['that say so', undefined, { 'endpointslice.kubernetes.io/skip-mirror': 'true' }],
+  ['with the skip-mirror label', undefined, { 'endpointslice.kubernetes.io/skip-mirror': 'true' }],
 ])('Endpoints %s are not mirrored', async (_, selector, labels) => {
   await serve(selector);
   await keep(['192.0.2.1'], labels);
   expect(await slices()).toEqual([]);
 });
 
-test('other ports take the place of those there were, in the same slice', async () => {
+test('a port change reuses the slice', async () => {
   await serve();
   await keep(['192.0.2.1']);
   const [before] = await slices();
@@ -88,7 +88,7 @@ test('no more than a thousand addresses of a subset are mirrored', async () => {
   );
 });
 
-test('what others change is put right; with informers that are late nothing is made twice', async () => {
+test('reverts changes by others, and creates no duplicates while informers lag', async () => {
   await serve();
   cluster.lag = { endpointslices: 2000 };
   await keep(['192.0.2.1']);

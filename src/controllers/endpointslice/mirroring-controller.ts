@@ -15,11 +15,11 @@ const WORKERS = 5;
 const BY_ENDPOINTS = 'endpointslice-mirroring.endpoints';
 const SKIP = 'endpointslice.kubernetes.io/skip-mirror';
 const LEADER = 'control-plane.alpha.kubernetes.io/leader';
-/** So long the informer may be behind before somebody asks again. */
+/** Retry delay while the informer lacks this controller's last write. */
 const STALE_CACHE_RETRY_MS = 1000;
 
 /**
- * Mirrors Endpoints that people keep themselves, for a Service without a selector, as EndpointSlices.
+ * Mirrors the Endpoints of Services without a selector to EndpointSlices.
  * https://kubernetes.io/docs/concepts/services-networking/endpoint-slices/#endpointslice-mirroring
  */
 export function startEndpointSliceMirroringController(context: ControllerContext): ControllerHandle {
@@ -116,7 +116,7 @@ class MirroringController {
     const plan = planMirror(object, existing);
     this.#metrics?.planned(key, [plan]);
     this.#recordEvent(object, plan);
-    // What is made for Endpoints that are going is garbage at once.
+    // New slices of terminating Endpoints would only be garbage collected.
     await this.#writer.write(key, object.metadata.deletionTimestamp ? { ...plan, create: [] } : plan);
   }
 

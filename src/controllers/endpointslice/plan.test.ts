@@ -57,12 +57,12 @@ test('writes nothing when nothing changed, in whatever order endpoints come', ()
   expect(plan([slice('a', many(0, 3))], many(0, 3).reverse())).toBe('');
 });
 
-test('new endpoints go into a slice that changes anyway before one that does not', () => {
+test('adds new endpoints to a slice that changes anyway', () => {
   const existing = [slice('a', many(0, 90)), slice('b', many(100, 105))];
   expect(plan(existing, [...many(0, 90), ...many(101, 105), ...many(200, 203)])).toBe('update b 7');
 });
 
-test('otherwise into the fullest slice that has room for all of them', () => {
+test('with no changed slice, adds new endpoints to the fullest slice that fits them all', () => {
   const existing = [slice('a', many(0, 98)), slice('b', many(100, 190)), slice('c', many(200, 210))];
   const kept = existing.flatMap(({ endpoints = [] }) => endpoints);
   expect(plan(existing, [...kept, ...many(300, 305)])).toBe('update b 95');
@@ -83,13 +83,13 @@ test('reuses a slice for other ports rather than remove it and make another', ()
   expect(update.map((changed) => [changed.metadata.name, changed.ports?.[0]?.port])).toEqual([['a', 81]]);
 });
 
-test('does not touch a slice of an earlier Service of the same name but to remove it', () => {
+test('deletes instead of reusing a slice of an earlier Service with the same name', () => {
   const old = { ...slice('a', many(0, 2)), metadata: { ...slice('a', []).metadata, ownerReferences: [] } };
   expect(plan([old], many(0, 2))).toBe('create 2; remove a');
 });
 
 test.each(Array.from({ length: 8 }, (_, seed) => seed))(
-  'whatever comes and goes, each endpoint is in one slice, and no more slices are written than must be (seed %i)',
+  'under random churn each endpoint is in one slice, with minimal writes (seed %i)',
   (seed) => {
     const random = seededRandom(seed);
     const below = (limit: number) => Math.floor(random() * limit);
@@ -109,7 +109,7 @@ test.each(Array.from({ length: 8 }, (_, seed) => seed))(
         wanted.set(`p${serial}`, endpoint(`p${serial++}`));
       }
 
-      // Slices that hold what changed must be written; the rest is new ones and at most one with room.
+      // Expected writes: slices with changed endpoints, new slices, and at most one more with room.
       const stale = slices.filter((slice) =>
         (slice.endpoints ?? []).some((one) => {
           const now = wanted.get(one.targetRef?.name ?? '');

@@ -29,17 +29,17 @@ export interface SlicePlan {
   readonly update: readonly EndpointSlice[];
   readonly remove: readonly EndpointSlice[];
   readonly unchanged: readonly EndpointSlice[];
-  /** Endpoints that were in no slice, and those whose slices lose them. */
+  /** Numbers of added and removed endpoints. */
   readonly added: number;
   readonly removed: number;
 }
 
 /**
- * What to write so that the slices of one address type hold the groups' endpoints. As every node watches every slice,
- * it changes as few as it can rather than pack them well: endpoints stay where they are, new ones go first into
- * slices that change anyway, then all into one that has room for them, then into new slices.
+ * Plans the writes for the slices of one address type. Every node watches every slice, so it minimizes writes rather
+ * than slices: existing endpoints stay put, and new ones go into slices that change anyway, then into one that fits
+ * them all, then into new slices.
  *
- * Endpoints that are planned have no hints yet, those of unchanged slices have the ones they had.
+ * Planned endpoints have no hints yet. Unchanged slices keep theirs.
  */
 export function planSlices(
   service: Service,
@@ -122,7 +122,7 @@ class Planner implements SlicePlan {
     return { slice, endpoints: isDirty ? endpoints : before, isDirty };
   }
 
-  /** A Service without endpoints has one slice that says so. */
+  /** A Service without endpoints keeps one placeholder slice. */
   keepOne(): void {
     const placeholder = this.#newSlice([], []);
     const [only, ...others] = this.remove;
@@ -137,7 +137,7 @@ class Planner implements SlicePlan {
     else this.create.push(placeholder);
   }
 
-  /** One write in place of two: a slice to be removed becomes one to be created. */
+  /** Merges a delete and a create into one update. */
   reuse(): void {
     const gone: EndpointSlice[] = [];
     for (const slice of this.remove) {
@@ -185,7 +185,7 @@ function cheapestBin(bins: readonly Bin[], count: number): Bin | undefined {
     .sort((a, b) => Number(b.isDirty) - Number(a.isDirty) || b.endpoints.length - a.endpoints.length)[0];
 }
 
-/** The Service's labels, and those that say whose slice it is. */
+/** The Service's labels, plus the service-name, managed-by and headless labels. */
 export function sliceLabels(service: Service): Record<string, string> {
   const labels: Record<string, string> = { ...service.metadata.labels };
   delete labels[HEADLESS];
@@ -201,7 +201,7 @@ function ownedBy(slice: EndpointSlice, service: Service): boolean {
   );
 }
 
-/** By what an endpoint is known: a pod made anew with its name and address takes the place of the old one. */
+/** Excludes the UID, so that a pod recreated with the same name and address replaces the old endpoint. */
 function endpointKey({ addresses, hostname, targetRef }: Endpoint): string {
   return JSON.stringify([[...addresses].sort(), hostname ?? '', targetRef?.namespace, targetRef?.name]);
 }

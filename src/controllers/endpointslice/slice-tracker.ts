@@ -1,19 +1,19 @@
 import type { KubeObject } from '../../api/resource.ts';
 
 interface ServiceWrites {
-  /** Of the last write. */
+  /** resourceVersion of the last write. */
   version: bigint;
-  /** Of all writes since the informer last showed the last one. */
+  /** resourceVersions of the writes since the informer last caught up. */
   readonly versions: Set<string>;
   /** UIDs. */
   readonly deleted: Set<string>;
-  /** Somebody wants to know when the last write shows. */
+  /** A sync is waiting for the last write. */
   awaited: boolean;
 }
 
 /**
- * What a controller wrote for each Service and its informer has not shown yet: who decides on what was there before
- * writes it again. Keys are of Services.
+ * Tracks, per Service key, the controller's writes that its informer has not seen yet. A sync from such a stale cache
+ * would repeat them.
  */
 export class SliceTracker {
   readonly #services = new Map<string, ServiceWrites>();
@@ -48,7 +48,7 @@ export class SliceTracker {
     return this.#services.get(key)?.versions.has(object.metadata.resourceVersion) ?? false;
   }
 
-  /** Whether this is the last write, and `visible` has said no meanwhile. */
+  /** Whether this is the last write, and `visible` has returned false for it. */
   isAwaited(key: string, object: KubeObject): boolean {
     const own = this.#services.get(key);
     if (!own?.awaited || own.version > BigInt(object.metadata.resourceVersion)) return false;

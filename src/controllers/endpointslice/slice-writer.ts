@@ -11,14 +11,14 @@ import { SliceTracker } from './slice-tracker.ts';
 export type SliceChanges = Pick<SlicePlan, 'create' | 'update' | 'remove'>;
 type Operation = 'create' | 'update' | 'delete';
 
-/** Writes plans and remembers what it wrote, by the key of the Service or Endpoints whose slices they are. */
+/** Executes plans and tracks the writes by Service or Endpoints key. */
 export class SliceWriter {
   readonly own = new SliceTracker();
   readonly #client: Client;
   readonly #metrics: SliceMetrics | undefined;
   readonly #failed: (key: string, what: string, why: string) => void;
 
-  /** `failed` hears of writes that were refused: "failed to create EndpointSlice", and why. */
+  /** `failed` receives each failed write ("failed to create EndpointSlice") and its cause. */
   constructor(
     client: Client,
     metrics: SliceMetrics | undefined,
@@ -30,8 +30,8 @@ export class SliceWriter {
   }
 
   /**
-   * An endpoint that moves is in its new slice before it leaves the old one, and what could not be created has no slice
-   * deleted. Throws the first error when all has been tried.
+   * A moving endpoint is added to its new slice before it leaves the old one, and no slice is deleted after a failed
+   * create. Throws the first error after trying the remaining writes.
    */
   async write(key: string, { create, update, remove }: SliceChanges): Promise<void> {
     const resource = this.#client.resource(endpointslices);
@@ -44,7 +44,7 @@ export class SliceWriter {
         this.#metrics?.wrote(operation);
       } catch (error) {
         errors.push(error);
-        // Somebody was faster, and the informer will show it: not a failure that anybody should hear of.
+        // Conflicts are routine and need no event. The informer will deliver the newer version.
         if (isConflict(error)) return;
         const what = `failed to ${operation} ${name}${name && ' '}EndpointSlice`;
         this.#failed(key, what, messageOf(error));

@@ -15,7 +15,7 @@ const node = (name: string, zone: string, cpu: string, ready = true) =>
   ({
     metadata: metadata(name, { 'topology.kubernetes.io/zone': zone }),
     status: { allocatable: { cpu }, conditions: [{ type: 'Ready', status: ready ? 'True' : 'False' }] },
-  }) as unknown as Node; // what a heartbeat adds to a status does not matter here
+  }) as unknown as Node; // the other status fields are not read
 /** "aab" is three ready endpoints: two in zone a and one in b; capitals are not ready. */
 const slice = (name: string, zones: string): EndpointSlice => ({
   apiVersion: 'discovery.k8s.io/v1',
@@ -41,7 +41,7 @@ const shown = (endpoints: readonly Endpoint[] = []) =>
   endpoints.map(({ hints }) => hints?.forZones?.map(({ name }) => name).join() ?? '-').join('');
 const hinted = ({ plan }: { plan: SlicePlan }) => plan.update.map(({ endpoints }) => shown(endpoints)).join(' ');
 
-test('each zone gets endpoints by its CPUs, its own ones first', () => {
+test('assigns endpoints to zones in proportion to their CPUs, local ones first', () => {
   const hints = new TopologyAwareHints(() => [node('1', 'a', '4'), node('2', 'b', '2'), node('3', 'b', '2')]);
   const first = hints.assign('t/web', 'IPv4', planOf([slice('s', 'aabb')]));
   expect(hinted(first)).toBe('aabb');
@@ -55,7 +55,7 @@ test('each zone gets endpoints by its CPUs, its own ones first', () => {
   expect([...hinted(second)].toSorted().join('')).toBe('-aaabbb');
 });
 
-test('slices whose hints are good enough are not written', () => {
+test('does not rewrite slices whose hints are still balanced', () => {
   const hints = new TopologyAwareHints(() => [node('1', 'a', '1'), node('2', 'b', '1')]);
   const { plan } = hints.assign('t/web', 'IPv4', planOf([slice('s', 'aabb')]));
   const again = hints.assign('t/web', 'IPv4', planOf([], [...plan.update]));
@@ -83,7 +83,7 @@ test.each<[string, Node[], string]>([
     'aab',
   ],
   ['One or more endpoints do not have a zone specified', [node('1', 'a', '1'), node('2', 'b', '1')], 'aab-'],
-])('nobody gets hints: %s', (why, nodes, zones) => {
+])('sets no hints: %s', (why, nodes, zones) => {
   const hints = new TopologyAwareHints(() => nodes);
   const result = hints.assign('t/web', 'IPv4', planOf([slice('s', zones)]));
   expect(hinted(result)).toBe('-'.repeat(zones.length));
@@ -94,7 +94,7 @@ test.each<[string, Node[], string]>([
   });
 });
 
-test('Services are looked at again when nodes make their hints bad', () => {
+test('finds the Services whose hints are overloaded after a node change', () => {
   let nodes = [node('1', 'a', '1'), node('2', 'b', '1')];
   const hints = new TopologyAwareHints(() => nodes);
   hints.assign('t/web', 'IPv4', planOf([slice('s', 'aabb')]));

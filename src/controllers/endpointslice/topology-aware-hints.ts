@@ -16,7 +16,6 @@ export interface HintsEvent {
   readonly message: string;
 }
 
-/** Whether a Service has the annotation that asks for hints by the size of zones. */
 export function wantsTopologyAwareHints({ metadata: { annotations = {} } }: Service): boolean {
   const mode = annotations[OLD_MODE] ?? annotations[MODE];
   return mode === 'Auto' || mode === 'auto';

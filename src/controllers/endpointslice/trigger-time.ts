@@ -6,7 +6,7 @@ import type { NewSlice } from './plan.ts';
 
 export const TRIGGER_TIME = 'endpoints.kubernetes.io/last-change-trigger-time';
 
-/** The slice with its time, or without one. */
+/** Sets or removes the trigger time annotation. */
 export function withTriggerTime<T extends EndpointSlice | NewSlice>(slice: T, time: string | undefined): T {
   const { [TRIGGER_TIME]: _, ...others } = slice.metadata.annotations ?? {};
   return {

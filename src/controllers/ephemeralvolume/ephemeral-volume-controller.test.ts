@@ -19,7 +19,7 @@ const pod = (name: string) =>
     },
   });
 
-test("a pod's ephemeral volume gets a claim that is the pod's, and a new one when it is deleted", async () => {
+test('creates a PVC owned by the pod, and recreates it when deleted', async () => {
   const { metadata } = await pod('p');
   const claim = await cluster.get(persistentvolumeclaims, 'p-v');
   expect(claim).toMatchObject({
@@ -31,7 +31,7 @@ test("a pod's ephemeral volume gets a claim that is the pod's, and a new one whe
   expect((await cluster.get(persistentvolumeclaims, 'p-v')).metadata.uid).not.toBe(claim.metadata.uid);
 });
 
-test('a claim of somebody else is not taken', async () => {
+test('does not use a PVC that the pod does not own', async () => {
   await cluster.create(persistentvolumeclaims, { metadata: { name: 'p-v' }, spec });
   await pod('p');
   expect(await cluster.events()).toContain(

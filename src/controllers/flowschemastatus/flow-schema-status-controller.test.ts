@@ -3,7 +3,7 @@ import { testCluster } from '../../../test/support/controller-cluster.ts';
 import { flowschemas, prioritylevelconfigurations } from '../../api/flowcontrol/v1.gen.ts';
 import { startFlowSchemaStatusController } from './flow-schema-status-controller.ts';
 
-test('a flow schema tells whether its priority level is there, as v1.36 tells it', async () => {
+test('the Dangling condition follows the priority level, with the messages of v1.36', async () => {
   const cluster = await testCluster(startFlowSchemaStatusController);
   try {
     const api = cluster.client.resource(flowschemas);

@@ -4,11 +4,11 @@ import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 
 const FIELD_MANAGER = 'api-priority-and-fairness-config-consumer-v1';
-/** Levels that the server has whatever is stored. */
+/** Priority levels that exist even if they are not stored. */
 const mandatory: ReadonlySet<string> = new Set(['exempt', 'catch-all']);
 
 /**
- * Tells in the status of a FlowSchema whether its priority level exists.
+ * Sets the Dangling condition of FlowSchemas, which says whether their priority level is missing.
  * https://kubernetes.io/docs/concepts/cluster-administration/flow-control/
  */
 export function startFlowSchemaStatusController(context: ControllerContext): ControllerHandle {

@@ -1,6 +1,6 @@
 const SIZE = 500;
 
-/** Owners that were found not to exist, the last few. A uid never comes back, so that what is here stays true. */
+/** A bounded cache of owners known not to exist. UIDs are never reused, so entries stay valid. */
 export class AbsentOwners {
   readonly #keys = new Set<string>();
 

@@ -1,4 +1,4 @@
-/** What Kubernetes' conformance suite asks of the garbage collector, each behaviour under its name. */
+/** The garbage collector behaviours of Kubernetes' conformance suite, under their conformance titles. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { deployments, replicasets } from '../../api/apps/v1.gen.ts';
@@ -22,7 +22,7 @@ beforeEach(async () => {
 });
 afterEach(() => cluster.stop());
 
-/** Pods of this node end when the test says so. */
+/** Bound to a node, so that pods terminate only when the test reaps them. */
 const spec = { nodeName: 'n', containers: [{ name: 'c', image: 'i' }] };
 const rc = (name: string, replicas: number) =>
   cluster.create(replicationcontrollers, {

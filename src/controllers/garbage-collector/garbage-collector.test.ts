@@ -36,7 +36,7 @@ const remove = async (name: string, propagationPolicy?: 'Orphan' | 'Background' 
 const release = (name: string) =>
   cluster.update(configmaps, name, (object) => ({ ...object, metadata: { ...object.metadata, finalizers: [] } }));
 
-test('deletes in the background what an object owned, and what that owned', async () => {
+test('background deletion cascades to dependents transitively', async () => {
   const owner = await map('owner');
   const child = await map('child', ownedBy(owner));
   await map('grandchild', ownedBy(child));
@@ -45,7 +45,7 @@ test('deletes in the background what an object owned, and what that owned', asyn
   expect(await names()).toEqual(['stranger']);
 });
 
-test('leaves orphans on demand', async () => {
+test('orphan deletion keeps dependents and removes their owner references', async () => {
   const owner = await map('owner');
   await map('one', ownedBy(owner));
   await map('two', ownedBy(owner));
@@ -56,7 +56,7 @@ test('leaves orphans on demand', async () => {
   }
 });
 
-test('deletes dependents first in the foreground, and waits for those that block', async () => {
+test('foreground deletion waits for blocking dependents', async () => {
   const owner = await map('owner');
   await map('slow', ownedBy(owner), ['example.com/hold']);
   await map('quick', ownedBy(owner));
@@ -76,7 +76,7 @@ test('does not wait in the foreground for dependents that do not block', async (
   expect((await cluster.get(configmaps, 'slow')).metadata.deletionTimestamp).toBeDefined();
 });
 
-test('lets an owner in the foreground go when a dependent stops blocking', async () => {
+test('foreground deletion completes when a dependent stops blocking', async () => {
   const owner = await map('owner');
   await map('slow', ownedBy(owner), ['example.com/hold']);
   await remove('owner', 'Foreground');
@@ -88,7 +88,7 @@ test('lets an owner in the foreground go when a dependent stops blocking', async
   expect(await names()).toEqual(['slow']);
 });
 
-test('deletes a circle in the foreground', async () => {
+test('foreground deletion handles an ownership cycle', async () => {
   const a = await map('a');
   const b = await map('b', ownedBy(a));
   await cluster.update(configmaps, 'a', (object) => ({
@@ -99,7 +99,7 @@ test('deletes a circle in the foreground', async () => {
   expect(await names()).toEqual([]);
 });
 
-test('keeps what has another owner, and takes the reference to the one that is gone', async () => {
+test('keeps an object with another owner, and removes the dangling reference', async () => {
   const [one, two] = [await map('one'), await map('two')];
   await map('shared', ownedBy(one, two));
   await remove('one');
@@ -110,7 +110,7 @@ test('keeps what has another owner, and takes the reference to the one that is g
   expect(await names()).toEqual([]);
 });
 
-test('deletes what names an owner that never was, or another object of its name', async () => {
+test('deletes an object whose owner never existed or has another UID', async () => {
   const owner = await map('owner');
   await map('lost', [{ apiVersion: 'v1', kind: 'Secret', name: 'none', uid: 'u-1' }]);
   await map('mistaken', [{ apiVersion: 'v1', kind: 'ConfigMap', name: owner.metadata.name, uid: 'u-2' }]);
@@ -118,13 +118,13 @@ test('deletes what names an owner that never was, or another object of its name'
   expect(await names()).toEqual(['owner']);
 });
 
-describe('where tests make up owners and clean up themselves', () => {
+describe('with unseenOwnersStay and garbageGraceMs', () => {
   beforeEach(async () => {
     options = { unseenOwnersStay: true, garbageGraceMs: 3000 };
     await cluster.restart();
   });
 
-  test('what names an owner that never was stays, with other owners or without', async () => {
+  test('keeps objects whose owner never existed', async () => {
     const owner = await map('owner');
     const madeUp = { apiVersion: 'v1', kind: 'Secret', name: 'none', uid: 'u-1' };
     await map('lost', [madeUp]);
@@ -138,7 +138,7 @@ describe('where tests make up owners and clean up themselves', () => {
     expect((await cluster.get(configmaps, 'both')).metadata.ownerReferences).toEqual([madeUp]);
   });
 
-  test('what a deleted owner left can be deleted by others for a while, and goes then', async () => {
+  test('deletes dependents only after a grace period', async () => {
     const owner = await map('owner');
     await map('one', ownedBy(owner));
     await map('two', ownedBy(owner));
@@ -150,7 +150,7 @@ describe('where tests make up owners and clean up themselves', () => {
     expect(await names()).toEqual([]);
   });
 
-  test('a deletion in the foreground takes no time', async () => {
+  test('foreground deletion has no grace period', async () => {
     const owner = await map('owner');
     await map('one', ownedBy(owner));
     await remove('owner', 'Foreground');
@@ -158,13 +158,13 @@ describe('where tests make up owners and clean up themselves', () => {
   });
 });
 
-test('does nothing about owners of kinds that the cluster does not have', async () => {
+test('ignores owners of unknown kinds', async () => {
   await map('custom', [{ apiVersion: 'example.com/v1', kind: 'Thing', name: 'none', uid: 'u-1' }]);
   await cluster.advance(60_000);
   expect(await names()).toEqual(['custom']);
 });
 
-test('deletes dependents in another namespace than their owner, and says why', async () => {
+test('deletes a dependent whose owner is in another namespace, and records an event', async () => {
   await cluster.create(namespaces, { metadata: { name: 'other' } });
   const owner = await map('owner');
   await cluster.client.resource(secrets).create('other', { metadata: { name: 's', ownerReferences: ownedBy(owner) } });
@@ -177,7 +177,7 @@ test('deletes dependents in another namespace than their owner, and says why', a
   ]);
 });
 
-test('leaves cluster-scoped objects alone that name an owner in a namespace', async () => {
+test('keeps a cluster-scoped object with a namespaced owner', async () => {
   const owner = await map('owner');
   await cluster.create(clusterroles, { metadata: { name: 'role', ownerReferences: ownedBy(owner) }, rules: [] });
   await remove('owner');
@@ -196,7 +196,7 @@ test('lets cluster-scoped objects own objects in namespaces', async () => {
   expect(await names()).toEqual([]);
 });
 
-test('a new collector goes on with what the last one left', async () => {
+test('resumes pending deletions after a restart', async () => {
   dead = true;
   await cluster.restart();
   const [gone, foreground, orphan] = [await map('gone'), await map('foreground'), await map('orphan')];
@@ -209,13 +209,13 @@ test('a new collector goes on with what the last one left', async () => {
   expect(await names()).toEqual(['a', 'b', 'c', 'foreground', 'orphan']);
   dead = false;
   await cluster.restart();
-  // Nobody tells a new collector that the owner of a was there: it must find out.
+  // The new collector never saw the owner of "a", and must look it up.
   expect(await names()).toEqual(['b', 'c', 'foreground']);
   await release('b');
   expect(await names()).toEqual(['c']);
 });
 
-test('gets there although every other request fails', async () => {
+test('converges although half of the requests fail', async () => {
   const owner = await map('owner');
   for (let i = 0; i < 10; i++) await map(`child-${i}`, ownedBy(owner));
   cluster.failures = 0.5;

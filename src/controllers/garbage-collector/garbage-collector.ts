@@ -49,7 +49,7 @@ export function startGarbageCollector(context: ControllerContext): ControllerHan
         runController({ ...common, name: orphans.name, queue: orphans, reconcile: (key) => collector.orphan(key) }),
       );
     },
-    () => {}, // the informers were stopped before they had anything
+    () => {}, // the informers were stopped before they synced
   );
   return {
     async stop() {
@@ -68,7 +68,7 @@ class GarbageCollector {
   readonly #graph: Graph;
   readonly #monitors: Monitors;
   readonly #absent = new AbsentOwners();
-  /** When objects may be deleted that wait for that, by key. */
+  /** End of each object's grace period, by key. */
   readonly #graces = new Map<string, number>();
 
   constructor(context: ControllerContext, deletions: WorkQueue, orphans: WorkQueue) {
@@ -237,7 +237,7 @@ class GarbageCollector {
     );
   }
 
-  /** Changes metadata, from its newest state; nothing when `change` gives nothing or the object is gone. */
+  /** Patches metadata based on a live read. Does nothing if `change` returns undefined or the object is gone. */
   async #patch(identity: Identity, change: (metadata: ObjectMeta) => Partial<ObjectMeta> | undefined): Promise<void> {
     const type = this.#catalog.byKind(identity.group, identity.kind);
     if (!type) return;

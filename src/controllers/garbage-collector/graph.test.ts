@@ -33,12 +33,12 @@ const owner = (name: string, kind = 'ConfigMap', apiVersion = 'v1') => ({ apiVer
 const key = (name: string) => keyOf(identityOf(object(name)));
 const take = () => told.splice(0);
 
-test('has no place for objects that nobody refers to', () => {
+test('does not store objects without owners or dependents', () => {
   graph.observe(object('a'));
   expect(graph.size).toBe(0);
 });
 
-test('asks about an owner that it does not know, once, and forgets it with its last dependent', () => {
+test('queues a virtual owner once, and drops it with its last dependent', () => {
   graph.observe(object('a', { ownerReferences: [owner('o')] }));
   graph.observe(object('b', { ownerReferences: [owner('o')] }));
   expect(take()).toEqual([`delete ${key('o')}`]);
@@ -50,14 +50,14 @@ test('asks about an owner that it does not know, once, and forgets it with its l
   expect(graph.size).toBe(0);
 });
 
-test('an owner that goes is absent, and its dependents are looked at', () => {
+test('removing an owner marks it absent and queues its dependents', () => {
   graph.observe(object('a', { ownerReferences: [owner('o')] }));
   take();
   graph.remove(key('o'));
   expect(take()).toEqual([`absent ${key('o')}`, `delete ${key('a')}`]);
 });
 
-test('tells of the start of a deletion that concerns dependents, and only of the start', () => {
+test('queues work only when a foreground or orphan deletion starts', () => {
   const before = object('o');
   const foreground = object('o', { deletionTimestamp: 'now', finalizers: [FOREGROUND] });
   graph.observe(object('a', { ownerReferences: [owner('o')] }));
@@ -70,7 +70,7 @@ test('tells of the start of a deletion that concerns dependents, and only of the
   expect(take()).toEqual([`orphan ${key('p')}`]);
 });
 
-test('finds the owners of a kind that is defined later, wherever they live', () => {
+test('resolves owners again when their kind is defined later', () => {
   graph.observe(object('a', { ownerReferences: [owner('o', 'Thing', 'example.com/v1')] }));
   take();
   const there = { group: 'example.com', kind: 'Thing', namespace: '', name: 'o', uid: 'o' };

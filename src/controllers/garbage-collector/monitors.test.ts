@@ -19,7 +19,7 @@ test('keeps the dependents of custom resources while their CRD serves no version
   const dependent = (name: string, owner: KubeObject) =>
     maps.create(namespace, { metadata: { name, labels: { test: '' }, ownerReferences: [newControllerRef(owner)] } });
   const names = async () => (await maps.list(namespace, { labelSelector: 'test' })).items.map((m) => m.metadata.name);
-  /** Once a newer orphan is gone, the collector has also judged the older dependents. */
+  /** Once a newer orphan is gone, the collector has also processed the older dependents. */
   const afterCollection = async () => {
     const owner = await maps.create(namespace, { metadata: { name: 'sentinel-owner' } });
     await dependent('sentinel', owner);

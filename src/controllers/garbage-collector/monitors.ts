@@ -13,7 +13,7 @@ const ignored = (type: CatalogEntry): boolean => type.group === '' && type.resou
 const watchable = ({ verbs }: CatalogEntry): boolean => verbs.includes('delete') && verbs.includes('watch');
 const nameOf = ({ group, version, resource }: CatalogEntry): string => `${group}/${version}/${resource}`;
 
-/** Watches the metadata of every deletable resource there is; custom ones as long as they are defined. */
+/** Watches the metadata of every deletable resource, including custom resources. */
 export class Monitors {
   readonly #context: ControllerContext;
   readonly #catalog: ResourceCatalog;
@@ -28,7 +28,7 @@ export class Monitors {
     this.#handler = handler;
   }
 
-  /** Starts and stops watching until what is watched is what the catalog has. */
+  /** Starts and stops informers to match the catalog. */
   sync(): void {
     const wanted = new Map<string, CatalogEntry>();
     for (const type of this.#catalog.list()) if (watchable(type) && !ignored(type)) wanted.set(nameOf(type), type);
@@ -42,13 +42,13 @@ export class Monitors {
       const isServed = this.#catalog.byKind(type.group, type.kind) !== undefined;
       if (!isServed && this.#catalog.isDefined(type)) continue;
       this.#unserved.delete(type);
-      // Without its definition no object of a kind exists; the watch may have ended before it could say so.
+      // Deleting a CRD deletes its objects, but the watch may have ended before reporting that.
       if (!isServed) for (const object of objects) this.#handler.onDelete?.(object);
     }
     for (const [name, type] of wanted) if (!this.#monitors.has(name)) this.#monitors.set(name, this.#start(type));
   }
 
-  /** Resolves when what the server has built in is known; custom resources must not hold everything up. */
+  /** Waits only for built-in resources, so that a custom resource cannot block the collector. */
   get hasSynced(): Promise<void> {
     const builtin = [...this.#monitors.values()].filter(({ type }) => !type.custom);
     return Promise.all(builtin.map(({ informer }) => informer.hasSynced)).then(() => {});

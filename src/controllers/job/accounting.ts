@@ -10,18 +10,18 @@ import type { Progress } from './progress.ts';
 const UNCOUNTED_LIMIT = 500;
 
 export interface PodAccounting {
-  /** Pods whose finalizers may go once the status is written. */
+  /** Pods whose finalizers can be removed once the status is written. */
   readonly release: readonly Pod[];
   readonly status: JobStatus;
-  /** Pods were left for another pass. */
+  /** More pods remain for the next sync. */
   readonly more: boolean;
-  /** What the failure policy made of failed pods: its rules' actions. */
+  /** The actions of the pod failure policy rules that matched. */
   readonly handled: readonly string[];
 }
 
 export const uidsOf = (pods: readonly Pod[]): Set<string> => new Set(pods.map(({ metadata }) => metadata.uid));
 
-/** Pods that have the finalizer still. `released`: those whose finalizer is off, though the informer may not show it. */
+/** `released`: pods whose finalizer was removed, which the informer may not show yet. */
 export const podsWithFinalizer = (pods: readonly Pod[], released: ReadonlySet<string>): Pod[] =>
   pods.filter((pod) => isTracked(pod) && !released.has(pod.metadata.uid));
 

@@ -6,7 +6,7 @@ import { timeToMs } from '../../schema/time.ts';
 const INITIAL_BACKOFF_MS = 10_000;
 const MAX_BACKOFF_MS = 10 * 60_000;
 
-/** Failures since the last success; what decides when the next pod may start. */
+/** Failures since the last success, which determine the delay before the next pod. */
 export interface BackoffRecord {
   readonly failures: number;
   readonly lastFailure: number;
@@ -24,7 +24,7 @@ export function updateBackoff(before: BackoffRecord, succeeded: readonly Pod[], 
 
 const latest = (times: readonly number[]): number => times.reduce((a, b) => Math.max(a, b), Number.NEGATIVE_INFINITY);
 
-/** Milliseconds until a pod may be created: 10 s after one failure, twice as long after each more, 10 min at most. */
+/** Milliseconds until a pod may be created. The backoff starts at 10 s and doubles up to 10 min. */
 export function remainingBackoff({ failures, lastFailure }: BackoffRecord, now: number): number {
   if (failures === 0) return 0;
   const backoff = Math.min(INITIAL_BACKOFF_MS * 2 ** Math.min(failures - 1, 30), MAX_BACKOFF_MS);

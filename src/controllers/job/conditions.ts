@@ -3,7 +3,7 @@ import { formatTime } from '../../schema/time.ts';
 
 export type JobConditionType = 'Complete' | 'Failed' | 'FailureTarget' | 'SuccessCriteriaMet' | 'Suspended';
 
-/** A condition that has come true. */
+/** A Job condition to set. */
 export interface JobOutcome {
   readonly type: JobConditionType;
   readonly reason: string;
@@ -18,14 +18,14 @@ export function isTrue(status: JobStatus, type: JobConditionType): boolean {
   return conditionOf(status, type)?.status === 'True';
 }
 
-/** The condition that says the Job is over, if it is. */
+/** The Complete or Failed condition, if it is true. */
 export function finishedCondition(job: Job): JobCondition | undefined {
   return job.status.conditions?.find(
     ({ type, status }) => (type === 'Complete' || type === 'Failed') && status === 'True',
   );
 }
 
-/** The status with the condition set; the same status where it says so already. "False" is only told of what was true. */
+/** Returns `status` itself if nothing changes. A missing condition is not added as "False". */
 export function withCondition(status: JobStatus, outcome: JobOutcome, value: 'True' | 'False', now: number): JobStatus {
   const before = conditionOf(status, outcome.type);
   if (!before && value === 'False') return status;

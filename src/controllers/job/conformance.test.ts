@@ -1,4 +1,4 @@
-/** What Kubernetes' conformance suite asks of Jobs, each behaviour under its name. */
+/** The Job behaviours of Kubernetes' conformance suite, under their conformance titles. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { type Job, jobs } from '../../api/batch/v1.gen.ts';
@@ -36,7 +36,7 @@ const conditions = async () =>
 const active = async () => (await cluster.list(pods)).filter(isPodActive);
 const indexOf = (pod: Pod) => Number(pod.metadata.annotations?.[COMPLETION_INDEX]);
 
-/** Lets every pod that runs end with the code that its index (0 without one) gives, until none runs any more. */
+/** Terminates running pods with `exitCode(index)` until none is left. Pods without an index count as 0. */
 async function run(exitCode: (index: number) => number): Promise<void> {
   for (let round = 0; round < 10; round++) {
     for (const pod of await active()) {
@@ -127,7 +127,7 @@ test('Job should allow to use a pod failure policy to ignore failure matching on
   for (const pod of await active()) {
     const { name } = pod.metadata;
     await cluster.client.resource(pods).createSubresource(NAMESPACE, name, 'eviction', { metadata: { name } });
-    // What the kubelet says when it has ended the pod.
+    // The kubelet's report after terminating the pod.
     await cluster.report(name, { phase: 'Failed' });
   }
   await cluster.advance(60_000);

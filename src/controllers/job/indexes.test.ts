@@ -4,14 +4,14 @@ import { IndexSet } from './indexes.ts';
 
 const indexes = fc.uniqueArray(fc.nat(50));
 
-test('text form, as in Job status', () => {
+test('formats and parses the text form of Job status', () => {
   expect(IndexSet.of([7, 0, 3, 4, 5, 9, 10]).toString()).toBe('0,3-5,7,9,10');
   expect(IndexSet.parse('0,3-5,7,9,10', 8).toString()).toBe('0,3-5,7');
   expect(IndexSet.parse('x,2,-', 5).toString()).toBe('2');
   expect(IndexSet.empty.toString()).toBe('');
 });
 
-test('is a set', () => {
+test('behaves like a Set', () => {
   fc.assert(
     fc.property(indexes, indexes, fc.nat(60), (a, b, limit) => {
       const [left, right] = [IndexSet.of(a), IndexSet.of(b)];

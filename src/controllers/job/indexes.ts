@@ -1,6 +1,6 @@
 /** A set of completion indexes, written as in Job status: "0,2-5,7". */
 export class IndexSet {
-  /** Ascending, not touching each other. */
+  /** Ascending and non-adjacent. */
   readonly #ranges: readonly (readonly [first: number, last: number])[];
 
   private constructor(ranges: readonly (readonly [number, number])[]) {
@@ -19,7 +19,7 @@ export class IndexSet {
     return new IndexSet(ranges);
   }
 
-  /** Reads the text form, leaving out indexes of `limit` and above; what cannot be read counts for nothing. */
+  /** Ignores malformed parts, and indexes at or above `limit`. */
   static parse(text: string, limit: number): IndexSet {
     const ranges: [number, number][] = [];
     for (const part of text.split(',')) {
@@ -61,7 +61,7 @@ export class IndexSet {
     return new IndexSet(ranges);
   }
 
-  /** How many indexes both have. */
+  /** The size of the intersection. */
   overlap(other: IndexSet): number {
     let common = 0;
     for (let i = 0, j = 0; i < this.#ranges.length && j < other.#ranges.length; ) {

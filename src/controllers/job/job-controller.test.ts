@@ -51,7 +51,7 @@ const exit = async (pod: Pod | undefined, exitCode: number) => {
   await cluster.report(pod?.metadata.name ?? '', { phase: exitCode ? 'Failed' : 'Succeeded', containerStatuses });
 };
 
-test('runs as many pods as asked for at a time, until as many as asked for have succeeded', async () => {
+test('runs up to parallelism pods until completions is reached', async () => {
   await cluster.create(jobs, work({ parallelism: 2, completions: 3 }));
   expect(await active()).toHaveLength(2);
   expect((await active())[0]?.metadata.finalizers).toEqual([TRACKING_FINALIZER]);
@@ -75,7 +75,7 @@ test('runs as many pods as asked for at a time, until as many as asked for have 
   expect((await cluster.events()).at(-1)).toBe('Completed: Job completed');
 });
 
-test('failures are tried again, later each time, up to the limit', async () => {
+test('retries failed pods with exponential backoff up to backoffLimit', async () => {
   await cluster.create(jobs, work({ backoffLimit: 2 }));
   await cluster.finish('Failed');
   expect(await status()).toMatchObject({ failed: 1 });
@@ -96,7 +96,7 @@ test('failures are tried again, later each time, up to the limit', async () => {
   expect(await cluster.list(pods)).toHaveLength(3);
 });
 
-test('the deadline ends what runs', async () => {
+test('activeDeadlineSeconds terminates running pods and fails the Job', async () => {
   await cluster.create(jobs, work({ parallelism: 2, completions: 2, activeDeadlineSeconds: 30 }));
   await cluster.ready();
   await cluster.advance(29_000);
@@ -108,7 +108,7 @@ test('the deadline ends what runs', async () => {
   expect(await conditions()).toEqual(['FailureTarget DeadlineExceeded', 'Failed DeadlineExceeded']);
 });
 
-test('a suspended Job has no pods; its clock starts anew when it goes on', async () => {
+test('a suspended Job has no pods, and resuming resets startTime', async () => {
   await cluster.create(jobs, work({ suspend: true, activeDeadlineSeconds: 60 }));
   expect(await cluster.list(pods)).toHaveLength(0);
   expect((await status()).startTime).toBeUndefined();
@@ -155,7 +155,7 @@ test('an Indexed Job gives each pod an index, by annotation, label, host name an
   expect(await conditions()).toContain('Complete CompletionsReached');
 });
 
-test('with a limit for each index one index does not fail the others', async () => {
+test('with backoffLimitPerIndex, a failed index does not stop the others', async () => {
   const spec = {
     completionMode: 'Indexed',
     completions: 2,
@@ -188,7 +188,7 @@ test('a success policy ends the Job before all indexes have succeeded', async ()
   expect((await status()).conditions?.[0]?.message).toBe('Matched rules at index 0');
 });
 
-test('a failure policy ends the Job, or does not count', async () => {
+test('a pod failure policy can ignore a failure or fail the Job', async () => {
   const rules = [
     { action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] },
     { action: 'FailJob', onExitCodes: { operator: 'In', values: [42] } },
@@ -209,7 +209,7 @@ test('a failure policy ends the Job, or does not count', async () => {
   );
 });
 
-test('pods that are deleted count as failed, and are replaced at once or when they are gone', async () => {
+test('a deleted pod counts as failed and is replaced', async () => {
   await cluster.create(jobs, work());
   const [first] = await active();
   await cluster.client.resource(pods).delete(NAMESPACE, first?.metadata.name ?? '');
@@ -221,7 +221,7 @@ test('pods that are deleted count as failed, and are replaced at once or when th
   expect(await active()).toHaveLength(1);
 });
 
-test('a Job that is deleted lets its pods go', async () => {
+test('deleting a Job removes the tracking finalizer from its pods', async () => {
   await cluster.create(jobs, work());
   const [pod] = await active();
   expect(pod?.metadata.finalizers).toEqual(['batch.kubernetes.io/job-tracking']);
@@ -230,7 +230,7 @@ test('a Job that is deleted lets its pods go', async () => {
   expect((await cluster.get(pods, pod?.metadata.name ?? '')).metadata.finalizers ?? []).toEqual([]);
 });
 
-test('a finished Job goes when its time is up', async () => {
+test('deletes a finished Job after ttlSecondsAfterFinished', async () => {
   await cluster.create(jobs, work({ ttlSecondsAfterFinished: 100 }));
   await cluster.finish('Succeeded');
   await cluster.advance(99_000);
@@ -240,7 +240,7 @@ test('a finished Job goes when its time is up', async () => {
     .resource(jobs)
     .get(NAMESPACE, 'work')
     .catch(() => undefined);
-  // Foreground deletion: it stays, being deleted, until the garbage collector has seen to its pods.
+  // Foreground deletion: the Job stays until the garbage collector has deleted its pods.
   expect(gone === undefined || gone.metadata.deletionTimestamp !== undefined).toBe(true);
 });
 
@@ -256,7 +256,7 @@ test.each([
   { pods: 700, jobs: 700 },
   { pods: 1500, jobs: 0 },
   { pods: 0, jobs: 1500 },
-])('each end is counted once while the informers are late: %o', async (lag) => {
+])('counts each pod once while informers lag: %o', async (lag) => {
   cluster.lag = lag;
   await cluster.create(jobs, work({ parallelism: 3, completions: 9 }));
   for (let round = 0; round < 12; round++) {
@@ -272,7 +272,7 @@ test.each([
   expect(await cluster.list(pods)).toHaveLength(9);
 });
 
-test('where the pods of a suspended Job may run can be changed', async () => {
+test('scheduling directives are mutable only while a Job is suspended', async () => {
   await cluster.create(jobs, work());
   const change = (suspend: boolean, nodeSelector?: Record<string, string>) =>
     cluster.update(jobs, 'work', (j) => {
@@ -287,7 +287,7 @@ test('where the pods of a suspended Job may run can be changed', async () => {
   expect((await active()).map((pod) => pod.spec.nodeSelector)).toEqual([{ zone: 'a' }]);
 });
 
-test('the size of an Indexed Job can be changed with its parallelism', async () => {
+test('completions of an Indexed Job can change together with parallelism', async () => {
   await cluster.create(jobs, work({ completionMode: 'Indexed', completions: 2, parallelism: 2 }));
   const resize = (size: number) =>
     cluster.update(jobs, 'work', (j) => ({ ...j, spec: { ...j.spec, completions: size, parallelism: size } }));
@@ -302,7 +302,7 @@ test('the size of an Indexed Job can be changed with its parallelism', async () 
   expect(await conditions()).toContain('Complete CompletionsReached');
 });
 
-test('pods that ended before the Job was there are adopted, and counted', async () => {
+test('adopts and counts pods that finished before the Job was created', async () => {
   const { template } = work().spec ?? {};
   await cluster.create(pods, { metadata: { name: 'early', labels: { job: 'work' } }, spec: template?.spec });
   await cluster.finish('Succeeded', 'early');
@@ -311,7 +311,7 @@ test('pods that ended before the Job was there are adopted, and counted', async 
   expect(await cluster.list(pods)).toHaveLength(1);
 });
 
-test('a Job that others manage is left to them, with its pods', async () => {
+test('ignores a Job with another managedBy, and its pods', async () => {
   const { uid } = (await cluster.create(jobs, work({ managedBy: 'example.com/queue' }))).metadata;
   expect(await cluster.list(pods)).toEqual([]);
   const owner = { apiVersion: 'batch/v1', kind: 'Job', name: 'work', uid, controller: true };

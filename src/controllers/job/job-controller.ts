@@ -30,7 +30,7 @@ const OWN_NAME = 'kubernetes.io/job-controller';
 
 const isManagedElsewhere = ({ spec }: Job): boolean => (spec.managedBy ?? OWN_NAME) !== OWN_NAME;
 
-/** Runs Jobs to their end, and takes the tracking finalizer off pods that no Job counts any more. */
+/** Runs Jobs to completion, and removes the tracking finalizer from orphaned pods. */
 export function startJobController(context: ControllerContext): ControllerHandle {
   const controller = new JobController(context);
   const waitFor = [controller.jobs, controller.pods];
@@ -66,7 +66,7 @@ class JobController {
   readonly #metrics: JobMetrics | undefined;
   readonly #backoff = new Map<string, BackoffRecord>();
   readonly #writes = new WriteTracker();
-  /** By job: uids of pods whose finalizer is off, until the informer shows it. */
+  /** UIDs of pods whose finalizer removal the informer has not shown yet, by Job. */
   readonly #released = new Map<string, Set<string>>();
 
   constructor(context: ControllerContext) {
@@ -130,8 +130,7 @@ class JobController {
       return;
     }
     if (isManagedElsewhere(job) || isFederationTemplate(job)) return;
-    // Pods that were counted in our last write would be counted neither by the old status nor by their finalizers, and
-    // others be created in their place.
+    // With a stale status, pods counted in the last write would be missed and wrongly replaced.
     if (this.#writes.isStale(key, job)) return;
     const satisfied = this.#expectations.satisfied(key);
     if (!satisfied) queue.addAfter(key, EXPECTATION_TIMEOUT_MS + 1);
@@ -200,7 +199,7 @@ class JobController {
     return resolveControllerRef(this.jobs, pod.metadata.namespace ?? '', controllerOf(pod));
   }
 
-  /** Whether its finalizer is for others to take off, or for a later pass. */
+  /** Whether another controller or the Job's own sync is responsible for the finalizer. */
   #keepsFinalizer(pod: Pod): boolean {
     if (!this.jobs.synced) return false;
     const owner = controllerOf(pod);

@@ -13,26 +13,26 @@ export const COMPLETION_INDEX = 'batch.kubernetes.io/job-completion-index';
 const INDEX_FAILURES = 'batch.kubernetes.io/job-index-failure-count';
 const INDEX_IGNORED_FAILURES = 'batch.kubernetes.io/job-index-ignored-failure-count';
 const INDEX_VARIABLE = 'JOB_COMPLETION_INDEX';
-/** Names are 63 characters at most, five of which the server adds. */
+/** 63 characters, minus the five that generateName appends. */
 const MAX_PREFIX_LENGTH = 58;
 
 export const isIndexed = (spec: JobSpec): boolean => spec.completionMode === 'Indexed';
 export const isSuspended = (spec: JobSpec): boolean => spec.suspend === true;
 export const isTracked = (pod: Pod): boolean => pod.metadata.finalizers?.includes(TRACKING_FINALIZER) ?? false;
 
-/** Whether a pod is replaced only when it has ended, and not as soon as it is being deleted. */
+/** Whether a replacement waits for the Failed phase instead of starting when deletion begins. */
 export function replacesOnlyFailed(spec: JobSpec): boolean {
   return spec.podReplacementPolicy === 'Failed' || spec.podFailurePolicy !== undefined;
 }
 
-/** Pods that are being deleted may never get to say how they ended; they count as failed. */
+/** A terminating pod may never report a final phase, so it counts as failed. */
 export function isPodFailed(pod: Pod, spec: JobSpec): boolean {
   const { phase } = pod.status;
   if (phase === 'Failed') return true;
   return !replacesOnlyFailed(spec) && pod.metadata.deletionTimestamp !== undefined && phase !== 'Succeeded';
 }
 
-/** A pod's index; undefined where it has none that can be read. */
+/** Undefined if the annotation is absent or malformed. */
 export function completionIndex(pod: Pod): number | undefined {
   const text = pod.metadata.annotations?.[COMPLETION_INDEX];
   return text !== undefined && /^\d+$/.test(text) ? Number(text) : undefined;
@@ -43,7 +43,7 @@ export interface IndexFailures {
   readonly ignored: number;
 }
 
-/** How often the pod's index had failed when the pod was made. */
+/** The failure counts of the pod's index at the pod's creation. */
 export function indexFailures(pod: Pod): IndexFailures {
   const read = (name: string) => {
     const text = pod.metadata.annotations?.[name] ?? '';
@@ -58,7 +58,6 @@ export interface IndexedPod {
   readonly failures?: IndexFailures;
 }
 
-/** The pod to create, for an index where the Job has them. */
 export function newJobPod(job: Job, indexed?: IndexedPod): Draft<Pod> {
   const pod = podFromTemplate(job.spec.template, job);
   const finalizers = [...new Set([...(job.spec.template.metadata.finalizers ?? []), TRACKING_FINALIZER])];
@@ -97,8 +96,7 @@ function withIndexVariable(container: Container): Container {
 }
 
 /**
- * Active pods to delete: those that do the work of another (the same index twice) or of none, and as many more as
- * make up `atLeast`, those that have got least far first.
+ * Active pods to delete: those with a duplicate or invalid index, then the least advanced until there are `atLeast`.
  */
 export function surplusPods(spec: JobSpec, active: readonly Pod[], atLeast: number): Pod[] {
   const surplus: Pod[] = [];
@@ -121,7 +119,7 @@ export function surplusPods(spec: JobSpec, active: readonly Pod[], atLeast: numb
   return more > 0 ? [...surplus, ...leastAdvancedFirst(left).slice(0, more)] : surplus;
 }
 
-/** Resolves also when the pod is gone. */
+/** Ignores NotFound. */
 export async function removeTrackingFinalizer(client: Client, pod: Pod): Promise<void> {
   const { namespace = '', name, uid } = pod.metadata;
   const body = { metadata: { uid, '$deleteFromPrimitiveList/finalizers': [TRACKING_FINALIZER] } };

@@ -34,7 +34,7 @@ import { evaluateJobOutcome } from './outcome.ts';
 import { matchFailurePolicy } from './policies.ts';
 import { desiredActive, isComplete, measureProgress, type Progress, untilDeadline } from './progress.ts';
 
-/** At most so many pods are created or deleted in one pass. */
+/** Maximum pods created or deleted per sync. */
 const POD_LIMIT = 500;
 
 export interface JobSyncOptions {
@@ -46,26 +46,26 @@ export interface JobSyncOptions {
   readonly key: string;
   readonly job: Job;
   readonly pods: readonly Pod[];
-  /** Uids of pods whose finalizer was taken off; more are added. */
+  /** UIDs of pods whose finalizer was removed. The sync adds to it. */
   readonly released: Set<string>;
-  /** Whether the informer shows all that earlier passes did. */
+  /** Whether the Job's expectations are satisfied. */
   readonly satisfied: boolean;
   readonly backoff: BackoffRecord;
   readonly metrics: JobMetrics | undefined;
   saveBackoff(record: BackoffRecord): void;
-  /** Told of each version of the Job that is written. */
+  /** Called with each written version of the Job. */
   wrote(job: Job): void;
 }
 
 /**
- * One pass over one Job. A pod's end is counted exactly once: its uid goes to the status as uncounted, then its
- * finalizer is taken off, then the uid becomes a number; at whatever point we are killed, the next pass goes on.
+ * One sync of one Job. A finished pod is counted exactly once, even across crashes: its UID is added to
+ * uncountedTerminatedPods, then its finalizer is removed, then the UID becomes a count.
  * https://kubernetes.io/docs/concepts/workloads/controllers/job/#job-tracking-with-finalizers
  */
 export class JobSync {
-  /** Milliseconds after which the Job is to be looked at again. */
+  /** Requeue delay in milliseconds. */
   wait: number | undefined;
-  /** What it has done, for metrics. */
+  /** For metrics. */
   action: SyncAction = 'reconciling';
   /** It reached a limit of pods per pass, so the next pass has work already. */
   isCutShort = false;
@@ -143,12 +143,12 @@ export class JobSync {
     const status = withCondition(before, { type: 'Suspended', reason, message }, suspended ? 'True' : 'False', now);
     if (status === before) return;
     recorder.event(this.#job, 'Normal', suspended ? 'Suspended' : 'Resumed', message);
-    // Time in suspension does not count against the deadline, and where pods may go can be changed in it.
+    // Suspended time does not count against the deadline, and clearing startTime makes scheduling directives mutable.
     const { startTime: _, ...others } = status;
     this.#setStatus(suspended ? others : { ...others, startTime: formatTime(now) });
   }
 
-  /** Creates what is missing or deletes what is too much, never both in one pass. */
+  /** Creates missing pods or deletes surplus ones, never both in one sync. */
   async #manage(): Promise<void> {
     const { clock } = this.#options;
     const { spec } = this.#job;
@@ -186,7 +186,7 @@ export class JobSync {
     return taken.missing(count, spec.completions ?? 0);
   }
 
-  /** Those of the indexes whose own backoff is over. */
+  /** The indexes whose per-index backoff has expired. */
   #startable(indexes: readonly number[], now: number): IndexedPod[] {
     const perIndex = this.#job.spec.backoffLimitPerIndex !== undefined;
     return indexes.flatMap((index): IndexedPod[] => {
@@ -228,7 +228,7 @@ export class JobSync {
     if (error !== undefined) throw error;
   }
 
-  /** Deletes pods whose end nobody counts. */
+  /** Deletes pods without counting them as failed. */
   async #delete(pods: readonly Pod[]): Promise<void> {
     const { client, expectations, key, podControl } = this.#options;
     this.action = 'pods_deleted';
@@ -247,7 +247,7 @@ export class JobSync {
     });
   }
 
-  /** Deletes active pods of a Job that ends; their finalizers stay until they are counted. */
+  /** Deletes the active pods of a finishing Job. They keep their finalizers until they are counted. */
   async #deleteActive(): Promise<boolean> {
     await runAll(this.#progress.active, async (pod) => {
       await this.#options.podControl.delete(pod.metadata.name, this.#job);
@@ -317,7 +317,7 @@ export class JobSync {
     if (failure !== undefined) throw failure;
   }
 
-  /** Takes finalizers off; what remains held is left in `held`. Returns the first failure. */
+  /** Removes finalizers, and the released pods from `held`. Returns the first error. */
   async #release(pods: readonly Pod[], held: Set<string>): Promise<unknown> {
     const { client, released } = this.#options;
     const results = await settleInSlices(pods, async (pod) => {
@@ -339,7 +339,7 @@ export class JobSync {
     return succeeded.length + failed.length === 0 && this.#terminating === 0;
   }
 
-  /** Writes the status if it says anything new. */
+  /** Writes the status if it changed. */
   async #flush(): Promise<void> {
     const { job } = this.#options;
     const last = this.#written ?? job.status;

@@ -4,7 +4,7 @@ import { type Job, jobs } from '../../api/batch/v1.gen.ts';
 import { Registry } from '../../utils/metrics.ts';
 import { JobMetrics } from './metrics.ts';
 
-test('pods are counted as the status counts them, and an end is counted once', async () => {
+test('metrics match the status counts, and count a finished Job once', async () => {
   await using f = coreFixture();
   const template = { spec: { restartPolicy: 'Never' as const, containers: [{ name: 'c', image: 'i' }] } };
   const job = await f.client.resource(jobs).create('one', { metadata: { name: 'j' }, spec: { template } });

@@ -7,13 +7,13 @@ import { IndexSet } from './indexes.ts';
 import { isIndexed, isTracked } from './job-pods.ts';
 import type { Progress } from './progress.ts';
 
-/** What a look at a Job did: nothing, only counted since nothing else was to be done, or changed its pods. */
+/** The `action` label of the sync metrics. */
 export type SyncAction = 'reconciling' | 'tracking' | 'pods_created' | 'pods_deleted';
 
-/** In seconds, kube-controller-manager's. */
+/** kube-controller-manager's buckets, in seconds. */
 const syncBounds = exponential(0.004, 2, 15);
 
-/** What becomes of Jobs and their pods, under kube-controller-manager's names. */
+/** Job metrics, under kube-controller-manager's names. */
 export class JobMetrics {
   readonly #syncs: Values;
   readonly #duration: Histogram;
@@ -51,7 +51,6 @@ export class JobMetrics {
     );
   }
 
-  /** A Job is there. */
   added({ spec: { managedBy } }: Job): void {
     this.#external.add(labelText({ controller_name: managedBy ?? '' }));
   }
@@ -62,7 +61,7 @@ export class JobMetrics {
     this.#duration.observe(labels, milliseconds / 1000);
   }
 
-  /** Pods were created for a Job, or could not be. */
+  /** Records successful and failed pod creations. */
   created({ spec }: Job, { failed, terminating }: Progress, succeeded: number, refused: number): void {
     const onlyFailed = spec.podReplacementPolicy === 'Failed';
     let reason = 'new';
@@ -72,18 +71,18 @@ export class JobMetrics {
     if (refused > 0) this.#created.add(labelText({ reason, status: 'failed' }), refused);
   }
 
-  /** The failure policy said what failed pods are to come to. */
+  /** Records the pod failure policy's actions. */
   handled(actions: readonly string[]): void {
     for (const action of actions) this.#handled.add(labelText({ action }));
   }
 
-  /** A pod changed, came (nothing before) or went (nothing now). */
+  /** `before` is undefined for an add, `pod` for a delete. */
   podChanged(before: Pod | undefined, pod: Pod | undefined): void {
     const [was, is] = [before, pod].map((p) => p !== undefined && isPodTerminal(p) && isTracked(p));
     if (was !== is) this.#finalizers.add(labelText({ event: is ? 'add' : 'delete' }));
   }
 
-  /** A Job's status was written. */
+  /** Call after a status update. */
   changed(before: Job, job: Job): void {
     const completion_mode = modeOf(job);
     for (const result of ['succeeded', 'failed'] as const) {
@@ -94,7 +93,6 @@ export class JobMetrics {
     const end = finishedCondition(job);
     if (!end || finishedCondition(before)) return;
     const result = end.type === 'Complete' ? 'succeeded' : 'failed';
-    // Reasons are the job controller's own words.
     this.#finished.add(labelText({ completion_mode, reason: end.reason ?? '', result }));
   }
 

@@ -3,17 +3,17 @@ import type { ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
 import { IndexSet } from './indexes.ts';
 
 export interface FailurePolicyResult {
-  /** Of the rule that matches, where one does. */
+  /** The matching rule's action, if any. */
   readonly action?: string;
   /** Whether the failure counts towards the backoff limit. */
   readonly counts: boolean;
   readonly failIndex: boolean;
-  /** Why the whole Job fails, when it does. */
+  /** The message if the Job must fail. */
   readonly failJob?: string;
 }
 
 /**
- * What a Job's failure policy says about a failed pod; the first rule that matches decides.
+ * Applies the pod failure policy to a failed pod. The first matching rule wins.
  * https://kubernetes.io/docs/concepts/workloads/controllers/job/#pod-failure-policy
  */
 export function matchFailurePolicy(spec: JobSpec, pod: Pod): FailurePolicyResult {
@@ -60,7 +60,7 @@ function failedContainer(pod: Pod, wanted: PodFailurePolicyOnExitCodesRequiremen
 }
 
 /**
- * Why an Indexed Job has succeeded before all of its indexes have, when it has.
+ * The condition message if an Indexed Job meets its success policy.
  * https://kubernetes.io/docs/concepts/workloads/controllers/job/#success-policy
  */
 export function matchSuccessPolicy(spec: JobSpec, succeeded: IndexSet): string | undefined {

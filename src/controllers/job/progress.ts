@@ -21,11 +21,11 @@ export interface Progress {
   readonly succeededIndexes: IndexSet;
   /** Only with backoffLimitPerIndex. */
   readonly failedIndexes: IndexSet | undefined;
-  /** With backoffLimitPerIndex: the last failed pod of each index that is to be tried again, which keeps its count. */
+  /** With backoffLimitPerIndex: the last failed pod of each index to retry, which carries the failure count. */
   readonly retry: ReadonlyMap<number, Pod>;
 }
 
-/** `released`: pods whose finalizer was taken off, though the informer may not show it yet. */
+/** `released`: pods whose finalizer was removed, which the informer may not show yet. */
 export function measureProgress(
   job: Job,
   pods: readonly Pod[],
@@ -94,7 +94,7 @@ function isLaterFailure(pod: Pod, other: Pod): boolean {
   return total(other) <= total(pod) && finishedAt(pod) >= finishedAt(other);
 }
 
-/** Milliseconds of its deadline that a running Job has left; undefined where it has none. */
+/** Milliseconds until activeDeadlineSeconds; undefined without a deadline or while suspended. */
 export function untilDeadline({ spec, status }: Job, now: number): number | undefined {
   if (spec.activeDeadlineSeconds === undefined || isSuspended(spec)) return undefined;
   const started = status.startTime ? timeToMs(status.startTime) : now;
@@ -107,7 +107,6 @@ export function isComplete({ spec }: Job, succeeded: number, active: number): bo
   return spec.completions === undefined ? succeeded > 0 : succeeded >= spec.completions;
 }
 
-/** How many pods a running Job is to have. */
 export function desiredActive({ spec }: Job, progress: Progress): number {
   const parallelism = spec.parallelism ?? 1;
   if (spec.completions !== undefined) return Math.max(0, Math.min(parallelism, spec.completions - progress.succeeded));

@@ -8,7 +8,7 @@ import { startReconciler } from '../shared/start.ts';
 import { finishedCondition } from './conditions.ts';
 
 /**
- * Deletes finished Jobs when their time is up.
+ * Deletes finished Jobs after ttlSecondsAfterFinished.
  * https://kubernetes.io/docs/concepts/workloads/controllers/ttlafterfinished/
  */
 export function startTtlAfterFinishedController(context: ControllerContext): ControllerHandle {
@@ -26,7 +26,7 @@ export function startTtlAfterFinishedController(context: ControllerContext): Con
       return;
     }
     try {
-      // The time may have been changed since; what is deleted must be what has expired.
+      // Recheck with a live read, because the TTL may have changed.
       const fresh = await client.resource(jobs).get(namespace, name);
       const still = expiresAt(fresh);
       if (fresh.metadata.uid !== job.metadata.uid || still === undefined || still > clock.now()) return;

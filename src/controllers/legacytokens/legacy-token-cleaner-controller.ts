@@ -12,8 +12,8 @@ const DAY = 86_400_000;
 const UNUSED_MS = 365 * DAY;
 
 /**
- * Removes tokens in secrets that were once made for every service account and that nobody has used for a year: first
- * they are marked invalid, and a year later deleted.
+ * Cleans up auto-generated legacy service account token Secrets: marks them invalid after a year without use, and
+ * deletes them a year later.
  * https://kubernetes.io/docs/reference/access-authn-authz/service-accounts-admin/#auto-generated-legacy-serviceaccount-token-clean-up
  */
 export function startLegacyTokenCleanerController(context: ControllerContext, unusedMs = UNUSED_MS): ControllerHandle {
@@ -23,7 +23,7 @@ export function startLegacyTokenCleanerController(context: ControllerContext, un
   const allPods = informers.informer(pods);
   const tracking = trackingMap(context);
 
-  /** Whether the secret is listed by its account: those that people make are not. */
+  /** An auto-generated Secret is listed in its ServiceAccount; a manually created one is not. */
   function isGenerated({ metadata }: Secret): boolean {
     const { 'kubernetes.io/service-account.name': name = '', 'kubernetes.io/service-account.uid': uid } =
       metadata.annotations ?? {};
@@ -70,7 +70,7 @@ export function startLegacyTokenCleanerController(context: ControllerContext, un
         try {
           await (step === 'delete' ? remove(secret) : invalidate(secret, now));
         } catch (error) {
-          // Used or changed meanwhile: tomorrow is another day.
+          // The Secret was used or changed meanwhile. The next daily run checks it again.
           if (!isNotFound(error) && !isConflict(error)) throw error;
         }
       }
@@ -78,7 +78,7 @@ export function startLegacyTokenCleanerController(context: ControllerContext, un
   });
 }
 
-/** What is to become of a token, as far as its secret tells; all in milliseconds. */
+/** Decides from the Secret alone. Times are in milliseconds. */
 export function nextStep(
   { type, metadata }: Secret,
   now: number,

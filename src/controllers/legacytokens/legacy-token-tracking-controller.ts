@@ -7,29 +7,29 @@ const NAMESPACE = 'kube-system';
 const NAME = 'kube-apiserver-legacy-service-account-token-tracking';
 const DAY = 86_400_000;
 
-/** "2026-01-31", in UTC: how days are written on tokens' secrets. */
+/** The UTC date format of the Secrets' labels: "2026-01-31". */
 export const dayOf = (ms: number): string => new Date(ms).toISOString().slice(0, 10);
 
-/** Midnight; undefined for what is no such day. */
+/** Midnight UTC; undefined for an invalid date. */
 export function parseDay(day: string | undefined): number | undefined {
   const ms = /^\d{4}-\d\d-\d\d$/.test(day ?? '') ? Date.parse(`${day}T00:00:00Z`) : Number.NaN;
   return Number.isNaN(ms) ? undefined : ms;
 }
 
-/** From when on it is certain that each use of a token from a secret was noted there; undefined: not yet. */
+/** The time from which every use of a legacy token has been recorded; undefined before tracking starts. */
 export function trackedSince(map: ConfigMap | undefined): number | undefined {
   const since = parseDay(map?.data?.since);
   return since === undefined ? undefined : since + DAY;
 }
 
-/** The config map of kube-system that says since when the use of tokens from secrets is noted. */
+/** The ConfigMap in kube-system that has the start date of legacy token tracking. */
 export const trackingMap = ({ informers }: ControllerContext) => {
   const informer = informers.informer(configmaps, { namespace: NAMESPACE, fieldSelector: `metadata.name=${NAME}` });
   return { informer, current: () => informer.store.get(NAMESPACE, NAME) };
 };
 
 /**
- * Keeps the date since when the API server notes on secrets that their tokens are used.
+ * Maintains the date since which the API server has recorded the use of legacy tokens.
  * https://kubernetes.io/docs/reference/access-authn-authz/service-accounts-admin/#auto-generated-legacy-serviceaccount-token-clean-up
  */
 export function startLegacyTokenTrackingController(context: ControllerContext): ControllerHandle {

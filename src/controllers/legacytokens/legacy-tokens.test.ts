@@ -19,7 +19,7 @@ afterEach(() => cluster.stop());
 const map = async () =>
   (await cluster.client.resource(configmaps).get('kube-system', 'kube-apiserver-legacy-service-account-token-tracking'))
     .data;
-/** A token as they were once made for every account; `listed` by the account. */
+/** Creates a legacy token Secret. `listed` makes it count as auto-generated. */
 async function token(name: string, listed = true, labels = {}): Promise<void> {
   const account = await cluster.create(serviceaccounts, {
     metadata: { name },
@@ -45,7 +45,7 @@ const tokens = async () =>
     ]),
   );
 
-test('the day since when uses are noted is kept', async () => {
+test('maintains the tracking ConfigMap', async () => {
   expect(await map()).toEqual({ since: '2026-01-01' });
   await cluster.client
     .resource(configmaps)
@@ -54,7 +54,7 @@ test('the day since when uses are noted is kept', async () => {
   expect(await map()).toEqual({ since: '2026-01-01' });
 });
 
-test('tokens that nobody uses are marked invalid and then deleted, but not those that people made or pods mount', async () => {
+test('invalidates and then deletes unused tokens, except manually created and mounted ones', async () => {
   await token('unused');
   await token('by-hand', false);
   await token('used', true, { 'kubernetes.io/legacy-token-last-used': '2026-02-01' });
@@ -80,11 +80,11 @@ const secret = (created: string, labels: Record<string, string> = {}): Secret =>
 const used = 'kubernetes.io/legacy-token-last-used';
 const invalid = 'kubernetes.io/legacy-token-invalid-since';
 test.each([
-  ['made within the year', secret('2026-02-01'), 'keep'],
+  ['created within the year', secret('2026-02-01'), 'keep'],
   ['never used', secret('2026-01-01'), 'invalidate'],
   ['used within the year', secret('2020-01-01', { [used]: '2026-01-02' }), 'keep'],
-  ['used before', secret('2020-01-01', { [used]: '2026-01-01' }), 'invalidate'],
-  ['used nobody knows when', secret('2020-01-01', { [used]: 'yesterday' }), 'keep'],
+  ['used over a year ago', secret('2020-01-01', { [used]: '2026-01-01' }), 'invalidate'],
+  ['last used on an invalid date', secret('2020-01-01', { [used]: 'yesterday' }), 'keep'],
   ['invalid for less than a year', secret('2020-01-01', { [invalid]: '2026-01-02' }), 'keep'],
   ['invalid for a year', secret('2020-01-01', { [invalid]: '2026-01-01' }), 'delete'],
   ['of another type', { ...secret('2020-01-01'), type: 'Opaque' }, 'keep'],

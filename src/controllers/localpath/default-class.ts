@@ -5,10 +5,7 @@ import type { Client } from '../../client/client.ts';
 
 export const DEFAULT_CLASS = 'standard';
 
-/**
- * Claims get directories on the nodes unless somebody has said otherwise: a cluster without any StorageClass is given one,
- * under the name that it has in kind and minikube.
- */
+/** Creates a default local-path StorageClass if the cluster has none. It has the same name as in kind and minikube. */
 export async function ensureDefaultStorageClass(client: Client): Promise<void> {
   const classes = client.resource(storageclasses);
   if ((await classes.list('', { limit: 1 })).items.length > 0) return;

@@ -11,7 +11,7 @@ import { startPvProtectionController } from '../storageprotection/pv-protection-
 import { startLocalPathProvisioner } from './local-path-provisioner.ts';
 
 let cluster: TestCluster;
-/** The directories that the nodes have, and the names of nodes that do not answer. */
+/** The nodes' directories, and the names of unresponsive nodes. */
 let directories: Set<string>;
 let deleted: Set<string>;
 let silent: Set<string>;
@@ -19,7 +19,7 @@ let silent: Set<string>;
 let older: Set<string>;
 let withData: Set<string>;
 
-/** Answers as the agents of nodes do (src/kubelet/volumes/local-path.ts). */
+/** Fakes the node agents (src/kubelet/volumes/local-path.ts). */
 function startNodes({ client, informers }: ControllerContext) {
   const enqueue = async (name: string) => {
     if (silent.has(name)) return;
@@ -73,7 +73,7 @@ const claim = (name: string, spec: Draft<PersistentVolumeClaim['spec']> = {}) =>
       ...spec,
     },
   });
-/** As the scheduler does when it has found a node for the claim's pod. */
+/** Sets the selected node, as the scheduler does. */
 const select = (name: string, node: string) =>
   cluster.update(persistentvolumeclaims, name, (one) => ({
     ...one,
@@ -90,7 +90,7 @@ const volumeOf = async (name: string) =>
   cluster.get(persistentvolumes, `pvc-${(await cluster.get(persistentvolumeclaims, name)).metadata.uid}`);
 const annotations = async () => (await cluster.list(nodes)).flatMap((node) => [...ordersOf(node)]);
 
-test('a claim gets a directory on the node of its pod, and takes it with it', async () => {
+test('provisions a directory on the selected node, and deletes it with the claim', async () => {
   const { metadata } = await claim('data');
   expect(directories.size).toBe(0);
   await select('data', 'b');
@@ -123,7 +123,7 @@ test('a claim gets a directory on the node of its pod, and takes it with it', as
   expect(await annotations()).toEqual([]);
 });
 
-test('a volume outlives the deletion of its object while it is bound', async () => {
+test('keeps the data of a deleted PersistentVolume while it is bound', async () => {
   await claim('data');
   await select('data', 'a');
   await cluster.client.resource(persistentvolumes).delete('', (await volumeOf('data')).metadata.name);
@@ -134,7 +134,7 @@ test('a volume outlives the deletion of its object while it is bound', async () 
   expect(await cluster.list(persistentvolumes)).toEqual([]);
 });
 
-test('whoever keeps volumes keeps their data, and may delete the objects', async () => {
+test('Retain keeps the data when the claim and volume are deleted', async () => {
   await claim('data');
   await select('data', 'a');
   const { metadata } = await volumeOf('data');
@@ -150,7 +150,7 @@ test('whoever keeps volumes keeps their data, and may delete the objects', async
   expect(directories.size).toBe(1);
 });
 
-test('a node that does not answer is waited for; one that is gone has taken its volumes along', async () => {
+test('reclaiming waits for an unresponsive node, but not for a deleted one', async () => {
   await claim('data');
   await select('data', 'a');
   silent.add('a');
@@ -173,7 +173,7 @@ test('a claim that is deleted before it has its volume leaves nothing behind', a
   expect(await annotations()).toEqual([]);
 });
 
-test('says what cannot be provisioned, and has the scheduler look again', async () => {
+test('reports a provisioning failure and clears the selected node', async () => {
   await claim('disk', { volumeMode: 'Block' });
   await select('disk', 'a');
   await claim('data');
@@ -190,7 +190,7 @@ test('says what cannot be provisioned, and has the scheduler look again', async 
   );
 });
 
-test('claims grow', async () => {
+test('expands a claim', async () => {
   await claim('data');
   await select('data', 'a');
   await cluster.update(persistentvolumeclaims, 'data', (one) => ({
@@ -201,7 +201,7 @@ test('claims grow', async () => {
   expect((await volumeOf('data')).spec.capacity).toEqual({ storage: '3Gi' });
 });
 
-test('no directory of a claim is ever deleted, and none is left, whatever fails and however late the news is', async () => {
+test('neither loses nor leaks a directory despite failed writes and lagging informers', async () => {
   cluster.failures = 0.3;
   cluster.lag = { nodes: 300, persistentvolumes: 1000, persistentvolumeclaims: 100 };
   const names = Array.from({ length: 12 }, (_, i) => `data-${i}`);

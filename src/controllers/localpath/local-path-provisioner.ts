@@ -31,7 +31,7 @@ import { startReconciler } from '../shared/start.ts';
 import { nextStep, type VolumeState } from './next-step.ts';
 import { inferNode, nodeTerm, pickNode } from './volume-node.ts';
 
-/** Keeps a volume until its data is deleted, whoever deletes it; external-provisioner's name for it. */
+/** Keeps a PersistentVolume until its data is deleted. The name is external-provisioner's. */
 const FINALIZER = 'external-provisioner.volume.kubernetes.io/finalizer';
 const BY_VOLUME = 'volume name';
 const BY_NODE = 'local-path selected node';
@@ -41,9 +41,8 @@ const SELECT_RETRY_MS = 15_000;
 const volumeNameOf = (claim: PersistentVolumeClaim): string => `pvc-${claim.metadata.uid}`;
 
 /**
- * Provisions volumes that are directories on the node where their first pod runs, for classes whose provisioner is
- * "skiff.dev/local-path". The agents of the nodes make and delete the directories (see `local-path-orders.ts`). What a claim asks
- * for in size is written down and not enforced, so that claims can grow.
+ * Provisions "skiff.dev/local-path" volumes: directories on the node of their first pod. The node agents create and
+ * delete them (see `local-path-orders.ts`). The requested size is recorded but not enforced, so claims can expand.
  */
 export function startLocalPathProvisioner(context: ControllerContext): ControllerHandle {
   return new LocalPathProvisioner(context).start();
@@ -93,7 +92,7 @@ class LocalPathProvisioner {
           this.#nodes.addHandler({
             onAdd: onNode,
             onUpdate: (before, node) => [before, node].forEach(onNode),
-            // What was there is gone, or will be there again.
+            // A deleted node's volumes are gone with it, so recheck all volumes.
             onDelete: () => this.#volumes.store.list().forEach(onVolume),
           }),
         ];
@@ -161,7 +160,7 @@ class LocalPathProvisioner {
       return;
     }
     this.#reportFailure(claim, why);
-    // The scheduler looks for another node.
+    // Makes the scheduler select another node.
     await this.#setSelectedNode(claim, null);
   }
 
@@ -215,7 +214,7 @@ class LocalPathProvisioner {
       },
       spec: {
         capacity: { storage: storageOf(claim.spec.resources.requests) },
-        // All pods of the volume are on its node, where they may share it.
+        // Any access mode works, because all of the volume's pods run on its node.
         accessModes: claim.spec.accessModes,
         volumeMode: 'Filesystem',
         persistentVolumeReclaimPolicy: policy,

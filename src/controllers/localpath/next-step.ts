@@ -10,10 +10,10 @@ import {
 import { storageOf, volumeAnnotations } from '../../api/persistent-volumes.ts';
 import { compareQuantities } from '../../schema/quantity.ts';
 
-/** What is known of one volume, which is named after the uid of its claim. */
+/** The observed state of one volume, which is named after its claim's UID. */
 export interface VolumeState {
   readonly name: string;
-  /** The claim that it is for, unless that is gone. */
+  /** Undefined if the claim is gone. */
   readonly claim: PersistentVolumeClaim | undefined;
   readonly volume: PersistentVolume | undefined;
   /** Orders and answers, by node name. */

@@ -2,17 +2,17 @@ import type { NamespaceCondition } from '../../api/core/v1.gen.ts';
 import type { GroupResource } from '../../api/resource.ts';
 import { formatTime } from '../../schema/time.ts';
 
-/** What a pass over a namespace's content left behind. */
+/** What remains after a pass over a namespace's content. */
 export interface RemainingContent {
   readonly resources: readonly { readonly resource: GroupResource; readonly count: number }[];
   /** How many objects wait for each finalizer. */
   readonly finalizers: ReadonlyMap<string, number>;
   readonly errors: readonly string[];
-  /** Group-versions of extension API servers of which nobody knows now what they have. */
+  /** Aggregated group versions whose discovery failed. */
   readonly undiscovered: readonly string[];
 }
 
-/** client-go's words for discovery that is not complete. */
+/** client-go's message for incomplete discovery. */
 export const discoveryProblem = (undiscovered: readonly string[]): string =>
   `unable to retrieve the complete list of server APIs: ${undiscovered
     .map((version) => `${version}: stale GroupVersion discovery: ${version}`)
@@ -35,7 +35,7 @@ const types = {
   NamespaceFinalizersRemaining: ['ContentHasNoFinalizers', 'All content-preserving finalizers finished'],
 } as const;
 
-/** The conditions of a namespace that is being deleted; the given array itself when they say so already. */
+/** The conditions of a terminating namespace. Returns the given array if nothing changes. */
 export function deletionConditions(
   conditions: readonly NamespaceCondition[],
   remains: RemainingContent,

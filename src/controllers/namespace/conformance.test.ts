@@ -1,4 +1,4 @@
-/** What Kubernetes' conformance suite asks of Namespaces, each behaviour under its name. */
+/** The Namespace behaviours of Kubernetes' conformance suite, under their conformance titles. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { type Namespace, namespaces, pods, services } from '../../api/core/v1.gen.ts';
@@ -12,7 +12,6 @@ beforeEach(async () => {
 afterEach(() => cluster.stop());
 
 const read = () => cluster.get(namespaces, NAMESPACE);
-/** Makes the namespace go and come again. */
 async function recreate(): Promise<void> {
   await cluster.client.resource(namespaces).delete('', NAMESPACE);
   await cluster.quiet();

@@ -27,7 +27,7 @@ export interface PassOptions {
 export interface PassResult extends RemainingContent {
   /** Seconds until what remains should be gone; 0 when nothing remains. */
   readonly estimate: number;
-  /** Those `errors` that are more than objects which are slow to terminate. */
+  /** The `errors` other than objects that are still terminating. */
   readonly failures: readonly string[];
 }
 

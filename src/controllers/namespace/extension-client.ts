@@ -5,14 +5,14 @@ import type { ExtensionResources } from '../shared/extensions.ts';
 
 const SERVICE_ACCOUNT = 'namespace-controller';
 
-/** What emptying a namespace needs of a resource, be it this server's own or another's. */
+/** The operations that namespace deletion needs, for local and aggregated resources. */
 export interface ContentClient {
   list(namespace: string): Promise<readonly KubeObject[]>;
   deleteCollection(namespace: string): Promise<void>;
   delete(namespace: string, name: string): Promise<void>;
 }
 
-/** The content of namespaces that an extension API server keeps. */
+/** A ContentClient for a resource of an extension API server. */
 export function extensionContent(
   extensions: ExtensionResources,
   { group, version, resource }: Pick<CatalogEntry, 'group' | 'version' | 'resource'>,

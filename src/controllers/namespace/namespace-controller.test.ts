@@ -30,7 +30,7 @@ const conditions = async () =>
   );
 const pod = { metadata: { name: 'p' }, spec: { nodeName: 'n', containers: [{ name: 'c', image: 'i' }] } };
 
-test('waits until every API server knows, then deletes the content, and the namespace last', async () => {
+test('deletes the content after the grace period, and the namespace last', async () => {
   await cluster.create(namespaces, { metadata: { name: 'other' } });
   await cluster.client.resource(configmaps).create('other', { metadata: { name: 'kept' } });
   await cluster.create(configmaps, { metadata: { name: 'm' } });
@@ -101,7 +101,7 @@ test('deletes nothing from a new namespace of the same name', async () => {
   expect(await cluster.list(secrets)).toEqual([]);
 });
 
-test('waits for finalizers and says for which', async () => {
+test('waits for finalizers and lists them in a condition', async () => {
   await cluster.create(configmaps, { metadata: { name: 'm', finalizers: ['example.com/hold'] } });
   await remove();
   await cluster.advance(5000);
@@ -116,7 +116,7 @@ test('waits for finalizers and says for which', async () => {
   expect(await namespace()).toBeUndefined();
 });
 
-test('leaves a namespace to the others who have a finalizer in its spec', async () => {
+test('keeps a namespace that has other finalizers in its spec', async () => {
   const before = await cluster.client.resource(namespaces).get('', NAMESPACE);
   const finalizers = ['kubernetes', 'example.com/mine'];
   await cluster.client

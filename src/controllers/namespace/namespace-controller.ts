@@ -12,13 +12,13 @@ const WORKERS = 10;
 const FINALIZER = 'kubernetes';
 
 /**
- * Empties namespaces that are being deleted, and then lets them go.
- * https://kubernetes.io/docs/concepts/overview/working-with-objects/namespaces/ and KEP-5080 for the order
+ * Deletes the content of terminating namespaces in the order of KEP-5080, then removes their finalizer.
+ * https://kubernetes.io/docs/concepts/overview/working-with-objects/namespaces/
  */
 export function startNamespaceController(context: ControllerContext): ControllerHandle {
   const { client, clock, extensions, namespaceGraceMs = 5000 } = context;
   const spaces = context.informers.informer(namespaces);
-  // Only to hear at once when the last one is gone.
+  // Watched only to requeue a namespace as soon as its last pod is gone.
   const allPods = context.informers.informer(pods);
   const catalog = new ResourceCatalog(context);
 
@@ -69,7 +69,7 @@ export function startNamespaceController(context: ControllerContext): Controller
     return client.resource(namespaces).updateStatus({ ...namespace, status });
   }
 
-  /** Somebody else may write at the same time; what was found out stays true. */
+  /** Retries on conflict; the namespace stays empty meanwhile. */
   async function finalize(namespace: Namespace): Promise<void> {
     const { name, uid } = namespace.metadata;
     for (let fresh: Namespace | undefined = namespace; fresh?.metadata.uid === uid; fresh = await live(name)) {

@@ -14,7 +14,7 @@ async function ranges(cluster: TestCluster) {
   return Object.fromEntries(all.map(({ metadata, spec }) => [metadata.name, spec.podCIDR]));
 }
 
-test('gives each node a /24 of its own, and leaves those that have one alone', async () => {
+test('allocates a /24 to each node without a pod CIDR', async () => {
   const cluster = await start();
   await cluster.create(nodes, {
     metadata: { name: 'z' },
@@ -31,7 +31,7 @@ test('gives each node a /24 of its own, and leaves those that have one alone', a
   await cluster.stop();
 });
 
-test('a node for which nothing is left says so, and gets what another leaves', async () => {
+test('reports CIDRNotAvailable, and allocates a CIDR once one is released', async () => {
   const cluster = await start('10.0.0.0/23');
   for (const name of ['a', 'b', 'c']) await cluster.node(name);
   expect(await ranges(cluster)).toEqual({ a: '10.0.0.0/24', b: '10.0.1.0/24', c: undefined });
@@ -42,7 +42,7 @@ test('a node for which nothing is left says so, and gets what another leaves', a
   await cluster.stop();
 });
 
-test('parts are told apart by their range, and counted when two nodes have the same', () => {
+test('CidrSet rejects foreign CIDRs and counts nodes that share one', () => {
   const set = new CidrSet('10.8.4.7/22');
   expect([set.allocate('a'), set.allocate('a'), set.allocate('b')]).toEqual([
     '10.8.4.0/24',

@@ -1,7 +1,7 @@
 import { type Family, labelText, type Registry, Values } from '../../utils/metrics.ts';
 import type { Zones } from './zones.ts';
 
-/** Under kube-controller-manager's names. */
+/** Uses kube-controller-manager's metric names. */
 export class NodeMetrics {
   readonly #evictions: Values;
 

@@ -38,7 +38,7 @@ const taints = async (name: string) =>
 const condition = async (name: string, type: string) =>
   (await cluster.get(nodes, name)).status.conditions?.find((one) => one.type === type);
 
-test('a node loses its taint as soon as it is ready', async () => {
+test('removes the not-ready taint as soon as a node is ready', async () => {
   await cluster.node('a', { 'kubernetes.io/os': 'linux' }, [
     { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' },
     { key: 'mine', effect: 'NoExecute' },
@@ -51,7 +51,7 @@ test('a node loses its taint as soon as it is ready', async () => {
   expect(await cluster.events()).toEqual(['RegisteredNode: Node a event: Registered Node a in Controller']);
 });
 
-test('conditions and cordons show as taints', async () => {
+test('taints nodes by condition and when cordoned', async () => {
   await cluster.node('a');
   await heartbeat('a', 'True', { MemoryPressure: 'True', DiskPressure: 'False', PIDPressure: 'True' });
   await cluster.update(nodes, 'a', (node) => ({ ...node, spec: { ...node.spec, unschedulable: true } }));
@@ -67,7 +67,7 @@ test('conditions and cordons show as taints', async () => {
   expect((await cluster.get(nodes, 'a')).spec.taints).toBeUndefined();
 });
 
-test('a node that is silent for 50 seconds becomes Unknown, and its pods not ready', async () => {
+test('a node without heartbeats for 50 seconds becomes Unknown, and its pods not ready', async () => {
   for (const name of ['a', 'b']) {
     await cluster.node(name);
     await heartbeat(name, 'True', { MemoryPressure: 'False' });
@@ -108,7 +108,7 @@ test('a node that is silent for 50 seconds becomes Unknown, and its pods not rea
   expect(await taints('a')).toEqual([]);
 });
 
-test('a node that never says anything has 60 seconds', async () => {
+test('a node that never reports its status becomes Unknown after 60 seconds', async () => {
   await cluster.node('a');
   await cluster.advance(59_000);
   expect(await condition('a', 'Ready')).toBeUndefined();
@@ -116,7 +116,7 @@ test('a node that never says anything has 60 seconds', async () => {
   expect((await condition('a', 'Ready'))?.reason).toBe('NodeStatusNeverUpdated');
 });
 
-test('nothing is evicted when no node answers, and all get time once one does', async () => {
+test('sets no NoExecute taints while all nodes are unreachable', async () => {
   for (const name of ['a', 'b']) {
     await cluster.node(name);
     await heartbeat(name);
@@ -128,7 +128,7 @@ test('nothing is evicted when no node answers, and all get time once one does', 
   expect(await taints('b')).toEqual(['unreachable:NoSchedule', 'unreachable:NoExecute']);
 });
 
-test('in a zone one node after the other is emptied, one in ten seconds', async () => {
+test('sets NoExecute taints on one node per zone every ten seconds', async () => {
   for (const name of ['a', 'b', 'c']) {
     await cluster.node(name);
     await heartbeat(name);
@@ -140,7 +140,7 @@ test('in a zone one node after the other is emptied, one in ten seconds', async 
   expect(await taints('c')).toContain('not-ready:NoExecute');
 });
 
-test('says when a node is removed', async () => {
+test('records an event when a node is removed', async () => {
   await cluster.node('a');
   await cluster.client.resource(nodes).delete('', 'a');
   await cluster.quiet();

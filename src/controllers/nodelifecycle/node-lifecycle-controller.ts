@@ -23,15 +23,15 @@ import { NodeMetrics } from './metrics.ts';
 import { Zones, zoneOf } from './zones.ts';
 
 const WORKERS = 8;
-/** As --node-monitor-grace-period: how long a node may be silent. */
+/** --node-monitor-grace-period: how long a node may miss heartbeats. */
 const GRACE_MS = 50_000;
-/** As --node-startup-grace-period: the same for one that has not said anything yet. */
+/** --node-startup-grace-period: the same for a node that has not reported its status yet. */
 const STARTUP_GRACE_MS = 60_000;
 
 /**
- * Watches over nodes: one that is not heard of any more is marked Unknown, its pods not ready; taints tell the
- * scheduler and the taint eviction controller what state nodes are in. A node is heard of through its Lease and its
- * status. https://kubernetes.io/docs/concepts/architecture/nodes/#node-controller
+ * Monitors node heartbeats (Lease and status updates). A node that stops sending them is marked Unknown and its pods
+ * not ready. Taints expose node conditions to the scheduler and the taint eviction controller.
+ * https://kubernetes.io/docs/concepts/architecture/nodes/#node-controller
  */
 export function startNodeLifecycleController(context: ControllerContext): ControllerHandle {
   const controller = new NodeLifecycleController(context);
@@ -52,7 +52,7 @@ class NodeLifecycleController {
   readonly #recorder: EventRecorder;
   readonly #zones = new Zones();
   readonly #metrics: NodeMetrics | undefined;
-  /** When each node was last heard of, on this side's clock. */
+  /** Each node's last heartbeat, on this process's clock. */
   readonly #heartbeats = new Map<string, number>();
 
   constructor(context: ControllerContext) {
@@ -117,7 +117,7 @@ class NodeLifecycleController {
       const left = heard + (ready ? GRACE_MS : STARTUP_GRACE_MS) - this.#context.clock.now();
       if (left < 0) {
         await this.#markUnreachable(node);
-        return; // The informer brings the node back with what it asks for now.
+        return; // The update's event requeues the node.
       }
       queue.addAfter(name, left + 1);
     }
@@ -125,7 +125,6 @@ class NodeLifecycleController {
     if (ready?.status === 'Unknown') await this.#markPodsNotReady(name);
   }
 
-  /** Nobody has heard of the node for too long. */
   async #markUnreachable(node: Node): Promise<void> {
     const { client, clock } = this.#context;
     const conditions = unknownConditions(node, clock.now());
@@ -135,7 +134,7 @@ class NodeLifecycleController {
     }
   }
 
-  /** Brings taints and labels in line with the node's conditions. */
+  /** Syncs taints and labels with the node's conditions. */
   async #adjust(node: Node, queue: WorkQueue): Promise<void> {
     const { client, clock } = this.#context;
     const now = clock.now();
@@ -145,7 +144,7 @@ class NodeLifecycleController {
     const labels = betaLabels(node);
     if (!taints && !labels) return;
     const body = {
-      // Taints are replaced as a whole, so what others added meanwhile must not be lost.
+      // The patch replaces all taints, so the precondition protects those that others added.
       metadata: { resourceVersion, ...(labels && { labels }) },
       ...(taints && { spec: { taints: taints.length > 0 ? taints : null } }),
     };
@@ -157,7 +156,7 @@ class NodeLifecycleController {
     }
   }
 
-  /** The NoExecute taint that the node may have now. */
+  /** The node's NoExecute taint, subject to the zone's rate limit. */
   #evicting(node: Node, queue: WorkQueue): string | undefined {
     const wanted = evictingTaint(node);
     if (wanted === undefined || this.#zones.allDisrupted) return undefined;
@@ -170,7 +169,7 @@ class NodeLifecycleController {
     return undefined;
   }
 
-  /** Services must not send anything to pods of which nobody knows whether they run. */
+  /** Removes the pods from Service endpoints, since their state is unknown. */
   async #markPodsNotReady(node: string): Promise<void> {
     const { client, clock } = this.#context;
     const lastTransitionTime = formatTime(clock.now());
@@ -193,12 +192,12 @@ class NodeLifecycleController {
     });
   }
 
-  /** When a zone, or everything, fails or recovers, what its failed nodes may be tainted with changes. */
+  /** Updates the zone counts. A change of zone state requeues the not-ready nodes, whose taints depend on it. */
   #count(node: Node, gone: boolean, queue: WorkQueue): void {
     const disrupted = this.#zones.allDisrupted;
     const changed = gone ? this.#zones.delete(node) : this.#zones.set(node);
     if (!changed) return;
-    // Those that were cut off together get their time to report again.
+    // After a full disruption, every node gets a new grace period.
     if (disrupted && !this.#zones.allDisrupted) {
       const now = this.#context.clock.now();
       for (const name of this.#heartbeats.keys()) this.#heartbeats.set(name, now);

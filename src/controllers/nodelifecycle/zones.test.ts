@@ -7,7 +7,7 @@ const node = (name: string, ready: boolean, zone = 'z') =>
     metadata: { name, labels: { 'topology.kubernetes.io/zone': zone } },
     spec: {},
     status: { conditions: [{ type: 'Ready', status: ready ? 'True' : 'False' }] },
-  }) as unknown as Node; // nothing else of a node is looked at
+  }) as unknown as Node; // no other field is read
 
 test.each([
   [1, 0, 'Normal'],
@@ -21,7 +21,7 @@ test.each([
   expect(stateOf({ ready, notReady })).toBe(state);
 });
 
-test('tells when a state changes', () => {
+test('reports changes of zone state', () => {
   const zones = new Zones();
   expect(zones.set(node('a', false))).toBe(true);
   expect(zones.allDisrupted).toBe(true);
@@ -32,7 +32,7 @@ test('tells when a state changes', () => {
   expect(zones.allDisrupted).toBe(true);
 });
 
-test('a small zone that mostly fails stops evictions, a large one slows them down', () => {
+test('partial disruption stops evictions in a small zone and slows them in a large one', () => {
   const small = new Zones();
   const large = new Zones();
   small.set(node('up', true));
@@ -44,7 +44,7 @@ test('a small zone that mostly fails stops evictions, a large one slows them dow
   expect(large.reserve(node('n1', false), 0)).toBe(100_000);
 });
 
-test('a zone that fails as a whole is evicted at the ordinary rate while another stands', () => {
+test('a fully disrupted zone is evicted at the normal rate while another is healthy', () => {
   const zones = new Zones();
   zones.set(node('a', true, 'x'));
   zones.set(node('b', false, 'y'));

@@ -1,7 +1,7 @@
 import type { Node } from '../../api/core/v1.gen.ts';
 import { isNodeReady } from '../../api/node-conditions.ts';
 
-/** A second, as --node-eviction-rate. */
+/** Nodes per second, as --node-eviction-rate. */
 const RATE = 0.1;
 /** As --secondary-node-eviction-rate. */
 const SECONDARY_RATE = 0.01;
@@ -15,20 +15,20 @@ export type ZoneState = 'Normal' | 'PartialDisruption' | 'FullDisruption';
 interface Zone {
   ready: number;
   notReady: number;
-  /** Before this time no further node may be emptied. */
+  /** The earliest time of the next node's eviction. */
   nextEviction: number;
 }
 
 /**
- * How fast nodes that fail may lose their pods. The more of a zone fails, the likelier it is the zone's connection
- * and not its nodes; when nothing answers at all, it is this side that is cut off, and nothing is evicted.
+ * Rate-limits evictions per zone. The more of a zone fails, the likelier a network partition is. If no node is ready,
+ * the control plane is assumed to be partitioned and nothing is evicted.
  * https://kubernetes.io/docs/concepts/architecture/nodes/#rate-limits-on-eviction
  */
 export class Zones {
   readonly #zones = new Map<string, Zone>();
   readonly #nodes = new Map<string, { readonly zone: string; readonly ready: boolean }>();
 
-  /** Returns whether a state changed by it: that of the node's zone or of all of them together. */
+  /** Returns whether the state of the node's zone or of the whole cluster changed. */
   set(node: Node): boolean {
     const key = zoneOf(node);
     const before = this.#states(key);
@@ -61,8 +61,8 @@ export class Zones {
   }
 
   /**
-   * Milliseconds until a node of the zone may be emptied of pods: 0 for now, which is counted as done; undefined for
-   * not while the zone is in the state it is in.
+   * Milliseconds until the node may be evicted. 0 uses up the zone's turn; undefined means that evictions are
+   * suspended.
    */
   reserve(node: Node, now: number): number | undefined {
     const zone = this.#zones.get(zoneOf(node)) ?? { ready: 0, notReady: 0, nextEviction: 0 };
@@ -95,13 +95,13 @@ export function stateOf({ ready, notReady }: Pick<Zone, 'ready' | 'notReady'>): 
   return 'Normal';
 }
 
-/** Nodes a second. */
+/** Nodes per second. */
 function rateOf(zone: Zone): number {
   if (stateOf(zone) !== 'PartialDisruption') return RATE;
   return zone.ready + zone.notReady > LARGE_ZONE ? SECONDARY_RATE : 0;
 }
 
-/** Region and zone, written as metrics have them; "" for neither. */
+/** Region and zone in the format of the metric label; "" if both are absent. */
 export function zoneOf({ metadata: { labels = {} } }: Node): string {
   const { 'topology.kubernetes.io/region': region = '', 'topology.kubernetes.io/zone': zone = '' } = labels;
   return region || zone ? `${region}:\0:${zone}` : '';

@@ -5,12 +5,11 @@ import type { Informer } from '../../client/informer.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import type { Bindings } from './bindings.ts';
 
-/** What the parts of the binder share. */
 export interface BinderContext {
   readonly client: Client;
   readonly recorder: EventRecorder;
   readonly bindings: Bindings;
   readonly classes: Informer<StorageClass>;
-  /** Has gone through `indexByClaim`. */
+  /** Indexed with `indexByClaim`. */
   readonly pods: Informer<Pod>;
 }

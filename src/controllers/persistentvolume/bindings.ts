@@ -10,12 +10,12 @@ import type { AssumeCache } from '../../client/assume-cache.ts';
 import type { Client } from '../../client/client.ts';
 import { deepEqual } from '../../schema/equal.ts';
 
-/** How large the file system was before the volume grew, until a node has made it grow too. */
+/** The capacity before an expansion, kept until a node has resized the file system. */
 const preResizeCapacity = 'volume.alpha.kubernetes.io/pre-resize-capacity';
 
 /**
- * Writes what ties claims and volumes together. Each write is made from the newest version that is known and refused
- * where there is a newer one, so that no volume ever has two claims; what has been written is seen at once.
+ * Writes the bindings between claims and volumes. Optimistic concurrency ensures that no volume gets two claims, and
+ * assume caches make each write visible at once.
  */
 export class Bindings {
   readonly #client: Client;
@@ -28,7 +28,7 @@ export class Bindings {
     this.volumes = volumes;
   }
 
-  /** Both get to know each other, the volume first: one that nobody can take any more is no loss, a claim without is. */
+  /** Writes the volume first: a claim that points to an unreserved volume could lose it to another claim. */
   async bind(volume: PersistentVolume, claim: PersistentVolumeClaim): Promise<void> {
     const reserved = reserveFor(volume, claim);
     const held = reserved === volume ? volume : await this.updateVolume(reserved);
@@ -36,7 +36,7 @@ export class Bindings {
     await this.setClaimPhase(await this.#pointAt(claim, bound), 'Bound', bound);
   }
 
-  /** Takes a volume's claim away; a reservation by the user stays one, for whichever claim has that name next. */
+  /** Clears the claimRef. A volume that the user pre-bound stays reserved for the claim's name. */
   async unbind(volume: PersistentVolume): Promise<void> {
     const { [volumeAnnotations.boundByController]: byController, ...annotations } = volume.metadata.annotations ?? {};
     const { claimRef, ...spec } = volume.spec;
@@ -61,7 +61,7 @@ export class Bindings {
     return written;
   }
 
-  /** With the volume that a claim is bound to, the status tells of it; without, of none. */
+  /** Copies the bound volume's properties to the status, or clears them without a volume. */
   async setClaimPhase(
     claim: PersistentVolumeClaim,
     phase: PersistentVolumeClaim['status']['phase'],
@@ -112,7 +112,7 @@ function claimStatus(
   if (!volume) return { ...rest, phase };
   const { spec, metadata } = volume;
   const before = metadata.annotations?.[preResizeCapacity];
-  // Once it is bound the kubelet knows how large it is for those who use it, and who resizes it its class of attributes.
+  // After binding, the kubelet owns the capacity and the resizer the VolumeAttributesClass.
   const isNew = status.phase !== phase;
   return {
     ...rest,

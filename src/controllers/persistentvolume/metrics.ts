@@ -3,7 +3,7 @@ import { storageClassOf } from '../../api/storage-class.ts';
 import type { Lister } from '../../client/store.ts';
 import { type Family, labelText, Values } from '../../utils/metrics.ts';
 
-/** How many claims and volumes there are, under kube-controller-manager's names; counted when somebody asks. */
+/** Counts claims and volumes on each scrape, under kube-controller-manager's metric names. */
 export function collectVolumes(claims: Lister<PersistentVolumeClaim>, volumes: Lister<PersistentVolume>): Family {
   return {
     render(lines) {

@@ -37,7 +37,7 @@ const remove = async (name: string) => {
   await cluster.quiet();
 };
 
-test('a claim gets the smallest volume that is large enough, and both say so', async () => {
+test('binds a claim to the smallest volume that is large enough', async () => {
   await volume('large', '10Gi');
   await volume('fit', '3Gi', { accessModes: ['ReadWriteOnce', 'ReadOnlyMany'] });
   await volume('snug', '2Gi');
@@ -75,7 +75,7 @@ test('a claim waits until there is a volume for it', async () => {
   expect(await phases()).toEqual({ data: 'Bound', any: 'Bound' });
 });
 
-test('a released volume is kept for people, who may free it', async () => {
+test('a Released volume binds again only after its claimRef is cleared', async () => {
   await volume('disk', '1Gi');
   await claim('first', '1Gi');
   await remove('first');
@@ -85,7 +85,7 @@ test('a released volume is kept for people, who may free it', async () => {
   expect(await phases()).toEqual({ disk: 'Bound', second: 'Bound' });
 });
 
-test('volumes that are to be deleted are, where nobody else is there to do it, or say why not', async () => {
+test('the Delete policy deletes a volume without a provisioner, or reports why it cannot', async () => {
   const policy = { persistentVolumeReclaimPolicy: 'Delete' } as const;
   const required = {
     nodeSelectorTerms: [{ matchFields: [{ key: 'metadata.name', operator: 'In' as const, values: ['n'] }] }],
@@ -141,13 +141,13 @@ test.each<[string, Draft<PersistentVolume['spec']>, Draft<PersistentVolumeClaim[
   ['its access modes', {}, { accessModes: ['ReadWriteOncePod'] }],
   ['its volume mode', {}, { volumeMode: 'Block' }],
   ['its attributes', {}, { volumeAttributesClassName: 'gold' }],
-])('a volume does not suit a claim by %s', async (_, ofVolume, ofClaim) => {
+])('does not bind a volume that mismatches in %s', async (_, ofVolume, ofClaim) => {
   await volume('disk', '1Gi', ofVolume);
   await claim('data', '1Gi', ofClaim);
   expect(await phases()).toEqual({ disk: 'Available', data: 'Pending' });
 });
 
-test('a claim says why there will be no volume, and which pod is awaited', async () => {
+test('events explain why a claim is pending, and which pod it waits for', async () => {
   const create = (name: string, more: object) => cluster.create(storageclasses, { metadata: { name }, ...more });
   await create('manual', { provisioner: 'kubernetes.io/no-provisioner' });
   await create('lazy', { provisioner: 'disks.example.com', volumeBindingMode: 'WaitForFirstConsumer' });
@@ -169,7 +169,7 @@ test('a claim says why there will be no volume, and which pod is awaited', async
   ]);
 });
 
-test('classes of old drivers are for the CSI drivers that took their place', async () => {
+test('maps an in-tree provisioner to its CSI driver', async () => {
   await cluster.create(storageclasses, { metadata: { name: 'gp2' }, provisioner: 'kubernetes.io/aws-ebs' });
   await claim('data', '1Gi', { storageClassName: 'gp2' });
   expect((await cluster.get(persistentvolumeclaims, 'data')).metadata.annotations).toMatchObject({
@@ -177,7 +177,7 @@ test('classes of old drivers are for the CSI drivers that took their place', asy
   });
 });
 
-test('reservations hold from either side', async () => {
+test('honors pre-binding by claimRef and by volumeName', async () => {
   await volume('taken', '1Gi', { claimRef: { namespace: NAMESPACE, name: 'late' } });
   await volume('free', '5Gi');
   await claim('quick', '1Gi');
@@ -196,7 +196,7 @@ test('reservations hold from either side', async () => {
   );
 });
 
-test('a provisioner is asked, when a pod needs the volume where the class says so', async () => {
+test('WaitForFirstConsumer requests provisioning only after a node is selected', async () => {
   const provisioner = 'disks.example.com';
   await cluster.create(storageclasses, {
     metadata: { name: 'lazy', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
@@ -206,7 +206,7 @@ test('a provisioner is asked, when a pod needs the volume where the class says s
   await volume('not-mine-to-give', '1Gi', { storageClassName: 'lazy' });
   const { storageClassName: _, ...spec } = (await claim('data', '1Gi')).spec;
   await remove('data');
-  // Made when there was no default class, so that none was filled in.
+  // No storageClassName, as if created before there was a default class.
   const { metadata } = await cluster.create(persistentvolumeclaims, { metadata: { name: 'data' }, spec });
   expect(await cluster.get(persistentvolumeclaims, 'data')).toMatchObject({ spec: { storageClassName: 'lazy' } });
   expect(await cluster.events()).toContain(
@@ -228,7 +228,7 @@ test('a provisioner is asked, when a pod needs the volume where the class says s
   expect(await phases()).toMatchObject({ data: 'Bound', made: 'Bound', 'not-mine-to-give': 'Available' });
 });
 
-test('a claim whose volume is gone is lost, and is never given another one', async () => {
+test('a claim whose volume is gone becomes Lost and is never rebound', async () => {
   await volume('disk', '1Gi');
   await claim('data', '1Gi');
   await cluster.update(persistentvolumes, 'disk', (pv) => ({ ...pv, metadata: { ...pv.metadata, finalizers: [] } }));
@@ -241,7 +241,7 @@ test('a claim whose volume is gone is lost, and is never given another one', asy
   );
 });
 
-test('each claim has one volume and each volume one claim, though a third of the writes fail', async () => {
+test('bindings stay one-to-one although a third of the writes fail', async () => {
   const random = seededRandom(7);
   const size = () => `${1 + Math.floor(random() * 4)}Gi`;
   cluster.failures = 0.33;

@@ -27,12 +27,12 @@ import { VolumeSync } from './volume-sync.ts';
 
 /** Claims that have never been bound, by the volume they name or else by their class. */
 const UNBOUND = 'unbound';
-/** Events are forgotten after an hour; people ask later than that why a claim waits. */
+/** Events expire after an hour, so those of a pending claim are repeated. */
 const EVENT_REPEAT_MS = 30 * 60_000;
 const RETRY_MS = 15_000;
 
 /**
- * Brings claims and volumes together, and reclaims volumes whose claims are gone.
+ * Binds claims to volumes, and reclaims volumes whose claims are gone.
  * https://kubernetes.io/docs/concepts/storage/persistent-volumes/#lifecycle-of-a-volume-and-claim
  */
 export function startPersistentVolumeBinder(context: ControllerContext): ControllerHandle {

@@ -9,7 +9,7 @@ import type { BinderContext } from './binder-context.ts';
 import { Recycler } from './recycler.ts';
 
 /**
- * What becomes of volumes whose claims are gone.
+ * Applies the reclaim policy of released volumes.
  * https://kubernetes.io/docs/concepts/storage/persistent-volumes/#reclaiming
  */
 export class Reclaimer {
@@ -21,7 +21,7 @@ export class Reclaimer {
     this.#recycler = new Recycler(context.client, context.pods);
   }
 
-  /** Resolves to whether it has to be tried again though nothing changes. */
+  /** Resolves to whether to retry later. */
   async reclaim(volume: PersistentVolume): Promise<boolean> {
     if (hasAnnotation(volume, volumeAnnotations.migratedTo)) return false;
     switch (volume.spec.persistentVolumeReclaimPolicy) {
@@ -35,7 +35,7 @@ export class Reclaimer {
     }
   }
 
-  /** Whoever made a volume deletes it; only those that nobody made are left to the controller. */
+  /** External provisioners and CSI drivers delete their own volumes. */
   async #delete(volume: PersistentVolume): Promise<void> {
     const { csi, hostPath, local, nfs } = volume.spec;
     const provisioner = volume.metadata.annotations?.[volumeAnnotations.provisionedBy];
@@ -52,7 +52,7 @@ export class Reclaimer {
       const message = `host_path deleter only supports /tmp/.+ but received provided ${hostPath.path}`;
       await this.#fail(volume, 'VolumeFailedDelete', message);
     } else {
-      // The files are on a node, whose /tmp is not ours to empty.
+      // Only the object is deleted. The files are in a node's /tmp, not the server's.
       try {
         await this.#context.client.resource(persistentvolumes).delete('', name, { preconditions: { uid } });
       } catch (error) {
@@ -65,7 +65,7 @@ export class Reclaimer {
     const { bindings, pods, recorder } = this.#context;
     const { namespace = '', name = '' } = volume.spec.claimRef ?? {};
     const users = podsUsing(pods, namespace, name).filter((pod) => !isPodTerminal(pod));
-    // Where there is a claim of that name again, the pods are of that one.
+    // If the claim was recreated, the pods use the new one.
     if (users.length > 0 && !bindings.claims.get(namespace, name)) {
       const names = users.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`).sort();
       recorder.event(volume, 'Normal', 'VolumeFailedRecycle', `Volume is used by pods: ${names.join()}`);

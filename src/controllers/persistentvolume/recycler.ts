@@ -6,7 +6,7 @@ import type { Informer } from '../../client/informer.ts';
 import { deepEqual } from '../../schema/equal.ts';
 
 const NAMESPACE = 'default';
-/** The claim that a pod scrubs a volume after: what an earlier one left behind says nothing about this time. */
+/** The UID of the claim whose data the pod scrubs, so that a pod from an earlier recycling is not trusted. */
 const AFTER = 'skiff.dev/recycles-after';
 const SCRUB = 'test -e /scrub && find /scrub -mindepth 1 -delete && test -z "$(ls -A /scrub)" || exit 1';
 
@@ -23,7 +23,7 @@ export class Recycler {
     this.#pods = pods;
   }
 
-  /** Ask again when the volume's pod changes. */
+  /** Call again when the recycler pod changes. */
   async recycle(volume: PersistentVolume): Promise<'running' | 'done' | { readonly failed: string }> {
     const pod = this.#pods.store.get(NAMESPACE, recyclerPodName(volume));
     if (!pod) {

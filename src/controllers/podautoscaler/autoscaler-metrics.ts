@@ -1,16 +1,16 @@
 import { exponential, type Histogram, labelText, type Registry, type Values } from '../../utils/metrics.ts';
 
 const PREFIX = 'horizontal_pod_autoscaler_controller_';
-/** In seconds, kube-controller-manager's. */
+/** kube-controller-manager's buckets, in seconds. */
 const bounds = exponential(0.001, 2, 15);
 
-/** What came of a look: an error is of the autoscaler's spec or any other. */
+/** The metric labels of a reconcile's result. */
 export interface Outcome {
   readonly action: 'scale_up' | 'scale_down' | 'none';
   readonly error: 'spec' | 'internal' | 'none';
 }
 
-/** What becomes of autoscalers, under kube-controller-manager's names. */
+/** HPA metrics, under kube-controller-manager's names. */
 export class AutoscalerMetrics {
   readonly #looks: Values;
   readonly #looksTook: Histogram;

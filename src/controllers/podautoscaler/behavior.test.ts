@@ -5,7 +5,7 @@ import { applyBehavior, type History, newHistory, recordRecommendation, recordSc
 const pods = (value: number, periodSeconds = 60): HPAScalingPolicy => ({ type: 'Pods', value, periodSeconds });
 const percent = (value: number, periodSeconds = 60): HPAScalingPolicy => ({ type: 'Percent', value, periodSeconds });
 
-/** Goes through rounds of 15 s; each tells how many replicas there are then, and why not as many as are wanted. */
+/** Runs a round per recommendation, 15 s apart. Returns each round's replicas, with the reason if they were limited. */
 function play(
   wishes: readonly number[],
   behavior?: HorizontalPodAutoscalerBehavior,
@@ -25,7 +25,7 @@ function play(
 }
 
 describe('without a behavior', () => {
-  it('at most doubles what there is, but goes to four at once', () => {
+  it('scales up to at most double, or to four', () => {
     expect(play([50, 50, 50, 50, 50], undefined, { max: 20 })).toEqual([
       '4 ScaleUpLimit',
       '8 ScaleUpLimit',
@@ -35,13 +35,13 @@ describe('without a behavior', () => {
     ]);
   });
 
-  it('takes nothing away that was asked for in the last five minutes', () => {
+  it('does not scale below any recommendation of the last five minutes', () => {
     const rounds = play([10, ...Array<number>(22).fill(2)], undefined, { from: 10 });
     expect(rounds.slice(0, 2)).toEqual(['10', '10 ScaleDownStabilized']);
     expect(rounds.slice(-3)).toEqual(['10 ScaleDownStabilized', '2', '2']);
   });
 
-  it('leaves at least the minimum', () => {
+  it('stops at minReplicas', () => {
     expect(play(Array<number>(22).fill(0), undefined, { from: 5, min: 3 }).at(-1)).toBe('3 TooFewReplicas');
   });
 });
@@ -62,7 +62,7 @@ describe('with a behavior', () => {
     ]);
   });
 
-  it('takes the policy that allows most, or least, or changes nothing', () => {
+  it('applies selectPolicy Max, Min and Disabled', () => {
     const up = (selectPolicy: string) =>
       play([100], { scaleUp: { selectPolicy, policies: [pods(4), percent(100)] }, scaleDown: quickDown }, { from: 10 });
     expect(up('Max')).toEqual(['20 ScaleUpLimit']);
@@ -82,7 +82,7 @@ describe('with a behavior', () => {
     expect(down('Disabled')).toEqual(['20 ScaleDownLimit']);
   });
 
-  it('rounds shares up on the way up, and down on the way down, so that something changes', () => {
+  it('rounds percent policies so that at least one pod changes', () => {
     const behavior = {
       scaleUp: { policies: [percent(10)] },
       scaleDown: { stabilizationWindowSeconds: 0, policies: [percent(10)] },
@@ -91,7 +91,7 @@ describe('with a behavior', () => {
     expect(play([1], behavior, { from: 5 })).toEqual(['4 ScaleDownLimit']);
   });
 
-  it('waits in either direction until all that was asked for in the window agrees', () => {
+  it('applies stabilization windows in both directions', () => {
     const behavior = { scaleUp: { ...quickUp, stabilizationWindowSeconds: 30 }, scaleDown: quickDown };
     expect(play([2, 6, 6, 4, 4], behavior, { from: 2 })).toEqual(['2', '2 ScaleUpStabilized', '6', '4', '4']);
     const slow = { scaleUp: quickUp, scaleDown: { ...quickDown, stabilizationWindowSeconds: 45 } };
@@ -105,13 +105,13 @@ describe('with a behavior', () => {
     ]);
   });
 
-  it('keeps to the bounds', () => {
+  it('stays within minReplicas and maxReplicas', () => {
     const behavior = { scaleUp: quickUp, scaleDown: quickDown };
     expect(play([50, 1], behavior, { from: 5, min: 3, max: 9 })).toEqual(['9 TooManyReplicas', '3 TooFewReplicas']);
   });
 });
 
-it('remembers no more than the rules ask for', () => {
+it('prunes history outside the windows and periods', () => {
   let history = newHistory(1, 0);
   for (let now = 0; now < 7_200_000; now += 15_000) {
     const recommendation = { current: 1, desired: 2, min: 1, max: 5, now };

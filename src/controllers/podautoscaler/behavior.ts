@@ -1,5 +1,5 @@
 /**
- * How far and how fast a target may be scaled to what its metrics ask for.
+ * Stabilization windows and scaling policies.
  * https://kubernetes.io/docs/concepts/workloads/autoscaling/horizontal-pod-autoscale/#configurable-scaling-behavior
  */
 import type { HorizontalPodAutoscalerBehavior, HPAScalingRules } from '../../api/autoscaling/v2.gen.ts';
@@ -10,14 +10,14 @@ interface PastRecommendation {
 }
 
 interface ScaleEvent {
-  /** Replicas added, or taken away; positive. */
+  /** Replicas added or removed; always positive. */
   readonly change: number;
   readonly at: number;
 }
 
-/** What an autoscaler remembers. All times are milliseconds since the epoch. */
+/** All times are milliseconds since the epoch. */
 export interface History {
-  /** As the metrics asked for. */
+  /** Before stabilization. */
   readonly recommendations: readonly PastRecommendation[];
   readonly scaledUp: readonly ScaleEvent[];
   readonly scaledDown: readonly ScaleEvent[];
@@ -30,9 +30,9 @@ export const newHistory = (replicas: number, at: number): History => ({
   scaledDown: [],
 });
 
-/** Replicas are taken away when nobody has asked for them for so long. */
+/** The default scale-down stabilization window. */
 const DOWN_WINDOW_SECONDS = 300;
-/** Without a behavior: at most so many times what there is, or this many. */
+/** Without a behavior, scale-up is limited to max(UP_FACTOR * current, UP_MINIMUM). */
 const UP_FACTOR = 2;
 const UP_MINIMUM = 4;
 
@@ -43,16 +43,16 @@ export interface Reason {
 
 export interface Decision {
   readonly replicas: number;
-  /** Why replicas stay although the metrics ask for others; undefined where they do not. */
+  /** Set if a stabilization window changed the recommendation. */
   readonly stabilized: Reason | undefined;
-  /** Whether a limit was met, and which. */
+  /** Whether a limit applied, and which. */
   readonly limited: boolean;
   readonly limit: Reason;
 }
 
 export interface Recommendation {
   readonly current: number;
-  /** What the metrics ask for. */
+  /** The metrics' recommendation. */
   readonly desired: number;
   readonly min: number;
   readonly max: number;
@@ -155,7 +155,7 @@ function rateBounds(
   };
 }
 
-/** The number that the policies allow; where there are none, the current one. */
+/** The replica count that the policies allow; the current one if there are none. */
 function rateLimit(
   current: number,
   rules: HPAScalingRules | undefined,
@@ -171,7 +171,7 @@ function rateLimit(
     if (direction === 'up') return type === 'Pods' ? before + value : Math.ceil(before * (1 + value / 100));
     return type === 'Pods' ? before - value : Math.trunc(before * (1 - value / 100));
   });
-  // The greatest change is the greatest number on the way up, the least on the way down.
+  // The largest change is the highest count when scaling up, and the lowest when scaling down.
   return (selectPolicy === 'Min') === (direction === 'up') ? Math.min(...allowed) : Math.max(...allowed);
 }
 
@@ -193,7 +193,7 @@ export function recordRecommendation(
   return { ...history, recommendations };
 }
 
-/** The history after the target has been scaled. Only policies look at that. */
+/** Records a scale event, for the rate policies. */
 export function recordScaling(
   history: History,
   [from, to]: readonly [from: number, to: number],

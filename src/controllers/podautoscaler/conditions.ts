@@ -1,7 +1,6 @@
 import type { HorizontalPodAutoscalerCondition, HorizontalPodAutoscalerStatus } from '../../api/autoscaling/v2.gen.ts';
 import { formatTime } from '../../schema/time.ts';
 
-/** A status that is being worked out. */
 export type StatusDraft = { -readonly [K in keyof HorizontalPodAutoscalerStatus]: HorizontalPodAutoscalerStatus[K] };
 
 export interface ConditionText {
@@ -9,7 +8,7 @@ export interface ConditionText {
   readonly message: string;
 }
 
-/** Sets one of the conditions; the time is when its status became another. */
+/** `lastTransitionTime` changes only with the status. */
 export function setCondition(
   draft: StatusDraft,
   type: 'AbleToScale' | 'ScalingActive' | 'ScalingLimited',

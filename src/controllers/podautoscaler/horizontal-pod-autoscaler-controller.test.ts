@@ -14,9 +14,9 @@ import type { ExtensionResources } from '../shared/extensions.ts';
 import { startHorizontalPodAutoscalerController } from './horizontal-pod-autoscaler-controller.ts';
 
 let cluster: TestCluster;
-/** What each pod uses of CPU, in thousandths of a core; absent: the metrics API says nothing. */
+/** CPU usage per pod in millicores; undefined means no metrics. */
 let use: number | undefined;
-/** By the path of the request, without what all have in common. */
+/** Responses by request path, without the common prefix. */
 let answers: Record<string, unknown>;
 let asked: string[];
 
@@ -68,7 +68,7 @@ async function deployment(replicas: number, name = 'web'): Promise<void> {
   });
 }
 
-/** Towards half of the CPU time that is requested, unless other metrics are given. */
+/** Targets 50% CPU utilization by default. */
 const autoscaler = (spec: Draft<HorizontalPodAutoscalerSpec> = {}, name = 'hpa') =>
   cluster.create(horizontalpodautoscalers, {
     metadata: { name },
@@ -82,7 +82,7 @@ const autoscaler = (spec: Draft<HorizontalPodAutoscalerSpec> = {}, name = 'hpa')
     },
   });
 
-/** The pods there are have been ready for longer than they start. */
+/** Marks all pods as ready since long before the CPU initialization period. */
 async function settled(): Promise<void> {
   const startTime = formatTime(cluster.clock.now() - 3_600_000);
   for (const { metadata, status } of await cluster.list(pods)) {
@@ -92,7 +92,7 @@ async function settled(): Promise<void> {
   }
 }
 
-/** `seconds` at the pace of the controller. */
+/** Advances the clock in steps of the sync period. */
 async function pass(seconds = 15): Promise<void> {
   for (let at = 0; at < seconds; at += 15) {
     await cluster.advance(15_000);
@@ -107,7 +107,7 @@ const conditions = async (name = 'hpa') =>
 const told = async () =>
   (await cluster.events()).filter((event) => !/^S(calingReplicaSet|uccessfulCreate|uccessfulDelete)/.test(event));
 
-test('scales towards the target every 15 s, and down when it has been enough for five minutes', async () => {
+test('scales towards the target every 15 s, and down after five minutes of stabilization', async () => {
   await deployment(2);
   await settled();
   await autoscaler();
@@ -145,7 +145,7 @@ test('scales towards the target every 15 s, and down when it has been enough for
   ]);
 });
 
-test('says why it cannot scale', async () => {
+test('reports missing metrics in conditions and events', async () => {
   await deployment(1);
   await settled();
   await autoscaler();
@@ -163,7 +163,7 @@ test('says why it cannot scale', async () => {
   ]);
 });
 
-test('says which target there is not, and which cannot be scaled', async () => {
+test('reports a target that is missing or has no scale subresource', async () => {
   const refer = (apiVersion: string, kind: string) => ({ scaleTargetRef: { apiVersion, kind, name: 'web' } });
   await autoscaler({}, 'gone');
   await autoscaler(refer('example.com/v1', 'Thing'), 'unknown');
@@ -177,7 +177,7 @@ test('says which target there is not, and which cannot be scaled', async () => {
   expect(await told()).toContain('FailedGetScale: deployments.apps "web" not found');
 });
 
-test('brings the target within its bounds without looking at metrics', async () => {
+test('enforces minReplicas and maxReplicas without metrics', async () => {
   await deployment(2);
   await autoscaler({ minReplicas: 3 });
   await pass();
@@ -195,7 +195,7 @@ test('brings the target within its bounds without looking at metrics', async () 
   ]);
 });
 
-test('leaves alone what has been scaled to zero', async () => {
+test('does not scale a target with zero replicas', async () => {
   await deployment(0);
   await autoscaler();
   await pass(30);
@@ -205,7 +205,7 @@ test('leaves alone what has been scaled to zero', async () => {
   );
 });
 
-test('goes by the metric that asks for most; one that is unknown keeps it from taking away', async () => {
+test('uses the largest proposal, and does not scale down while a metric is unavailable', async () => {
   await deployment(4);
   await settled();
   const target = { type: 'AverageValue', averageValue: '10' };
@@ -255,7 +255,7 @@ test('goes by the metric that asks for most; one that is unknown keeps it from t
   );
 });
 
-test('refuses pods that another autoscaler has a say in', async () => {
+test('does not scale pods that another autoscaler also selects', async () => {
   await deployment(1);
   await settled();
   use = 100;
@@ -272,7 +272,7 @@ test('refuses pods that another autoscaler has a say in', async () => {
   );
 });
 
-test('scales whatever has a scale', async () => {
+test('scales any resource with a scale subresource', async () => {
   const labels = { app: 'rc' };
   const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'i' }] } };
   await cluster.create(replicationcontrollers, {
@@ -291,7 +291,7 @@ test('never scales wrongly while requests fail and controllers are killed', asyn
   await autoscaler();
   cluster.failures = 0.33;
   for (let round = 0; round < 40; round++) {
-    // As much work as before, whatever there is to do it: six pods are right.
+    // The total load is constant, and needs six pods.
     use = Math.round(300 / ((await replicas()) ?? 1));
     await pass();
     if (round % 10 === 9) await cluster.restart();
@@ -304,7 +304,7 @@ test('never scales wrongly while requests fail and controllers are killed', asyn
   expect(await replicas()).toBe(6);
 });
 
-test('costs nothing between two rounds', async () => {
+test('all autoscalers share one timer', async () => {
   for (let i = 0; i < 5; i++) await autoscaler({}, `a${i}`);
   const before = cluster.clock.pending;
   await autoscaler({}, 'another');
@@ -314,7 +314,7 @@ test('costs nothing between two rounds', async () => {
 test.each([
   ['c', 4],
   ['absent', 2],
-])('by the resources of the container %s: %i replicas', async (container, wanted) => {
+])('ContainerResource of container %s gives %i replicas', async (container, wanted) => {
   await deployment(2);
   await settled();
   use = 100;

@@ -32,11 +32,11 @@ import { SelectedPods } from './selected-pods.ts';
 
 const PERIOD_MS = 15_000;
 const WORKERS = 5;
-/** Of writing a scale that somebody else writes too. */
+/** Attempts to update the scale on conflict. */
 const TRIES = 5;
 
 /**
- * Scales what HorizontalPodAutoscalers point at, so that it is measured at what they ask for.
+ * Scales the targets of HorizontalPodAutoscalers according to their metrics.
  * https://kubernetes.io/docs/concepts/workloads/autoscaling/horizontal-pod-autoscale/
  */
 export function startHorizontalPodAutoscalerController(context: ControllerContext): ControllerHandle {
@@ -58,7 +58,7 @@ export function startHorizontalPodAutoscalerController(context: ControllerContex
   };
 }
 
-/** Ends a look at an autoscaler; what its status is to say has been said. */
+/** Aborts a reconcile whose conditions have already been set. */
 class Failure extends Error {
   readonly kind: 'spec' | 'internal';
 
@@ -69,7 +69,7 @@ class Failure extends Error {
   }
 }
 
-/** A target's scale, and where it is written. */
+/** A target's Scale and resource. */
 interface Found {
   readonly type: ResourceType;
   readonly scale: Scale;
@@ -98,7 +98,7 @@ class HorizontalPodAutoscalerController {
     this.pods = context.informers.informer(pods);
   }
 
-  /** Changes are looked at in the next round too: what is measured does not change by them. */
+  /** An update waits for the next resync, because it does not change the metrics. */
   observe(queue: WorkQueue): (() => void)[] {
     const rounds = new ResyncQueue(this.#context.clock, PERIOD_MS, (key) => queue.add(key));
     this.#rounds = rounds;
@@ -144,7 +144,7 @@ class HorizontalPodAutoscalerController {
     if (this.autoscalers.store.get(namespace, name)) this.#rounds?.add(key);
   }
 
-  /** Does what is to be done, and notes in `draft` what comes of it. Rejects where that ends early. */
+  /** Scales the target and records the result in `draft`. Rejects if the reconcile is aborted. */
   async #reconcileScale(
     key: string,
     autoscaler: HorizontalPodAutoscaler,
@@ -223,7 +223,7 @@ class HorizontalPodAutoscalerController {
     return { type, scale };
   }
 
-  /** The proposal of the metric that asks for most. */
+  /** The largest proposal of all metrics. */
   async #measure(
     key: string,
     autoscaler: HorizontalPodAutoscaler,
@@ -263,7 +263,7 @@ class HorizontalPodAutoscalerController {
         took({ action: actionOf(autoscaler.status.currentReplicas ?? 0, proposal.replicas), error: 'none' });
       } catch (error) {
         if (!(error instanceof MetricError)) throw error;
-        // The status has as many entries as there are metrics.
+        // Keeps the statuses aligned with `spec.metrics`.
         statuses.push({ type: '' });
         errors.push(error);
         this.#recorder.event(autoscaler, 'Warning', error.reason, error.told);
@@ -272,7 +272,7 @@ class HorizontalPodAutoscalerController {
     }
     draft.currentMetrics = statuses;
     const [first] = errors;
-    // What cannot be measured might need the replicas that there are.
+    // Do not scale down while a metric is unavailable: it might need the current replicas.
     if (!most || (first && most.replicas < target.specReplicas)) {
       const { reason = '', told = '', message = '' } = first ?? {};
       setStatus('ScalingActive', false, {
@@ -290,7 +290,7 @@ class HorizontalPodAutoscalerController {
     return most;
   }
 
-  /** The pods that the target's scale selects; no other autoscaler may have a say in them. */
+  /** The pods that the target's scale selects. Fails if another autoscaler selects any of them. */
   #targetOf(
     key: string,
     autoscaler: HorizontalPodAutoscaler,
@@ -384,7 +384,7 @@ class HorizontalPodAutoscalerController {
 
 type SetCondition = (type: Parameters<typeof setCondition>[1], status: boolean, text: ConditionText) => void;
 
-/** Zeros and empty lists are absent on the way back from the server. */
+/** Zeros and empty lists may be absent on the wire. */
 const full = (status: HorizontalPodAutoscalerStatus) => ({
   ...status,
   currentReplicas: status.currentReplicas ?? 0,

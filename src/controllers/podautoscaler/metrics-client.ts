@@ -14,7 +14,7 @@ import type { Sample, Samples } from './replicas.ts';
 const SERVICE_ACCOUNT = 'horizontal-pod-autoscaler';
 const CUSTOM = 'custom.metrics.k8s.io';
 const EXTERNAL = 'external.metrics.k8s.io';
-/** Where a custom metric does not say over what time it was measured. */
+/** Default window of a custom metric. */
 const WINDOW_SECONDS = 60;
 
 /** An item of a MetricValueList (custom metrics, v1beta1 or v1beta2) or an ExternalMetricValueList. */
@@ -27,8 +27,7 @@ interface MetricValue {
 }
 
 /**
- * What pods, objects and others outside the cluster are measured at, from the three metrics APIs. All amounts are in
- * thousandths. Rejects with an Error whose message is for people.
+ * Queries the resource, custom and external metrics APIs. Values are in milli-units. Error messages are user-facing.
  * https://kubernetes.io/docs/concepts/workloads/autoscaling/horizontal-pod-autoscale/#support-for-metrics-apis
  */
 export class MetricsClient {
@@ -42,7 +41,7 @@ export class MetricsClient {
     this.#catalog = catalog;
   }
 
-  /** What pods use of a resource: all containers together, or the one named. */
+  /** Resource usage per pod: of all containers, or of the named one. */
   async resource(
     resource: string,
     namespace: string,
@@ -54,7 +53,7 @@ export class MetricsClient {
     for (const { metadata, containers = [], timestamp, window } of items) {
       const counted = container === undefined ? containers : containers.filter(({ name }) => name === container);
       const amounts = counted.flatMap(({ usage }) => usage[resource] ?? []);
-      // A pod of which a part is not known is not known.
+      // Skip a pod with incomplete container metrics.
       if (amounts.length === 0 || amounts.length < counted.length || !metadata) continue;
       const value = amounts.reduce((sum, amount) => sum + quantityMilliValue(amount), 0n);
       const sample = { value, time: timeToMs(timestamp), window: Number(parseDuration(window)) / 1e6 };
@@ -63,7 +62,6 @@ export class MetricsClient {
     return samples;
   }
 
-  /** A metric that each pod has. */
   async pods(metric: string, namespace: string, selector: Selector, metricSelector: Selector): Promise<Samples> {
     const path = `namespaces/${namespace}/pods/*/${encodeURIComponent(metric)}`;
     const items = await from('custom', this.#custom(path, { selector, metricSelector }));
@@ -79,7 +77,6 @@ export class MetricsClient {
     );
   }
 
-  /** A metric of one object. */
   async object(
     metric: string,
     namespace: string,
@@ -97,7 +94,6 @@ export class MetricsClient {
     return quantityMilliValue(item?.value ?? '0');
   }
 
-  /** All values of a metric that has nothing to do with objects of the cluster. */
   async external(metric: string, namespace: string, metricSelector: Selector): Promise<bigint[]> {
     const path = `/apis/${EXTERNAL}/v1beta1/namespaces/${namespace}/${encodeURIComponent(metric)}`;
     const ask = async () => {
@@ -124,7 +120,7 @@ export class MetricsClient {
     }
   }
 
-  /** The path below the namespace. Of the autoscaler's own namespace metrics are kept apart. */
+  /** The path below the namespace. The namespace's own metrics have a special path. */
   #pathOf({ apiVersion = '', kind, name }: CrossVersionObjectReference): string {
     const group = parseApiVersion(apiVersion)?.group ?? '';
     if (group === '' && kind === 'Namespace') return 'metrics';
@@ -147,7 +143,7 @@ export class MetricsClient {
   }
 }
 
-/** How a kind is called that nobody serves. */
+/** The message for an unserved kind. */
 export const noMatch = (group: string, kind: string): string => `no matches for kind "${kind}" in group "${group}"`;
 
 const notServed = (resource: string): string => `the server could not find the requested resource (get ${resource})`;
@@ -160,7 +156,7 @@ function withQuery(path: string, selectors: Readonly<Record<string, Selector>>):
   return query.size > 0 ? `${path}?${query}` : path;
 }
 
-/** What one of the APIs has, which must be something. */
+/** Throws if the request fails or returns no metrics. */
 async function from<T>(api: 'resource' | 'custom' | 'external', asked: Promise<readonly T[]>): Promise<readonly T[]> {
   const items = await asked.catch((error: unknown) => {
     throw new Error(`unable to fetch metrics from ${api} metrics API: ${messageOf(error)}`);
@@ -169,7 +165,7 @@ async function from<T>(api: 'resource' | 'custom' | 'external', asked: Promise<r
   return items;
 }
 
-/** The items of a list that another server has made. */
+/** Validates a list from an extension API server. */
 function itemsOf<T>(list: unknown, isItem: (item: unknown) => item is T): readonly T[] {
   const items = isRecord(list) ? (list.items ?? []) : undefined;
   if (!Array.isArray(items) || !items.every(isItem)) throw new Error('the response is not a metric list');

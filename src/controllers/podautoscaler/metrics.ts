@@ -1,4 +1,4 @@
-/** What each metric of an autoscaler says: how many replicas, and what stands of it in the status. */
+/** Computes the replica proposal and the status of each metric type. */
 
 import type {
   ContainerResourceMetricSource,
@@ -30,33 +30,31 @@ import {
   utilizationRatio,
 } from './replicas.ts';
 
-/** Without a tolerance of its own an autoscaler leaves a tenth more or less alone. */
+/** The default tolerance. */
 const TOLERANCE = 0.1;
 
-/** What the target has. */
 export interface Target {
   readonly namespace: string;
   readonly selector: Selector;
-  /** Those that the selector selects. */
+  /** The pods that match `selector`. */
   readonly pods: readonly Pod[];
-  /** Asked for. */
   readonly specReplicas: number;
-  /** There are. */
   readonly statusReplicas: number;
 }
 
 export interface MetricProposal {
   readonly replicas: number;
-  /** For people: "cpu resource utilization (percentage of request)". */
+  /** For messages: "cpu resource utilization (percentage of request)". */
   readonly name: string;
   readonly status: MetricStatus;
 }
 
-/** A metric of which nothing can be said. */
 export class MetricError extends Error {
-  /** Of the event and the condition: "FailedGetResourceMetric". */
+  /** The reason of the event and the condition: "FailedGetResourceMetric". */
   readonly reason: string;
-  /** What the event and the condition say; the error's own message is for the log and the sum of all metrics. */
+  /**
+   * The message of the event and the condition. The error's own message is for the log and the summary of all metrics.
+   */
   readonly told: string;
 
   constructor(reason: string, told: string, message: string) {
@@ -73,7 +71,6 @@ export function tolerancesOf({ spec }: HorizontalPodAutoscaler): Tolerances {
   return { up: of(scaleUp?.tolerance), down: of(scaleDown?.tolerance) };
 }
 
-/** What is known when a metric is looked at. */
 export interface MetricContext {
   readonly target: Target;
   readonly tolerances: Tolerances;
@@ -175,7 +172,7 @@ async function ofObject(
   const { kind, name } = describedObject;
   const read = () =>
     situation.client.object(metric.name, namespace, describedObject, selectorOf(metric)).catch((error: unknown) => {
-      // Kubernetes says it in this order.
+      // Kubernetes' message has this order.
       throw new Error(`unable to get metric ${metric.name}: ${kind} on ${namespace} ${name}/${messageOf(error)}`);
     });
   const average = target.averageValue !== undefined;
@@ -210,7 +207,7 @@ async function ofExternal({ metric, target }: ExternalMetricSource, situation: M
   return { replicas, name: nameOf(metric), status: { type: 'External', external: { metric, current } } };
 }
 
-/** From one amount for all pods: each is to have a part of it, or it is to be such for as many pods as there are. */
+/** For Object and External metrics, with a Value or AverageValue target. */
 async function fromAmount(
   read: () => Promise<bigint>,
   { value, averageValue }: MetricTarget,

@@ -17,8 +17,8 @@ const now = Date.UTC(2026, 0, 1, 12);
 const tolerances = { down: 0.1, up: 0.1 };
 
 /**
- * Of each pod what it uses (thousandths), and how it is: ready for long where nothing is said, `unready` since its start,
- * `starting` (ready, but not for as long as it was measured), `missing` (not measured), `pending`, `failed` or `going`.
+ * A pod's usage in milli-units, and its state if it is not long ready: `unready` since its start, `starting` (ready for
+ * less than the sample window), `missing` (no sample), `pending`, `failed` or `going` (terminating).
  */
 type Given = number | readonly [use: number, how: How];
 type How = 'unready' | 'starting' | 'missing' | 'pending' | 'failed' | 'going';
@@ -60,7 +60,7 @@ function utilization(given: readonly Given[], target: number, current = given.le
 const usage = (given: readonly Given[], target: number, current = given.length) =>
   replicasForPods(measuredOf(given, current, false), () => averageValueRatio(BigInt(target)));
 
-describe('a part of what pods request', () => {
+describe('Utilization target', () => {
   const cases: Record<
     string,
     [pods: Given[], target: number, replicas: number, utilization: number, current?: number]
@@ -91,18 +91,18 @@ describe('a part of what pods request', () => {
     });
   }
 
-  it('tells the average in thousandths', () => {
+  it('reports the average usage in milli-units', () => {
     expect(utilization([300, 500, 701], 30).usage).toBe(500n);
   });
 
   it.each([
     [[] as Given[], 'no pods returned by selector while calculating replica count'],
     [[[100, 'unready']] as Given[], 'did not receive metrics for targeted pods (pods might be unready)'],
-  ])('says why it cannot tell: %j', (pods, message) => {
+  ])('throws without usable metrics: %j', (pods, message) => {
     expect(() => utilization(pods, 50)).toThrow(message);
   });
 
-  it('wants every container to request something', () => {
+  it('throws for a missing request or container', () => {
     const { pods } = measuredOf([100], 1, true);
     expect(() => utilizationRatio(50, pods, 'nvidia.com/gpu')).toThrow(
       'missing request for nvidia.com/gpu in container c of Pod p0',
@@ -110,7 +110,7 @@ describe('a part of what pods request', () => {
     expect(() => utilizationRatio(50, pods, 'cpu', 'other')).toThrow('container other not found in Pod p0');
   });
 
-  it('goes by what the pod as a whole requests, where it does', () => {
+  it('uses pod-level requests unless a container is named', () => {
     const { pods } = measuredOf([100], 1, true);
     const whole = pods.map((pod) => ({ ...pod, spec: { ...pod.spec, resources: { requests: { cpu: '200m' } } } }));
     expect(utilizationRatio(50, whole, 'cpu').read(new Map([['p0', 100n]])).utilization).toBe(50);
@@ -118,7 +118,7 @@ describe('a part of what pods request', () => {
   });
 });
 
-describe('an amount for each pod', () => {
+describe('AverageValue target of a per-pod metric', () => {
   const cases: Record<string, [pods: Given[], target: number, replicas: number, usage: bigint]> = {
     'more than wanted': [[20_000, 10_000, 30_000], 15_000, 4, 20_000n],
     'unready pods count, unless it is CPU time': [[50_000, 10_000, [30_000, 'unready']], 15_000, 6, 30_000n],
@@ -133,17 +133,17 @@ describe('an amount for each pod', () => {
   }
 });
 
-describe('an amount for all pods', () => {
+describe('object and external metrics', () => {
   const about = (given: readonly Given[]) => ({ ...measuredOf(given, given.length, false) });
 
-  it('is to be such for the pods that are ready', () => {
+  it('a Value target scales the number of ready pods', () => {
     expect(replicasForValue(20_000n, 15_000n, about([0, 0, 0])).replicas).toBe(4);
     expect(replicasForValue(50_000n, 10_000n, about([0, [0, 'unready'], [0, 'unready']])).replicas).toBe(5);
     expect(replicasForValue(8600n, 14_334n, about([0, 0, 0, 0, 0])).replicas).toBe(3);
     expect(replicasForValue(10_900n, 10_000n, about([0, 0, 0])).replicas).toBe(3);
   });
 
-  it('or each pod is to have a part of it', () => {
+  it('an AverageValue target divides the metric among the pods', () => {
     expect(replicasForAverage(20_000n, 5000n, 3, tolerances)).toEqual({ replicas: 4, usage: 6667n });
     expect(replicasForAverage(8600n, 2150n, 3, tolerances)).toEqual({ replicas: 4, usage: 2867n });
     expect(replicasForAverage(8600n, 2867n, 5, tolerances)).toEqual({ replicas: 3, usage: 1720n });
@@ -151,7 +151,7 @@ describe('an amount for all pods', () => {
   });
 });
 
-/** The documented formula, word for word; it says how much is assumed of pods that are not ready or not measured. */
+/** An independent implementation of the documented algorithm, including unready pods and missing metrics. */
 function plain(given: readonly Given[], target: number): number {
   const current = given.length;
   const use = (how: How | undefined, amount: number, assumed: number) =>
@@ -174,7 +174,7 @@ function plain(given: readonly Given[], target: number): number {
   return wanted;
 }
 
-it('does as the documented formula, whatever is measured', () => {
+it('matches the documented algorithm for random samples', () => {
   const random = seededRandom(7);
   for (let round = 0; round < 2000; round++) {
     const pods = Array.from({ length: 1 + Math.floor(random() * 12) }, (_, i): Given => {

@@ -1,5 +1,5 @@
 /**
- * How many replicas a metric asks for, from what is measured and what is wanted. All amounts are in thousandths.
+ * Computes replica counts from usage and targets. All values are in milli-units.
  * https://kubernetes.io/docs/concepts/workloads/autoscaling/horizontal-pod-autoscale/#algorithm-details
  */
 
@@ -10,19 +10,19 @@ import { isPodReady, podCondition } from '../../api/pod-status.ts';
 import { quantityMilliValue } from '../../schema/quantity.ts';
 import { timeToMs } from '../../schema/time.ts';
 
-/** What was measured of one pod. */
+/** One pod's metric value. */
 export interface Sample {
   readonly value: bigint;
-  /** When the measuring ended. Milliseconds since the epoch. */
+  /** End of the sample window, in milliseconds since the epoch. */
   readonly time: number;
-  /** How long it took: of CPU time, what lies between two looks. Milliseconds. */
+  /** Length of the sample window in milliseconds. */
   readonly window: number;
 }
 
-/** By the pods' names. */
+/** By pod name. */
 export type Samples = ReadonlyMap<string, Sample>;
 
-/** Ratios of measured to wanted between 1 - down and 1 + up change nothing. */
+/** A usage ratio between 1 - down and 1 + up causes no scaling. */
 export interface Tolerances {
   readonly down: number;
   readonly up: number;
@@ -30,15 +30,15 @@ export interface Tolerances {
 
 export interface Proposal {
   readonly replicas: number;
-  /** On average, or of an object. */
+  /** The average per pod, or the object's value. */
   readonly usage: bigint;
-  /** Percent of what the pods request, where that is the target. */
+  /** Percent of the pods' requests, for a Utilization target. */
   readonly utilization?: number;
 }
 
-/** What a pod uses when it starts says little of what it will use. */
+/** CPU usage during startup is not representative. */
 const CPU_INITIALIZATION_MS = 5 * 60_000;
-/** A pod that became unready so soon after its start has never been ready. */
+/** A pod whose Ready condition became False this soon after its start has never been ready. */
 const INITIAL_READINESS_MS = 30_000;
 const MAX_REPLICAS = 2 ** 31 - 1;
 
@@ -46,11 +46,11 @@ const isWithin = (ratio: number, { down, up }: Tolerances): boolean => 1 - down 
 const roundUp = (replicas: number): number => Math.min(Math.ceil(replicas), MAX_REPLICAS);
 const divideUp = (amount: bigint, by: bigint): bigint => (amount + by - 1n) / by;
 
-/** Compares what pods use with what they should. */
+/** Computes the ratio of usage to target. */
 export interface UsageRatio {
-  /** Throws where nothing can be compared. */
+  /** Throws if no sample matches a known pod. */
   read(amounts: ReadonlyMap<string, bigint>): Omit<Proposal, 'replicas'> & { readonly ratio: number };
-  /** What a pod is taken to use of which nothing is known, when the others use too little. */
+  /** The usage assumed for a pod with a missing metric when scaling down. */
   assumed(pod: string): bigint;
 }
 
@@ -60,7 +60,6 @@ const sum = (amounts: Iterable<bigint>): bigint => {
   return total;
 };
 
-/** An amount that each pod is to use. */
 export function averageValueRatio(target: bigint): UsageRatio {
   return {
     read(amounts) {
@@ -71,7 +70,7 @@ export function averageValueRatio(target: bigint): UsageRatio {
   };
 }
 
-/** A part of what pods request that they are to use, in percent. Throws where a pod or its container requests nothing. */
+/** `target` is a percentage of the pods' requests. Throws if a pod or container lacks the request. */
 export function utilizationRatio(
   target: number,
   pods: readonly Pod[],
@@ -114,10 +113,10 @@ function requestOf({ metadata, spec }: Pod, resource: string, container: string 
 }
 
 export interface Measured {
-  /** Those that the target's selector selects. */
+  /** The pods that match the target's selector. */
   readonly pods: readonly Pod[];
   readonly samples: Samples;
-  /** Of CPU, what pods use while they start does not count. */
+  /** CPU samples of starting pods are ignored. */
   readonly isCpu: boolean;
   readonly current: number;
   readonly tolerances: Tolerances;
@@ -169,12 +168,12 @@ function isStarting(pod: Pod, { time, window }: Sample, now: number): boolean {
   const started = timeToMs(pod.status.startTime);
   const changed = ready.lastTransitionTime ? timeToMs(ready.lastTransitionTime) : 0;
   const unready = ready.status === 'False';
-  // Early on, what was measured must be of the time since the pod became ready.
+  // During initialization, the whole sample window must follow the pod becoming ready.
   if (started + CPU_INITIALIZATION_MS > now) return unready || time < changed + window;
   return unready && started + INITIAL_READINESS_MS > changed;
 }
 
-/** From one amount for all pods together. Throws where there are no pods. */
+/** For a Value target. Throws if there are no pods. */
 export function replicasForValue(
   usage: bigint,
   target: bigint,
@@ -189,7 +188,7 @@ export function replicasForValue(
   return { usage, replicas: roundUp(ratio * ready) };
 }
 
-/** From one amount of which each pod is to have a part. `replicas`: how many pods there are. */
+/** For an AverageValue target of an object or external metric. `replicas` is the current number of pods. */
 export function replicasForAverage(usage: bigint, target: bigint, replicas: number, tolerances: Tolerances): Proposal {
   const ratio = Number(usage) / (Number(target) * replicas);
   return {

@@ -1,14 +1,11 @@
 import type { Clock, Timer } from '../../utils/clock.ts';
 
-/**
- * Keys that come up again and again, each a fixed time after it was last dealt with. As all wait equally long they come
- * up in the order in which they were added, and one timer serves them all.
- */
+/** Periodic resync. All keys have the same delay, so they become due in FIFO order and one timer serves them all. */
 export class ResyncQueue {
   readonly #clock: Clock;
   readonly #periodMs: number;
   readonly #due: (key: string) => void;
-  /** When each comes up; the first one first. */
+  /** Due times, earliest first. */
   readonly #waiting = new Map<string, number>();
   #timer: Timer | undefined;
 
@@ -18,7 +15,7 @@ export class ResyncQueue {
     this.#due = due;
   }
 
-  /** One that waits already goes on waiting. */
+  /** Does not reset the delay of a waiting key. */
   add(key: string): void {
     if (this.#waiting.has(key)) return;
     this.#waiting.set(key, this.#clock.now() + this.#periodMs);

@@ -2,8 +2,8 @@ import type { Pod } from '../../api/core/v1.gen.ts';
 import type { Selector } from '../../api/labels.ts';
 
 /**
- * Which autoscalers have a say in which pods. Selectors are found by a label that they demand, so that a look costs what
- * the pods have of labels, not what the namespace has of autoscalers.
+ * Finds the autoscalers that select a pod. Selectors are indexed by a required label, so a lookup costs the pod's
+ * labels rather than the namespace's autoscalers.
  */
 export class SelectedPods {
   readonly #selectors = new Map<string, { readonly selector: Selector; readonly place: string }>();
@@ -30,7 +30,7 @@ export class SelectedPods {
     if (keys?.size === 0) this.#places.delete(place);
   }
 
-  /** The autoscalers that select any of the pods, all of one namespace, in the order of their names. */
+  /** The autoscalers that select any of these pods of one namespace, sorted by name. */
   autoscalersOf(namespace: string, pods: readonly Pod[]): string[] {
     const found = new Set<string>();
     for (const { metadata } of pods) {

@@ -21,7 +21,7 @@ const remove = async (name: string) => {
 };
 const hold = ['example.com/hold'];
 
-test('removes the pods of a node that is gone, after it could have come back, and says that they failed', async () => {
+test('fails and deletes the pods of a deleted node after 40 seconds', async () => {
   await cluster.node('n');
   await cluster.create(pods, pod('p', 'n'));
   await cluster.create(pods, pod('held', 'n', hold));
@@ -44,7 +44,7 @@ test('removes the pods of a node that is gone, after it could have come back, an
   );
 });
 
-test('leaves pods alone whose node comes back in time', async () => {
+test('keeps pods whose node appears in time', async () => {
   await cluster.create(pods, pod('p', 'n'));
   await cluster.advance(30_000);
   await cluster.node('n');
@@ -53,13 +53,13 @@ test('leaves pods alone whose node comes back in time', async () => {
   expect((await cluster.get(pods, 'p')).status.phase).toBe('Pending');
 });
 
-test('lets pods that are deleted and had no node fail, so that finalizers see an end', async () => {
+test('marks unscheduled terminating pods as Failed', async () => {
   await cluster.create(pods, pod('p', undefined, hold));
   await remove('p');
   expect((await cluster.get(pods, 'p')).status).toMatchObject({ phase: 'Failed' });
 });
 
-test('removes pods that are deleted from a node out of service, once it is down', async () => {
+test('force-deletes terminating pods once an out-of-service node is not ready', async () => {
   await cluster.node('n', {}, [{ key: 'node.kubernetes.io/out-of-service', value: 'x', effect: 'NoExecute' }]);
   const ready = (status: string) =>
     cluster.client
@@ -80,7 +80,7 @@ test('removes pods that are deleted from a node out of service, once it is down'
   expect(await names()).toEqual(['staying']);
 });
 
-test('keeps no more finished pods than it should, the evicted and the oldest go first', async () => {
+test('deletes terminated pods above the threshold, evicted and oldest first', async () => {
   await cluster.node('n');
   const end = async (name: string, status: Draft<PodStatus>) => {
     await cluster.create(pods, pod(name, 'n'));

@@ -17,10 +17,10 @@ import { startReconciler } from '../shared/start.ts';
 const TERMINATED_THRESHOLD = 12_500;
 /** How often finished pods are counted. */
 const PERIOD_MS = 20_000;
-/** How long a node may be unknown before its pods are orphans. */
+/** How long a node may be missing before its pods are orphans. */
 const QUARANTINE_MS = 40_000;
 
-/** What is to be looked at: a kind of garbage, as metrics name it, and where. */
+/** A queue item. `about` is also the metrics' reason label. */
 type Work =
   | { readonly about: 'orphaned' | 'out-of-service'; readonly node: string }
   | { readonly about: 'unscheduled'; readonly pod: string }
@@ -31,8 +31,8 @@ const keyFor = (work: Work): string => JSON.stringify(work);
 const workOf = (key: string): Work => jsonParse(key) as Work;
 
 /**
- * Removes pods that nobody else will: those of nodes that are gone or out of service, those being deleted that no node
- * ever had, and the oldest finished ones when there are too many.
+ * Deletes pods on missing nodes, terminating pods that are unscheduled or on out-of-service nodes, and the oldest
+ * terminated pods above a threshold.
  * https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#pod-garbage-collection
  */
 export function startPodGarbageCollector(
@@ -113,7 +113,7 @@ export function startPodGarbageCollector(
     }
   }
 
-  /** No kubelet is going to say how the pod ended: it failed. Then it goes, at once. */
+  /** Marks the pod Failed, since no kubelet will report its end, and force-deletes it. */
   async function remove(pod: Pod, reason: Work['about'], disruption?: string): Promise<void> {
     const { namespace = '', name, uid, generation } = pod.metadata;
     const observed = generation !== undefined && { observedGeneration: generation };

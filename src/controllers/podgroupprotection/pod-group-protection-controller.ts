@@ -8,7 +8,7 @@ import { withoutFinalizer } from '../storageprotection/finalizers.ts';
 const FINALIZER = 'scheduling.k8s.io/podgroup-protection';
 const BY_GROUP = 'schedulingGroup';
 
-/** Keeps PodGroups that are deleted as long as pods that are not over name them. The API server gives them the finalizer. */
+/** Keeps a deleted PodGroup while non-terminal pods reference it. The API server adds the finalizer. */
 export function startPodGroupProtectionController(context: ControllerContext): ControllerHandle {
   const groups = context.informers.informer(podgroups);
   const members = context.informers.informer(pods).addIndex(BY_GROUP, groupOf);

@@ -1,4 +1,4 @@
-/** What Kubernetes' conformance suite asks of ReplicaSets, each behaviour under its name. */
+/** The ReplicaSet behaviours of Kubernetes' conformance suite, under their conformance titles. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { checkCollection, checkScale, checkStatusEndpoints } from '../../../test/support/controller-conformance.ts';
@@ -37,7 +37,7 @@ test('ReplicaSet Replace and Patch tests', async () => {
   await cluster.ready();
   expect(await running()).toBe(3);
   const images = (await cluster.list(pods)).map((pod) => pod.spec.containers[0]?.image).sort();
-  // Pods that are there stay as they were.
+  // Existing pods keep the old template.
   expect(images).toEqual(['httpd', 'httpd', 'pause']);
 });
 

@@ -3,7 +3,7 @@ import { isPodReady } from '../../api/pod-status.ts';
 import { timeToMs } from '../../schema/time.ts';
 import { type Distribution, exponential, type Registry } from '../../utils/metrics.ts';
 
-/** Under kube-controller-manager's names; ReplicationControllers are counted with ReplicaSets, as there. */
+/** Uses kube-controller-manager's metric names and, like it, includes ReplicationControllers. */
 export class ReplicaSetMetrics {
   readonly #ages: Distribution;
 
@@ -17,12 +17,12 @@ export class ReplicaSetMetrics {
       .of('');
   }
 
-  /** Some of the active pods are deleted. */
+  /** `deleted` is a subset of `active`. */
   scaledDown(active: readonly Pod[], deleted: readonly Pod[], now: number): void {
     const age = ({ metadata }: Pod) => now - timeToMs(metadata.creationTimestamp);
     let newest: Pod | undefined;
     for (const pod of active) {
-      // Times in text are in the order of time.
+      // RFC 3339 timestamps sort as strings.
       const isNewer = !newest || pod.metadata.creationTimestamp > newest.metadata.creationTimestamp;
       if (isNewer && isPodReady(pod)) newest = pod;
     }

@@ -24,24 +24,22 @@ import { ReplicaSetMetrics } from './metrics.ts';
 import { calculateStatus, countReplicas, sameStatus } from './status.ts';
 
 const WORKERS = 5;
-/** At most so many pods are created or deleted in one go. */
+/** Maximum pods created or deleted per sync. */
 const BURST = 500;
 
-/** What of an object says how many pods of which kind it wants. */
 export type Replicas = Pick<ReplicaSet, 'metadata' | 'spec' | 'status'>;
 
-/** A kind of object whose purpose is a number of like pods. */
+/** Adapts ReplicaSets or ReplicationControllers to the shared controller. */
 export interface ReplicaKind<T extends KubeObject> {
-  /** Of the work queue. */
+  /** The work queue's name. */
   readonly name: string;
-  /** As events name who speaks. */
+  /** The source component of events. */
   readonly component: string;
   readonly type: ResourceType<T>;
   readonly replicas: (object: T) => Replicas;
   readonly withStatus: (object: T, status: ReplicaSetStatus) => T;
 }
 
-/** Keeps as many pods as each object of the kind asks for. */
 export function startReplicaController<T extends KubeObject>(
   context: ControllerContext,
   kind: ReplicaKind<T>,
@@ -88,7 +86,7 @@ class ReplicaController<T extends KubeObject> {
     return [
       this.sets.addHandler({
         onAdd: (set) => queue.add(keyOf(set)),
-        // Mostly it is our own status that comes back.
+        // Delay status-only updates, which are mostly this controller's own.
         onUpdate: (before, set) =>
           queue.addAfter(
             keyOf(set),
@@ -136,7 +134,7 @@ class ReplicaController<T extends KubeObject> {
     if (wait !== undefined) queue.addAfter(key, wait);
   }
 
-  /** The set's pods: counted where all are its own already, as nearly always, and otherwise claimed one by one. */
+  /** The set's pods. Uses the tally if there is nothing to adopt or release, which is the usual case. */
   async #owned(set: T): Promise<Owned> {
     const selector = labelSelector(this.#kind.replicas(set).spec.selector);
     const matches = ({ one }: TallyEntry<Pod>) => selector.matches(one.metadata.labels);
@@ -163,7 +161,7 @@ class ReplicaController<T extends KubeObject> {
     return { alike: claimed.map((one) => ({ one, count: 1 })), list: () => claimed };
   }
 
-  /** Returns what went wrong, which the status tells. */
+  /** Returns the error, if any, for the ReplicaFailure condition. */
   async #manage(key: string, set: T, count: number, owned: Owned): Promise<unknown> {
     const { replicas = 1 } = this.#kind.replicas(set).spec;
     if (count < replicas) return this.#create(key, set, Math.min(replicas - count, BURST), owned);
@@ -189,7 +187,7 @@ class ReplicaController<T extends KubeObject> {
     return this.#expectedPods.delete(key, set, doomed);
   }
 
-  /** Pods of every object of the kind that has the same controller, as the old and new ones of a Deployment have. */
+  /** Pods of all sets with the same controller, such as a Deployment's old and new ReplicaSets. */
   #related(set: T): Pod[] {
     const owner = controllerOf(set);
     if (!owner) return controlledBy(this.pods, set);

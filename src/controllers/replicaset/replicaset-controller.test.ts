@@ -22,7 +22,7 @@ const web = (replicas: number, more: Draft<ReplicaSet['spec']> = {}): Draft<Repl
 });
 const status = async () => (await cluster.get(replicasets, 'web')).status;
 
-test('creates pods that it controls, tells so, and counts them as they get ready', async () => {
+test('creates owned pods with events, and counts them as they become ready', async () => {
   const set = await cluster.create(replicasets, web(3));
   const made = await cluster.list(pods);
   expect(made).toHaveLength(3);
@@ -48,7 +48,7 @@ test('creates pods that it controls, tells so, and counts them as they get ready
   expect(await status()).toMatchObject({ replicas: 3, readyReplicas: 3, availableReplicas: 3 });
 });
 
-test('replaces pods that go or fail, and deletes those that are too many, the least far ones first', async () => {
+test('replaces deleted and failed pods, and scales down the least advanced first', async () => {
   await cluster.create(replicasets, web(3));
   await cluster.ready();
   const [first, second] = await cluster.list(pods);
@@ -92,7 +92,7 @@ test('pod-deletion-cost decides among pods that are equal otherwise', async () =
   expect((await cluster.list(pods)).map((pod) => pod.metadata.name)).toEqual([dear?.metadata.name]);
 });
 
-test('what cannot be created is told in an event and a condition, once, and tried again', async () => {
+test('reports a failed create once in an event and a condition, and retries', async () => {
   cluster.refusePods = 'exceeded quota';
   await cluster.create(replicasets, web(100));
   const why = 'pods is forbidden: exceeded quota';
@@ -106,13 +106,13 @@ test('what cannot be created is told in an event and a condition, once, and trie
   expect((await status()).conditions ?? []).toEqual([]);
 });
 
-test('two thousand replicas arrive, in bursts', async () => {
+test('creates two thousand replicas in bursts', async () => {
   await cluster.create(replicasets, web(2000));
   expect(await cluster.list(pods)).toHaveLength(2000);
   expect(await status()).toMatchObject({ replicas: 2000 });
 });
 
-test('nothing is done twice while the informers are late', async () => {
+test('does not repeat creates or deletes while informers lag', async () => {
   cluster.lag = { pods: 500, replicasets: 500 };
   await cluster.create(replicasets, web(5));
   await cluster.advance(600);
@@ -126,7 +126,7 @@ test('nothing is done twice while the informers are late', async () => {
       spec: { ...set.spec, replicas },
     }));
     await cluster.advance(520);
-    // The controller is woken again, and still sees what was before its own writes.
+    // Triggers a sync while the cache still lacks the controller's writes.
     const body = { metadata: { labels: { woken: kind } } };
     await cluster.client.resource(replicasets).patch(NAMESPACE, 'web', { type: 'merge', body });
     await cluster.advance(5_000);

@@ -3,7 +3,7 @@ import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReplicaController } from './replica-controller.ts';
 
 /**
- * Keeps as many pods as each ReplicaSet asks for.
+ * Maintains the replica count of each ReplicaSet.
  * https://kubernetes.io/docs/concepts/workloads/controllers/replicaset/
  */
 export function startReplicaSetController(context: ControllerContext): ControllerHandle {

@@ -6,12 +6,11 @@ import type { TallyEntry } from '../../client/tally.ts';
 import { formatTime } from '../../schema/time.ts';
 import { messageOf } from '../../utils/message-of.ts';
 
-/** How many of a ReplicaSet's pods are in which state. */
 export interface ReplicaCounts {
   readonly active: number;
   /** Pods that are being deleted and have not ended. */
   readonly terminating: number;
-  /** Of the active ones, those that have all labels of the template, are ready, and have been so for long enough. */
+  /** Active pods that have all of the template's labels, are ready, and are available. */
   readonly labeled: number;
   readonly ready: number;
   readonly available: number;
@@ -35,7 +34,7 @@ export function countReplicas(
   };
 }
 
-/** The status that a ReplicaSet is to have. `error` is what went wrong when pods were created or deleted. */
+/** `error` is the failure to create or delete pods, if any. */
 export function calculateStatus(
   set: Pick<ReplicaSet, 'metadata' | 'spec' | 'status'>,
   { active, terminating, labeled, ready, available }: ReplicaCounts,
@@ -66,7 +65,7 @@ export function calculateStatus(
   };
 }
 
-/** Whether the two say the same; counts of zero may be absent on the wire. */
+/** Zero counts may be absent on the wire. */
 export function sameStatus(a: ReplicaSetStatus, b: ReplicaSetStatus): boolean {
   return (
     a.replicas === b.replicas &&
@@ -75,7 +74,7 @@ export function sameStatus(a: ReplicaSetStatus, b: ReplicaSetStatus): boolean {
     (a.availableReplicas ?? 0) === (b.availableReplicas ?? 0) &&
     a.terminatingReplicas === b.terminatingReplicas &&
     (a.observedGeneration ?? 0) === (b.observedGeneration ?? 0) &&
-    // The only condition there is comes and goes; it does not change.
+    // ReplicaFailure is the only condition, and is only added or removed.
     (a.conditions ?? []).length === (b.conditions ?? []).length
   );
 }

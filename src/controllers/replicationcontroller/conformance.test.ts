@@ -1,4 +1,4 @@
-/** What Kubernetes' conformance suite asks of ReplicationControllers, each behaviour under its name. */
+/** The ReplicationController behaviours of Kubernetes' conformance suite, under their conformance titles. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { checkScale } from '../../../test/support/controller-conformance.ts';
@@ -72,7 +72,7 @@ test('ReplicationController should test the lifecycle of a ReplicationController
   };
   await patch({ metadata: { labels: { 'test-rc': 'patched' } } });
   expect((await read()).metadata.labels?.['test-rc']).toBe('patched');
-  // What the status says is counted anew.
+  // The controller recomputes the status.
   await patch({ status: { readyReplicas: 0, availableReplicas: 0 } }, 'status');
   expect((await resource.getSubresource<ReplicationController>(NAMESPACE, 'rc', 'status')).status.readyReplicas).toBe(
     1,

@@ -19,7 +19,7 @@ const web: Draft<ReplicationController> = {
 };
 const status = async () => (await cluster.get(replicationcontrollers, 'web')).status;
 
-test('keeps its pods, which are those that its template would make', async () => {
+test('creates, replaces and deletes pods from its template', async () => {
   const { metadata } = await cluster.create(replicationcontrollers, web);
   const made = await cluster.list(pods);
   expect(made).toHaveLength(2);
@@ -48,7 +48,7 @@ test('keeps its pods, which are those that its template would make', async () =>
   expect((await cluster.list(pods)).map(({ metadata: { name } }) => name)).toEqual([first?.metadata.name]);
 });
 
-test('says why it cannot make pods, and no longer once it can', async () => {
+test('sets ReplicaFailure while creates fail, and clears it afterwards', async () => {
   cluster.refusePods = 'exceeded quota';
   await cluster.create(replicationcontrollers, web);
   expect((await status()).conditions).toEqual([

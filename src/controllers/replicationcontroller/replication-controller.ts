@@ -3,7 +3,7 @@ import { type Replicas, startReplicaController } from '../replicaset/replica-con
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 
 /**
- * Keeps as many pods as each ReplicationController asks for: a ReplicaSet with a simpler selector.
+ * Maintains the replica count of each ReplicationController, which is a ReplicaSet with a simpler selector.
  * https://kubernetes.io/docs/concepts/workloads/controllers/replicationcontroller/
  */
 export function startReplicationController(context: ControllerContext): ControllerHandle {

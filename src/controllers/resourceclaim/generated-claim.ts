@@ -4,10 +4,10 @@ import type { ResourceClaim, ResourceClaimTemplate } from '../../api/resource/v1
 import type { Draft } from '../../api/resource.ts';
 import { podClaimNameAnnotation } from '../../api/resource-claims.ts';
 
-/** A name has 63 characters, of which the server chooses the last five; one more is the hyphen before them. */
+/** 63 characters, minus the five that generateName appends and the hyphen before them. */
 const MAX_PREFIX_LENGTH = 57;
 
-/** What the name of a pod's claim begins with. Where both names are too long together, each keeps its part of the room. */
+/** The generateName of a pod's claim. Names that are too long together are truncated proportionally. */
 export function generateNameFor(pod: string, entry: string): string {
   const whole = `${pod}-${entry}-`;
   if (whole.length <= MAX_PREFIX_LENGTH) return whole;
@@ -15,7 +15,7 @@ export function generateNameFor(pod: string, entry: string): string {
   return `${share(pod)}-${share(entry)}`;
 }
 
-/** The claim that a pod's template asks for. It is the pod's, so that the garbage collector removes it with the pod. */
+/** The pod owns the claim, so that the garbage collector deletes it with the pod. */
 export function claimFromTemplate(
   pod: Pod,
   entry: PodResourceClaim,

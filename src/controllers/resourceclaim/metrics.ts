@@ -3,7 +3,7 @@ import { isForExtendedResources, podClaimNameAnnotation } from '../../api/resour
 import type { Lister } from '../../client/store.ts';
 import { type Family, labelText, type Registry, Values } from '../../utils/metrics.ts';
 
-/** Under kube-controller-manager's names. */
+/** Uses kube-controller-manager's metric names. */
 export class ResourceClaimMetrics {
   readonly #creations: Values;
 
@@ -20,7 +20,7 @@ export class ResourceClaimMetrics {
   }
 }
 
-/** How many claims there are; counted when somebody asks. */
+/** Counts claims on each scrape. */
 const collectClaims = (claims: Lister<ResourceClaim>): Family => ({
   render(lines) {
     const count = new Values(

@@ -7,11 +7,11 @@ import { deleteProtectionFinalizer } from '../../api/resource-claims.ts';
 import type { Client } from '../../client/client.ts';
 import type { Lister } from '../../client/store.ts';
 
-/** Nothing of it runs, or will. */
+/** Whether the pod will never run again. */
 export const isPodDone = (pod: Pod): boolean =>
   isPodTerminal(pod) || (pod.metadata.deletionTimestamp !== undefined && !pod.spec.nodeName);
 
-/** Takes pods off a claim that do not use it any more; the last one sets its devices free. */
+/** Removes finished pods from `reservedFor`, and deallocates the claim after the last one. */
 export async function releaseClaim(client: Client, knownPods: Lister<Pod>, claim: ResourceClaim): Promise<void> {
   const { reservedFor = [] } = claim.status;
   const users: ResourceClaimConsumerReference[] = [];
@@ -27,11 +27,11 @@ async function isInUse(
   { metadata: { namespace = '' } }: ResourceClaim,
   user: ResourceClaimConsumerReference,
 ): Promise<boolean> {
-  // Of others nobody here can say whether they are done.
+  // Consumers other than pods cannot be checked, so they stay.
   if (user.apiGroup || user.resource !== 'pods') return true;
   const known = knownPods.get(namespace, user.name);
   if (known) return known.metadata.uid === user.uid && !isPodDone(known);
-  // The informer may be late, and devices of a pod that is about to start must not be given away.
+  // Confirm with a live read: a stale cache must not deallocate the devices of a new pod.
   try {
     return (await client.resource(pods).get(namespace, user.name)).metadata.uid === user.uid;
   } catch (error) {
@@ -43,7 +43,7 @@ async function isInUse(
 const isProtected = ({ metadata }: ResourceClaim): boolean =>
   metadata.finalizers?.includes(deleteProtectionFinalizer) ?? false;
 
-/** Without users a claim gives back the devices that the scheduler found for it, and may be deleted. */
+/** A claim without users is deallocated and loses its finalizer. */
 async function keepFor(
   client: Client,
   claim: ResourceClaim,
@@ -66,13 +66,13 @@ async function keepFor(
   return resource.update({ ...current, metadata: { ...current.metadata, finalizers } });
 }
 
-/** Pods that have ended may stay for long, and need the claims no more that were made for them. */
+/** Deletes the generated claims of finished pods, which may stay around for a long time. */
 async function deleteUnneeded(client: Client, knownPods: Lister<Pod>, claim: ResourceClaim): Promise<void> {
   const { namespace = '', name, uid, deletionTimestamp } = claim.metadata;
   const owner = controllerOf(claim);
   if (owner?.kind !== 'Pod' || owner.apiVersion !== 'v1' || deletionTimestamp) return;
   const pod = knownPods.get(namespace, owner.name);
-  // What a pod leaves behind that is gone is for the garbage collector.
+  // The garbage collector handles the claims of deleted pods.
   if (!pod || (pod.metadata.uid === owner.uid && !isPodDone(pod))) return;
   try {
     await client.resource(resourceclaims).delete(namespace, name, { preconditions: { uid } });

@@ -36,7 +36,7 @@ const onlyClaim = async (): Promise<ResourceClaim> => {
 const nameInStatus = async (name: string) =>
   (await cluster.get(pods, name)).status.resourceClaimStatuses?.map((status) => status.resourceClaimName);
 
-/** What the scheduler does: finds devices for a claim and keeps them for pods. */
+/** Allocates a claim and reserves it for pods, as the scheduler does. */
 async function allocate(name: string, ...users: Pod[]): Promise<void> {
   const resource = cluster.client.resource(resourceclaims);
   const claim = await cluster.get(resourceclaims, name);
@@ -65,7 +65,7 @@ test('a pod gets the claims of its templates, named in its status', async () => 
   expect(await nameInStatus('p')).toEqual([claim.metadata.name]);
 });
 
-test('a pod whose template is missing says so, and gets its claim when the template comes', async () => {
+test('reports a missing template, and creates the claim once it exists', async () => {
   await pod('p');
   expect(await cluster.events()).toEqual([
     'FailedResourceClaimCreation: PodResourceClaim gpu: resource claim template "gpus": resourceclaimtemplate.resource.k8s.io "gpus" not found',
@@ -74,7 +74,7 @@ test('a pod whose template is missing says so, and gets its claim when the templ
   expect(await nameInStatus('p')).toEqual([(await onlyClaim()).metadata.name]);
 });
 
-test('a claim that somebody deleted is made anew', async () => {
+test('recreates a deleted claim', async () => {
   await template();
   await pod('p');
   const { metadata } = await onlyClaim();
@@ -85,7 +85,7 @@ test('a claim that somebody deleted is made anew', async () => {
   expect(await nameInStatus('p')).toEqual([claim.metadata.name]);
 });
 
-test('devices are free again when the last pod has ended, and the claim made for it goes', async () => {
+test('deallocates and deletes a generated claim when its pod finishes', async () => {
   await template();
   const owner = await pod('p', { containers: [], nodeName: 'n' });
   const { metadata } = await onlyClaim();
@@ -94,7 +94,7 @@ test('devices are free again when the last pod has ended, and the claim made for
   expect(await claims()).toEqual([]);
 });
 
-test('a shared claim keeps its devices while one pod uses them, and stays without them after', async () => {
+test('deallocates but keeps a shared claim when its last pod finishes', async () => {
   await cluster.create(resourceclaims, { metadata: { name: 'shared' }, spec });
   const resourceClaims = [{ name: 'gpu', resourceClaimName: 'shared' }];
   const users = [
@@ -113,7 +113,7 @@ test('a shared claim keeps its devices while one pod uses them, and stays withou
   expect(free.metadata.finalizers).toBeUndefined();
 });
 
-test('a claim in use that is deleted goes with its last pod', async () => {
+test('a deleted claim stays until its last pod is gone', async () => {
   await cluster.create(resourceclaims, { metadata: { name: 'shared' }, spec });
   const resourceClaims = [{ name: 'gpu', resourceClaimName: 'shared' }];
   await allocate('shared', await pod('a', { containers: [], nodeName: 'n', resourceClaims }));
@@ -125,7 +125,7 @@ test('a claim in use that is deleted goes with its last pod', async () => {
   expect(await claims()).toEqual([]);
 });
 
-test('a pod that came to its node without the scheduler gets its allocated claim reserved', async () => {
+test('reserves an allocated claim for a pod that bypassed the scheduler', async () => {
   await cluster.create(resourceclaims, { metadata: { name: 'shared' }, spec });
   await allocate('shared');
   const resourceClaims = [{ name: 'gpu', resourceClaimName: 'shared' }];
@@ -135,7 +135,7 @@ test('a pod that came to its node without the scheduler gets its allocated claim
   ]);
 });
 
-test('what the scheduler made for extended resources goes when the pod has ended', async () => {
+test('deletes the claim for extended resources when its pod finishes', async () => {
   const resources = { limits: { 'example.com/gpu': '1' } };
   const owner = await cluster.create(pods, {
     metadata: { name: 'p' },

@@ -2,9 +2,9 @@ import { addResources, type ResourceList } from '../../api/pod-resources.ts';
 import { compareQuantities, formatQuantity, subtractQuantities } from '../../schema/quantity.ts';
 import { resourcesKey } from './counting.ts';
 
-/** How long after it was charged an object may take to be seen; after that its request is taken to have failed. */
+/** If a charged object does not appear within this time, its request is assumed to have failed. */
 export const CHARGE_MS = 1000;
-/** Older entries beyond that are forgotten, which a recount makes good. */
+/** Older entries are dropped beyond this; a recount corrects the usage. */
 const MAX = 10_000;
 
 interface Entry {
@@ -15,16 +15,16 @@ interface Entry {
 }
 
 /**
- * What admission has added to a quota's usage for objects that are on their way into the store. A recount does not find
- * those objects yet, and must not give their room to others. An object that appears takes its charge away.
+ * Usage that admission has charged for objects that are not in the cache yet. A recount misses them, and must not free
+ * their quota. A charge is cleared when its object appears.
  */
 export class PendingCharges {
   #charged: Entry[] = [];
-  /** Objects seen before their charge was: quotas and objects come by different watches. */
+  /** Objects seen before their charge, since quotas and objects arrive on different watches. */
   #arrived: Entry[] = [];
   #own = 0;
 
-  /** The quota's usage went from `before` to `after`. */
+  /** Records a change of the quota's usage. */
   observe(before: ResourceList, after: ResourceList, revision: number, now: number): void {
     if (revision === this.#own) return;
     const usage: Record<string, string> = {};
@@ -40,7 +40,7 @@ export class PendingCharges {
     else push(this.#charged, entry);
   }
 
-  /** An object was made. False when nobody is known to have charged for it. */
+  /** Records a created object. Returns false if it has no known charge. */
   arrive(usage: ResourceList, revision: number, now: number): boolean {
     const key = resourcesKey(usage);
     const found = this.#charged.findIndex((charge) => charge.key === key && charge.revision < revision);
@@ -49,13 +49,13 @@ export class PendingCharges {
     return found >= 0;
   }
 
-  /** The status of that revision was the controller's own. */
+  /** Marks a revision as the controller's own status write. */
   wrote(revision: number): void {
     this.#own = revision;
     this.#charged = this.#charged.filter((charge) => charge.revision !== revision);
   }
 
-  /** The sum of what is charged and not seen. */
+  /** The sum of the pending charges. */
   outstanding(now: number): ResourceList {
     const young = ({ at }: Entry) => now - at < CHARGE_MS;
     this.#charged = this.#charged.filter(young);
@@ -63,7 +63,7 @@ export class PendingCharges {
     return this.#charged.reduce<ResourceList>((sum, { usage }) => addResources(sum, usage), {});
   }
 
-  /** In how many milliseconds the oldest charge is given up; undefined where nothing is outstanding. */
+  /** Milliseconds until the oldest charge expires; undefined if there is none. */
   due(now: number): number | undefined {
     const [oldest] = this.#charged;
     return oldest && Math.max(0, oldest.at + CHARGE_MS - now);

@@ -5,7 +5,7 @@ import { Informer, type ResourceEventHandler } from '../../client/informer.ts';
 import type { CatalogEntry, ResourceCatalog } from '../../component-base/resource-catalog.ts';
 import type { ControllerContext } from '../shared/context.ts';
 
-/** What a quota counts of these is in their specs; of others it is their number. */
+/** The usage of these depends on their specs. Other resources are only counted, so metadata is enough. */
 const whole: ReadonlySet<string> = new Set(
   [pods, services, persistentvolumeclaims, resourceclaims].map(groupResourceName),
 );
@@ -16,7 +16,7 @@ interface Counter {
   readonly stop: () => void;
 }
 
-/** Informers of the resources that some quota counts, and of no others. */
+/** Informers for only those resources that some quota limits. */
 export class Counters {
   readonly #context: ControllerContext;
   readonly #catalog: ResourceCatalog;
@@ -24,7 +24,7 @@ export class Counters {
   readonly #synced: (resource: GroupResource) => void;
   readonly #counters = new Map<string, Counter>();
 
-  /** `synced` is called when the objects of a resource have become known. */
+  /** `synced` is called when a resource's informer has synced. */
   constructor(
     context: ControllerContext,
     catalog: ResourceCatalog,
@@ -37,7 +37,7 @@ export class Counters {
     this.#synced = synced;
   }
 
-  /** Starts and stops informers until they are those of the resources wanted, as far as those exist. */
+  /** Starts and stops informers to match the wanted resources that exist. */
   sync(wanted: Iterable<GroupResource>): void {
     const known = new Map(
       this.#catalog
@@ -58,7 +58,7 @@ export class Counters {
     for (const [name, type] of next) if (!this.#counters.has(name)) this.#counters.set(name, this.#start(name, type));
   }
 
-  /** All objects of a resource in a namespace; undefined while they are not known. */
+  /** Undefined until the resource's informer has synced. */
   objects(resource: GroupResource, namespace: string): readonly KubeObject[] | undefined {
     const informer = this.#counters.get(groupResourceName(resource))?.informer;
     return informer?.synced ? informer.store.list(namespace) : undefined;
@@ -82,7 +82,7 @@ export class Counters {
     if (type.custom) informer.start();
     informer.hasSynced.then(
       () => this.#synced(type),
-      () => {}, // stopped before
+      () => {}, // stopped before it synced
     );
     return {
       type,

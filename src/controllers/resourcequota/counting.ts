@@ -14,7 +14,7 @@ import {
 import { getOrCreate } from '../../utils/get-or-create.ts';
 
 const COUNT = 'count/';
-/** Resources that quotas know by more names than count/RESOURCE. */
+/** Resources with quota names besides count/RESOURCE. */
 const named: readonly GroupResource[] = [
   ...'pods services persistentvolumeclaims configmaps replicationcontrollers resourcequotas secrets'
     .split(' ')
@@ -22,7 +22,7 @@ const named: readonly GroupResource[] = [
   { group: 'resource.k8s.io', resource: 'resourceclaims' },
 ];
 
-/** Whose objects a quota's resource name is about; undefined for a name that nothing is counted under. */
+/** The resource that a quota name applies to; undefined for an unknown name. */
 export function countedResource(name: string): GroupResource | undefined {
   if (name.startsWith(COUNT)) {
     const [resource = '', ...group] = name.slice(COUNT.length).split('.');
@@ -33,13 +33,13 @@ export function countedResource(name: string): GroupResource | undefined {
 
 export interface LimitedResource {
   readonly resource: GroupResource;
-  /** The names in `hard` that are about it. */
+  /** The names in `hard` that apply to it. */
   readonly names: string[];
 }
 
 const limited = new WeakMap<ResourceList, Map<string, LimitedResource>>();
 
-/** Every resource of whose objects a quota limits something, by `groupResourceName`. Asked for each event, so cached. */
+/** The resources that a quota limits, by `groupResourceName`. Cached, because every event needs it. */
 export function limitedResources({ hard = {} }: ResourceQuotaSpec): ReadonlyMap<string, LimitedResource> {
   return getOrCreate(limited, hard, () => {
     const found = new Map<string, LimitedResource>();
@@ -51,14 +51,14 @@ export function limitedResources({ hard = {} }: ResourceQuotaSpec): ReadonlyMap<
   });
 }
 
-/** A pod that should be gone by now, as on a node that is lost, holds nothing but its place in the store. */
+/** A pod past its deletion grace period, as on a lost node, counts only towards count/pods. */
 function isOverdue({ metadata }: KubeObject, now: number): boolean {
   const { deletionTimestamp, deletionGracePeriodSeconds } = metadata;
   if (deletionTimestamp === undefined || deletionGracePeriodSeconds === undefined) return false;
   return now > Date.parse(deletionTimestamp) + deletionGracePeriodSeconds * 1000;
 }
 
-/** Objects do not change, and most are counted again and again. */
+/** Objects are immutable and recounted often. */
 const usages = new WeakMap<KubeObject, ResourceList>();
 
 function cachedUsage(resource: GroupResource, object: KubeObject): ResourceList {
@@ -70,7 +70,7 @@ function cachedUsage(resource: GroupResource, object: KubeObject): ResourceList 
   return usage;
 }
 
-/** What one object takes of a quota, of the resources that the quota limits; nothing that is none. */
+/** An object's non-zero usage of the resources that a quota limits. */
 export function usageIn(spec: ResourceQuotaSpec, resource: GroupResource, object: KubeObject): ResourceList {
   if (!quotaCounts(spec, resource, object)) return {};
   const hard = spec.hard ?? {};
@@ -80,14 +80,14 @@ export function usageIn(spec: ResourceQuotaSpec, resource: GroupResource, object
   return Object.fromEntries(counted);
 }
 
-/** What all objects of a resource take of a quota: every name it limits that is about the resource, "0" where none does. */
+/** The total usage of a resource's objects, for every name in `hard` that applies to it. Unused names are "0". */
 export function totalUsage(
   spec: ResourceQuotaSpec,
   resource: GroupResource,
   objects: readonly KubeObject[],
   now: number,
 ): Record<string, string> {
-  // How often each text occurs, by name: thousands of pods differ in few quantities, and only those are added up.
+  // Counts each distinct quantity first: thousands of pods share a few, so little arithmetic remains.
   const tallies = new Map<string, Map<string, number>>();
   for (const name of limitedResources(spec).get(groupResourceName(resource))?.names ?? []) tallies.set(name, new Map());
   const isPod = resource.group === '' && resource.resource === 'pods';
@@ -122,7 +122,7 @@ export function sameResources(a: ResourceList, b: ResourceList): boolean {
   );
 }
 
-/** One text for equal lists. */
+/** A canonical key for a resource list. */
 export const resourcesKey = (list: ResourceList): string =>
   Object.keys(list)
     .sort()

@@ -34,7 +34,7 @@ const remove = async (type: typeof configmaps | typeof pods, name: string) => {
   await cluster.quiet();
 };
 
-test('says what it limits and counts what is there at once', async () => {
+test('sets status.hard and counts existing objects at once', async () => {
   await map('a');
   await pod('p', { cpu: '250m', memory: '1Gi' });
   await limit({ configmaps: '5', pods: '2', 'requests.cpu': '1', memory: '4Gi', 'limits.cpu': '9', secrets: '3' });
@@ -68,7 +68,7 @@ test('follows a changed limit', async () => {
   expect(status).toEqual({ hard: { secrets: '2', configmaps: '1' }, used: { secrets: '0', configmaps: '1' } });
 });
 
-test('lets nothing beyond the limit be made, and makes room when something goes', async () => {
+test('rejects creates above the limit, and frees quota on delete', async () => {
   await limit({ configmaps: '2', 'count/secrets': '1' });
   await map('a');
   await map('b');
@@ -83,7 +83,7 @@ test('lets nothing beyond the limit be made, and makes room when something goes'
   expect(await used()).toEqual({ configmaps: '2', 'count/secrets': '1' });
 });
 
-test('pods that have ended hold nothing but their place', async () => {
+test('terminal pods count only towards count/pods', async () => {
   await limit({ pods: '2', 'requests.cpu': '1', 'count/pods': '3' });
   await pod('a', { cpu: '400m' });
   await pod('b', { cpu: '600m' });
@@ -97,7 +97,7 @@ test('pods that have ended hold nothing but their place', async () => {
   expect(await used()).toEqual({ pods: '1', 'requests.cpu': '1m', 'count/pods': '2' });
 });
 
-test('a pod that should be gone is counted no longer after a while', async () => {
+test('stops charging for a pod that is past its deletion grace period', async () => {
   await cluster.node('n');
   await limit({ pods: '2', 'count/pods': '3' });
   await pod('a', {}, { nodeName: 'n', terminationGracePeriodSeconds: 30 });
@@ -108,7 +108,7 @@ test('a pod that should be gone is counted no longer after a while', async () =>
   expect(await used()).toEqual({ pods: '0', 'count/pods': '1' });
 });
 
-test('scopes', async () => {
+test('counts only the pods in scope', async () => {
   await limit({ pods: '5' }, { scopes: ['BestEffort'] }, 'best');
   await limit(
     { pods: '5', 'requests.cpu': '2' },
@@ -120,12 +120,12 @@ test('scopes', async () => {
   await pod('c', { cpu: '1' });
   expect(await used('best')).toEqual({ pods: '1' });
   expect(await used('terminating')).toEqual({ pods: '1', 'requests.cpu': '1' });
-  // Setting the deadline of a running pod moves it into the scope, and no admission charges for that.
+  // Setting a deadline moves a running pod into the scope without a charge by admission.
   await cluster.update(pods, 'c', (p) => ({ ...p, spec: { ...p.spec, activeDeadlineSeconds: 5 } }));
   expect(await used('terminating')).toEqual({ pods: '2', 'requests.cpu': '2' });
 });
 
-test('services and claims', async () => {
+test('counts node ports, load balancers and storage', async () => {
   await limit({
     services: '5',
     'services.nodeports': '3',
@@ -165,14 +165,14 @@ test('services and claims', async () => {
   expect(await used()).toMatchObject({ 'services.nodeports': '2', 'services.loadbalancers': '0' });
 });
 
-test('counts any resource there is, and says nothing of others', async () => {
+test('counts any served resource, and omits unknown names', async () => {
   await limit({ 'count/leases.coordination.k8s.io': '3', 'count/things.example.com': '1', 'example.com/things': '1' });
   expect(await used()).toEqual({ 'count/leases.coordination.k8s.io': '0' });
   await cluster.create(leases, { metadata: { name: 'l' } });
   expect(await used()).toEqual({ 'count/leases.coordination.k8s.io': '1' });
 });
 
-test('what was charged and never made is given back', async () => {
+test('releases the charge of a create that failed', async () => {
   await limit({ configmaps: '3' });
   await map('a');
   await expect(map('a')).rejects.toThrow('already exists');
@@ -181,7 +181,7 @@ test('what was charged and never made is given back', async () => {
   expect(await used()).toEqual({ configmaps: '1' });
 });
 
-test('many at once, while others go, never exceed the limit', async () => {
+test('concurrent creates and deletes never exceed the limit', async () => {
   const LIMIT = 5;
   await limit({ configmaps: String(LIMIT) });
   const maps = cluster.client.resource(configmaps);
@@ -196,7 +196,7 @@ test('many at once, while others go, never exceed the limit', async () => {
       }),
     ]);
     expect((await maps.list(NAMESPACE)).items.length).toBeLessThanOrEqual(LIMIT);
-    // Informers have seen as much of it as happens to be.
+    // Every other round starts with lagging informers.
     if (round % 2) await cluster.quiet();
   }
   expect(made).toBeGreaterThan(LIMIT);

@@ -14,12 +14,12 @@ import { Counters } from './counters.ts';
 import { limitedResources, sameResources, totalUsage, usageIn } from './counting.ts';
 
 const WORKERS = 5;
-/** Every quota is counted again at least that often (--resource-quota-sync-period). */
+/** Interval of the full recount (--resource-quota-sync-period). */
 const RESYNC_MS = 5 * 60_000;
 
 /**
- * Keeps the status of ResourceQuotas: what they limit, and how much of it is in use. Admission adds to the usage what
- * it lets through; this counts what there is, and so gives back what objects that are gone have held.
+ * Maintains the status of ResourceQuotas. Admission only adds to the usage; this controller recounts, which releases
+ * the usage of deleted objects.
  * https://kubernetes.io/docs/concepts/policy/resource-quotas/
  */
 export function startResourceQuotaController(context: ControllerContext): ControllerHandle {
@@ -114,7 +114,7 @@ export function startResourceQuotaController(context: ControllerContext): Contro
     const pending = own.outstanding(now);
     const hard = quota.spec.hard ?? {};
     const used: Record<string, string> = {};
-    // What cannot be counted keeps its last number.
+    // A resource that cannot be counted keeps its previous usage.
     for (const [limited, quantity] of Object.entries(quota.status.used ?? {})) {
       if (hard[limited] !== undefined) used[limited] = quantity;
     }
@@ -147,7 +147,7 @@ export function startResourceQuotaController(context: ControllerContext): Contro
   });
 }
 
-/** What to write for a usage when `counted` is what there is, and `pending` is charged for what is not there yet. */
+/** The usage to write, given the `counted` objects and the `pending` charges. */
 function corrected(before: string | undefined, counted: string, pending: string | undefined): string {
   if (before === undefined || pending === undefined || compareQuantities(before, counted) <= 0) return counted;
   const expected = formatQuantity(addQuantities(counted, pending));

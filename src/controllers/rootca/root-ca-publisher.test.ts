@@ -11,7 +11,7 @@ afterEach(() => cluster.stop());
 
 const name = 'kube-root-ca.crt';
 
-test('publishes the authority in every namespace, and says what it is for', async () => {
+test('publishes the CA in every namespace, with a description', async () => {
   await cluster.create(namespaces, { metadata: { name: 'late' } });
   for (const namespace of [NAMESPACE, 'late']) {
     const { data, metadata } = await cluster.client.resource(configmaps).get(namespace, name);
@@ -20,7 +20,7 @@ test('publishes the authority in every namespace, and says what it is for', asyn
   }
 });
 
-test('restores what is changed or deleted, and keeps what others add to its metadata', async () => {
+test('restores changed or deleted data, and keeps added annotations', async () => {
   await cluster.update(configmaps, name, (map) => ({
     ...map,
     metadata: { ...map.metadata, annotations: { mine: 'yes' } },

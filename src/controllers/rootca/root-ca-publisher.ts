@@ -13,15 +13,14 @@ const description =
 export const bundleAnnotations = { [DESCRIPTION]: description };
 
 /**
- * Keeps the config map "kube-root-ca.crt" in every namespace: the certificate authority by which pods know the API
- * server, part of every pod's service account volume. Does nothing in a cluster without a certificate authority.
+ * Maintains the ConfigMap "kube-root-ca.crt" in every namespace. It is projected into service account volumes, so that
+ * pods can verify the API server. Does nothing without a CA.
  * https://kubernetes.io/docs/concepts/security/service-accounts/#service-account-volumes
  */
 export function startRootCaPublisher(context: ControllerContext): ControllerHandle {
   const { client, rootCA } = context;
   if (rootCA === undefined) return { stop: async () => {} };
   const spaces = context.informers.informer(namespaces);
-  // Only these: the cluster's other config maps are nobody's business here.
   const maps = context.informers.informer(configmaps, { fieldSelector: `metadata.name=${name}` });
   return startReconciler(context, {
     name: 'root_ca_cert_publisher',

@@ -12,13 +12,13 @@ afterEach(() => cluster.stop());
 const accounts = async () =>
   (await cluster.list(serviceaccounts)).map(({ metadata }) => `${metadata.namespace}/${metadata.name}`).sort();
 
-test('gives namespaces that are there and new ones their default account', async () => {
+test('creates the default service account in existing and new namespaces', async () => {
   expect(await accounts()).toEqual([`${NAMESPACE}/default`]);
   await cluster.create(namespaces, { metadata: { name: 'late' } });
   expect(await accounts()).toEqual(['late/default', `${NAMESPACE}/default`]);
 });
 
-test('gives another one when it is deleted, but not to a namespace that goes away', async () => {
+test('recreates a deleted default account, except in a terminating namespace', async () => {
   const { uid } = (await cluster.get(serviceaccounts, 'default')).metadata;
   await cluster.client.resource(serviceaccounts).delete(NAMESPACE, 'default');
   await cluster.quiet();

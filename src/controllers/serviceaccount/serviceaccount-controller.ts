@@ -6,7 +6,7 @@ import { startReconciler } from '../shared/start.ts';
 const NAME = 'default';
 
 /**
- * Gives every namespace the service account "default", without which no pod can be created there.
+ * Creates the service account "default" in every namespace. Pods cannot be created without it.
  * https://kubernetes.io/docs/concepts/security/service-accounts/#default-service-accounts
  */
 export function startServiceAccountController(context: ControllerContext): ControllerHandle {

@@ -20,7 +20,7 @@ const ofAccount = (account: string) => ({
   type: 'kubernetes.io/service-account-token',
 });
 
-test('a secret gets a token for its account, and goes with it', async () => {
+test('populates a token Secret, and deletes it with its service account', async () => {
   const { metadata } = await cluster.create(serviceaccounts, { metadata: { name: 'sa' } });
   await cluster.create(secrets, ofAccount('sa'));
   await cluster.quiet();
@@ -35,7 +35,7 @@ test('a secret gets a token for its account, and goes with it', async () => {
   expect(await cluster.list(secrets)).toEqual([]);
 });
 
-test('a secret of no account goes, one of another type stays', async () => {
+test('deletes a token Secret without an account, but not a Secret of another type', async () => {
   await cluster.create(secrets, ofAccount('nobody'));
   await cluster.create(secrets, { ...ofAccount('nobody'), metadata: { name: 'other' }, type: 'Opaque' });
   await cluster.quiet();

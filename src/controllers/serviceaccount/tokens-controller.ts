@@ -8,8 +8,8 @@ const NAME = 'kubernetes.io/service-account.name';
 const UID = 'kubernetes.io/service-account.uid';
 
 /**
- * Fills secrets of type kubernetes.io/service-account-token with a token that does not end, and deletes them with the
- * account that they name. Nothing happens where nobody can sign (`legacyToken`).
+ * Populates Secrets of type kubernetes.io/service-account-token with a non-expiring token, and deletes them with their
+ * service account. Does nothing without a signer (`legacyToken`).
  * https://kubernetes.io/docs/reference/access-authn-authz/service-accounts-admin/#token-controller
  */
 export function startServiceAccountTokensController(context: ControllerContext): ControllerHandle {
@@ -18,7 +18,7 @@ export function startServiceAccountTokensController(context: ControllerContext):
   const accounts = context.informers.informer(serviceaccounts);
   const informer = context.informers.informer(secrets);
 
-  /** The account that a secret names, if it is still the same. */
+  /** The account that a Secret names, if its UID matches. */
   const accountOf = async ({ metadata }: Secret): Promise<ServiceAccount | undefined> => {
     const { [NAME]: name = '', [UID]: uid = '' } = metadata.annotations ?? {};
     const namespace = metadata.namespace ?? '';
@@ -62,7 +62,7 @@ export function startServiceAccountTokensController(context: ControllerContext):
       if (account) await fill(secret, account);
       else await client.resource(secrets).delete(namespace, name, { preconditions: { uid: secret.metadata.uid } });
     } catch (error) {
-      // Gone, or changed meanwhile: then there is an event to come.
+      // The deletion or change will arrive as an event.
       if (!isNotFound(error) && !isReason(error, 'Conflict')) throw error;
     }
   };

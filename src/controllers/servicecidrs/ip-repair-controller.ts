@@ -18,8 +18,8 @@ const SERVICE = 'service:';
 const ADDRESS = 'address:';
 
 /**
- * Keeps Services and their IPAddress objects in agreement, whoever has changed either: an address that a Service has
- * is held, one that no Service has is let go. In Kubernetes the API server does this.
+ * Repairs IPAddress objects: recreates those that a Service's cluster IP lacks, and deletes leaked ones. In Kubernetes
+ * this runs in the API server.
  * https://kubernetes.io/docs/reference/networking/virtual-ips/#ip-address-objects
  */
 export function startIpRepairController(context: ControllerContext): ControllerHandle {
@@ -110,7 +110,7 @@ export function startIpRepairController(context: ControllerContext): ControllerH
     const holder = holderOf(address);
     if (!holder) {
       const { group = '', resource, namespace = '', name } = address.spec.parentRef;
-      // As Kubernetes shows it.
+      // Kubernetes' format.
       const parent = `&ParentReference{Group:${group},Resource:${resource},Namespace:${namespace},Name:${name},}`;
       const why = `IPAddress ${ip} appears to have been modified, not referencing a Service ${parent}: cleaning up`;
       warn('IPAddressNotAllocated', why);

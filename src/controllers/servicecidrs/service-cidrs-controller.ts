@@ -19,8 +19,7 @@ const IN_USE = {
 };
 
 /**
- * Says of ServiceCIDRs that they are ready, and keeps those that are deleted for as long as Services have addresses of
- * theirs that no other ServiceCIDR has.
+ * Sets the Ready condition of ServiceCIDRs, and keeps a deleted one while Services have addresses that only it covers.
  * https://kubernetes.io/docs/tasks/network/reconfigure-default-service-ip-ranges/
  */
 export function startServiceCidrsController(context: ControllerContext): ControllerHandle {

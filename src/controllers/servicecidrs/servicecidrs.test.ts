@@ -26,7 +26,7 @@ const service = async (clusterIP?: string) => {
 const held = async () =>
   (await cluster.client.resource(ipaddresses).list('')).items.map(({ metadata }) => metadata.name);
 
-test('a range is ready, and gives addresses', async () => {
+test('a ServiceCIDR becomes Ready and is used for allocation', async () => {
   await range('a', '10.5.0.0/24');
   const [cidr] = await ranges();
   expect(cidr?.metadata.finalizers).toEqual(['networking.k8s.io/service-cidr-finalizer']);
@@ -34,7 +34,7 @@ test('a range is ready, and gives addresses', async () => {
   expect(await service()).toMatch(/^10\.5\.0\./);
 });
 
-test('a range that is in use waits for its addresses, and for the grace period', async () => {
+test('a deleted ServiceCIDR stays until its addresses are released', async () => {
   await range('a', '10.5.0.0/24');
   await service('10.5.0.7');
   await cluster.client.resource(servicecidrs).delete('', 'a');
@@ -46,7 +46,7 @@ test('a range that is in use waits for its addresses, and for the grace period',
   expect(await ranges()).toEqual([]);
 });
 
-test('a range goes at once after the grace period where another has its addresses', async () => {
+test('a deleted ServiceCIDR that another covers is removed after the grace period', async () => {
   await range('a', '10.5.0.0/24');
   await range('b', '10.5.0.0/16');
   await service('10.5.0.7');
@@ -57,14 +57,14 @@ test('a range goes at once after the grace period where another has its addresse
   expect((await ranges()).map(({ metadata }) => metadata.name)).toEqual(['b']);
 });
 
-test('addresses are given from no range that is being deleted', async () => {
+test('does not allocate from a terminating ServiceCIDR', async () => {
   await range('a', '10.5.0.0/24');
   await range('b', '10.6.0.0/24');
   await cluster.client.resource(servicecidrs).delete('', 'a');
   expect(await service()).toMatch(/^10\.6\.0\./);
 });
 
-test('an address that somebody took away from a Service is held again', async () => {
+test('recreates the deleted IPAddress of a Service', async () => {
   await range('a', '10.5.0.0/24');
   const ip = await service();
   await cluster.client.resource(ipaddresses).delete('', ip);
@@ -75,7 +75,7 @@ test('an address that somebody took away from a Service is held again', async ()
   );
 });
 
-test('an address that no Service has is let go after a minute', async () => {
+test('deletes a leaked IPAddress after a minute', async () => {
   await range('a', '10.5.0.0/24');
   await cluster.create(ipaddresses, {
     metadata: {
@@ -93,7 +93,7 @@ test('an address that no Service has is let go after a minute', async () => {
   expect(await held()).toEqual([]);
 });
 
-test('an address that another Service is said to have goes back to the one that has it', async () => {
+test('repairs an IPAddress that references the wrong Service', async () => {
   await range('a', '10.5.0.0/24');
   const ip = await service();
   await cluster.create(services, { metadata: { name: 'other' }, spec: { ports: [{ port: 80 }] } });
@@ -113,7 +113,7 @@ test('an address that another Service is said to have goes back to the one that 
   expect(address.spec.parentRef.name).toBe('s');
 });
 
-test('people are told of a Service whose address is in no range any more', async () => {
+test('records ClusterIPOutOfRange for an address outside every ServiceCIDR', async () => {
   await range('a', '10.5.0.0/24');
   const ip = await service();
   await cluster.client.resource(servicecidrs).delete('', 'a');

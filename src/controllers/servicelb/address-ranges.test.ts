@@ -30,7 +30,7 @@ test.each([
   expect(() => parseLoadBalancerAddresses(text)).toThrow('is neither a range of IP addresses');
 });
 
-test('addresses are given from the first on, but for those that end in 0 and 255', () => {
+test('allocates in order, skipping addresses that end in 0 or 255', () => {
   const taken = new Set<string>();
   for (let address = firstFree(ranges('192.0.2.254-192.0.3.1'), (one) => taken.has(one)); address; ) {
     taken.add(address);

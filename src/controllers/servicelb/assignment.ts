@@ -20,12 +20,12 @@ export interface LoadBalancerNode {
 
 /** What the assignment of a Service depends on besides itself. */
 export interface AssignmentContext {
-  /** In a family without any, Services get the nodes' own addresses. */
+  /** In an IP family without ranges, Services get the nodes' own addresses. */
   readonly ranges: readonly AddressRange[];
   readonly nodes: readonly LoadBalancerNode[];
   /** Names of nodes where the Service has ready endpoints. */
   readonly endpointNodes: ReadonlySet<string>;
-  /** The other Services that have addresses of Skiff's. */
+  /** The other Services with addresses from this controller. */
   readonly others: readonly Service[];
   /** Ports that the hosts need themselves: "TCP 22" to its use. */
   readonly reserved: ReadonlyMap<string, string>;

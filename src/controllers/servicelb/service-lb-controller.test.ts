@@ -10,7 +10,7 @@ import { startServiceLbController } from './service-lb-controller.ts';
 let cluster: TestCluster;
 afterEach(() => cluster.stop());
 
-/** As the flag; undefined: it is not given. */
+/** The value of --load-balancer-ip-range, if given. */
 let flag: string | undefined;
 async function start(given?: string): Promise<void> {
   flag = given;
@@ -51,7 +51,7 @@ const holder = async (name: string) =>
   (await cluster.get(services, name)).metadata.annotations?.['skiff.dev/load-balancer-node'];
 const balancerEvents = async () => (await cluster.events()).filter((event) => event.includes('oad balancer'));
 
-test('a Service has the addresses of the nodes, and says so as with a cloud', async () => {
+test('assigns the node addresses, with the finalizer and events of a cloud provider', async () => {
   await start();
   await balance('web');
   expect((await cluster.get(services, 'web')).metadata.finalizers).toBeUndefined();
@@ -78,7 +78,7 @@ test('a Service has the addresses of the nodes, and says so as with a cloud', as
   ]);
 });
 
-test('a port of the nodes is for one Service, the next waits until it is free', async () => {
+test('a second Service on the same port waits until it is free', async () => {
   await start();
   await node('a', '192.0.2.1');
   await balance('first');
@@ -162,7 +162,7 @@ test("an administrator can grant a namespace the ingress's ports and Skiff's", a
   expect(await both()).toEqual([undefined, undefined]);
 });
 
-test('each Service has an address of the range, and a node holds it until it goes', async () => {
+test('assigns each Service an address from the range, and a node that holds it', async () => {
   await start('192.0.2.254-192.0.3.2');
   await node('a', '192.0.2.1');
   await node('b', '192.0.3.1');
@@ -186,7 +186,7 @@ test('each Service has an address of the range, and a node holds it until it goe
   expect([await addresses('two'), await addresses('three')]).toEqual([['192.0.3.2'], ['192.0.2.254']]);
 });
 
-test('spec.loadBalancerIP is heeded where it is free and of the range', async () => {
+test('honors spec.loadBalancerIP if it is free and in the range', async () => {
   await start('192.0.2.16/28');
   await node('a', '192.0.2.1');
   await balance('one', { loadBalancerIP: '192.0.2.20' });
@@ -204,7 +204,7 @@ test('spec.loadBalancerIP is heeded where it is free and of the range', async ()
   expect([await addresses('one'), await addresses('two')]).toEqual([['192.0.2.21'], ['192.0.2.20']]);
 });
 
-test('with externalTrafficPolicy Local the address is where the pods are', async () => {
+test('with externalTrafficPolicy Local, a node with a ready pod holds the address', async () => {
   await start('192.0.2.16/28');
   await node('a', '192.0.2.1');
   await node('b', '192.0.2.2');
@@ -222,7 +222,7 @@ test('with externalTrafficPolicy Local the address is where the pods are', async
   expect(await holder('web')).toBe('b');
 });
 
-test('steps aside for others: by class, by type, and altogether', async () => {
+test('ignores other classes and types, and can be disabled', async () => {
   await start();
   await node('a', '192.0.2.1');
   await balance('theirs', { loadBalancerClass: 'metallb.io/metallb' });
@@ -245,30 +245,27 @@ test('steps aside for others: by class, by type, and altogether', async () => {
   ]);
 });
 
-test.each([1, 2, 3])(
-  'whatever fails, no address is given twice and none is kept for nobody (seed %i)',
-  async (seed) => {
-    const random = seededRandom(seed);
-    await start('192.0.2.16/29');
-    for (const name of ['a', 'b', 'c']) await node(name, `192.0.2.${name.charCodeAt(0)}`);
-    cluster.lag = { services: 300, nodes: 100 };
-    cluster.failures = 0.3;
-    const resource = cluster.client.resource(services);
-    for (let round = 0; round < 40; round++) {
-      const name = `s${Math.floor(random() * 12)}`;
-      const known = (await cluster.list(services)).some(({ metadata }) => metadata.name === name);
-      if (known) await resource.delete(NAMESPACE, name);
-      else
-        await resource.create(NAMESPACE, { metadata: { name }, spec: { type: 'LoadBalancer', ports: [{ port: 80 }] } });
-      if (round === 20) await cluster.restart();
-      await cluster.advance(Math.floor(random() * 400));
-    }
-    cluster.failures = 0;
-    await cluster.advance(1_200_000);
-    const left = await cluster.list(services);
-    expect(left.filter(({ metadata }) => metadata.deletionTimestamp)).toEqual([]);
-    const given = left.flatMap(({ status }) => status.loadBalancer.ingress?.map(({ ip }) => ip) ?? []);
-    expect(new Set(given).size).toBe(given.length);
-    expect(given.length).toBe(Math.min(left.length, 8));
-  },
-);
+test.each([1, 2, 3])('no address is assigned twice or leaked despite failures (seed %i)', async (seed) => {
+  const random = seededRandom(seed);
+  await start('192.0.2.16/29');
+  for (const name of ['a', 'b', 'c']) await node(name, `192.0.2.${name.charCodeAt(0)}`);
+  cluster.lag = { services: 300, nodes: 100 };
+  cluster.failures = 0.3;
+  const resource = cluster.client.resource(services);
+  for (let round = 0; round < 40; round++) {
+    const name = `s${Math.floor(random() * 12)}`;
+    const known = (await cluster.list(services)).some(({ metadata }) => metadata.name === name);
+    if (known) await resource.delete(NAMESPACE, name);
+    else
+      await resource.create(NAMESPACE, { metadata: { name }, spec: { type: 'LoadBalancer', ports: [{ port: 80 }] } });
+    if (round === 20) await cluster.restart();
+    await cluster.advance(Math.floor(random() * 400));
+  }
+  cluster.failures = 0;
+  await cluster.advance(1_200_000);
+  const left = await cluster.list(services);
+  expect(left.filter(({ metadata }) => metadata.deletionTimestamp)).toEqual([]);
+  const given = left.flatMap(({ status }) => status.loadBalancer.ingress?.map(({ ip }) => ip) ?? []);
+  expect(new Set(given).size).toBe(given.length);
+  expect(given.length).toBe(Math.min(left.length, 8));
+});

@@ -23,15 +23,15 @@ const SERVICE_NAME = 'kubernetes.io/service-name';
 const BALANCED = 'service-lb.balanced';
 
 /**
- * Gives Services of type LoadBalancer their addresses on a cluster without a cloud: one of the user's range, which a
- * node holds, or the nodes' own. Events, finalizer and status are those of the cloud providers' service controller.
+ * Assigns addresses to LoadBalancer Services without a cloud provider: one from the configured range, which a node
+ * holds, or the nodes' own. Events, finalizer and status match the cloud providers' service controller.
  * https://kubernetes.io/docs/concepts/services-networking/service/#loadbalancer
  */
 export function startServiceLbController(context: ControllerContext): ControllerHandle {
   const controller = new ServiceLbController(context);
   return startReconciler(context, {
     name: 'service',
-    // Two at once could take the same address.
+    // Concurrent workers could assign the same address.
     workers: 1,
     waitFor: [controller.services, controller.nodes, controller.slices, controller.ingressStatus, controller.grants],
     observe: (queue) => controller.observe(queue),
@@ -49,7 +49,7 @@ class ServiceLbController {
   readonly #client: Client;
   readonly #recorder: EventRecorder;
   readonly #addresses: LoadBalancerAddresses;
-  /** As this controller wrote them, until the informer shows them so. */
+  /** This controller's writes, until the informer shows them. */
   readonly #written = new Map<string, Service>();
   /** Services that wait for a free address or a node. */
   readonly #waiting = new Set<string>();
@@ -142,7 +142,7 @@ class ServiceLbController {
       const message = `Error syncing load balancer: failed to ensure load balancer: ${assignment}`;
       this.#recorder.event(service, 'Warning', 'SyncLoadBalancerFailed', message);
       this.#waiting.add(key);
-      // What it had may be another Service's by now.
+      // Its old address may belong to another Service by now.
       if (isAssigned(service)) await this.#release(service);
       return;
     }

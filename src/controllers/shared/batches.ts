@@ -1,8 +1,8 @@
 import { settleInSlices } from '../../utils/time-slices.ts';
 
 /**
- * Runs `run` for 0..count-1 in batches of 1, 2, 4, ... and stops after the first batch in which one failed, so that
- * what is bound to fail (a quota) fails once and not a hundred times. `started` says how many were tried at all.
+ * Runs `run` for 0..count-1 in batches of 1, 2, 4, ... and stops after a batch with a failure, so that an error such as
+ * an exceeded quota costs one request instead of hundreds. `started` is the number of attempts.
  */
 export async function slowStart(
   count: number,

@@ -5,18 +5,18 @@ export const bootstrapTokenType = 'bootstrap.kubernetes.io/token';
 export const bootstrapTokenNamespace = 'kube-system';
 const namePrefix = 'bootstrap-token-';
 
-/** For informers that look at no other secrets. */
+/** Informer options that select only bootstrap tokens. */
 export const bootstrapTokenSelector = {
   namespace: bootstrapTokenNamespace,
   fieldSelector: `type=${bootstrapTokenType}`,
 };
 
-/** The text under a key; "" where there is none. */
+/** "" if the key is absent. */
 export function tokenField({ data = {} }: Secret, key: string): string {
   return Buffer.from(data[key] ?? '', 'base64').toString();
 }
 
-/** Milliseconds that a token has left at `now`: infinite where it names no end, 0 where that is over or no time at all. */
+/** In milliseconds. Infinity without an expiration, and 0 if it has passed or is invalid. */
 export function remainingLifetime(secret: Secret, now: number): number {
   const text = tokenField(secret, 'expiration');
   if (text === '') return Number.POSITIVE_INFINITY;
@@ -24,7 +24,7 @@ export function remainingLifetime(secret: Secret, now: number): number {
   return Number.isNaN(end) ? 0 : Math.max(0, end - now);
 }
 
-/** The id and the secret of a token that may sign; undefined for all others. */
+/** Undefined unless the token is valid for signing. */
 export function signingToken(
   secret: Secret,
   now: number,

@@ -10,72 +10,70 @@ import type { KeyPair } from '../../utils/x509.ts';
 import type { ExtensionResources } from './extensions.ts';
 import type { LoadBalancerAddresses } from './load-balancer-addresses.ts';
 
-/** What every controller is given. */
 export interface ControllerContext {
   readonly client: Client;
   readonly informers: InformerFactory;
   readonly clock: Clock;
   readonly log: Logger;
   readonly recorder: EventRecorder;
-  /** Where work queues report to. */
   readonly queueMetrics?: WorkQueueMetrics;
-  /** Where controllers count what they do; absent: they do not. */
+  /** If absent, controllers export no metrics. */
   readonly metrics?: Registry;
   /**
-   * Objects whose owners nobody has ever seen stay: tests make up owners. Default: they are garbage, as in Kubernetes,
-   * whose collector cannot know whether it missed the owner's deletion.
+   * Keeps objects whose owner was never observed, because tests invent owners. By default they are collected, as in
+   * Kubernetes, whose collector cannot know whether it missed the owner's deletion.
    */
   readonly unseenOwnersStay?: boolean;
   /**
-   * How long what owners left behind stays, in milliseconds: tests that were written where nothing collects delete it
-   * themselves, owners first. Foreground deletions do not wait. Default 0.
+   * Delay before dependents are collected in the background. Tests written for servers without a garbage collector
+   * delete them explicitly, owners first. Foreground deletion is not delayed. Default 0.
    */
   readonly garbageGraceMs?: number;
-  /** What the API server has that others do not; default: nothing. */
+  /** The API server's feature gates and optional API versions. Default: none. */
   readonly features?: Features;
-  /** What extension API servers keep; absent: there are none. */
+  /** Aggregated APIs, if any. */
   readonly extensions?: ExtensionResources;
-  /** The pods' addresses, of which each node gets a part. Default 10.244.0.0/16. */
+  /** The range from which nodes get their pod CIDRs. Default 10.244.0.0/16. */
   readonly clusterCIDR?: string;
-  /** What Services of type LoadBalancer get; absent: the nodes' own addresses. */
+  /** Addresses for LoadBalancer Services. Default: the nodes' own. */
   readonly loadBalancerAddresses?: LoadBalancerAddresses;
   /** Skiff's own ports ("UDP 4789") with their use, which no load balancer gets at the nodes' addresses. */
   readonly reservedPorts?: ReadonlyMap<string, string>;
-  /** The authority behind the API server's certificate, which pods are given. */
+  /** The CA bundle with which pods verify the API server. */
   readonly rootCA?: RootCa;
-  /** A token for a secret, which does not end by itself; absent: secrets get none. */
+  /** Signs a non-expiring token for a Secret. If absent, token Secrets are not populated. */
   readonly legacyToken?: (
     namespace: string,
     account: { readonly name: string; readonly uid: string },
     secret: string,
   ) => string;
-  /** With which certificate requests are signed; absent: they are not. */
+  /** If absent, CSRs are not signed. */
   readonly signing?: CertificateSigning;
   /**
-   * How long a deleted namespace keeps its content, so that every API server has seen the deletion and lets nobody
-   * create in it any more. Default 5 s as in Kubernetes; 0 where there is one server, which sees it at once.
+   * Delay before a terminating namespace is emptied, so that every API server rejects creates in it first. Default 5 s,
+   * as in Kubernetes; 0 with a single server.
    */
   readonly namespaceGraceMs?: number;
 }
 
 export interface RootCa {
-  /** PEM; several while one takes the place of another. */
+  /** PEM. Has several certificates during a rotation. */
   current(): string;
   onChange?(listener: () => void): void;
 }
 
 export interface CertificateSigning {
-  /** Asked for each signature, for authorities are replaced. */
+  /** Called for each signature, because the CA can rotate. */
   authority(): KeyPair;
   /** PEM: the authority, and the one before it during a rotation. */
   trusted?(): string;
-  /** The longest life of a certificate: --cluster-signing-duration. Milliseconds. */
+  /** The maximum certificate lifetime in milliseconds: --cluster-signing-duration. */
   readonly duration: number;
   /** Names, domains (".cluster.local") and addresses that the node may not serve under. */
   reservedNames?(node: string): readonly string[];
 }
 
 export interface ControllerHandle {
-  /** Starts nothing more and resolves when what is running has ended. */
+  /** Stops taking work, and resolves when running reconciles have finished. */
   stop(): Promise<void>;
 }

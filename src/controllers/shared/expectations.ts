@@ -1,6 +1,6 @@
 import type { Clock } from '../../utils/clock.ts';
 
-/** A controller that waits longer than this for its own changes to show up has missed them. */
+/** Expectations expire after this long, in case an event was missed. */
 export const EXPECTATION_TIMEOUT_MS = 5 * 60_000;
 
 interface Expected {
@@ -11,8 +11,8 @@ interface Expected {
 }
 
 /**
- * What a controller has done and its informer has not shown yet, for each of its objects. Acting again before that
- * would do the same work twice (client-go's ControllerExpectations with UID tracking).
+ * Tracks, per owner, the creates and deletes that the informer has not shown yet. Syncing before then would repeat them
+ * (ControllerExpectations with UID tracking).
  */
 export class Expectations {
   readonly #clock: Clock;
@@ -22,7 +22,7 @@ export class Expectations {
     this.#clock = clock;
   }
 
-  /** Replaces what was expected. */
+  /** Replaces earlier expectations. */
   expect(key: string, creations: number, deletions: readonly string[] = []): void {
     this.#expected.set(key, { creations, deletions: new Set(deletions), since: this.#clock.now() });
   }
@@ -36,7 +36,7 @@ export class Expectations {
     this.#expected.get(key)?.deletions.delete(deleted);
   }
 
-  /** Whether everything expected was seen, or has been waited for too long. */
+  /** Whether the expectations are fulfilled or expired. */
   satisfied(key: string): boolean {
     const expected = this.#expected.get(key);
     if (!expected) return true;

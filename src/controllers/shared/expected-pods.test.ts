@@ -6,7 +6,7 @@ import { Expectations } from './expectations.ts';
 import { ExpectedPods } from './expected-pods.ts';
 import { PodControl } from './pod-control.ts';
 
-test('in a namespace that goes, one pod is tried, and none is waited for or complained of', async ({
+test('in a terminating namespace, one create is attempted, with no error or expectation left', async ({
   onTestFinished,
 }) => {
   const cluster = await startCluster();

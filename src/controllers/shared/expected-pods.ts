@@ -7,8 +7,8 @@ import type { Expectations } from './expectations.ts';
 import type { PodControl } from './pod-control.ts';
 
 /**
- * Creates and deletes an owner's pods and keeps what is expected to show up in step with what was done: the caller
- * has announced it all in `expectations` under `key`, and what fails is taken back here. Resolves to the first error.
+ * Creates and deletes an owner's pods. The caller has set the `expectations` for `key`; they are lowered here for each
+ * failure. Methods resolve to the first error.
  */
 export class ExpectedPods {
   readonly #podControl: PodControl;
@@ -29,7 +29,7 @@ export class ExpectedPods {
       }
     });
     this.#expectations.creationObserved(key, count - started);
-    // The owner is about to go with its namespace: there is nothing to tell, or to try again.
+    // The owner is deleted with its namespace, so there is nothing to report or retry.
     return isNamespaceTerminating(error) ? undefined : error;
   }
 

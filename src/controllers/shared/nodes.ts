@@ -1,7 +1,7 @@
 import type { Node } from '../../api/core/v1.gen.ts';
 
 /**
- * Somebody has said that a node is shut down and will not write any more.
+ * Whether an administrator has marked the node as shut down, so that it no longer writes to its volumes.
  * https://kubernetes.io/docs/concepts/cluster-administration/node-shutdown/#non-graceful-node-shutdown
  */
 export const hasOutOfServiceTaint = ({ spec }: Node): boolean =>

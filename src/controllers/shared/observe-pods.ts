@@ -11,7 +11,7 @@ import { deepEqual } from '../../schema/equal.ts';
 import type { Expectations } from './expectations.ts';
 import { statusSyncInterval } from './sync-intervals.ts';
 
-/** How long an owner may wait, in milliseconds, for what it need not act upon at once. */
+/** Delay in milliseconds for an owner's non-urgent reconciles. */
 export const reconcileInterval = (pods: Informer<Pod>, owner: KubeObject): number =>
   statusSyncInterval(countControlledBy(pods, owner));
 
@@ -21,15 +21,15 @@ export interface ObservePodsOptions<O extends KubeObject> {
   readonly queue: WorkQueue;
   readonly expectations: Expectations;
   readonly selectorOf: (owner: O) => LabelSelector | undefined;
-  /** Whether an update of a pod tells its owner nothing. Default: none does. */
+  /** Whether a pod update is irrelevant to its owner. Default: never. */
   readonly isNoNews?: (before: Pod, pod: Pod) => boolean;
-  /** Whether the owner's pods are all as it wants them, so that a pause would gather no more news. Default: never. */
+  /** Whether the owner's pods are all in the desired state, so that batching events gains nothing. Default: never. */
   readonly isSettled?: (owner: O) => boolean;
 }
 
 /**
- * Wakes owners for what happens to their pods, wakes those who may adopt a pod without a controller, and keeps the
- * expectations' books. Returns what ends it.
+ * Handles pod events: queues owners and potential adopters of orphans, and updates expectations. Returns a function
+ * that removes the handler.
  */
 export function observePods<O extends KubeObject>(options: ObservePodsOptions<O>): () => void {
   const { pods, owners, queue, expectations, selectorOf, isNoNews, isSettled } = options;
@@ -45,7 +45,7 @@ export function observePods<O extends KubeObject>(options: ObservePodsOptions<O>
 
   const wake = (owner: O) => queue.addAfter(keyOf(owner), isSettled?.(owner) ? 0 : reconcileInterval(pods, owner));
 
-  /** An owner may act again as soon as it sees all that it did last. */
+  /** Queue the owner without delay once its expectations are fulfilled. */
   const observed = (owner: O, note: (key: string) => void) => {
     const key = keyOf(owner);
     const waited = !expectations.satisfied(key);
@@ -67,7 +67,7 @@ export function observePods<O extends KubeObject>(options: ObservePodsOptions<O>
       if (owner) observed(owner, (key) => expectations.creationObserved(key));
     },
     onUpdate: (before, pod) => {
-      // Nothing to adopt it, nothing to wake: most clusters have no owners of most kinds.
+      // Fast path: most clusters have no owners of most kinds.
       if (owners.store.size === 0 || isNoNews?.(before, pod)) return;
       const changedHands = controllerOf(before)?.uid !== controllerOf(pod)?.uid;
       if (changedHands) {

@@ -10,8 +10,8 @@ import { messageOf } from '../../utils/message-of.ts';
 const MAX_NAME_LENGTH = 253;
 
 /**
- * A pod as its template wants it, named after and controlled by `owner`. Frozen: the API server spares all but the first
- * that are created from one draft most of their way.
+ * A pod from a template, named after and controlled by `owner`. It is frozen so that the API server can reuse most of
+ * its work for further pods created from the same draft.
  */
 export function podFromTemplate(template: PodTemplateSpec, owner: KubeObject): Draft<Pod> {
   const { labels, annotations, finalizers } = template.metadata;
@@ -31,7 +31,7 @@ export function podFromTemplate(template: PodTemplateSpec, owner: KubeObject): D
   });
 }
 
-/** Creates and deletes pods in the name of an object, and tells about it in events on that object. */
+/** Creates and deletes pods for an owner, and records events on it. */
 export class PodControl {
   readonly #client: Client;
   readonly #recorder: EventRecorder;

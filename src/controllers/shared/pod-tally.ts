@@ -10,8 +10,8 @@ import { deepEqual } from '../../schema/equal.ts';
 const TALLY = 'by controller';
 
 /**
- * Counts pods by controller. Those are alike that have the same labels, have all ended or not, are all being deleted or
- * not, and are ready since the same second or not ready: what an owner's status tells of them.
+ * Counts pods by controller, grouped by what an owner's status depends on: labels, terminal, terminating, and the
+ * second at which they became ready.
  */
 export const tallyByController = (pods: Informer<Pod>): Informer<Pod> =>
   pods.addTally(TALLY, () => new Tally(controllerKey, traitsOf, hasSameTallyKey));
@@ -32,7 +32,7 @@ function readyAt(pod: Pod): string {
   return ready?.status === 'True' ? (ready.lastTransitionTime ?? '') : 'never';
 }
 
-/** Whether an update changes nothing that a controller counts, as that of a pod which gets a node. */
+/** Whether an update leaves the counts unchanged, as binding a pod does. */
 export const hasSameTallyKey = (a: Pod, b: Pod): boolean =>
   isPodTerminal(a) === isPodTerminal(b) &&
   (a.metadata.deletionTimestamp === undefined) === (b.metadata.deletionTimestamp === undefined) &&
@@ -40,7 +40,7 @@ export const hasSameTallyKey = (a: Pod, b: Pod): boolean =>
   deepEqual(a.metadata.labels, b.metadata.labels) &&
   controllerKey(a) === controllerKey(b);
 
-/** Of what was written last: pods that were made from one template share their labels. */
+/** Caches the last serialization, because pods of one template share their labels object. */
 let last: { readonly labels: Labels | undefined; readonly text: string } = { labels: undefined, text: '' };
 
 function textOf(labels: Labels | undefined): string {

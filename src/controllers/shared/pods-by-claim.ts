@@ -4,7 +4,7 @@ import type { Informer } from '../../client/informer.ts';
 
 const INDEX = 'claim';
 
-/** Lets `podsUsing` find the pods of a claim. */
+/** Adds the index that `podsUsing` needs. */
 export function indexByClaim(pods: Informer<Pod>): Informer<Pod> {
   return pods.addIndex(
     INDEX,
@@ -13,7 +13,7 @@ export function indexByClaim(pods: Informer<Pod>): Informer<Pod> {
   );
 }
 
-/** The informer must have gone through `indexByClaim`. */
+/** Needs `indexByClaim`. */
 export function podsUsing(pods: Informer<Pod>, namespace: string, claim: string): Pod[] {
   return pods.store.byIndex(INDEX, `${namespace}/${claim}`);
 }

@@ -16,8 +16,8 @@ function labelKeys({ metadata: { namespace = '', labels = {} } }: Pod): string[]
 }
 
 /**
- * The pods of a namespace that a selector chooses; only those are looked at that have the rarest of its `matchLabels`.
- * The index for that is made at the first question.
+ * The pods of a namespace that match a selector. Scans only those with the rarest of its `matchLabels`. The index is
+ * built on first use.
  */
 export function podsSelected(pods: Informer<Pod>, namespace: string, selector: LabelSelector | undefined): Pod[] {
   const { store } = pods.addIndex(INDEX, labelKeys, ({ metadata }) => metadata.labels);

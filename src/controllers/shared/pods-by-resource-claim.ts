@@ -6,11 +6,10 @@ import { keyOf } from '../../client/store.ts';
 
 const INDEX = 'resource claim';
 
-/** Whether dynamic resource allocation has anything to do with a pod. */
 export const usesResourceClaims = ({ spec, status }: Pod): boolean =>
   spec.resourceClaims !== undefined || status.extendedResourceClaimStatus !== undefined;
 
-/** Lets `podsWithClaim` find the pods of a ResourceClaim. */
+/** Adds the index that `podsWithClaim` needs. */
 export function indexByResourceClaim(pods: Informer<Pod>): Informer<Pod> {
   return pods.addIndex(
     INDEX,
@@ -20,5 +19,5 @@ export function indexByResourceClaim(pods: Informer<Pod>): Informer<Pod> {
   );
 }
 
-/** The informer must have gone through `indexByResourceClaim`. */
+/** Needs `indexByResourceClaim`. */
 export const podsWithClaim = (pods: Informer<Pod>, claim: KubeObject): Pod[] => pods.store.byIndex(INDEX, keyOf(claim));

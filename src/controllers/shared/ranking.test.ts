@@ -9,7 +9,7 @@ const ago = (seconds: number) => formatTime(now - seconds * 1000);
 interface Traits {
   readonly node?: string;
   readonly phase?: string;
-  /** Ready for so many seconds. */
+  /** Seconds since it became ready. */
   readonly ready?: number;
   readonly cost?: string;
   readonly restarts?: number;
@@ -18,7 +18,7 @@ interface Traits {
   readonly uid?: string;
 }
 
-/** One that runs and is ready, but for what is said. */
+/** Running and ready, unless `traits` override that. */
 function pod(name: string, traits: Traits = {}): Pod {
   const { node = 'n', phase = 'Running', ready = 1000, cost, restarts = 0, sidecarRestarts = 0 } = traits;
   const status = (container: string, restartCount: number) => ({
@@ -60,28 +60,28 @@ test.each<[string, Traits, Traits]>([
   ['that has no node', { node: '' }, {}],
   ['that is pending', { phase: 'Pending', cost: '9' }, { ready: -1 }],
   ['that is not ready', { ready: -1, cost: '9' }, {}],
-  ['that costs less', { cost: '-5' }, {}],
-  ['that has a neighbour', { node: 'crowded' }, { ready: 10 }],
+  ['with the lower deletion cost', { cost: '-5' }, {}],
+  ['that shares its node', { node: 'crowded' }, { ready: 10 }],
   ['that is ready for less time', { ready: 10 }, { restarts: 5 }],
   ['that was restarted more often', { restarts: 2 }, { age: 10 }],
   ['whose sidecar was restarted more often', { sidecarRestarts: 1 }, { age: 10 }],
   ['that is younger', { age: 10 }, {}],
-  ['whose uid is less where ages are alike', { ready: 1001, uid: 'a' }, { uid: 'b' }],
-])('of two pods the one goes first %s', (_, first, second) => {
+  ['with the lower UID if ages are similar', { ready: 1001, uid: 'a' }, { uid: 'b' }],
+])('first deletes the pod %s', (_, first, second) => {
   const [one, other] = [pod('x', first), pod('y', second)];
   const related = [one, other, pod('z', { node: 'crowded' })];
   expect(podsToDelete([other, one], related, 1, now)).toEqual([one]);
   expect(podsToDelete([one, other], related, 1, now)).toEqual([one]);
 });
 
-test('costs that are no number, or one that Kubernetes does not take, are none', () => {
+test('ignores an invalid pod-deletion-cost', () => {
   for (const cost of ['cheap', '-05', '+5', '-2147483649']) {
     const free = pod('x', { cost: '-1' });
     expect(podsToDelete([pod('y', { cost }), free], [], 1, now)).toEqual([free]);
   }
 });
 
-test('Jobs delete the youngest, whatever it is said to cost', () => {
+test('Jobs delete the youngest pod and ignore pod-deletion-cost', () => {
   const [young, cheap] = [pod('young', { ready: 999 }), pod('cheap', { cost: '-9' })];
   expect(leastAdvancedFirst([cheap, young])).toEqual([young, cheap]);
 });

@@ -7,13 +7,13 @@ import { getOrCreate } from '../../utils/get-or-create.ts';
 const DELETION_COST = 'controller.kubernetes.io/pod-deletion-cost';
 const phases: Readonly<Record<string, number>> = { Pending: 0, Unknown: 1, Running: 2 };
 
-/** What decides about a pod, read once though it is compared many times. */
+/** A pod's sort keys, computed once. */
 interface Candidate {
   readonly pod: Pod;
   readonly assigned: boolean;
   readonly phase: number;
   readonly ready: boolean;
-  /** Since when, in milliseconds since the epoch. */
+  /** Milliseconds since the epoch. */
   readonly readySince: number | undefined;
   readonly created: number;
   readonly restarts: number;
@@ -53,12 +53,12 @@ function mostSidecarRestarts({ spec, status }: Pod): number {
 const mostRestarts = (statuses: readonly ContainerStatus[] = []): number =>
   statuses.reduce((most, status) => Math.max(most, status.restartCount), 0);
 
-/** Negative when `a` goes first. */
+/** Negative if `a` is deleted first. */
 type Order<T> = (a: T, b: T) => number;
 
 /**
- * Which of the pods to delete first when there are `count` too many. `related` are the pods of all ReplicaSets with
- * the same owner: a node that has several of them loses one before a node that has one.
+ * The `count` pods to delete on scale-down. `related` are the pods of all ReplicaSets with the same owner; nodes with
+ * more of them lose pods first.
  * https://kubernetes.io/docs/concepts/workloads/controllers/replicaset/#scaling-a-replicaset
  */
 export function podsToDelete(pods: readonly Pod[], related: readonly Pod[], count: number, now: number): Pod[] {
@@ -82,7 +82,7 @@ function activeByNode(pods: readonly Pod[]): ReadonlyMap<string, number> {
   return counts;
 }
 
-/** The pods that have got least far first: the order in which Jobs delete. */
+/** The order in which Jobs delete pods. */
 export function leastAdvancedFirst(pods: readonly Pod[]): Pod[] {
   const newest: Order<number> = (since, other) => other - since;
   const ranked = pods.map(candidate).sort((a, b) => byProgress(a, b) || byAge(a, b, newest));
@@ -92,7 +92,7 @@ export function leastAdvancedFirst(pods: readonly Pod[]): Pod[] {
 const byProgress: Order<Candidate> = (a, b) =>
   Number(a.assigned) - Number(b.assigned) || a.phase - b.phase || Number(a.ready) - Number(b.ready);
 
-/** Those that are ready for less time, were restarted more often, or are younger; of equals the uid decides. */
+/** Prefers pods that are ready for less time, have more restarts, or are younger. The UID breaks ties. */
 function byAge(a: Candidate, b: Candidate, order: Order<number>): number {
   const times = (since: number | undefined, other: number | undefined): number => {
     if (since === other) return 0;
@@ -108,7 +108,7 @@ function byAge(a: Candidate, b: Candidate, order: Order<number>): number {
 }
 
 /**
- * Ages of the same power of two count as equal: otherwise the same zone's pods, being the youngest, would always go
+ * Ages are compared on a log2 scale. Otherwise the youngest pods, which tend to share a zone, would always be deleted
  * first.
  */
 const magnitude = (ms: number): number => (ms > 0 ? Math.floor(Math.log2(ms * 1e6)) : -1);

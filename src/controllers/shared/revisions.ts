@@ -9,7 +9,7 @@ import { deepEqual } from '../../schema/equal.ts';
 import { compareInt64, int64, maxInt64, toBigInt } from '../../schema/int64.ts';
 import { sorted } from '../../schema/sorted-keys.ts';
 
-/** On pods: which revision of their owner's template they are of. */
+/** On pods: the revision of their owner's template. */
 export const REVISION_LABEL = 'controller-revision-hash';
 
 /** A DaemonSet or a StatefulSet. */
@@ -18,12 +18,11 @@ interface Versioned extends KubeObject {
   readonly status: { readonly collisionCount?: number };
 }
 
-/** What a revision keeps: a patch that gives its owner this template back, as `kubectl rollout undo` applies it. */
+/** A revision's data: the patch that restores this template, as `kubectl rollout undo` applies it. */
 const templatePatch = ({ spec }: Versioned): object => ({
   spec: { template: { ...spec.template, $patch: 'replace' } },
 });
 
-/** Whether a revision keeps the owner's present template. */
 export const matchesTemplate = (revision: ControllerRevision, owner: Versioned): boolean =>
   deepEqual(revision.data, templatePatch(owner));
 
@@ -33,17 +32,16 @@ export const byRevision = (a: ControllerRevision, b: ControllerRevision): number
 export const nextRevision = (revisions: readonly ControllerRevision[]): number =>
   int64(toBigInt(revisions.map(({ revision }) => revision).reduce(maxInt64, 0)) + 1n);
 
-/** The template that a revision keeps. */
 export function templateOf(revision: ControllerRevision): PodTemplateSpec {
-  // Written by `templatePatch`, and revisions cannot be changed.
+  // Written by `templatePatch`, and revision data is immutable.
   const { $patch: _, ...template } = (revision.data as { spec: { template: PodTemplateSpec & { $patch?: string } } })
     .spec.template;
   return template;
 }
 
 /**
- * Makes the revision of the owner's present template, with its hash under `hashLabel`. Where another template has its name already, the owner's
- * collision count goes up, so that the next pass tries another name, and the error is thrown.
+ * Creates the ControllerRevision of the owner's current template, with its hash under `hashLabel`. On a hash collision
+ * it increments the owner's collisionCount, so that the next sync uses another name, and throws.
  */
 export async function createRevision<T extends Versioned>(
   client: Client,
@@ -83,7 +81,7 @@ export async function createRevision<T extends Versioned>(
   }
 }
 
-/** Deletes it if it is still there, and still itself. */
+/** Does nothing if the revision is gone or was recreated. */
 export async function deleteRevision(client: Client, { metadata }: ControllerRevision): Promise<void> {
   const { namespace = '', name, uid } = metadata;
   try {

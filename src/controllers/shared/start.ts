@@ -11,15 +11,15 @@ type Source = Pick<Informer<KubeObject>, 'hasSynced'> & Partial<Pick<Informer<Ku
 export interface ReconcilerOptions {
   readonly name: string;
   readonly workers: number;
-  /** Work starts when all of these have their first list. A key names the object of the first that has one under it. */
+  /** Work starts when all of these have synced. A key refers to the object in the first informer that has it. */
   readonly waitFor: readonly Source[];
-  /** Registers event handlers that fill the queue; returns what unregisters them. */
+  /** Registers event handlers that fill the queue, and returns functions that remove them. */
   readonly observe: (queue: WorkQueue) => readonly (() => void)[];
   /** The signal aborts when the controller stops. */
   readonly reconcile: (key: string, queue: WorkQueue, signal: AbortSignal) => Promise<void>;
 }
 
-/** The life of a controller: observe, wait for the informers, work, stop. */
+/** Registers the handlers, waits for the informers to sync, and runs the workers until stopped. */
 export function startReconciler(context: ControllerContext, options: ReconcilerOptions): ControllerHandle {
   const { name, workers, reconcile } = options;
   const queue = new WorkQueue({ name, clock: context.clock, metrics: context.queueMetrics });
@@ -39,7 +39,7 @@ export function startReconciler(context: ControllerContext, options: ReconcilerO
           reconcile: (key, signal) => reconcile(key, queue, signal),
         });
     },
-    () => {}, // the informers were stopped before they had anything
+    () => {}, // the informers were stopped before they synced
   );
   return {
     async stop() {

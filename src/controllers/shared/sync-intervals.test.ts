@@ -20,7 +20,7 @@ beforeEach(async () => {
 });
 afterEach(() => cluster.stop());
 
-/** How many pods each of the four controllers tells of. */
+/** The pod count that each of the four controllers reports. */
 const counts = async () => [
   (await cluster.get(endpoints, 'web')).subsets?.[0]?.addresses?.length,
   (await cluster.list(endpointslices)).flatMap((slice) => slice.endpoints).filter((one) => one?.conditions?.ready)
@@ -29,7 +29,7 @@ const counts = async () => [
   Number((await cluster.get(resourcequotas, 'web')).status.used?.pods),
 ];
 
-test('among many pods a lone change shows at once, and those on its heels together', async () => {
+test('with many pods, an isolated change syncs at once and later ones are batched', async () => {
   const api = cluster.client.resource(pods);
   const labels = { app: 'web' };
   await cluster.node('n');

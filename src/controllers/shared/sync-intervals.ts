@@ -1,13 +1,13 @@
 /**
- * A look at an object costs in proportion to its pods, and as many events must not cost the square. These are the
- * milliseconds that lie between looks, so that each takes in the news of many pods.
+ * Minimum intervals between reconciles, in milliseconds. Both the cost of a reconcile and the number of events grow
+ * with the number of pods, so without batching the total cost would be quadratic.
  */
 
-/** Where pods are counted: a fifth of a second for five thousand, none for fewer than 250. */
+/** For status counts: none below 250 pods, and 200 ms for 5,000. */
 export const statusSyncInterval = (pods: number): number => Math.floor(pods / 250) * 10;
 
 /**
- * Where each pod is written out, as a Service's are: none for fewer than 50, and a second at most, since traffic goes by it.
- * kube-controller-manager has a fixed --endpoint-updates-batch-period for this.
+ * For endpoints, which list every pod: none below 50 pods, and at most a second because traffic depends on them.
+ * kube-controller-manager uses a fixed --endpoint-updates-batch-period.
  */
 export const endpointsSyncInterval = (pods: number): number => Math.min(Math.floor(pods / 50) * 20, 1000);

@@ -3,8 +3,8 @@ import type { KubeObject, ResourceType } from '../../api/resource.ts';
 import type { Client } from '../../client/client.ts';
 
 /**
- * Writes an object with a new status; once more over the newest version when somebody was faster. Resolves to what was
- * written; an object that is gone, or made anew under the same name, is left alone.
+ * Updates the status, and retries once on the latest version after a conflict. Resolves to the written object, or
+ * undefined if it was deleted or recreated.
  */
 export async function writeStatus<T extends KubeObject>(
   client: Client,

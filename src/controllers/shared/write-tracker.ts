@@ -1,6 +1,6 @@
 import type { KubeObject } from '../../api/resource.ts';
 
-/** What a controller wrote last to each of its objects, by key: an informer that does not show it yet tells of the past. */
+/** Tracks a controller's last write to each object, to detect a stale informer cache. */
 export class WriteTracker {
   readonly #written = new Map<string, { readonly uid: string; readonly version: number }>();
 
@@ -8,7 +8,7 @@ export class WriteTracker {
     this.#written.set(key, { uid: metadata.uid, version: Number(metadata.resourceVersion) });
   }
 
-  /** Whether the object is older than what was written. Its newer version will come as an event. */
+  /** Whether the object predates the last write. The newer version will arrive as an event. */
   isStale(key: string, { metadata }: KubeObject): boolean {
     const written = this.#written.get(key);
     return written?.uid === metadata.uid && Number(metadata.resourceVersion) < written.version;

@@ -1,4 +1,4 @@
-/** What Kubernetes' conformance suite asks of StatefulSets, each behaviour under its name. */
+/** The StatefulSet behaviours of Kubernetes' conformance suite, under their conformance titles. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { checkCollection, checkScale, checkStatusEndpoints } from '../../../test/support/controller-conformance.ts';
@@ -20,7 +20,7 @@ const set = (replicas: number, more: Draft<StatefulSet['spec']> = {}, name = 'ss
     replicas,
     serviceName: 'test',
     selector: { matchLabels: { name } },
-    // On a node, so that pods take their time to end.
+    // Bound to a node, so that deletion is graceful.
     template: {
       metadata: { labels: { name } },
       spec: { nodeName: 'n', containers: [{ name: 'webserver', image: 'old' }] },
@@ -148,7 +148,7 @@ test('StatefulSet Basic StatefulSet functionality should perform rolling updates
     await useImage(image);
     await cluster.advance(60_000);
     await cluster.reap();
-    // Pods go one after the other, from the highest ordinal, and only while the others are well.
+    // Pods update one at a time from the highest ordinal, and only while the others are ready.
     expect((await images()).filter((pod) => pod.endsWith(image))).toEqual([]);
     expect((await status()).updateRevision).not.toBe((await status()).currentRevision);
     await breakDown('ss-1', true);

@@ -38,15 +38,15 @@ const identityLabels = (set: StatefulSet, ordinal: number) => ({
   [INDEX_LABEL]: String(ordinal),
 });
 
-/** Labels that an adopted pod lacks; undefined when it has its identity. */
+/** The identity labels that an adopted pod lacks; undefined if it has them. */
 export function missingLabels(set: StatefulSet, pod: Pod): Readonly<Record<string, string>> | undefined {
   const known = pod.metadata.labels?.[NAME_LABEL] === pod.metadata.name;
   return known ? undefined : identityLabels(set, ordinalOf(set, pod));
 }
 
 /**
- * Whether a pod that is made now is of the revision before the update that is under way: below the partition, or, where
- * no partition was given, as long as the update has not come down to it.
+ * Whether a new pod gets the current revision instead of the update revision: below the partition or, without one,
+ * where the update has not reached its ordinal yet.
  */
 export function usesCurrentRevision({ spec, status }: StatefulSet, ordinal: number): boolean {
   const { type, rollingUpdate } = spec.updateStrategy;
@@ -55,7 +55,7 @@ export function usesCurrentRevision({ spec, status }: StatefulSet, ordinal: numb
   return ordinal < (spec.ordinals?.start ?? 0) + held;
 }
 
-/** A pod with the name, the host name and the volumes that only this ordinal has. */
+/** A pod with the name, hostname and volumes of its ordinal. */
 export function newPod(
   set: StatefulSet,
   template: PodTemplateSpec,

@@ -5,7 +5,7 @@ import { isPodActive, isPodAvailable, isPodTerminal } from '../../api/pod-status
 import { scaledValue } from '../../schema/int-or-string.ts';
 import { isInRange, ordinalOf, ordinalRange, revisionOf } from './identity.ts';
 
-/** At most so many pods are created in one pass. Their events start the next. */
+/** Maximum pods created per sync. Their events trigger the next. */
 const BURST = 500;
 
 export interface Members {
@@ -22,15 +22,15 @@ interface Replica {
 }
 
 export interface Plan {
-  /** Pods that wait for claims which may have been lost. */
+  /** Pending pods, whose claims may need to be recreated. */
   readonly pending: readonly Pod[];
-  /** Pods that are to have the identity of a member, and claims that are retained as the policy says. */
+  /** Pods whose identity and claim ownership must be checked. */
   readonly members: readonly Pod[];
-  /** Pods that are to go, now or later, whose claims may be to go with them. */
+  /** Condemned pods, whose claims may need to be deleted with them. */
   readonly leaving: readonly Pod[];
   /** Ordinals that get a pod. */
   readonly create: readonly number[];
-  /** Pods that have ended or are too many. */
+  /** Terminal and surplus pods. */
   readonly remove: readonly Pod[];
   /** Pods that an update replaces next. */
   readonly outdated: readonly Pod[];
@@ -53,9 +53,9 @@ export function membersOf(set: StatefulSet, pods: readonly Pod[]): Members {
 const isTerminating = (pod: Pod): boolean => pod.metadata.deletionTimestamp !== undefined;
 
 /**
- * What to do next. With OrderedReady that is at most one creation or deletion: pods come in the order of their
- * ordinals, each after all before it are available, and go in the opposite order. With Parallel only updates wait.
- * Updates replace one pod at a time, or up to `maxUnavailable` where its gate is on.
+ * Plans the next writes. With OrderedReady that is at most one creation or deletion: pods are created in ordinal order,
+ * each after its predecessors are available, and deleted in reverse. With Parallel only updates wait. Updates replace
+ * one pod at a time, or up to `maxUnavailable` if its feature gate is on.
  * https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#deployment-and-scaling-guarantees
  */
 export function plan(
@@ -94,7 +94,7 @@ export function plan(
     const allowed = Math.max(1, scaledValue(rollingUpdate?.maxUnavailable ?? 1, wanted, false));
     const room = Math.max(0, allowed - wanted + replicas.filter(({ pod }) => available(pod)).length);
     const old = highestFirst.map(({ pod }) => pod).filter(isOutdated);
-    // Those that are unavailable anyway cost nothing; left alone, a broken revision would hold up its own repair.
+    // Unavailable pods do not use the budget. Otherwise a broken revision would block its own fix.
     return { ...result, outdated: [...old.filter((pod) => !available(pod)), ...old.filter(available).slice(0, room)] };
   }
   // A missing ordinal holds up the update of all below it.

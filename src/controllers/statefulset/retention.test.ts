@@ -55,13 +55,13 @@ test.each([
   ['Delete', 'Retain', 'web', 'web'],
   ['Retain', 'Delete', undefined, 'web-1'],
   ['Delete', 'Delete', 'web', 'web-1'],
-])('whenDeleted %s, whenScaled %s: owned by %s, and when it is scaled away by %s', (deleted, scaled, ...owners) => {
+])('whenDeleted %s, whenScaled %s: owned by %s, and after scale-down by %s', (deleted, scaled, ...owners) => {
   const policy = set(deleted, scaled);
   for (const [i, member] of [kept, scaledAway].entries()) {
     const wanted = owners[i];
     const names = ownershipOf(claim(), policy, member).references?.map(({ name }) => name);
     expect(names).toEqual(wanted ? [wanted] : undefined);
-    // From any owner to the right one, and then nothing more.
+    // Any owner converges to the right one, which is then stable.
     for (const owner of [policy, member]) {
       const { references } = ownershipOf(claim(reference(owner)), policy, member);
       if (owner.metadata.name === wanted) expect(references).toBeUndefined();
@@ -70,7 +70,7 @@ test.each([
   }
 });
 
-test('an owner that is no controller becomes one', () => {
+test('upgrades a plain owner reference to a controller reference', () => {
   const policy = set('Delete', 'Retain');
   const { references } = ownershipOf(claim(reference(policy, 'web', false)), policy, kept);
   expect(references).toEqual([reference(policy)]);
@@ -82,7 +82,7 @@ test('claims of an earlier set or pod of the name are left alone', () => {
   }
 });
 
-test('a claim that somebody else controls gets no second controller', () => {
+test('does not add a second controller to a claim', () => {
   const policy = set('Delete', 'Delete');
   expect(ownershipOf(claim(other), policy, kept)).toEqual({ conflict: true });
   expect(ownershipOf(claim(other, reference(policy)), policy, kept)).toEqual({ conflict: true, references: [other] });

@@ -5,13 +5,13 @@ import { newControllerRef } from '../../api/owner-references.ts';
 import { isInRange, ordinalOf } from './identity.ts';
 
 export interface Ownership {
-  /** What the claim's owners are to be; absent where they are so already, or are not to be touched. */
+  /** The claim's new owner references; absent if they need no change. */
   readonly references?: readonly OwnerReference[];
-  /** Somebody else looks after the claim, though the set's policy says that it is to go with the set or a pod. */
+  /** Another controller owns the claim, although the policy wants the set or a pod to. */
   readonly conflict: boolean;
 }
 
-/** Whether a reference means an object by that name; it may be about another one that had the name before. */
+/** Matches by name only, so the reference may be to an earlier object with that name. */
 const isNamed = (reference: OwnerReference, { kind, apiVersion, metadata }: StatefulSet | Pod): boolean =>
   reference.kind === kind && reference.apiVersion === apiVersion && reference.name === metadata.name;
 
@@ -19,8 +19,8 @@ const isStale = (references: readonly OwnerReference[], object: StatefulSet | Po
   references.some((reference) => isNamed(reference, object) && reference.uid !== object.metadata.uid);
 
 /**
- * With whom a pod's claim goes: with the set, with the pod that is scaled away, or with nobody. A claim that belongs to
- * an earlier set or pod of the name is left as it is, and one that has a controller of its own gets no second one.
+ * The desired owner of a pod's claim: the set, the condemned pod, or none. A claim of an earlier set or pod with the
+ * same name is left alone, and one with another controller gets no second one.
  * https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#persistentvolumeclaim-retention
  */
 export function ownershipOf(claim: PersistentVolumeClaim, set: StatefulSet, pod: Pod): Ownership {

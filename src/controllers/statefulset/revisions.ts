@@ -10,15 +10,15 @@ import { revisionOf } from './identity.ts';
 const HASH_LABEL = 'controller.kubernetes.io/hash';
 
 export interface Revisions {
-  /** Before the update that is under way; the same as `update` when none is. */
+  /** The revision before the update in progress; equal to `update` if there is none. */
   readonly current: ControllerRevision;
   readonly update: ControllerRevision;
   readonly all: readonly ControllerRevision[];
 }
 
 /**
- * Finds or makes the revision of the present template, and gives it the highest number. A set that is being deleted
- * gets none: undefined where it has none any more.
+ * Finds or creates the revision of the current template, and gives it the highest number. Creates none for a
+ * terminating set, and returns undefined if that has none left.
  */
 export async function syncRevisions(
   client: Client,

@@ -19,7 +19,7 @@ const web = (replicas: number, more: Draft<StatefulSet['spec']> = {}): Draft<Sta
     replicas,
     serviceName: 'web',
     selector: { matchLabels: { app: 'web' } },
-    // On a node, so that pods take their time to end.
+    // Bound to a node, so that deletion is graceful.
     template: {
       metadata: { labels: { app: 'web' } },
       spec: { nodeName: 'n', containers: [{ name: 'c', image: 'one' }] },
@@ -45,7 +45,7 @@ const useImage = async (image: string) => {
   const containers = template.spec.containers.map((container) => ({ ...container, image }));
   await change({ template: { ...template, spec: { ...template.spec, containers } } });
 };
-/** "web-0:one", with "-" behind what is being deleted. */
+/** "web-0:one", with a trailing "-" for terminating pods. */
 const state = async () =>
   (await cluster.list(pods))
     .map(
@@ -55,7 +55,7 @@ const state = async () =>
 const claims = async () => (await cluster.list(persistentvolumeclaims)).map(({ metadata }) => metadata.name).sort();
 const status = async () => (await cluster.get(statefulsets, 'web')).status;
 
-test('makes pods one after the other, each when those before it are ready', async () => {
+test('creates pods in order, each after its predecessors are ready', async () => {
   const set = await cluster.create(statefulsets, web(3));
   expect(await state()).toEqual(['web-0:one']);
   await cluster.ready();
@@ -90,7 +90,7 @@ test('makes pods one after the other, each when those before it are ready', asyn
   );
 });
 
-test('takes pods away in the opposite order, each when the one before is gone', async () => {
+test('deletes pods in reverse order, one at a time', async () => {
   await cluster.create(statefulsets, web(3, { podManagementPolicy: 'OrderedReady' }));
   for (let i = 0; i < 3; i++) await cluster.ready();
   await change({ replicas: 1 });
@@ -101,7 +101,7 @@ test('takes pods away in the opposite order, each when the one before is gone', 
   expect(await state()).toEqual(['web-0:one']);
 });
 
-test('makes and takes away all at once in parallel', async () => {
+test('Parallel creates and deletes all pods at once', async () => {
   await cluster.create(statefulsets, web(3, { podManagementPolicy: 'Parallel', ordinals: { start: 5 } }));
   expect(await state()).toEqual(['web-5:one', 'web-6:one', 'web-7:one']);
   await change({ replicas: 0 });
@@ -122,7 +122,7 @@ test('updates from the highest ordinal down, down to the partition', async () =>
   await cluster.ready();
   expect(await state()).toEqual(['web-0:one', 'web-1:two', 'web-2:two']);
   expect(await status()).toMatchObject({ currentRevision: before, currentReplicas: 1, updatedReplicas: 2 });
-  // What is below the partition stays what it was, even when it has to be made anew.
+  // A pod below the partition is recreated with the old revision.
   await cluster.client.resource(pods).delete(NAMESPACE, 'web-0');
   await cluster.reap();
   expect(await state()).toEqual(['web-0:one', 'web-1:two', 'web-2:two']);
@@ -135,7 +135,7 @@ test('updates from the highest ordinal down, down to the partition', async () =>
   expect({ same: currentRevision === updateRevision, currentReplicas }).toEqual({ same: true, currentReplicas: 3 });
 });
 
-test('waits with an update for a pod that does not get ready', async () => {
+test('an update waits for a pod that does not become ready', async () => {
   await cluster.create(statefulsets, web(2, { podManagementPolicy: 'Parallel' }));
   await cluster.ready();
   await useImage('broken');
@@ -145,7 +145,7 @@ test('waits with an update for a pod that does not get ready', async () => {
   expect(await state()).toEqual(['web-0:one', 'web-1:broken-']);
 });
 
-test('leaves updates to people who delete pods when it is told so', async () => {
+test('OnDelete updates a pod only when it is deleted', async () => {
   await cluster.create(statefulsets, web(2, { podManagementPolicy: 'Parallel', updateStrategy: { type: 'OnDelete' } }));
   await cluster.ready();
   await useImage('two');
@@ -155,7 +155,7 @@ test('leaves updates to people who delete pods when it is told so', async () => 
   expect(await state()).toEqual(['web-0:two', 'web-1:one']);
 });
 
-test('replaces pods that have ended', async () => {
+test('replaces terminal pods', async () => {
   await cluster.create(statefulsets, web(1));
   const { uid } = (await cluster.get(pods, 'web-0')).metadata;
   await cluster.finish('Failed', 'web-0');
@@ -178,7 +178,7 @@ test('gives each pod claims of its own, which outlive it', async () => {
   expect(await claims()).toEqual(['data-web-0', 'data-web-1']);
 });
 
-test('lets claims go with the set or with pods that are scaled away, as it is told', async () => {
+test('the PVC retention policy makes the set or a condemned pod own the claims', async () => {
   const policy = { whenDeleted: 'Delete', whenScaled: 'Delete' };
   await cluster.create(statefulsets, data({ persistentVolumeClaimRetentionPolicy: policy }));
   const owners = async () =>
@@ -191,7 +191,7 @@ test('lets claims go with the set or with pods that are scaled away, as it is to
   expect(await owners()).toEqual(['data-web-0 StatefulSet/web', 'data-web-1 Pod/web-1']);
 });
 
-test('keeps as many revisions as it should, and goes back to an old one', async () => {
+test('prunes revisions to the limit, and reuses an old one on rollback', async () => {
   await cluster.create(statefulsets, web(1, { podManagementPolicy: 'Parallel', revisionHistoryLimit: 1 }));
   for (const image of ['two', 'three', 'four', 'three']) {
     await cluster.ready();
@@ -204,7 +204,7 @@ test('keeps as many revisions as it should, and goes back to an old one', async 
   expect(await state()).toEqual(['web-0:three']);
 });
 
-test('gets there although writes fail and it is restarted', async () => {
+test('converges despite failed writes and a restart', async () => {
   cluster.failures = 0.4;
   await cluster.create(statefulsets, data({ replicas: 4 }));
   await cluster.restart();
@@ -213,7 +213,7 @@ test('gets there although writes fail and it is restarted', async () => {
   expect(await claims()).toHaveLength(4);
 });
 
-test('without a partition a pod that is lost in an update comes back as it was, until the update is down to it', async () => {
+test('without a partition, a pod that the update has not reached is recreated with the old revision', async () => {
   await cluster.create(statefulsets, web(3, { updateStrategy: { type: 'RollingUpdate' } }));
   for (let i = 0; i < 3; i++) await cluster.ready();
   await useImage('two');
@@ -265,7 +265,7 @@ test('waits for a claim that is being deleted', async () => {
   expect(await claims()).toEqual(['data-web-0']);
 });
 
-test('a pod that is adopted becomes a member', async () => {
+test('adopts pods with an ordinal name and gives them identity labels', async () => {
   for (const name of ['web-0', 'web-other', 'web-00']) {
     const containers = [{ name: 'c', image: 'one' }];
     await cluster.create(pods, { metadata: { name, labels: { app: 'web' } }, spec: { nodeName: 'n', containers } });

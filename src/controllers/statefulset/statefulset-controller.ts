@@ -33,7 +33,7 @@ const WORKERS = 5;
 const MAX_CLAIMS_CHECKED_AT_ONCE = 20_000;
 
 /**
- * Keeps the pods of StatefulSets, each with a name, a host name and storage of its own.
+ * Manages the pods of StatefulSets, each with a stable name, hostname and storage.
  * https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/
  */
 export function startStatefulSetController(context: ControllerContext): ControllerHandle {
@@ -70,7 +70,7 @@ class StatefulSetController {
 
   observe(queue: WorkQueue): (() => void)[] {
     const wake = (set: StatefulSet) => queue.add(keyOf(set));
-    // Names make doing the same thing twice harmless: nothing is expected.
+    // No expectations are ever set: fixed pod names make a repeated write harmless.
     const { clock } = this.#context;
     const expectations = new Expectations(clock);
     const observe = (deleted: boolean) => (pod: Pod) => this.#frontiers.observe(pod, deleted, clock.now());
@@ -188,7 +188,7 @@ class StatefulSetController {
     return outdated;
   }
 
-  /** Gives an adopted pod the identity of a member, and its claims the owners that the policy wants now. */
+  /** Adds an adopted pod's identity labels, and updates the owners of its claims. */
   async #repair(set: StatefulSet, pod: Pod): Promise<void> {
     const { namespace = '', name } = pod.metadata;
     const labels = missingLabels(set, pod);

@@ -34,7 +34,7 @@ export function calculateStatus(set: StatefulSet, input: StatusInput): StatefulS
     if (revisionOf(pod) === update.metadata.name) updatedReplicas++;
   }
   const { collisionCount = 0, conditions } = set.status;
-  // An update is over when every pod has it: what it led to is what is current then.
+  // Once every pod is updated and ready, the update revision becomes current.
   const over =
     updateStrategy.type !== 'OnDelete' &&
     updatedReplicas === wanted &&
@@ -54,7 +54,7 @@ export function calculateStatus(set: StatefulSet, input: StatusInput): StatefulS
   };
 }
 
-/** Zeros may be absent on the way back from the server. */
+/** Zero counts may be absent on the wire. */
 export function sameStatus(a: StatefulSetStatus, b: StatefulSetStatus): boolean {
   return deepEqual(withZeros(a), withZeros(b));
 }

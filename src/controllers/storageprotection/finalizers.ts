@@ -2,7 +2,7 @@ import { isNotFound } from '../../api/errors.ts';
 import type { KubeObject, ResourceType } from '../../api/resource.ts';
 import type { Client } from '../../client/client.ts';
 
-/** Adds a finalizer to an object as it was seen; a conflict with a later change is thrown. */
+/** Throws a conflict if the object has changed since it was read. */
 export function withFinalizer<T extends KubeObject>(
   client: Client,
   type: ResourceType<T>,
@@ -13,7 +13,6 @@ export function withFinalizer<T extends KubeObject>(
   return finalizers.includes(finalizer) ? Promise.resolve() : write(client, type, object, [...finalizers, finalizer]);
 }
 
-/** Takes it away again. */
 export function withoutFinalizer<T extends KubeObject>(
   client: Client,
   type: ResourceType<T>,

@@ -33,7 +33,7 @@ const remove = async (name: string) => {
 };
 const claims = async () => (await cluster.list(persistentvolumeclaims)).map(({ metadata }) => metadata.name);
 
-test('gives claims their finalizer, and lets those go that nobody uses', async () => {
+test('adds the finalizer to claims, and removes it from unused ones', async () => {
   await claim('data');
   const finalizers = (await cluster.get(persistentvolumeclaims, 'data')).metadata.finalizers;
   expect(finalizers).toEqual(['kubernetes.io/pvc-protection']);
@@ -52,7 +52,7 @@ test('keeps a claim until the pod that uses it is gone, even if it has finished'
   expect(await claims()).toEqual([]);
 });
 
-test('knows the claims of ephemeral volumes', async () => {
+test('protects the claims of ephemeral volumes', async () => {
   await claim('p-v');
   await pod('n', {
     ephemeral: {
@@ -87,7 +87,7 @@ test('a pod that has shut down releases its ephemeral claims, but not its other 
   expect(await claims()).toEqual(['data']);
 });
 
-test('does not keep a claim for a pod that no node has', async () => {
+test('does not keep a claim for an unscheduled pod', async () => {
   await claim('data');
   await pod(undefined, { persistentVolumeClaim: { claimName: 'data' } });
   expect((await cluster.get(persistentvolumeclaims, 'data')).metadata.finalizers).toEqual([

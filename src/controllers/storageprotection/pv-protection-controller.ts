@@ -6,7 +6,7 @@ import { withFinalizer, withoutFinalizer } from './finalizers.ts';
 const FINALIZER = 'kubernetes.io/pv-protection';
 
 /**
- * Keeps volumes that are deleted as long as they are bound to a claim.
+ * Keeps a deleted PersistentVolume while it is bound.
  * https://kubernetes.io/docs/concepts/storage/persistent-volumes/#storage-object-in-use-protection
  */
 export function startPvProtectionController(context: ControllerContext): ControllerHandle {

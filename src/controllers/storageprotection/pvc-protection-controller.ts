@@ -9,7 +9,7 @@ import { withFinalizer, withoutFinalizer } from './finalizers.ts';
 const FINALIZER = 'kubernetes.io/pvc-protection';
 
 /**
- * Keeps claims that are deleted until no pod uses them any more.
+ * Keeps a deleted PVC while a pod uses it.
  * https://kubernetes.io/docs/concepts/storage/persistent-volumes/#storage-object-in-use-protection
  */
 export function startPvcProtectionController(context: ControllerContext): ControllerHandle {

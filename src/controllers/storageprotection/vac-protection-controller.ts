@@ -13,7 +13,7 @@ const FINALIZER = 'kubernetes.io/vac-protection';
 const BY_CLASS = 'volumeAttributesClassName';
 
 /**
- * Keeps VolumeAttributesClasses that are deleted as long as a volume or a claim names them.
+ * Keeps a deleted VolumeAttributesClass while a volume or claim references it.
  * https://kubernetes.io/docs/concepts/storage/volume-attributes-classes/
  */
 export function startVacProtectionController(context: ControllerContext): ControllerHandle {
@@ -31,7 +31,7 @@ export function startVacProtectionController(context: ControllerContext): Contro
         const held = metadata.finalizers?.includes(FINALIZER) === true;
         if ((metadata.deletionTimestamp !== undefined) === held) queue.add(metadata.name);
       };
-      /** Looks at the classes that `before` named and `now` does not. */
+      /** Queues the classes that are no longer referenced. */
       const release = (before: readonly string[], now: readonly string[]) => {
         for (const name of before) if (!now.includes(name)) queue.add(name);
       };
@@ -59,7 +59,7 @@ export function startVacProtectionController(context: ControllerContext): Contro
 
 const classesOfVolume = ({ spec }: PersistentVolume): string[] => present(spec.volumeAttributesClassName);
 
-/** What a claim asks for, what it has, and what it is being changed to. */
+/** The claim's desired, current and target classes. */
 const classesOfClaim = ({ spec, status }: PersistentVolumeClaim): string[] =>
   present(
     spec.volumeAttributesClassName,

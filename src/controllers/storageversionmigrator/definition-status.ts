@@ -1,4 +1,4 @@
-/** What a CustomResourceDefinition says of the migration of its objects (KEP-4192). Times in milliseconds. */
+/** A CustomResourceDefinition's status during a storage migration (KEP-4192). Times are in milliseconds. */
 import type { CustomResourceDefinition } from '../../api/apiextensions/v1.gen.ts';
 import { type Condition, conditionOf, withCondition } from '../../api/crd/conditions.ts';
 
@@ -18,7 +18,7 @@ export const withMigrationStarted = (
     now,
   );
 
-/** Old versions leave `storedVersions` only if the spec, and with it the storage version, was the same all along. */
+/** Old versions are removed from `storedVersions` only if the spec did not change during the migration. */
 export function withMigrationFinished(
   definition: CustomResourceDefinition,
   succeeded: boolean,

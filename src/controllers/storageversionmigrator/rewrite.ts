@@ -8,9 +8,9 @@ const PAGE = 500;
 const PARALLEL_WRITES = 25;
 
 /**
- * Has the API server store every object again that was last written at or before `resourceVersion`; it leaves alone
- * those that would be stored as they are. Resolves to why an object was refused, if one was. Rejects where trying again
- * may help, and with what `checkWanted` throws between two batches; what has been rewritten is then skipped.
+ * Rewrites every object last written at or before `resourceVersion`; the API server skips those whose stored form would
+ * not change. Resolves to a message if an object was rejected. Rejects on retriable errors, and with whatever
+ * `checkWanted` throws between batches. A retry skips what was already rewritten.
  */
 export async function rewriteObjects(
   api: ResourceClient<KubeObject>,

@@ -71,7 +71,7 @@ const storeAs = (version: string) =>
     .resource(customresourcedefinitions)
     .patch('', NAME, { type: 'merge', body: { spec: { versions: versions(version) } } });
 
-/** Widgets that were stored as v1, of a definition that stores v2 now. */
+/** Creates widgets stored as v1, then switches the storage version to v2. */
 async function oldWidgets(count: number) {
   await client.resource(customresourcedefinitions).create('', {
     metadata: { name: NAME },
@@ -114,7 +114,7 @@ async function migrate() {
   return `${type} ${message}`.trim();
 }
 
-test('custom resources are rewritten, page by page and past a failure, and the old version is stored no more', async () => {
+test('rewrites custom resources in pages, retries after a failure, and prunes storedVersions', async () => {
   await oldWidgets(520);
   expect(await inStore(520)).toEqual(['example.com/v1']);
   const before = await client.resource(widgets).get('default', 'w0');
@@ -136,7 +136,7 @@ test('an object that is deleted meanwhile is no failure', async () => {
   expect(await migrate()).toBe('Succeeded');
 });
 
-test('an object that is refused fails the migration, and its version stays', async () => {
+test('a rejected object fails the migration and keeps storedVersions', async () => {
   await oldWidgets(3);
   beforePatch = (name) => {
     if (name === 'w1') throw errors.badRequest('denied');
@@ -152,7 +152,7 @@ test('a definition that changes meanwhile keeps its stored versions', async () =
   expect((await definition()).status.storedVersions).toEqual(['v1', 'v2']);
 });
 
-test('an unknown resource fails after a minute, for good', async () => {
+test('an unknown resource fails permanently after a minute', async () => {
   const began = clock.now();
   expect(await migrate()).toBe('Failed resource does not exist in discovery');
   expect(clock.now() - began).toBeGreaterThanOrEqual(60_000);

@@ -21,7 +21,7 @@ const isFinished = (migration: StorageVersionMigration): boolean =>
   migrationIs(migration, 'Succeeded') || migrationIs(migration, 'Failed');
 
 /**
- * Carries out StorageVersionMigrations. The queue's keys are resources, so that those of one resource take turns.
+ * Runs StorageVersionMigrations. The queue is keyed by resource, which serializes the migrations of each.
  * https://kubernetes.io/docs/tasks/manage-kubernetes-objects/storage-version-migration/
  */
 export function startStorageVersionMigrator(context: ControllerContext): ControllerHandle {
@@ -47,7 +47,9 @@ export function startStorageVersionMigrator(context: ControllerContext): Control
     await api.patch('', name, { type: 'strategic', body }, { subresource: 'status' });
   }
 
-  /** The definition's generation is noted first: what is written after the version that this resolves to is of that one. */
+  /**
+   * Records the CRD's generation first, so that every write after the returned resourceVersion uses that generation.
+   */
   async function begin(migration: StorageVersionMigration, type: CatalogEntry): Promise<string> {
     await changeDefinition(resourceOf(migration), (old) =>
       withMigrationStarted(old, migration.metadata.name, clock.now()),
@@ -63,7 +65,7 @@ export function startStorageVersionMigrator(context: ControllerContext): Control
     return resourceVersion;
   }
 
-  /** The definition first: who has waited for the migration goes on to remove the old version. */
+  /** Updates the CRD first, because a client that waited for the migration may remove the old version at once. */
   async function end(migration: StorageVersionMigration, failure: string | undefined): Promise<void> {
     await changeDefinition(resourceOf(migration), (old) => withMigrationFinished(old, !failure, clock.now()));
     const type = failure ? 'Failed' : 'Succeeded';

@@ -1,4 +1,4 @@
-/** What Kubernetes' conformance suite asks of the eviction of pods from tainted nodes, each behaviour under its name. */
+/** The taint eviction behaviours of Kubernetes' conformance suite, under their conformance titles. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { nodes, pods, type Taint } from '../../api/core/v1.gen.ts';

@@ -28,7 +28,7 @@ const forSeconds = (tolerationSeconds?: number): Toleration => ({
   ...(tolerationSeconds !== undefined && { tolerationSeconds }),
 });
 
-test('pods that do not tolerate a taint go, and say why', async () => {
+test('evicts pods that do not tolerate a taint, with a condition and an event', async () => {
   await pod('plain');
   await pod('tolerant', forSeconds());
   await setTaints(taint);
@@ -46,7 +46,7 @@ test('pods that do not tolerate a taint go, and say why', async () => {
   expect(await going('late')).toBe(true);
 });
 
-test('pods that tolerate it for a while go after that, unless the taint goes first', async () => {
+test('evicts after tolerationSeconds, unless the taint is removed first', async () => {
   await pod('p', forSeconds(300));
   await setTaints(taint);
   await cluster.advance(299_000);
@@ -62,7 +62,7 @@ test('pods that tolerate it for a while go after that, unless the taint goes fir
   expect(await going('p')).toBe(true);
 });
 
-test('the time counts from the first taint on', async () => {
+test('tolerationSeconds counts from the first taint', async () => {
   await pod('p', forSeconds(100), { ...forSeconds(200), key: 'other' });
   await setTaints(taint);
   await cluster.advance(60_000);
@@ -71,7 +71,7 @@ test('the time counts from the first taint on', async () => {
   expect(await going('p')).toBe(true);
 });
 
-test('neither restarts nor failing writes give a pod its time again', async () => {
+test('restarts and failed writes do not reset tolerationSeconds', async () => {
   await pod('p', forSeconds(100));
   await cluster.advance(10_000);
   await setTaints({ ...taint, timeAdded: formatTime(cluster.clock.now()) });

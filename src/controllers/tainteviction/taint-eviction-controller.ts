@@ -18,7 +18,7 @@ const DISRUPTION = {
 };
 
 /**
- * Deletes pods from nodes whose NoExecute taints they do not tolerate, or not for longer.
+ * Evicts pods from nodes with NoExecute taints that they do not, or no longer, tolerate.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/taint-and-toleration/#taint-based-evictions
  */
 export function startTaintEvictionController(context: ControllerContext): ControllerHandle {
@@ -38,9 +38,9 @@ class TaintEvictionController {
   readonly #context: ControllerContext;
   readonly #recorder: EventRecorder;
   readonly #metrics: EvictionMetrics | undefined;
-  /** When pods that tolerate their node's taints for a while are to go. */
+  /** Eviction times of pods with tolerationSeconds. */
   readonly #scheduled = new Map<string, number>();
-  /** UIDs of pods whose deletion has been told. */
+  /** UIDs of pods whose eviction event has been recorded. */
   readonly #told = new Set<string>();
 
   constructor(context: ControllerContext) {
@@ -99,7 +99,7 @@ class TaintEvictionController {
       queue.addAfter(key, due - now);
       return;
     }
-    // Not tolerated at all, after having been for a while: what was to happen later happens now.
+    // A new untolerated taint replaces the scheduled eviction with an immediate one.
     if (scheduled !== undefined && scheduled > now) this.#cancel(key);
     await this.#evict(pod, due);
     this.#scheduled.delete(key);
@@ -129,16 +129,16 @@ class TaintEvictionController {
 const noExecute = (node: Node): Taint[] => (node.spec.taints ?? []).filter(({ effect }) => effect === 'NoExecute');
 
 /**
- * Since when a pod has had to bear taints that this process has only just seen, in milliseconds: now, unless taints and
- * pod say that it has been longer. A controller that starts anew does not give pods all their time again.
+ * When a pod became subject to taints that this process has just observed: now, unless the timestamps of the pod and
+ * taints are earlier. A controller restart thus does not reset tolerationSeconds.
  */
 function taintedSince({ metadata, status }: Pod, taints: readonly Taint[], now: number): number {
   const times = [status.startTime ?? metadata.creationTimestamp, ...taints.map(({ timeAdded }) => timeAdded)];
-  // Times of the API are rounded down to seconds, and nobody is to go too early.
+  // Add a second, because API timestamps are truncated and no pod may be evicted early.
   return Math.min(now, Math.max(...times.map((time) => (time ? timeToMs(time) + 1000 : now))));
 }
 
-/** How long all taints are tolerated: 0 when one is not at all, infinity when there is no end to it. */
+/** How long all taints are tolerated: 0 if one is not, Infinity if there is no limit. */
 export function tolerationSeconds(taints: readonly Taint[], tolerations: readonly Toleration[]): number {
   let least = Number.POSITIVE_INFINITY;
   for (const taint of taints) {

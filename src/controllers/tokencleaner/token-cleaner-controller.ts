@@ -5,7 +5,7 @@ import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 
 /**
- * Deletes bootstrap tokens when their time is over.
+ * Deletes expired bootstrap tokens.
  * https://kubernetes.io/docs/reference/access-authn-authz/bootstrap-tokens/#token-format
  */
 export function startTokenCleanerController(context: ControllerContext): ControllerHandle {

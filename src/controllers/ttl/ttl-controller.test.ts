@@ -12,7 +12,7 @@ test.each([
   [1, 4, 0],
 ])('%d nodes, size %d before: %d', (count, before, after) => expect(ttlTier(count, before)).toBe(after));
 
-test('all nodes are told when the cluster has grown, and again when it has shrunk', async () => {
+test('updates the annotation on all nodes as the cluster grows and shrinks', async () => {
   const cluster = await testCluster(startTtlController);
   const told = async () => {
     const all = (await cluster.list(nodes)).map(

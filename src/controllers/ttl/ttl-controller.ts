@@ -6,7 +6,7 @@ import { startReconciler } from '../shared/start.ts';
 
 const ANNOTATION = 'node.alpha.kubernetes.io/ttl';
 
-/** Sizes of clusters, in nodes, and how many seconds go with them. They overlap, so that one node more or less changes little. */
+/** TTL by number of nodes. The tiers overlap for hysteresis. */
 const TTL_TIERS = [
   { least: 0, most: 100, seconds: 0 },
   { least: 90, most: 500, seconds: 15 },
@@ -15,7 +15,7 @@ const TTL_TIERS = [
   { least: 1800, most: Number.POSITIVE_INFINITY, seconds: 300 },
 ] as const;
 
-/** The place in `TTL_TIERS` of a cluster that had place `size` before it got or lost nodes. */
+/** The new index in `TTL_TIERS`; `size` is the previous one. */
 export function ttlTier(nodeCount: number, size: number): number {
   let now = size;
   while (nodeCount > (TTL_TIERS[now]?.most ?? Number.POSITIVE_INFINITY)) now++;
@@ -23,7 +23,7 @@ export function ttlTier(nodeCount: number, size: number): number {
   return now;
 }
 
-/** Tells kubelets how long they may keep Secrets and ConfigMaps before they ask again: the longer, the more they are. */
+/** Annotates nodes with how long kubelets may cache Secrets and ConfigMaps. The TTL grows with the cluster. */
 export function startTtlController(context: ControllerContext): ControllerHandle {
   const allNodes = context.informers.informer(nodes);
   let size = 0;

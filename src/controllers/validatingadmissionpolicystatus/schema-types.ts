@@ -19,7 +19,7 @@ import {
 } from '../../cel/types.ts';
 import type { ObjectSchema, ScalarType, Schema } from '../../schema/model.ts';
 
-/** A kind's type, and the types of the objects in it by their names. */
+/** A kind's CEL type, and its nested object types by name. */
 export interface KindTypes {
   readonly type: CelType;
   readonly resolve: (name: string) => ObjectType | undefined;
@@ -31,7 +31,7 @@ export interface Kind {
   readonly kind: string;
 }
 
-/** The types that expressions see of a kind; undefined of one that has no schema. */
+/** Undefined for a kind without a schema. */
 export function typesOfKind(kind: Kind, definitions: readonly CustomResourceDefinition[]): KindTypes | undefined {
   const schema = model.kind(kind.group, kind.version, kind.kind);
   if (schema) return new ModelTypes(kind.kind, schema);
@@ -46,7 +46,7 @@ export function typesOfKind(kind: Kind, definitions: readonly CustomResourceDefi
   return undefined;
 }
 
-/** All metadata, whatever the definition says of it. */
+/** Exposes the full ObjectMeta, whatever the CRD's schema declares. */
 function withObjectMeta({ self, resolve }: ScopeTypes): KindTypes {
   const metadata = new ModelTypes('ObjectMeta', model.type('meta/v1.ObjectMeta'));
   return {
@@ -59,7 +59,7 @@ function withObjectMeta({ self, resolve }: ScopeTypes): KindTypes {
   };
 }
 
-/** Scalars as their OpenAPI has them; what OpenAPI leaves open no expression sees. */
+/** CEL types follow OpenAPI. Scalars without an OpenAPI type are not visible to expressions. */
 const scalars: Readonly<Partial<Record<ScalarType, CelType>>> = {
   string: STRING,
   bool: BOOL,
@@ -74,9 +74,9 @@ const scalars: Readonly<Partial<Record<ScalarType, CelType>>> = {
 };
 
 interface Known {
-  /** Undefined of an object of which nothing is known. */
+  /** Undefined for an opaque object. */
   readonly schema: ObjectSchema | undefined;
-  /** The schemas it is in. Of what is in itself no expression sees more. */
+  /** The enclosing schemas. A recursive type is opaque where it recurs. */
   readonly within: readonly ObjectSchema[];
 }
 

@@ -26,7 +26,7 @@ async function warningsOf(expression: string, more: NamedRuleWithOperations = {}
   return status?.typeChecking?.expressionWarnings;
 }
 
-test('a policy is told what its expressions get wrong of each kind, as v1.36 tells it', async () => {
+test('reports type errors for each matched kind, with the messages of v1.36', async () => {
   expect(await warningsOf('object.spec.replicas > 1 && object.zz == 1')).toEqual([
     {
       fieldRef: 'spec.validations[0].expression',
@@ -52,13 +52,13 @@ test.each<[string, string, NamedRuleWithOperations]>([
   ['any resource', 'object.zz == 1', { resources: ['*'] }],
   ['any group', 'object.zz == 1', { apiGroups: ['*'] }],
   ['subresources', 'object.zz == 1', { resources: ['pods/exec'] }],
-])('nothing is wrong with %s', async (_, expression, more) => {
+])('has no warnings for %s', async (_, expression, more) => {
   expect(await warningsOf(expression, more)).toBeUndefined();
 });
 
 test.each([
   ['times are timestamps', 'object.metadata.creationTimestamp > 5', "applied to '(timestamp, int)'"],
-  ['quantities are not seen', 'object.spec.containers[0].resources.limits.size() == 1', "undefined field 'limits'"],
+  ['quantities are not visible', 'object.spec.containers[0].resources.limits.size() == 1', "undefined field 'limits'"],
   ['labels are a map of strings', 'object.metadata.labels.foo == 1', "applied to '(string, int)'"],
 ])('%s', async (_, expression, words) => {
   const [found] = (await warningsOf(expression, { apiGroups: [''], resources: ['pods'] })) ?? [];

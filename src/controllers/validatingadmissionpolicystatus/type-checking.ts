@@ -11,11 +11,11 @@ import { DYN } from '../../cel/types.ts';
 import { mapInSlices } from '../../utils/time-slices.ts';
 import { type Kind, typesOfKind } from './schema-types.ts';
 
-/** Kinds of one rule that a policy is checked against. */
+/** Maximum kinds checked per rule. */
 const MAX_KINDS = 10;
 
 /**
- * What is wrong with a policy's expressions, given the schemas of the kinds it names; wildcards name none.
+ * Type-checks a policy's expressions against the schemas of its matched kinds. Wildcards match none.
  * https://kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/#type-checking
  */
 export async function expressionWarnings(
@@ -60,7 +60,7 @@ async function checkerOf(
   return checker;
 }
 
-/** In order of groups, versions and kinds, each once. */
+/** Deduplicated, and sorted by group, version and kind. */
 async function matchedKinds(
   rules: readonly NamedRuleWithOperations[],
   definitions: readonly CustomResourceDefinition[],
@@ -69,14 +69,14 @@ async function matchedKinds(
   const found = new Map<string, Kind>();
   for (const kinds of await mapInSlices(rules, (rule) => kindsOf(rule, served).slice(0, MAX_KINDS))) {
     for (const kind of kinds) found.set(`${kind.group}/${kind.version}/${kind.kind}`, kind);
-    // Once a rule has that many, the rules after it are not looked at.
+    // A rule that reaches the limit ends the search.
     if (kinds.length === MAX_KINDS) break;
   }
   return [...found].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, kind]) => kind);
 }
 
 interface ServedKind extends Kind {
-  /** Resources may go by their singular. */
+  /** A rule may also use the singular name. */
   readonly names: readonly (string | undefined)[];
 }
 

@@ -8,7 +8,7 @@ const WORKERS = 5;
 const FIELD_MANAGER = 'validatingadmissionpolicy-status';
 
 /**
- * Tells in the status of a ValidatingAdmissionPolicy what its expressions get wrong of the objects it will see.
+ * Writes type-checking warnings to the status of ValidatingAdmissionPolicies.
  * https://kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/#type-checking
  */
 export function startValidatingAdmissionPolicyStatusController(context: ControllerContext): ControllerHandle {

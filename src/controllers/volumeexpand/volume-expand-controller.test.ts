@@ -3,7 +3,7 @@ import { testCluster } from '../../../test/support/controller-cluster.ts';
 import { persistentvolumeclaims } from '../../api/core/v1.gen.ts';
 import { startVolumeExpandController } from './volume-expand-controller.ts';
 
-test('tells once that a claim which is to grow waits for who provides it', async () => {
+test('records ExternalExpanding once for an expanding claim', async () => {
   const cluster = await testCluster(startVolumeExpandController);
   const claim = await cluster.create(persistentvolumeclaims, {
     metadata: { name: 'data' },

@@ -4,8 +4,8 @@ import { compareQuantities } from '../../schema/quantity.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 
 /**
- * Tells of claims that are to grow. No driver is built in any more that Kubernetes could ask to do it: whoever provides
- * the volume watches its claims, and the kubelet makes file systems larger.
+ * Records an event on expanding claims. There are no in-tree drivers: the external resizer expands the volume, and the
+ * kubelet the file system.
  * https://kubernetes.io/docs/concepts/storage/persistent-volumes/#expanding-persistent-volumes-claims
  */
 export function startVolumeExpandController(context: ControllerContext): ControllerHandle {
