@@ -1,11 +1,11 @@
 import { errors } from '../api/errors.ts';
 import type { VirtualHandler } from './interfaces/core.ts';
 
-/** Undefined where the component is well, otherwise what is wrong with it. */
+/** Returns why the component is unhealthy, or undefined. */
 export type ComponentCheck = () => string | undefined | Promise<string | undefined>;
 
 /**
- * ComponentStatus objects, made when they are asked for, in the order of `checks`.
+ * Computes ComponentStatus objects on request, in the order of `checks`.
  * https://kubernetes.io/docs/reference/kubernetes-api/cluster-resources/component-status-v1/
  */
 export function componentStatuses(checks: Readonly<Record<string, ComponentCheck>>): VirtualHandler {

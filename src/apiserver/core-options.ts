@@ -20,14 +20,14 @@ export interface CoreOptions {
   readonly store: Store;
   readonly resources: Resources;
   readonly model?: Model;
-  /** Built with a reader of the core's own cache, where plugins look at other objects. */
+  /** The function form gets a reader of the core's cache, for plugins that read other objects. */
   readonly admission: readonly AdmissionPlugin[] | ((objects: ObjectReader) => readonly AdmissionPlugin[]);
   readonly authorizer: Authorizer;
   readonly clock: Clock;
   readonly log: Logger;
-  /** Features that are on; default: none that is off by itself. */
+  /** Default: no optional features. */
   readonly gates?: FeatureGates;
-  /** Where admission is measured; absent: it is not. */
+  /** Registry for admission metrics, if any. */
   readonly metrics?: Registry;
   /** In [0, 1); default Math.random. */
   readonly random?: () => number;
@@ -35,18 +35,18 @@ export interface CoreOptions {
   readonly virtual?: Readonly<Record<string, VirtualHandler>>;
   /** By "services", "deployments.apps". */
   readonly hooks?: Readonly<Record<string, RegistryHooks>>;
-  /** What Services are given; default 10.96.0.0/16 and 30000-32767, as kube-apiserver's flags. */
+  /** Service allocation ranges. Defaults: 10.96.0.0/16 and 30000-32767. */
   readonly services?: {
     /** --service-cluster-ip-range: one CIDR, or one of each family; the first is the default. */
     readonly clusterIpRanges?: readonly string[];
     /** --service-node-port-range: first and last port. */
     readonly nodePorts?: readonly [first: number, last: number];
   };
-  /** Between versions of custom resources whose definition has a conversion webhook. */
+  /** Calls conversion webhooks of custom resources. */
   readonly convert?: ConvertObjects;
 }
 
-/** What built-in kinds do beyond their strategies. */
+/** Registry hooks of built-in kinds. */
 export function builtinHooks(
   options: CoreOptions,
   caches: WatchCaches,
@@ -76,7 +76,7 @@ export function builtinHooks(
   };
 }
 
-/** How many addresses and node ports are given and left, under kube-apiserver's names. */
+/** kube-apiserver's gauges of allocated and available cluster IPs and node ports. */
 function serviceGauges(
   cidrs: readonly string[],
   [first, last]: readonly [number, number],
@@ -100,7 +100,7 @@ function serviceGauges(
       const held = gauge('nodeport_allocator_allocated_ports', 'Allocated node ports.');
       const free = gauge('nodeport_allocator_available_ports', 'Available node ports.');
       const ports = caches.of(nodePortsInUse);
-      // Not read yet: known when somebody looks again.
+      // The cache is still loading; a later scrape reports it.
       if (ports instanceof Promise) ports.catch(() => {});
       else {
         held.set('', ports.size);

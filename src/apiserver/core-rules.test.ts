@@ -5,7 +5,7 @@ import { strategies } from './strategies/index.ts';
 
 type Body = JsonObject;
 
-/** Bodies as they come over the network, of kinds in the core group. */
+/** Sends serialized bodies of core kinds, as a network client does. */
 function api(f: ReturnType<typeof coreFixture>, resource: string) {
   const at = (name = '', subresource = '') => {
     const namespaced = f.target(resource, '').resource.data.namespaced;
@@ -23,7 +23,7 @@ function api(f: ReturnType<typeof coreFixture>, resource: string) {
 const FIXED = 'Forbidden: field is immutable when `immutable` is set';
 const NOT_OWN = 'name is neither a standard finalizer name nor is it fully qualified';
 
-// As Kubernetes v1.36's pkg/apis/core/validation has it, several at once.
+// Several errors at once, as v1.36's pkg/apis/core/validation reports them.
 test.each<[string, Body, readonly string[]]>([
   [
     'nodes',
@@ -99,7 +99,7 @@ test.each<[string, Body, readonly string[]]>([
       'spec.limits[0].defaultRequest[hugepages-2Mi]: Invalid value: "2Mi": default value 4Mi must equal to defaultRequest value 2Mi in hugepages-2Mi',
     ],
   ],
-])('what is wrong with new %s', async (resource, body, expected) => {
+])('reports the errors of invalid new %s', async (resource, body, expected) => {
   await using f = coreFixture({ strategies });
   const { create } = api(f, resource);
   expect(await problems(create(body))).toEqual(expected);
@@ -138,7 +138,7 @@ test.each<[string, Body, Body, readonly string[]]>([
   expect(await problems(replace(after))).toEqual(expected);
 });
 
-test('an empty list is shown as such where a claim may not change', async () => {
+test('the diff of an immutable claim spec shows an empty list as []', async () => {
   await using f = coreFixture({ strategies });
   const { create, merge } = api(f, 'persistentvolumeclaims');
   await create({ spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1' } } } });
@@ -146,7 +146,7 @@ test('an empty list is shown as such where a claim may not change', async () => 
   expect(why).toContain('\n- "AccessModes": [\n-  "ReadWriteOnce"\n- ],\n+ "AccessModes": [],\n');
 });
 
-test('a namespace is finalized by name', async () => {
+test('validates the names of namespace finalizers', async () => {
   await using f = coreFixture({ strategies });
   const { create, replace } = api(f, 'namespaces');
   await create({});
@@ -156,7 +156,7 @@ test('a namespace is finalized by name', async () => {
   expect(await problems(replace({ spec: { finalizers: ['a.b/c'] } }, 'finalize'))).toEqual([]);
 });
 
-test('a new node has no configuration of the removed kind, nor does its status get any', async () => {
+test('drops the removed dynamic kubelet config fields from a node and its status', async () => {
   await using f = coreFixture({ strategies });
   const { create, replace } = api(f, 'nodes');
   const config = { error: 'x' };
@@ -169,7 +169,7 @@ test('a new node has no configuration of the removed kind, nor does its status g
   expect(stored.object).not.toHaveProperty('status.config');
 });
 
-test('whoever makes a service account enforce its mountable secrets is told once that this is going', async () => {
+test('warns once that enforce-mountable-secrets is deprecated', async () => {
   await using f = coreFixture({ strategies });
   const { create, merge } = api(f, 'serviceaccounts');
   const metadata = { annotations: { 'kubernetes.io/enforce-mountable-secrets': 'true' } };

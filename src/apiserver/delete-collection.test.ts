@@ -4,7 +4,7 @@ import { errors } from '../api/errors.ts';
 import type { AdmissionPlugin } from './interfaces/admission.ts';
 import type { DeleteParameters, ListParameters } from './interfaces/core.ts';
 
-/** Config maps a to f, the last without the label. */
+/** ConfigMaps a to f, the last without the label. */
 async function maps(admission: readonly AdmissionPlugin[] = []) {
   const fixture = coreFixture({ admission });
   const { core, context, target } = fixture;
@@ -26,7 +26,7 @@ const remove = async ({ core, context, target }: CoreFixture, list: ListParamete
   return { ...meta, names: items.map(({ object }) => object.metadata.name).join('') };
 };
 
-test('goes by its selectors', async () => {
+test('applies its selectors', async () => {
   await using f = await maps();
   const selectors = { labelSelector: 'z in (a,b)', fieldSelector: 'metadata.name!=b' };
   expect(await remove(f, selectors)).toMatchObject({ names: 'a' });
@@ -34,7 +34,7 @@ test('goes by its selectors', async () => {
   expect(await left(f)).toBe('f');
 });
 
-test('goes as far as its limit, and on from there', async () => {
+test('supports limit and continue', async () => {
   await using f = await maps();
   const first = await remove(f, { limit: 2 });
   expect(first).toMatchObject({ names: 'ab', remainingItemCount: 4 });
@@ -51,7 +51,7 @@ test('deletes nothing in a dry run', async () => {
   expect(await left(f)).toBe('abcdef');
 });
 
-test('ends at the first object that a precondition does not hold for', async () => {
+test('stops at the first object that fails a precondition', async () => {
   await using f = await maps();
   const { revision } = await f.core.get(f.context, f.target('configmaps', 'one', 'a'), {});
   await expect(remove(f, {}, { preconditions: { resourceVersion: String(revision) } })).rejects.toThrow(
@@ -60,7 +60,7 @@ test('ends at the first object that a precondition does not hold for', async () 
   expect(await left(f)).toBe('bcdef');
 });
 
-test('has ended when it tells of a failure', async () => {
+test('has finished its deletes when it reports a failure', async () => {
   const asked: string[] = [];
   const refuse: AdmissionPlugin = {
     name: 'Refuse',

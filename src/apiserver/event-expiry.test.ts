@@ -13,7 +13,7 @@ import { strategies } from './strategies/index.ts';
 
 const MINUTE = 60_000;
 
-/** Resolves when so many keys have been deleted from now on. */
+/** Resolves after the next `count` keys are deleted. */
 function deletions(store: Store, count: number): Promise<string[]> {
   const gone: string[] = [];
   return new Promise((resolve) => {
@@ -28,7 +28,7 @@ function deletions(store: Store, count: number): Promise<string[]> {
   });
 }
 
-test('events of both groups go an hour after the last word on them, though the server was away meanwhile', async () => {
+test('expires Events of both groups an hour after their last update, across a restart', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'skiff-events-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   const clock = new FakeClock();

@@ -21,11 +21,11 @@ import type { ApiCore, DeleteParameters, RequestContext, Stored, Target, WatchEv
 
 export interface InProcessOptions {
   readonly user: UserInfo;
-  /** Names the component in managedFields; its first word counts. */
+  /** Its first token is the default field manager. */
   readonly userAgent: string;
-  /** Warnings of the API server; default: nobody listens. */
+  /** Receives the API server's warnings. Default: ignored. */
   readonly warn?: (message: string) => void;
-  /** Answers `raw`: GET of a path that is no resource. */
+  /** Serves `raw`, a GET of a non-resource path. */
   readonly raw?: (path: string, user: UserInfo) => Promise<unknown>;
 }
 
@@ -225,13 +225,13 @@ class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
     return { dryRun: dryRun ? ['All'] : undefined, fieldManager, fieldValidation };
   }
 
-  /** The resource's objects have the type that the resource is declared with. */
+  /** Safe cast: T is the resource's declared type. */
   #typed(stored: Stored, metadataOnly = false): T {
     return (metadataOnly ? metadataOf(stored.object) : stored.object) as T;
   }
 }
 
-/** What a subresource answers with is for the caller to know. */
+/** The caller specifies a subresource's response type. */
 const answered = <R>(stored: Stored): R => stored.object as unknown as R;
 
 const deletion = (options: DeleteOptions): DeleteParameters => ({

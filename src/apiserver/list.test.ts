@@ -18,7 +18,7 @@ async function refusal(promise: Promise<unknown>): Promise<ApiError> {
 }
 
 describe('list', () => {
-  test('is ordered by name within namespaces, and says at which revision', async () => {
+  test('is ordered by namespace and name, and has a resourceVersion', async () => {
     await using f = coreFixture();
     const maps = f.client.resource(configmaps);
     await maps.create('b', named('x'));
@@ -33,7 +33,7 @@ describe('list', () => {
     expect(names(await maps.list('', { fieldSelector: 'metadata.name!=z' }))).toBe('y x');
   });
 
-  test('pages show one revision, whatever is written meanwhile', async () => {
+  test('pages come from one revision despite concurrent writes', async () => {
     await using f = coreFixture();
     const maps = f.client.resource(configmaps);
     for (const name of ['a', 'b', 'c', 'd', 'e']) await maps.create('one', named(name));
@@ -52,7 +52,7 @@ describe('list', () => {
     expect(third.metadata.continue).toBeUndefined();
   });
 
-  test('pages under a selector are full, and say nothing of how many remain', async () => {
+  test('pages with a selector are full and have no remainingItemCount', async () => {
     await using f = coreFixture();
     const maps = f.client.resource(configmaps);
     for (const name of ['a', 'b', 'c', 'd', 'e', 'f']) {
@@ -67,7 +67,7 @@ describe('list', () => {
     expect(second.metadata.continue).toBeUndefined();
   });
 
-  test('an expired page is told so, with a token that goes on from the newest state', async () => {
+  test('an expired continue token gives 410 with a token for the latest state', async () => {
     await using f = coreFixture();
     const maps = f.client.resource(configmaps);
     for (const name of ['a', 'b', 'c']) await maps.create('one', named(name));
@@ -81,7 +81,7 @@ describe('list', () => {
     expect(names(rest)).toBe('b c d');
   });
 
-  test('a page expires though nothing of its collection has changed', async () => {
+  test('a continue token expires even if its collection is unchanged', async () => {
     await using f = coreFixture();
     const maps = f.client.resource(configmaps);
     for (const name of ['a', 'b']) await maps.create('one', named(name));
@@ -109,7 +109,7 @@ describe('list', () => {
     expect((await refusal(at('2'))).message).toBe('The resourceVersion for the provided list is too old.');
   });
 
-  test('a revision to come is waited for, three seconds long', async () => {
+  test('waits up to three seconds for a future revision', async () => {
     await using f = coreFixture();
     const maps = f.client.resource(configmaps);
     await maps.create('one', named('a'));
@@ -130,7 +130,7 @@ describe('list', () => {
     });
   });
 
-  test('nonsense is refused in the words of Kubernetes', async () => {
+  test("rejects invalid options with Kubernetes' messages", async () => {
     await using f = coreFixture();
     const maps = f.client.resource(configmaps);
     const says = async (options: object) => (await refusal(maps.list('one', options))).message;

@@ -1,4 +1,4 @@
-/** metrics.k8s.io/v1beta1 as the API server serves it: objects that are made when somebody asks. */
+/** Serves metrics.k8s.io/v1beta1, computed on request. */
 
 import type { Node, Pod } from '../api/core/v1.gen.ts';
 import { errors } from '../api/errors.ts';
@@ -20,7 +20,7 @@ import { formatTime } from '../schema/time.ts';
 import { selectComputed } from './cache/select-computed.ts';
 import type { ServedResource } from './interfaces/core.ts';
 
-/** The two resources. Whatever is not known is left out. */
+/** NodeMetrics and PodMetrics. Objects without measurements are omitted. */
 export function meteredResources(metered: Metered): ServedResource[] {
   const { now, usageOf } = metered;
   const metadata = ({ name, namespace, labels }: KubeObject['metadata']) => ({
@@ -61,7 +61,7 @@ export function meteredResources(metered: Metered): ServedResource[] {
   ];
 }
 
-/** `of`: what is measured. `total`: what the table shows of a measurement. */
+/** `of` has the measured objects, and `total` gives a measurement's table cells. */
 function served<M extends NodeMetrics | PodMetrics, T extends KubeObject>(
   type: ResourceType<M>,
   of: Informer<T>,
@@ -80,7 +80,7 @@ function served<M extends NodeMetrics | PodMetrics, T extends KubeObject>(
     prefix: `/${group}/${resource}/`,
     strategy: {
       tableCells: (object) => {
-        // What this resource serves is what it has made.
+        // Safe cast: this resource serves only its own objects.
         const measured = object as unknown as M;
         const { cpu = '0', memory = '0' } = total(measured);
         return [object.metadata.name, cpu, memory, measured.window];
@@ -112,7 +112,7 @@ async function known<T>(
 
 const kindOf = (type: ResourceType) => ({ kind: type.kind, apiVersion: apiVersionOf(type) });
 
-/** Of several measurements the one that ended first. */
+/** The timestamp and window of the oldest measurement. */
 function timesOf(all: readonly Usage[]): { readonly timestamp: string; readonly window: string } {
   const { time, window } = all.reduce((first, one) => (one.time < first.time ? one : first));
   return { timestamp: formatTime(time), window: formatDuration(BigInt(Math.round(window * 1e6))) };

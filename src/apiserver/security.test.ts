@@ -24,7 +24,7 @@ const virtual = (group: string, resource: string, kind: string): ResourceType =>
   kind,
   namespaced: false,
 });
-/** What the pods' own strategy gives nodes to select by. */
+/** The field that the real pod strategy lets nodes select by. */
 const podStrategy: Strategy = {
   selectableFields: (pod) => ({ 'spec.nodeName': (pod as Pod).spec.nodeName ?? '' }),
 };
@@ -79,7 +79,7 @@ describe('a cluster of one API server', () => {
     return answer.status;
   };
 
-  test('has the roles of every cluster, and they work', async () => {
+  test('has the default roles and enforces them', async () => {
     expect((await admin().resource(clusterroles).list('')).items).toHaveLength(69);
     await expect(as(jane).resource(pods).list('default')).rejects.toThrow(
       'pods is forbidden: User "jane" cannot list resource "pods" in API group "" in the namespace "default"',
@@ -99,7 +99,7 @@ describe('a cluster of one API server', () => {
     });
     expect(await canI(jane, 'delete', 'pods', 'default')).toEqual({ allowed: false });
     await expect(as(jane).resource(secrets).list('default')).rejects.toThrow('secrets is forbidden');
-    // The namespace itself is in what the role is bound for.
+    // A RoleBinding also grants access to its own Namespace object.
     expect(await as(jane).resource(namespaces).get('', 'default')).toMatchObject({ metadata: { name: 'default' } });
     await expect(as(jane).resource(namespaces).get('', 'kube-system')).rejects.toThrow(
       'cannot get resource "namespaces" in API group "" in the namespace "kube-system"',
@@ -109,7 +109,7 @@ describe('a cluster of one API server', () => {
     await expect(as(jane).resource(pods).list('default')).rejects.toThrow('is forbidden');
   });
 
-  test('nobody grants what they do not have', async () => {
+  test('prevents privilege escalation', async () => {
     await admin()
       .resource(rolebindings)
       .create('default', {
@@ -142,7 +142,7 @@ describe('a cluster of one API server', () => {
     await expect(bind('none')).rejects.toThrow('rolebindings.rbac.authorization.k8s.io "none" not found');
   });
 
-  test('tokens of service accounts', async () => {
+  test('issues service account tokens', async () => {
     await admin()
       .resource(serviceaccounts)
       .create('default', { metadata: { name: 'bot' } });
@@ -154,7 +154,7 @@ describe('a cluster of one API server', () => {
       expirationSeconds: 3600,
       audiences: ['https://kubernetes.default.svc.cluster.local'],
     });
-    // The default is as good as asked for: it has an owner.
+    // The defaulted field has a manager, as if it had been requested.
     expect(made.metadata.managedFields).toMatchObject([
       { subresource: 'token', fieldsV1: { 'f:spec': { 'f:expirationSeconds': {} } } },
     ]);
@@ -235,7 +235,7 @@ describe('a cluster of one API server', () => {
     await expect(n1.resource(namespaces).create('', { metadata: { name: 'x' } })).rejects.toThrow('is forbidden');
   });
 
-  test('tokens are bound to what there is, and what runs as the account', async () => {
+  test('tokens are bound only to existing objects and to pods that run as the account', async () => {
     for (const name of ['default', 'other'])
       await admin().resource(serviceaccounts).create('default', { metadata: { name } });
     await settle();
@@ -258,7 +258,7 @@ describe('a cluster of one API server', () => {
     await expect(bind(pod, 'other')).rejects.toThrow('pod running with different serviceaccount name');
   });
 
-  test('reviews of others', async () => {
+  test('serves SubjectAccessReviews for other users', async () => {
     const type = virtual(
       'authorization.k8s.io',
       'subjectaccessreviews',

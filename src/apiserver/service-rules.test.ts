@@ -7,10 +7,10 @@ import { strategies } from './strategies/index.ts';
 type Spec = Readonly<Record<string, unknown>>;
 const draft = (spec: Spec): Draft<Service> => ({ metadata: { name: 'a' }, spec: { ports: [{ port: 80 }], ...spec } });
 
-// As Kubernetes v1.36's validation.ValidateService has it, several at once.
+// Several errors at once, as v1.36's validation.ValidateService reports them.
 test.each<[string, Spec, readonly string[]]>([
   [
-    'addresses come first, and alone',
+    'cluster IP errors come first and hide the rest',
     { type: 'Odd', clusterIP: '010.96.0.1', ipFamilies: ['IPv6', 'IPv6'] },
     [
       'spec.ipFamilies[1]: Duplicate value: "IPv6"',
@@ -18,7 +18,7 @@ test.each<[string, Spec, readonly string[]]>([
     ],
   ],
   [
-    'ports, then their repetitions; node ports of a ClusterIP are not even looked for',
+    "port errors precede duplicates, and a ClusterIP's node ports are not allocated",
     {
       ports: [
         { name: 'a', port: 80, nodePort: 80 },
@@ -34,7 +34,7 @@ test.each<[string, Spec, readonly string[]]>([
     ],
   ],
   [
-    'empty is not absent',
+    'empty values differ from absent ones',
     { internalTrafficPolicy: '', trafficDistribution: '', externalIPs: ['::1'] },
     [
       'spec.externalIPs[0]: Invalid value: "::1": may not be in the loopback range (127.0.0.0/8, ::1/128)',
@@ -43,7 +43,7 @@ test.each<[string, Spec, readonly string[]]>([
     ],
   ],
   [
-    'a name has no addresses',
+    'an ExternalName cannot have addresses',
     { type: 'ExternalName', clusterIP: '10.96.0.1', ipFamilyPolicy: 'SingleStack', healthCheckNodePort: 5 },
     [
       'spec.clusterIPs: Forbidden: may not be set for ExternalName services',
@@ -53,7 +53,7 @@ test.each<[string, Spec, readonly string[]]>([
     ],
   ],
   [
-    'ranges are networks; blanks around them are none of them',
+    'source ranges must be networks, and may be padded',
     { type: 'LoadBalancer', loadBalancerSourceRanges: [' 10.0.0.0/8 ', '10.0.0.1/8'] },
     ['spec.LoadBalancerSourceRanges[1]: Invalid value: "10.0.0.1/8": must not have bits set beyond the prefix length'],
   ],
@@ -66,26 +66,21 @@ const FIXED = 'may not change once set';
 
 test.each<[string, Spec, Spec, readonly string[]]>([
   [
-    'an address, free or not',
+    'the cluster IP to another address',
     {},
     { clusterIP: '1.2.3.4' },
     [`spec.clusterIPs[0]: Invalid value: ["1.2.3.4"]: ${FIXED}`],
   ],
-  ['an address for none', {}, { clusterIP: 'None' }, [`spec.clusterIPs[0]: Invalid value: ["None"]: ${FIXED}`]],
+  ['the cluster IP to None', {}, { clusterIP: 'None' }, [`spec.clusterIPs[0]: Invalid value: ["None"]: ${FIXED}`]],
   [
-    'none for an address',
+    'None to an address',
     { clusterIP: 'None', selector: { a: 'b' } },
     { clusterIP: '10.96.0.9' },
     [`spec.clusterIPs[0]: Invalid value: ["10.96.0.9"]: ${FIXED}`],
   ],
+  ['omitted addresses', {}, { clusterIP: null, clusterIPs: null, ipFamilies: null, ipFamilyPolicy: null }, []],
   [
-    'addresses that are left out',
-    {},
-    { clusterIP: null, clusterIPs: null, ipFamilies: null, ipFamilyPolicy: null },
-    [],
-  ],
-  [
-    'what load balancers have',
+    'immutable load balancer fields',
     { type: 'LoadBalancer', externalTrafficPolicy: 'Local', loadBalancerClass: 'a/b' },
     { loadBalancerClass: null, healthCheckNodePort: 1 },
     [
@@ -94,7 +89,7 @@ test.each<[string, Spec, Spec, readonly string[]]>([
     ],
   ],
   [
-    'what is no longer for it, and is changed nevertheless',
+    'a load balancer field together with the type',
     { type: 'LoadBalancer', loadBalancerClass: 'a/b' },
     { type: 'ClusterIP', loadBalancerClass: 'c/d' },
     [
@@ -109,7 +104,7 @@ test.each<[string, Spec, Spec, readonly string[]]>([
   expect(await problems(all.patch('one', 'a', { type: 'merge', body: { spec: change } }))).toEqual(expected);
 });
 
-test('a second address comes and goes with the policy', async () => {
+test('the secondary cluster IP follows ipFamilyPolicy', async () => {
   await using f = coreFixture({ strategies, services: { clusterIpRanges: ['10.96.0.0/16', 'fd00::/108'] } });
   const all = f.client.resource(services);
   const { spec } = await all.create('one', draft({}));
@@ -124,12 +119,12 @@ test('a second address comes and goes with the policy', async () => {
   expect(single.spec).toMatchObject({ clusterIPs: [spec.clusterIP], ipFamilies: ['IPv4'] });
 });
 
-test('what only the former type had goes, and others may have it', async () => {
+test("a type change releases the old type's allocations", async () => {
   await using f = coreFixture({ strategies });
   const all = f.client.resource(services);
   const made = await all.create('one', draft({ type: 'LoadBalancer', externalTrafficPolicy: 'Local' }));
   const { nodePort } = made.spec.ports?.[0] ?? {};
-  // Ports are known by name: this one has none before and after.
+  // Ports are matched by name, which is empty both before and after.
   const moved = await all.update({
     ...made,
     spec: { ...made.spec, ports: [{ port: 81, protocol: 'TCP', targetPort: 81 }] },

@@ -12,7 +12,7 @@ const service = (name: string, spec: object = {}): Draft<Service> => ({
 });
 
 describe('cluster IPs', () => {
-  test('are given from the range, held by IPAddress objects and given back', async () => {
+  test('are allocated from the range, held by IPAddress objects and released', async () => {
     await using f = coreFixture();
     const all = f.client.resource(services);
     const made = await all.create('one', service('a'));
@@ -29,7 +29,7 @@ describe('cluster IPs', () => {
     expect((await all.create('one', service('b', { clusterIP: ip }))).spec.clusterIP).toBe(ip);
   });
 
-  test('never collide, even where every choice is the same', async () => {
+  test('never collide, even if every random choice is the same', async () => {
     await using f = coreFixture({ random: () => 0, services: { clusterIpRanges: ['10.0.0.0/25'] } });
     const all = f.client.resource(services);
     const made = await Promise.all(Array.from({ length: 126 }, (_, i) => all.create('one', service(`s${i}`))));
@@ -39,7 +39,7 @@ describe('cluster IPs', () => {
     );
   });
 
-  test('outside the range are refused; headless and external services have none', async () => {
+  test('outside the range are rejected; headless and ExternalName Services have none', async () => {
     await using f = coreFixture({ services: { clusterIpRanges: ['10.96.0.0/16'] } });
     const all = f.client.resource(services);
     await expect(all.create('one', service('a', { clusterIP: '192.0.2.1' }))).rejects.toThrow(
@@ -56,14 +56,14 @@ describe('cluster IPs', () => {
     expect((await f.client.resource(ipaddresses).list('')).items).toEqual([]);
   });
 
-  test('of both families where the cluster has both', async () => {
+  test('are allocated in both families of a dual-stack cluster', async () => {
     await using f = coreFixture({ services: { clusterIpRanges: ['10.96.0.0/16', 'fd00::/108'] } });
     const made = await f.client.resource(services).create('one', service('a', { ipFamilyPolicy: 'PreferDualStack' }));
     expect(made.spec.ipFamilies).toEqual(['IPv4', 'IPv6']);
     expect(made.spec.clusterIPs?.[1]).toMatch(/^fd00::/);
   });
 
-  test('of services that are there already are taken after a restart', async () => {
+  test('of existing Services are reserved after a restart', async () => {
     const store = new MemoryStore();
     const spec = { clusterIP: '10.96.0.9', clusterIPs: ['10.96.0.9'], ipFamilies: ['IPv4'], ports: [] };
     const old = { kind: 'Service', apiVersion: 'v1', metadata: { name: 'old', namespace: 'one', uid: 'u' }, spec };
@@ -78,7 +78,7 @@ describe('cluster IPs', () => {
 });
 
 describe('node ports', () => {
-  test('are given, kept over updates, and given back', async () => {
+  test('are allocated, kept across updates, and released', async () => {
     await using f = coreFixture();
     const all = f.client.resource(services);
     const ports = [
@@ -103,7 +103,7 @@ describe('node ports', () => {
   });
 });
 
-test('ranges begin at their first address', () => {
+test('IpRange normalizes a CIDR and rejects an invalid one', () => {
   expect(new IpRange('10.96.0.1/16').cidr).toBe('10.96.0.0/16');
   expect(() => new IpRange('10.96.0.0/33')).toThrow('is not a CIDR');
 });

@@ -19,7 +19,7 @@ afterEach(() => store.close());
 const put = (key: string, object: object) =>
   store.txn([{ type: 'put', key, value: Buffer.from(JSON.stringify(object)) }]);
 
-/** As a version of Skiff would have written it that knew fewer defaults, and a field that is gone. */
+/** As written by a release with fewer defaults and a field that has since been removed. */
 const old = {
   kind: 'Deployment',
   apiVersion: 'apps/v1',
@@ -36,7 +36,7 @@ const open = (hash: string): Promise<Store> => withStoredDefaults(store, resourc
 const specOf = async (from: Store, revision?: number) =>
   JSON.parse((await from.get(KEY, revision))?.value.toString() ?? '').spec;
 
-test('what an older model wrote has the defaults of the present one, and no field that is gone', async () => {
+test('an object from an older model gets current defaults and loses removed fields', async () => {
   await open('older');
   const { revision } = await put(KEY, old);
   const opened = await open('present');
@@ -50,7 +50,7 @@ test('what an older model wrote has the defaults of the present one, and no fiel
   });
   expect(read.spec.template.spec?.containers[0]).toMatchObject({ terminationMessagePath: '/dev/termination-log' });
   expect(read.spec).not.toHaveProperty('formerly');
-  // Nothing was written for it, and a write is as ever.
+  // Reading wrote nothing, and updates work as usual.
   expect(await store.get(KEY)).toMatchObject({ modRevision: revision });
   const updated = await f.client
     .resource(deployments)
@@ -58,33 +58,33 @@ test('what an older model wrote has the defaults of the present one, and no fiel
   expect(updated.spec.progressDeadlineSeconds).toBe(600);
 });
 
-test('lists, the past and failed conditions show it as well', async () => {
+test('lists, old revisions and failed conditions are upgraded too', async () => {
   await open('older');
   const { revision } = await put(KEY, old);
   const opened = await open('present');
   await put('/registry/deployments/one/new', { ...old, metadata: { ...old.metadata, name: 'new' } });
   const { items } = await opened.range('/registry/deployments/', '/registry/deployments0');
   const shown = items.map(({ value }) => JSON.parse(value.toString()).spec.progressDeadlineSeconds);
-  expect(shown).toEqual([undefined, 600]); // the new one is taken at its word
+  expect(shown).toEqual([undefined, 600]); // the newer object is not upgraded
   expect((await specOf(opened, revision)).progressDeadlineSeconds).toBe(600);
   const refused = await opened.txn([{ type: 'delete', key: KEY, expect: 1_000 }]);
   if (refused.ok) throw new Error('the condition held');
   expect(refused.failed[0]?.current?.value.toString()).toContain('"progressDeadlineSeconds":600');
 });
 
-test('a store of the present model is answered as it is, also after a restart', async () => {
+test('a store with the current model is not wrapped, even after a restart', async () => {
   expect(await open('present')).toBe(store);
   await put(KEY, old);
   expect(await open('present')).toBe(store);
 });
 
-test('the older objects are known as such after the next restart', async () => {
-  await put(KEY, old); // by a version that kept no record
+test('older objects are still upgraded after another restart', async () => {
+  await put(KEY, old); // by a release that did not record its model
   await open('present');
   expect((await specOf(await open('present'))).revisionHistoryLimit).toBe(10);
 });
 
-test('what cannot be read any more does not hide the others', async () => {
+test('an undecodable object does not hide the others', async () => {
   await open('older');
   await put('/registry/deployments/one/broken', { ...old, spec: { replicas: 'many' } });
   await put(KEY, old);
@@ -93,7 +93,7 @@ test('what cannot be read any more does not hide the others', async () => {
   expect(items.map(({ value }) => JSON.parse(value.toString()).spec.replicas)).toEqual(['many', 2]);
 });
 
-test('the hash of a model is the same as long as the model is', () => {
+test('the model hash changes only with the model', () => {
   expect(modelHash(model)).toBe(modelHash({ ...model }));
   expect(modelHash({ ...model, groups: model.groups.slice(1) })).not.toBe(modelHash(model));
 });

@@ -12,26 +12,25 @@ import { decodeAs, kindOf } from './registry/body.ts';
 import { KeyResources } from './resources/key-resources.ts';
 import type { Resources } from './resources/resource-table.ts';
 
-/** Beside the objects of the API: which model the newest of them were written with, and since when. */
+/** Records the model with which the newest objects were written, and since which revision. */
 export const MODEL_KEY = '/skiff/model';
 
 interface ModelRecord {
-  /** Tells the model, with all its defaults. */
+  /** Identifies the model, including its defaults. */
   readonly hash: string;
-  /** What was written up to this revision was written with others. */
+  /** Objects up to this revision were written with other models. */
   readonly since: number;
 }
 
-/** Two milliseconds; most of the model is not resolved for it. */
+/** Takes about 2 ms, and leaves most of the model unresolved. */
 export function modelHash(model: Model): string {
   return createHash('sha256').update(skiffVersion).update(JSON.stringify(model.groups)).digest('hex');
 }
 
 /**
- * Kubernetes fills defaults in, and drops fields that it does not know, whenever it reads what it has stored; Skiff does
- * it when it writes. The two differ for what another version of Skiff wrote, with other defaults: such objects are
- * decoded anew when they are read. The store remembers up to which revision that may be so; where nothing is, the store
- * is answered as it is.
+ * Kubernetes applies defaults and drops unknown fields on every read from storage; Skiff does so on write. The results
+ * differ for objects written by a release with other defaults, so those are decoded again on read. The store records up
+ * to which revision that is needed. If it never is, the store is returned unwrapped.
  */
 export async function withStoredDefaults(store: Store, resources: Resources, hash: string): Promise<Store> {
   const found = await store.get(MODEL_KEY);
@@ -51,7 +50,7 @@ function decodeRecord(value: Buffer): ModelRecord | undefined {
   return typeof hash === 'string' && typeof since === 'number' ? { hash, since } : undefined;
 }
 
-/** Shows what was written up to a revision as the present model has it, under the revision that it has. */
+/** Decodes objects up to a revision with the current model, keeping their revisions. */
 class UpgradedStore extends MappedStore {
   readonly #resources: Resources;
   readonly #keys: KeyResources;
@@ -67,7 +66,7 @@ class UpgradedStore extends MappedStore {
   protected map(found: KeyValue): KeyValue {
     if (found.modRevision > this.#since) return found;
     const served = this.#keys.of(found.key);
-    // Custom resources are fitted to their definitions when they are shown.
+    // Custom resources are pruned and defaulted when they are served.
     if (!served || served.custom) return found;
     const object: unknown = parseExactJson(found.value.toString());
     if (!isJsonObject(object)) return found;
@@ -79,7 +78,7 @@ class UpgradedStore extends MappedStore {
       if (deepEqual(fitted, object)) return found;
       return { ...found, value: Buffer.from(storedText(fitted)) };
     } catch (error) {
-      // What the present model cannot read at all is shown as it is: one object must not hide all others.
+      // Return an undecodable object unchanged, so that it does not break the whole list.
       if (error instanceof ApiError) return found;
       throw error;
     }

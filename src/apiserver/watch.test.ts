@@ -11,7 +11,7 @@ const map = (name: string, labels?: Record<string, string>, data?: Record<string
 });
 
 describe('watch', () => {
-  test('from now: the present state first, then every change', async () => {
+  test('without a revision: initial state, then every change', async () => {
     await using f = coreFixture();
     const maps = f.client.resource(configmaps);
     await maps.create('one', map('b'));
@@ -41,11 +41,11 @@ describe('watch', () => {
     );
   });
 
-  test('from a revision: what came after it, from memory and from the store', async () => {
+  test('from a revision: later events, from the cache and from the store', async () => {
     await using f = coreFixture();
     const maps = f.client.resource(configmaps);
     for (const name of ['a', 'b', 'c']) await maps.create('one', map(name));
-    // The cache is first read here, and remembers nothing older.
+    // The cache is loaded here, so it has no older events.
     const old = await f.watch('configmaps', 'one', { resourceVersion: '2' });
     const recent = await f.watch('configmaps', 'one', { resourceVersion: '4' });
     await maps.create('one', map('d'));
@@ -53,7 +53,7 @@ describe('watch', () => {
     expect(await recent.take()).toEqual(['ADDED d 5']);
   });
 
-  test('of a namespace shows nothing of another: from memory, and by the name of an object', async () => {
+  test('of a namespace shows no other namespace, from the cache or by object name', async () => {
     await using f = coreFixture();
     const maps = f.client.resource(configmaps);
     await maps.create('one', map('x'));
@@ -89,7 +89,7 @@ describe('watch', () => {
     });
   });
 
-  test('selectors: objects come into sight and leave it', async () => {
+  test('selectors: objects that start or stop matching are added or deleted', async () => {
     await using f = coreFixture();
     const maps = f.client.resource(configmaps);
     const watch = await f.watch('configmaps', 'one', { labelSelector: 'on=yes' });
@@ -108,7 +108,7 @@ describe('watch', () => {
     expect(await past.take()).toEqual(['ADDED x 3', 'MODIFIED x 4', 'DELETED x 5']);
   });
 
-  test('field selectors reach those who ask for the value, before and after a change', async () => {
+  test('field selectors match the value before and after a change', async () => {
     const strategies = {
       pods: {
         selectableFields: (pod: object) => ({
@@ -165,7 +165,7 @@ describe('watch', () => {
     expect(watch.ended).toBe(true);
   });
 
-  test('a reader that pauses gets everything later, and is cut off when it waits too long', async () => {
+  test('a paused reader catches up, or is cut off when its queue overflows', async () => {
     await using f = coreFixture();
     const maps = f.client.resource(configmaps);
     const patient = await f.watch('configmaps', '');
@@ -181,7 +181,7 @@ describe('watch', () => {
     expect(patient.ended).toBe(false);
   });
 
-  test('a reader of the past may pause for as long as it wants', async () => {
+  test('a reader replaying history can pause indefinitely', async () => {
     await using f = coreFixture();
     const maps = f.client.resource(configmaps);
     for (const name of ['a', 'b']) await maps.create('one', map(name));
@@ -209,7 +209,7 @@ describe('watch', () => {
     expect(wild.ended).toBe(true);
   });
 
-  test('stopping is heard once, and aborting the request stops', async () => {
+  test('stop ends the watch once, and so does aborting the request', async () => {
     await using f = coreFixture();
     const watch = await f.watch('configmaps', '');
     watch.session?.stop();

@@ -44,7 +44,7 @@ function post(f: CoreFixture, resource: string, namespace: string, body: unknown
 }
 
 describe('create', () => {
-  test('gives what the server gives, and nothing a client may claim', async () => {
+  test("sets system metadata and ignores the client's", async () => {
     await using f = coreFixture();
     const made = await f.client.resource(configmaps).create('one', {
       metadata: {
@@ -66,7 +66,7 @@ describe('create', () => {
     expect(await f.client.resource(configmaps).get('one', 'a')).toBe(made);
   });
 
-  test('200 at a time under one generateName are 200 objects', async () => {
+  test('200 concurrent creates with one generateName give 200 objects', async () => {
     await using f = coreFixture();
     const maps = f.client.resource(configmaps);
     const made = await Promise.all(
@@ -77,7 +77,7 @@ describe('create', () => {
     expect((await maps.list('one')).items).toHaveLength(200);
   });
 
-  test('of 200 at a time under one name one succeeds', async () => {
+  test('exactly one of 200 concurrent creates of a name succeeds', async () => {
     await using f = coreFixture();
     const maps = f.client.resource(configmaps);
     const done = await Promise.allSettled(Array.from({ length: 200 }, () => maps.create('one', named('a'))));
@@ -86,7 +86,7 @@ describe('create', () => {
     expect(new Set(lost.map((d) => (d.reason as Error).message))).toEqual(new Set(['configmaps "a" already exists']));
   });
 
-  test('a generated name that is taken eight times is given up', async () => {
+  test('gives up after eight collisions of a generated name', async () => {
     await using f = coreFixture({ random: () => 0 });
     const maps = f.client.resource(configmaps);
     await maps.create('one', { metadata: { generateName: 'm-' } });
@@ -97,7 +97,7 @@ describe('create', () => {
     });
   });
 
-  test('refuses what does not fit', async () => {
+  test('rejects invalid objects', async () => {
     await using f = coreFixture();
     const maps = f.client.resource(configmaps);
     expect(await message(maps.create('one', {}))).toBe(
@@ -119,7 +119,7 @@ describe('create', () => {
     ).toContain('Only one reference can have Controller set to true. Found "true" in references for Pod/p and Pod/p');
   });
 
-  test('fields the kind does not have are dropped, warned of or refused', async () => {
+  test('drops, warns about or rejects unknown fields', async () => {
     await using f = coreFixture();
     const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a', nam: 'b' }, dato: {} };
     const options = { fieldValidation: 'Strict' };
@@ -137,7 +137,7 @@ describe('create', () => {
     );
   });
 
-  test('a dry run goes all the way but for the write', async () => {
+  test('a dry run does everything but the write', async () => {
     await using f = coreFixture();
     const maps = f.client.resource(configmaps);
     const shown = await maps.create('one', named('a'), { dryRun: true });
@@ -154,7 +154,7 @@ describe('create', () => {
 });
 
 describe('update', () => {
-  test('the second of two writers is told', async () => {
+  test('the second of two writers gets a conflict', async () => {
     await using f = coreFixture();
     const maps = f.client.resource(configmaps);
     const made = await maps.create('one', named('a'));
@@ -170,7 +170,7 @@ describe('update', () => {
     expect(await message(maps.update(stranger))).toContain('Precondition failed: UID in precondition: other');
   });
 
-  test('what changes nothing writes nothing, in whatever order it says so', async () => {
+  test('a no-op update writes nothing, whatever its field order', async () => {
     await using f = coreFixture();
     const maps = f.client.resource(configmaps);
     const made = await maps.create('one', { metadata: { name: 'a', labels: { x: 'y' } }, data: { a: '1', b: '2' } });
@@ -180,11 +180,11 @@ describe('update', () => {
     expect((await maps.list('one')).metadata.resourceVersion).toBe(made.metadata.resourceVersion);
   });
 
-  test('what comes to nothing leaves the times of its manager', async () => {
+  test("a no-op patch keeps its manager's timestamp", async () => {
     await using f = coreFixture({ strategies });
     const all = f.client.resource(namespaces);
     await all.create('', named('n'));
-    // A namespace's own finalizers are changed by its subresource alone.
+    // Only the finalize subresource can change spec.finalizers.
     const patch = { type: 'merge', body: { spec: { finalizers: ['kubernetes', 'a.b/c'] } } } as const;
     const first = await all.patch('', 'n', patch);
     await f.clock.advance(5000);
@@ -192,7 +192,7 @@ describe('update', () => {
     expect(await all.patch('', 'n', patch, { dryRun: true })).toEqual(first);
   });
 
-  test('patches of many writers all arrive', async () => {
+  test('concurrent patches are all applied', async () => {
     await using f = coreFixture();
     const maps = f.client.resource(configmaps);
     await maps.create('one', { ...named('a'), data: {} });
@@ -214,7 +214,7 @@ describe('update', () => {
     expect([scaled.spec.replicas, scaled.status?.replicas, scaled.metadata.generation]).toEqual([2, 3, 2]);
   });
 
-  test("a patch of a pod's status has the spec as it was, and defaults within the status", async () => {
+  test('a pod status patch keeps the spec and defaults the status', async () => {
     await using f = coreFixture({ strategies });
     const api = f.client.resource(pods);
     const resources = { limits: { cpu: '1' } };
@@ -249,7 +249,7 @@ describe('update', () => {
     );
   });
 
-  test('the path decides the name', async () => {
+  test('a patch cannot change the name', async () => {
     await using f = coreFixture();
     const maps = f.client.resource(configmaps);
     await maps.create('one', named('a'));
@@ -264,7 +264,7 @@ describe('managed fields', () => {
   const owners = (object: KubeObject) =>
     (object.metadata.managedFields ?? []).map((m) => `${m.manager} ${m.operation} ${m.subresource ?? ''}`.trim());
 
-  test('follow who writes what, but not what the server adds', async () => {
+  test("track each writer's fields, but not those that the server sets", async () => {
     await using f = coreFixture();
     const all = f.client.as('kubectl/v1.36.0 (linux/amd64)').resource(deployments);
     const made = await all.create('one', deployment('d'));
@@ -281,7 +281,7 @@ describe('managed fields', () => {
     expect(owners(await all.get('one', 'd'))).toContain('scaler Update scale');
   });
 
-  test('apply creates, conflicts, takes over and takes away', async () => {
+  test('apply creates, conflicts, forces ownership and removes fields', async () => {
     await using f = coreFixture();
     const maps = f.client.resource(configmaps);
     const apply = (fieldManager: string, data: object, force?: boolean) =>
@@ -308,7 +308,7 @@ describe('managed fields', () => {
 });
 
 describe('delete', () => {
-  test('tells that the pods of a job stay', async () => {
+  test("warns that a Job's pods are orphaned by default", async () => {
     await using f = coreFixture({ strategies });
     const resource = f.core.resources.find('batch', 'v1', 'jobs');
     if (!resource) throw new Error('jobs are not served');
@@ -350,7 +350,7 @@ describe('delete', () => {
     expect(await message(maps.get('one', 'a'))).toBe('configmaps "a" not found');
   });
 
-  test('propagation is a finalizer that the garbage collector takes', async () => {
+  test('the propagation policy becomes a garbage collector finalizer', async () => {
     await using f = coreFixture();
     const all = f.client.resource(deployments);
     for (const [policy, finalizer] of [
@@ -369,7 +369,7 @@ describe('delete', () => {
     expect((await all.list('one')).items).toEqual([]);
   });
 
-  test('a grace period runs, and can only be shortened', async () => {
+  test('a grace period can only be shortened', async () => {
     const graceSeconds = (_: KubeObject, requested: number | undefined): number => requested ?? 30;
     await using f = coreFixture({ strategies: { pods: { graceSeconds } } });
     const all = f.client.resource(pods);
@@ -389,7 +389,7 @@ describe('delete', () => {
     await watch.take();
     await all.delete('one', 'p', { gracePeriodSeconds: 0 });
     expect((await all.list('one')).items).toEqual([]);
-    // Marked before it goes, as in Kubernetes: a grace period of none is a grace period.
+    // As in Kubernetes, even with a zero grace period the object is marked before it is removed.
     expect(await watch.take()).toEqual(['MODIFIED p 5', 'DELETED p 6']);
     expect(watch.stored.at(-1)?.object.metadata).toMatchObject({ generation: 2, deletionGracePeriodSeconds: 0 });
   });
@@ -425,7 +425,7 @@ describe('subresources of pods', () => {
     expect(bound.status.conditions).toMatchObject([{ type: 'PodScheduled', status: 'True' }]);
   });
 
-  test('eviction asks the budget', async () => {
+  test('eviction respects the PodDisruptionBudget', async () => {
     await using f = coreFixture();
     const all = f.client.resource(pods);
     const budgets = f.client.resource(poddisruptionbudgets);
@@ -463,7 +463,7 @@ describe('subresources of pods', () => {
     expect((await all.list('one')).items.map((p) => p.metadata.name)).toEqual(['q']);
   });
 
-  test('a pod that is evicted says so until it is gone', async () => {
+  test('an evicted pod has the DisruptionTarget condition', async () => {
     await using f = coreFixture();
     const all = f.client.resource(pods);
     const body = { ...pod('p'), metadata: { name: 'p', finalizers: ['test/hold'] } };
@@ -510,7 +510,7 @@ describe('subresources of pods', () => {
 });
 
 describe('admission and authorization', () => {
-  test('mutation sees every try, validation the final form', async () => {
+  test('mutating admission sees every attempt, and validating admission the final object', async () => {
     const seen: string[] = [];
     const plugin: AdmissionPlugin = {
       name: 'Test',
@@ -528,10 +528,10 @@ describe('admission and authorization', () => {
     const all = f.client.resource(secrets);
     const made = await all.create('one', { ...named('s'), data: { a: 'YQ==' } });
     expect(made.metadata.labels).toEqual({ by: 'plugin' });
-    // As in kube-apiserver, what admission adds is nobody's.
+    // As in kube-apiserver, fields that admission adds have no manager.
     expect(made.metadata.managedFields?.map((entry) => entry.fieldsV1)).toEqual([{ 'f:data': { '.': {}, 'f:a': {} } }]);
     await all.update({ ...made, data: { a: 'Yg==' } });
-    // Whether the revision is the present one is asked after mutation.
+    // The resourceVersion is checked after mutating admission.
     expect(await status(all.update({ ...made, data: { a: 'Yw==' } }))).toMatchObject({ reason: 'Conflict' });
     await all.delete('one', 's');
     expect(seen).toEqual([
@@ -545,7 +545,7 @@ describe('admission and authorization', () => {
     ]);
   });
 
-  test('what a conversation is asked for with may be changed and refused', async () => {
+  test('admission can mutate and reject CONNECT options', async () => {
     const plugin: AdmissionPlugin = {
       name: 'Test',
       handles: (operation, group, resource, subresource) =>
@@ -568,7 +568,7 @@ describe('admission and authorization', () => {
     expect(await message(connect('PodAttachOptions', 'exec'))).toBe('pods "p" is forbidden: no');
   });
 
-  test('an apply that creates takes the right to create', async () => {
+  test('an apply that creates requires the verb create', async () => {
     const authorize = ({ verb }: AuthorizerAttributes) => ({ allowed: verb !== 'create', reason: '' });
     await using f = coreFixture({ authorizer: { authorize } });
     const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'x' } };
@@ -578,7 +578,7 @@ describe('admission and authorization', () => {
     );
   });
 
-  test('refusals say who, what and where', async () => {
+  test('a 403 names the user, verb, resource and scope', async () => {
     await using f = coreFixture({ authorizer: { authorize: () => ({ allowed: false, reason: '' }) } });
     expect(await message(f.client.resource(pods).get('one', 'x'))).toBe(
       'pods "x" is forbidden: User "tester" cannot get resource "pods" in API group "" in the namespace "one"',
@@ -596,7 +596,7 @@ describe('kinds served in two versions', () => {
     return f.client.resource(type).get('one', name);
   }
 
-  test('what is stored has the defaults of its version, whichever wrote it', async () => {
+  test("the stored object has the storage version's defaults, whichever version wrote it", async () => {
     await using f = coreFixture({ strategies });
     const policies = [{ type: 'Pods', value: 4, periodSeconds: 60 }];
     await f.client.resource(scalersV1).create('one', {
@@ -612,7 +612,7 @@ describe('kinds served in two versions', () => {
     });
   });
 
-  test('owners of fields are told in the version of each request', async () => {
+  test('managedFields use the version of each request', async () => {
     await using f = coreFixture();
     const spec = { scaleTargetRef: { kind: 'Deployment', name: 'd' }, maxReplicas: 3 };
     const made = await f.client.resource(scalersV1).create('one', {

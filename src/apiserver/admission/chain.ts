@@ -10,22 +10,22 @@ interface Wanted {
   readonly mutating: readonly AdmissionPlugin[];
   readonly validating: readonly AdmissionPlugin[];
   readonly times: Readonly<Record<AdmissionType, Times>> | undefined;
-  /** Those that may have nothing to do; undefined where one always has. */
+  /** The plugins with an `idle` check; undefined if one is always active. */
   readonly maybeIdle: readonly AdmissionPlugin[] | undefined;
 }
 
 interface Times {
   readonly step: PluginTimes;
-  /** In the order of the plugins. */
+  /** In plugin order. */
   readonly plugins: readonly PluginTimes[];
 }
 
-/** The plugins in their order, with those that want a kind of request found once. */
+/** Runs the plugins in order, and caches which of them handle each kind of request. */
 export class AdmissionChain {
   readonly #plugins: readonly AdmissionPlugin[];
   /** By resource, then operation and subresource. */
   readonly #wanted = new WeakMap<ServedResource, Map<string, Wanted>>();
-  /** What was found last. */
+  /** The last lookup. */
   #last:
     | {
         readonly resource: ServedResource;
@@ -42,7 +42,7 @@ export class AdmissionChain {
     this.#metrics = metrics;
   }
 
-  /** Lets the plugins change the object, or refuse; a second time where one changed what others had seen. */
+  /** Runs mutating admission, with a second round if a plugin requests reinvocation. */
   async mutate(request: AdmissionRequest & { readonly object: Mutable<KubeObject> | undefined }): Promise<void> {
     const { mutating, times } = this.#find(request.operation, request.target);
     if (mutating.length === 0) return;
@@ -68,7 +68,7 @@ export class AdmissionChain {
     }
   }
 
-  /** Asks the plugins whether the object, now in its final form, is allowed. */
+  /** Runs validating admission on the final object. */
   async validate(request: AdmissionRequest): Promise<void> {
     const { validating, times } = this.#find(request.operation, request.target);
     const watch = times && new StopWatch(times.validate);
@@ -89,7 +89,7 @@ export class AdmissionChain {
     }
   }
 
-  /** Whether no plugin looks at such requests, so that they need not be put together. */
+  /** Whether all plugins are idle for such requests, so that the caller can skip admission. */
   idle(operation: AdmissionOperation, target: Target, user: UserInfo): boolean {
     const { maybeIdle } = this.#find(operation, target);
     if (!maybeIdle) return false;
@@ -99,7 +99,7 @@ export class AdmissionChain {
 
   #find(operation: AdmissionOperation, { resource, subresource }: Target): Wanted {
     const last = this.#last;
-    // A request asks several times.
+    // One request makes several lookups.
     if (last?.resource === resource && last.operation === operation && last.subresource === subresource) {
       return last.wanted;
     }
@@ -145,7 +145,7 @@ function recordDenial(error: unknown, plugin: AdmissionPlugin | undefined): void
   if (plugin && error instanceof ApiError) deniedBy(error, { by: 'admission plugin', plugin: plugin.name });
 }
 
-/** Times plugins one after the other: where one starts, the one before has ended. */
+/** Times consecutive plugins: the start of one is the end of the previous. */
 class StopWatch {
   readonly #times: Times;
   readonly #began = performance.now();
@@ -170,7 +170,7 @@ class StopWatch {
   }
 }
 
-/** The rounds of mutation: one, and one more where it is asked for. */
+/** Tracks the mutation rounds: one, plus one on reinvocation. */
 class Rounds implements Reinvocation {
   readonly state = new Map<string, unknown>();
   #round = 0;

@@ -26,13 +26,13 @@ const admissionConfiguration = configKind<AdmissionConfiguration>('AdmissionConf
   'apiserver.k8s.io/v1alpha1': types,
 });
 
-/** Plugins whose configuration is older than kinds of configurations, and by what it is known. */
+/** Plugins with an unversioned configuration, and the key that identifies it. */
 const unversioned = [
   { name: 'ImagePolicyWebhook', key: 'imagePolicy' },
   { name: 'PodNodeSelector', key: 'podNodeSelectorPluginConfig' },
 ] as const;
 
-/** What --admission-control-config-file says to each plugin. */
+/** Each plugin's section of --admission-control-config-file. */
 export class PluginConfigurations {
   readonly #values: ReadonlyMap<string, { readonly file: string; readonly value: unknown }>;
 
@@ -42,7 +42,7 @@ export class PluginConfigurations {
 
   static readonly none = new PluginConfigurations(new Map());
 
-  /** Reads the file, and those that it names. Throws a ConfigurationError that names flag and file. */
+  /** Reads the file and the files it references. Throws a ConfigurationError that names the flag and file. */
   static read(path: string): PluginConfigurations {
     const text = readTextFile(path, flag);
     const legacy = legacyValue(text, path);
@@ -52,7 +52,7 @@ export class PluginConfigurations {
     const { object } = attempt(path, () => decodeConfig(text, admissionConfiguration));
     const values = new Map<string, { file: string; value: unknown }>();
     for (const { name = '', path: file, configuration } of object.plugins ?? []) {
-      // The first of a name counts, as for kube-apiserver.
+      // The first entry for a name wins, as in kube-apiserver.
       if (values.has(name)) continue;
       if (configuration !== undefined && configuration !== null) values.set(name, { file: path, value: configuration });
       else if (file) {
@@ -63,30 +63,30 @@ export class PluginConfigurations {
     return new PluginConfigurations(values);
   }
 
-  /** The plugin's configuration, of its kind; undefined where the file has none. Throws a ConfigurationError. */
+  /** Decodes the plugin's configuration; undefined if it has none. Throws a ConfigurationError. */
   of<T extends object>(plugin: string, kind: ConfigKind<T>): T | undefined {
     return this.check(plugin, (value) => decodeConfigValue(value, kind).object);
   }
 
-  /** The kind that the plugin's configuration says it is, where a plugin knows several. */
+  /** The `kind` of the plugin's configuration, for plugins that accept several. */
   kindOf(plugin: string): string | undefined {
     const value = this.#values.get(plugin)?.value;
     return isJsonObject(value) && typeof value.kind === 'string' ? value.kind : undefined;
   }
 
-  /** The same for a configuration without a kind. `decode` throws ConfigError for what makes no sense. */
+  /** Like `of`, with a custom decoder that throws ConfigError. */
   check<T>(plugin: string, decode: (value: unknown) => T): T | undefined {
     const found = this.#values.get(plugin);
     return found && attempt(found.file, () => decode(found.value), plugin);
   }
 
-  /** How an error found later in the plugin's configuration is told. */
+  /** Builds the error for an invalid plugin configuration. */
   refuse(plugin: string, why: string): ConfigurationError {
     return new ConfigurationError(`${flag}: ${this.#values.get(plugin)?.file ?? ''}: ${plugin}: ${why}`);
   }
 }
 
-/** What is in a file that is the configuration of such an old plugin itself. */
+/** The file's contents, if the whole file is an unversioned plugin configuration. */
 function legacyValue(text: string, path: string): unknown {
   const value = text.trim() === '' ? undefined : yaml(path, text);
   if (!isJsonObject(value) || value.kind !== undefined || value.apiVersion !== undefined) return undefined;

@@ -18,7 +18,7 @@ import type { Workload } from '../../api/scheduling/v1alpha2.gen.ts';
 import type { CSIDriver, StorageClass } from '../../api/storage/v1.gen.ts';
 import type { AdmissionRequest } from '../interfaces/admission.ts';
 
-/** What the plugins look up: synchronous reads of the watch cache. Undefined for what does not exist. */
+/** Synchronous watch cache reads for plugins. Undefined if the object does not exist. */
 export interface AdmissionReaders {
   namespace(name: string): Namespace | undefined;
   serviceAccount(namespace: string, name: string): ServiceAccount | undefined;
@@ -38,16 +38,16 @@ export interface AdmissionReaders {
   ingressClasses(): Iterable<IngressClass>;
   limitRanges(namespace: string): Iterable<LimitRange>;
   resourceQuotas(namespace: string): Iterable<ResourceQuota>;
-  /** Asked once the cache has said no: what was made a moment ago may not have arrived there yet. */
+  /** Used after a cache miss, since a new object may not be cached yet. */
   readonly fresh?: {
     namespace(name: string): Promise<Namespace | undefined>;
     workload(namespace: string, name: string): Promise<Workload | undefined>;
-    /** Waits about a second for an account that its controller is about to make. */
+    /** Waits about a second for the controller to create the account. */
     serviceAccount(namespace: string, name: string): Promise<ServiceAccount | undefined>;
   };
 }
 
-/** The 403 with which a plugin refuses a request. */
+/** The 403 with which a plugin rejects a request. */
 export function admissionForbidden(request: AdmissionRequest, why: string) {
   const { target, object } = request;
   const { group, data } = target.resource;
@@ -59,14 +59,14 @@ export function admissionForbidden(request: AdmissionRequest, why: string) {
 export const resourceOf = ({ target }: AdmissionRequest): string => target.resource.data.resource;
 
 /**
- * The request's new object as T. A plugin's `handles` has let only T's resource through, and the resource's schema has
- * decoded the object.
+ * The request's new object as T. Safe because the plugin's `handles` selects only T's resource, whose schema decoded
+ * the object.
  */
 export const objectOf = <T extends KubeObject>(request: AdmissionRequest): T => request.object as T;
 export const oldObjectOf = <T extends KubeObject>(request: AdmissionRequest): T => request.oldObject as T;
-/** The same in the mutating phase, where the object may be changed. */
+/** The same for the mutating phase. */
 export const mutableOf = <T extends KubeObject>(request: AdmissionRequest): Mutable<T> => request.object as Mutable<T>;
 
-/** Go's `%t`-like reading of an annotation: what strconv.ParseBool takes for true. */
+/** The values that Go's strconv.ParseBool reads as true. */
 export const isTrue = (text: string | undefined): boolean =>
   text !== undefined && ['1', 't', 'T', 'TRUE', 'true', 'True'].includes(text);

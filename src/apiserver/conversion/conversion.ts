@@ -13,13 +13,13 @@ import { jsonParse } from '../../utils/json-parse.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import { camelCased, goBehavior, metricStatusToV1, metricStatusToV2, metricToV1, metricToV2 } from './hpa.ts';
 
-/** Between a served version and the stored one. Both keep every field the other can say. */
+/** Converts between a served version and the storage version, keeping every field that the target can express. */
 export interface Conversion {
   toStorage(object: Mutable<KubeObject>): Mutable<KubeObject>;
   fromStorage(object: KubeObject): KubeObject;
 }
 
-/** Conversions by the served resource; the casts hold because decoding gave the kind its shape. */
+/** By served resource. The casts are safe because the objects were decoded with their schemas. */
 const conversions: Readonly<Record<string, Conversion>> = {
   'events.events.k8s.io': {
     toStorage: (object) => eventToCore(object as unknown as events.Event) as unknown as Mutable<KubeObject>,
@@ -32,7 +32,7 @@ const conversions: Readonly<Record<string, Conversion>> = {
   },
 };
 
-/** Versions of one kind that differ, and how one comes from what is stored of it; the stored one comes as it is. */
+/** Kinds whose versions differ, with each version's conversion. The storage version has none. */
 const differing: Readonly<Record<string, Readonly<Record<string, Conversion | undefined>>>> = {
   Event: { v1: undefined, 'events.k8s.io/v1': conversions['events.events.k8s.io'] },
   HorizontalPodAutoscaler: {
@@ -41,7 +41,7 @@ const differing: Readonly<Record<string, Readonly<Record<string, Conversion | un
   },
 };
 
-/** An object as another version of its kind shows it; undefined where the two do not differ, or one is not known. */
+/** Converts an object to another version; undefined if the versions do not differ or one is unknown. */
 export function inVersion(
   object: JsonObject,
   apiVersion: string,
@@ -53,13 +53,13 @@ export function inVersion(
   const { group, version } = parseApiVersion(apiVersion) ?? { group: '', version: apiVersion };
   const schema = model.kind(group, version, kind);
   if (!schema) return undefined;
-  // The kind is one that the conversions are for; what they give shares with what they take.
+  // Safe cast: the kind has conversions. Their results share parts with their inputs.
   const given = object as unknown as Mutable<KubeObject>;
   const stored = versions[from]?.toStorage(given) ?? given;
   return { schema, object: (versions[apiVersion]?.fromStorage(stored) ?? stored) as unknown as JsonObject };
 }
 
-/** Whether a built-in kind has a version; its namesake in another group is another kind. Undefined for custom resources. */
+/** A test for whether a built-in kind has a version in its own group. Undefined for custom resources. */
 export function versionsKnown(
   group: string,
   kind: string,
@@ -133,7 +133,7 @@ const versionsOnly: ReadonlySet<string> = new Set([
   'autoscaling.alpha.kubernetes.io/scale-up-tolerance',
 ]);
 
-/** Takes the annotations away that stand for what older versions cannot say: autoscaling/v2 has none of them. */
+/** Drops the round-trip annotations of older versions, which autoscaling/v2 does not use. */
 export function dropScalerAnnotations(metadata: { annotations?: Readonly<Record<string, string>> }): void {
   const names = Object.keys(metadata.annotations ?? {});
   if (!names.some((name) => versionsOnly.has(name))) return;
@@ -151,7 +151,7 @@ const isCpu = (metric: v2.MetricSpec): metric is Cpu =>
 
 const DEFAULT_UTILIZATION = 80;
 
-/** Autoscaling/v1 says one thing, the utilization of CPU; the rest of v2 stands in annotations. */
+/** autoscaling/v1 has fields only for CPU utilization. The rest of v2 goes into annotations. */
 function scalerToV1(scaler: v2.HorizontalPodAutoscaler): v1.HorizontalPodAutoscaler {
   const { metrics: given, behavior, ...spec } = scaler.spec;
   const { currentMetrics: measured, conditions, ...status } = scaler.status;
@@ -205,10 +205,10 @@ function scalerToV2(scaler: v1.HorizontalPodAutoscaler): v2.HorizontalPodAutosca
     used === undefined
       ? undefined
       : [{ type: 'Resource', resource: { name: 'cpu', current: { averageUtilization: used } } }];
-  // What the annotation tells is more.
+  // The annotation is more complete, so it wins.
   const currentMetrics = parsed(currentText, eachOf(metricStatusToV2)) ?? cpuUsed;
   const metrics: v2.MetricSpec[] = [...(parsed(metricsText, eachOf(metricToV2)) ?? [])];
-  // Who says nothing at all means CPU.
+  // Without any metric, the default is CPU utilization.
   const utilization = targetCPUUtilizationPercentage ?? (metrics.length === 0 ? DEFAULT_UTILIZATION : undefined);
   if (utilization !== undefined) {
     const target = { type: 'Utilization', averageUtilization: utilization };
@@ -223,7 +223,7 @@ function scalerToV2(scaler: v1.HorizontalPodAutoscaler): v2.HorizontalPodAutosca
   };
 }
 
-/** Of a list in an annotation; what is none, or holds what the conversion fails at, counts as absent. */
+/** Converts a list from an annotation. Throws for invalid contents, which `parsed` treats as absent. */
 const eachOf =
   <From, To>(convert: (one: From) => To) =>
   (value: unknown): readonly To[] => {
@@ -231,7 +231,7 @@ const eachOf =
     return value.map(convert);
   };
 
-/** An annotation that this file wrote; anything else counts as absent, and validation sees what is left. */
+/** Parses a round-trip annotation. An invalid one counts as absent, and validation checks the rest. */
 function parsed<T>(text: string | undefined, read: (value: unknown) => T): T | undefined {
   if (text === undefined) return undefined;
   if (text.length > MAX_ANNOTATION_BYTES)
@@ -243,7 +243,7 @@ function parsed<T>(text: string | undefined, read: (value: unknown) => T): T | u
   }
 }
 
-// What is of the wrong shape inside is for validation to find.
+// Validation checks the nested fields.
 const asBehavior = (value: unknown): v2.HorizontalPodAutoscalerBehavior | undefined => {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) throw new Error('not an object');
   const behavior = camelCased(value) as v2.HorizontalPodAutoscalerBehavior;

@@ -13,7 +13,7 @@ function withoutTimes(object: KubeObject): object {
   return { ...object, metadata, status: { ...object.status, conditions } };
 }
 
-/** All watchers of an event share the answer. */
+/** Cached, because all watchers of an event share it. */
 const heartbeats = new WeakMap<Stored, boolean>();
 
 const isHeartbeat = (stored: Stored, previous: Stored): boolean =>

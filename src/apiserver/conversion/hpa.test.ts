@@ -32,12 +32,12 @@ const text =
   '{"type":"External","external":{"metricName":"e","targetAverageValue":"500m"}},' +
   '{"type":"ContainerResource","containerResource":{"name":"memory","targetAverageValue":"1Gi","container":"c"}}]';
 
-test('metrics in the shapes of v1, and back', () => {
+test('metrics round-trip through the v1 annotation format', () => {
   expect(JSON.stringify(metrics.map(metricToV1))).toBe(text);
   expect(metrics.map(metricToV1).map(metricToV2)).toEqual(metrics);
 });
 
-test('what is measured, and back', () => {
+test('metric statuses round-trip through the v1 annotation format', () => {
   const cpu: v2.MetricStatus = { type: 'Resource', resource: { name: 'cpu', current: { averageUtilization: 40 } } };
   const written = metricStatusToV1(cpu);
   expect(JSON.stringify(written)).toBe(
@@ -46,7 +46,7 @@ test('what is measured, and back', () => {
   expect(metricStatusToV2(written).resource?.current).toEqual({ averageValue: '0', averageUtilization: 40 });
 });
 
-test('behaviors with the names of Go, and back', () => {
+test("behaviors round-trip with Go's field names", () => {
   const behavior = {
     scaleUp: { stabilizationWindowSeconds: 10, policies: [{ type: 'Pods', value: 2, periodSeconds: 15 }] },
   };

@@ -2,8 +2,8 @@ import type * as v1 from '../../api/autoscaling/v1.gen.ts';
 import type * as v2 from '../../api/autoscaling/v2.gen.ts';
 
 /**
- * The metrics of an autoscaler as autoscaling/v1 writes them into annotations: in the shapes that metrics had before v2,
- * where a value that has to be there and is not is "0". Behaviors stand there with the names that the fields have in Go.
+ * The formats of autoscaling/v1's annotations. Metrics use the pre-v2 shapes, with "0" for a missing required value.
+ * Behaviors use Go's field names.
  */
 
 const ZERO = '0';
@@ -109,7 +109,7 @@ export function metricToV2({
   };
 }
 
-/** Annotations are anybody's: what has to be there may be missing. */
+/** Annotations are user input, so required fields may be missing. */
 const metric = (name: string | undefined, selector: v2.MetricIdentifier['selector']): v2.MetricIdentifier => ({
   name: name ?? '',
   ...(selector && { selector }),
@@ -239,7 +239,7 @@ const goRules = (rules: v2.HPAScalingRules | undefined): unknown =>
       }
     : null;
 
-/** The names of a behavior's fields as the API has them, nothing for null: Go reads either. */
+/** Converts Go's field names to the API's and drops nulls. Go's decoder accepts either case. */
 export function camelCased(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(camelCased);
   if (typeof value !== 'object' || value === null) return value;

@@ -3,12 +3,12 @@ import { Entry } from '../cache/entry.ts';
 import type { ServedResource, Stored } from '../interfaces/core.ts';
 import { conversionOf } from './conversion.ts';
 
-/** How a served version shows what another one stores. */
+/** Converts between a served version and the storage version. */
 export interface Versions {
   readonly storage: ServedResource;
-  /** May take the object over. */
+  /** May take ownership of the object. */
   toStorage(object: Mutable<KubeObject>): Mutable<KubeObject> | Promise<Mutable<KubeObject>>;
-  /** Where making a view takes time: makes those of these entries, so that `view` has them. Rejects with ApiError. */
+  /** For asynchronous conversion: converts these entries ahead of `view`. Rejects with ApiError. */
   readonly prepare?: ((stored: readonly Stored[]) => Promise<void>) | undefined;
   view(stored: Entry | Stored): Stored;
 }
@@ -16,19 +16,19 @@ export interface Versions {
 const identities = new WeakMap<ServedResource, Versions>();
 const converted = new WeakMap<ServedResource, Versions>();
 
-/** A stored entry as the version shows it, whatever that takes. */
+/** Converts a stored entry to the served version, asynchronously if needed. */
 export const toServedVersion = (versions: Versions, stored: Entry | Stored): Stored | Promise<Stored> =>
   versions.prepare ? versions.prepare([stored]).then(() => versions.view(stored)) : versions.view(stored);
 
 const origins = new WeakMap<Stored, Stored>();
 
 /**
- * What is stored of an object that another version shows. Tables and metadata alone are made of it, as Kubernetes makes
- * them of its own form of the object, whatever the version asked for.
+ * The stored object behind a converted one. Tables and metadata-only responses use it, as Kubernetes uses its internal
+ * version for them.
  */
 export const storedForm = (view: Stored): Stored => origins.get(view) ?? view;
 
-/** A resource that is stored as it is served: nearly all. */
+/** For a resource served in its storage version, as nearly all are. */
 export function identity(resource: ServedResource): Versions {
   let versions = identities.get(resource);
   if (!versions) {

@@ -40,6 +40,6 @@ test.each([
   expect(cellOf(type, value)).toBe(cell);
 });
 
-test('of many values the first is shown', () => {
+test('shows the first of several values', () => {
   expect(cellOf('string', ['a', 'b'], '.spec.a[*]')).toBe('a');
 });

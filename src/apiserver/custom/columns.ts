@@ -9,14 +9,14 @@ import { canonicalTime } from '../../schema/time.ts';
 import { since, UNKNOWN } from '../strategies/shared/cells.ts';
 import { type JsonPath, parseJsonPath } from './json-path.ts';
 
-/** What tables of a custom resource show. */
+/** The table columns of a custom resource. */
 export interface Columns {
   readonly definitions: readonly ColumnData[];
   /** One for each definition. `now` in milliseconds since the epoch. */
   cells(object: KubeObject, now: number): readonly unknown[];
 }
 
-/** The only column beside the name where a definition names none. */
+/** The default column besides the name. */
 export const ageColumn: CustomResourceColumnDefinition = {
   name: 'Age',
   type: 'date',
@@ -32,7 +32,7 @@ export function columnsOf(given: readonly CustomResourceColumnDefinition[]): Col
   const definitions: ColumnData[] = [nameColumn];
   for (const { name, type, format = '', description, priority = 0, jsonPath } of given) {
     const path = parseJsonPath(jsonPath);
-    // What was stored when more was allowed: columns up to the first that cannot be read.
+    // A CRD stored under laxer validation shows the columns before the first invalid path.
     if (!path) break;
     shown.push({ type, path });
     const said = description || `Custom resource definition column (in JSONPath format): ${jsonPath}`;

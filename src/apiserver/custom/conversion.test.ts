@@ -1,4 +1,4 @@
-/** Definitions whose versions a webhook converts, over TLS: what v1.36's conformance tests ask of it, and its faults. */
+/** Webhook conversion over TLS: what v1.36's conformance tests require, and webhook failures. */
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { type CoreFixture, coreFixture } from '../../../test/support/core-fixture.ts';
 import { startWebhook, type TestAnswer, type TestWebhook } from '../../../test/support/webhook-server.ts';
@@ -36,7 +36,7 @@ const convertHost: Convert = ({ hostPort, host, port, ...rest }, apiVersion) => 
 
 let webhook: TestWebhook;
 let convert: Convert;
-/** What is said instead of a conversion. */
+/** Overrides the webhook's response. */
 let instead: ((request: Conversion) => TestAnswer) | undefined;
 let fixture: CoreFixture;
 let definitions: CrdController;
@@ -46,7 +46,7 @@ beforeEach(async () => {
   convert = convertHost;
   instead = undefined;
   webhook = await startWebhook((_path, given) => {
-    const request = given as unknown as Conversion; // nothing but conversions is asked here
+    const request = given as unknown as Conversion; // only conversions are requested here
     if (instead) return instead(request);
     const convertedObjects = request.objects.map((object) => convert(object, request.desiredAPIVersion));
     return { response: { result: { status: 'Success' }, convertedObjects } };
@@ -158,7 +158,7 @@ describe('CustomResourceFieldSelectors with a webhook between the versions', () 
     await make('v2', 'd', { host: 'one' });
   });
 
-  test('lists what the asked version has in its fields', async () => {
+  test('lists by the fields of the requested version', async () => {
     expect(await names('v1', { fieldSelector: 'hostPort=one:2' })).toEqual(['b']);
     expect(await names('v2', { fieldSelector: 'host=one' })).toEqual(['a', 'b', 'd']);
     expect(await names('v2', { fieldSelector: 'host=one,port=2' })).toEqual(['b']);
@@ -168,7 +168,7 @@ describe('CustomResourceFieldSelectors with a webhook between the versions', () 
     expect(await message(names('v2', { fieldSelector: 'hostPort=one' }))).toBe('field label not supported: hostPort');
   });
 
-  test('in pages of what fits', async () => {
+  test('paginates the matching objects', async () => {
     const first = await fixture.core.list(fixture.context, at('v2'), { fieldSelector: 'host=one', limit: 2 });
     expect(first.items.map(({ object }) => object.metadata.name)).toEqual(['a', 'b']);
     expect(first).not.toHaveProperty('remainingItemCount');
@@ -176,7 +176,7 @@ describe('CustomResourceFieldSelectors with a webhook between the versions', () 
     expect(await names('v2', more)).toEqual(['d']);
   });
 
-  test('watches what comes into sight and leaves it', async () => {
+  test('watches objects that start or stop matching', async () => {
     const lines: string[] = [];
     const sink = {
       event: (type: string, { object }: { readonly object: KubeObject }) => {
@@ -200,7 +200,7 @@ describe('CustomResourceFieldSelectors with a webhook between the versions', () 
     watch.stop();
   });
 
-  test('a collection is deleted as far as it is selected', async () => {
+  test('deletes only the matching objects of a collection', async () => {
     await fixture.core.deleteCollection(fixture.context, at('v2'), {}, { fieldSelector: 'host=one' });
     expect(await names('v2')).toEqual(['c']);
   });
@@ -212,27 +212,31 @@ describe('a conversion webhook that', () => {
   beforeEach(() => make('v1', 'a', { hostPort: 'one:1' }));
 
   test.each<[string, (request: Conversion) => TestAnswer, string]>([
-    ['answers garbage', () => ({ raw: 'garbage' }), 'failed: '],
+    ['returns garbage', () => ({ raw: 'garbage' }), 'failed: '],
     ['fails', () => ({ raw: 'no', status: 500 }), 'failed: '],
     [
-      'answers another review',
+      'responds to another review',
       () => ({ response: { uid: 'x', result: success, convertedObjects: [] } }),
       'failed: expected response.uid="',
     ],
-    ['refuses', () => ({ response: { result: { status: 'Failure', message: 'I will not' } } }), 'failed: I will not'],
-    ['says neither yes nor no', () => ({ response: {} }), "failed: response.result.status was '', not 'Success'"],
+    [
+      'reports a failure',
+      () => ({ response: { result: { status: 'Failure', message: 'I will not' } } }),
+      'failed: I will not',
+    ],
+    ['omits the result status', () => ({ response: {} }), "failed: response.result.status was '', not 'Success'"],
     [
       'loses objects',
       () => ({ response: { result: success, convertedObjects: [] } }),
       'returned 0 objects, expected 1',
     ],
     [
-      'gives another version',
+      'returns another version',
       ({ objects }) => ({ response: { result: success, convertedObjects: objects } }),
       `returned invalid object at index 0: invalid groupVersion (expected ${GROUP}/v2, received ${GROUP}/v1)`,
     ],
     [
-      'gives another kind',
+      'returns another kind',
       ({ objects, desiredAPIVersion: apiVersion }) => ({
         response: { result: success, convertedObjects: objects.map((one) => ({ ...one, apiVersion, kind: 'Guest' })) },
       }),
@@ -241,7 +245,7 @@ describe('a conversion webhook that', () => {
   ])('%s', async (_, answer, why) => {
     instead = answer;
     expect(await message(read('v2', 'a'))).toContain(`${about} ${why}`);
-    // Other versions go on.
+    // Other versions still work.
     expect(await read('v1', 'a')).toMatchObject({ hostPort: 'one:1' });
   });
 
@@ -249,7 +253,7 @@ describe('a conversion webhook that', () => {
     ['the name', { name: 'b' }, 'object: must have the same name: a != b'],
     ['the namespace', { namespace: 'other' }, 'object: must have the same namespace: default != other'],
     ['a label to a number', { labels: { a: 1 } }, 'metadata: metadata.labels[a] must be a string in converted object'],
-    ['labels to what is none', { labels: { 'a b': 'c' } }, 'metadata: '],
+    ['labels to invalid ones', { labels: { 'a b': 'c' } }, 'metadata: '],
   ])('changes %s', async (_, metadata, why) => {
     convert = (object, apiVersion) => {
       const made = convertHost(object, apiVersion) as Host;
@@ -258,7 +262,7 @@ describe('a conversion webhook that', () => {
     expect(await message(read('v2', 'a'))).toContain(`${about} returned invalid ${why}`);
   });
 
-  test('loses fields, owners and finalizers: metadata but labels and annotations stays, the rest is what it says', async () => {
+  test('drops fields and metadata: only labels, annotations and non-metadata fields change', async () => {
     convert = ({ apiVersion: _was, kind, metadata }, apiVersion) => ({
       apiVersion,
       kind,
@@ -271,7 +275,7 @@ describe('a conversion webhook that', () => {
     expect(shown).not.toHaveProperty('host');
   });
 
-  test('is away: writes in the stored version go on', async () => {
+  test('is down: writes in the storage version still work', async () => {
     await webhook.close();
     await make('v1', 'b', { hostPort: 'two:2' });
     expect(await names('v1')).toEqual(['a', 'b']);

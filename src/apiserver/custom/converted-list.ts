@@ -3,7 +3,7 @@ import { splitSelection } from '../cache/selection.ts';
 import type { Versions } from '../conversion/versions.ts';
 import type { ListParameters, Stored, StoredList, Target } from '../interfaces/core.ts';
 
-/** A page of custom resources in the version asked for. What a webhook converts is selected afterwards, by the fields of that version. */
+/** Lists custom resources in the requested version. With a conversion webhook, selectors apply after conversion. */
 export async function listCustom(
   reader: Reader,
   { resource, namespace, name }: Target,
@@ -23,7 +23,7 @@ export async function listCustom(
     items.push(...shown.filter(select));
     const { remainingItemCount: _unknown, ...rest } = list;
     if (list.continue === undefined || items.length >= limit) return { ...rest, items };
-    // The rest of the page is in those that follow.
+    // Fill the rest of the page from the following ones.
     const { resourceVersion: _revision, resourceVersionMatch: _match, ...next } = asked;
     asked = { ...next, continue: list.continue, limit: limit - items.length };
   }

@@ -3,7 +3,7 @@ import { Entry } from '../cache/entry.ts';
 import type { Versions } from '../conversion/versions.ts';
 import type { CoreWatch, CoreWatchSink, Stored, WatchEventType } from '../interfaces/core.ts';
 
-/** What is converted in one call. Further events wait in the watcher's queue, which is bounded. */
+/** Limits of one conversion call. Further events wait in the watcher's bounded queue. */
 const BATCH = 100;
 const BATCH_BYTES = 256 * 1024;
 
@@ -14,8 +14,8 @@ interface Waiting {
 }
 
 /**
- * A sink that shows events in another version, in their order, where making that version takes time. Selectors look at
- * that version: what an event is to the reader shows only there.
+ * Converts events asynchronously, in order. Selectors apply to the converted objects, so event types are derived after
+ * conversion.
  */
 export class ConvertedSink implements CoreWatchSink {
   readonly startsPaused = true;
@@ -37,7 +37,7 @@ export class ConvertedSink implements CoreWatchSink {
     this.#select = select;
   }
 
-  /** The watch as its reader holds it. */
+  /** Returns the watch handle for the reader. */
   attach(watch: CoreWatch): CoreWatch {
     this.#watch = watch;
     this.#resume();
@@ -118,7 +118,7 @@ export class ConvertedSink implements CoreWatchSink {
   }
 }
 
-/** An object as it was when it left the reader's sight, with the revision at which it did. */
+/** The last matching state of an object, with the revision at which it stopped matching. */
 function departed({ key, object }: Stored, revision: number): Stored {
   const metadata = { ...object.metadata, resourceVersion: String(revision) };
   return Entry.unstored(key, revision, untypedForm({ ...object, metadata }));

@@ -73,7 +73,7 @@ async function make(plural: string, name: string, spec: object, version = 'v1', 
 const said = ({ status }: CustomResourceDefinition): string[] =>
   (status.conditions ?? []).map(({ type, status: is, reason }) => `${type} ${is} ${reason}`);
 
-test('a definition is established, and its objects have its defaults and nothing it does not know', async () => {
+test('a CRD is established, and its objects are defaulted and pruned', async () => {
   await define('widgets', 'Widget');
   expect(said(await definition('widgets'))).toEqual([
     'NamesAccepted True NoConflicts',
@@ -85,7 +85,7 @@ test('a definition is established, and its objects have its defaults and nothing
   expect(fixture.warnings).toEqual(['unknown field "spec.other"']);
 });
 
-test('a name that another definition has is refused until it is free', async () => {
+test('a conflicting name is not accepted until it is free', async () => {
   await define('widgets', 'Widget');
   await define('gadgets', 'Widget');
   const refused = await definition('gadgets');
@@ -98,7 +98,7 @@ test('a name that another definition has is refused until it is free', async () 
   expect(said(await definition('gadgets'))[1]).toBe('Established True InitialNamesAccepted');
 });
 
-test('a definition that is deleted waits for its objects, which nobody may add to', async () => {
+test('a terminating CRD waits for its objects and rejects creates', async () => {
   await define('widgets', 'Widget');
   await make('widgets', 'kept', {}, 'v1', { finalizers: ['example.com/wait'] });
   await make('widgets', 'gone', {});
@@ -116,7 +116,7 @@ test('a definition that is deleted waits for its objects, which nobody may add t
   expect(fixture.core.resources.find(GROUP, 'v1', 'widgets')).toBeUndefined();
 });
 
-test('another version shows what it knows of what is stored', async () => {
+test('another version prunes and defaults the stored object', async () => {
   await define('widgets', 'Widget', { versions: [v1, beta] as Spec['versions'] });
   await make('widgets', 'a', { count: 1 });
   const shown = await fixture.core.get(fixture.context, at('widgets', 'v1beta1', 'a'), {});
@@ -127,7 +127,7 @@ test('another version shows what it knows of what is stored', async () => {
   expect(stored.object).toMatchObject({ apiVersion: `${GROUP}/v1`, spec: { size: 'S' } });
 });
 
-test('objects are read by the schema of now', async () => {
+test('objects are read with the current schema', async () => {
   await define('widgets', 'Widget');
   await make('widgets', 'a', { count: 1 });
   const value = [
@@ -145,7 +145,7 @@ test('objects are read by the schema of now', async () => {
   expect(items[0]?.object).not.toHaveProperty('spec.count');
 });
 
-test('a webhook converts each object once for a version, however many read it', async () => {
+test('a webhook converts each object once per version', async () => {
   const conversion = {
     strategy: 'Webhook',
     webhook: { clientConfig: { url: 'https://127.0.0.1/' }, conversionReviewVersions: ['v1'] },
@@ -165,7 +165,7 @@ test('a webhook converts each object once for a version, however many read it', 
   expect(conversions).toBe(1);
 });
 
-test('a watch ends when the definition changes its schema, and not when its status does', async () => {
+test("a watch ends when the CRD's spec changes, but not its labels", async () => {
   await define('widgets', 'Widget');
   const watch = await fixture.watch('widgets', 'default');
   const target = fixture.target('customresourcedefinitions', '', `widgets.${GROUP}`);
@@ -184,7 +184,7 @@ test('a watch ends when the definition changes its schema, and not when its stat
   expect(watch.ended).toBe(true);
 });
 
-test('a Scale shows the selector that the definition says, and none where it says none', async () => {
+test('a Scale has a selector only if the CRD has a labelSelectorPath', async () => {
   const paths = { specReplicasPath: '.spec.count', statusReplicasPath: '.status.replicas' };
   const scaled = (scale: object) => [{ ...v1, subresources: { scale } }] as Spec['versions'];
   await define('widgets', 'Widget', { versions: scaled(paths) });
@@ -211,7 +211,7 @@ const withStatus = {
   },
 };
 
-test('a status that a creator may not set has its default', async () => {
+test('a status dropped on create gets its default', async () => {
   const versions = [{ ...v1, schema: withStatus, subresources: { status: {} } }] as Spec['versions'];
   await define('widgets', 'Widget', { versions });
   const object = { apiVersion: `${GROUP}/v1`, kind: 'Widget', metadata: { name: 'a' }, status: { seen: 7 } };
@@ -223,7 +223,7 @@ test('a status that a creator may not set has its default', async () => {
   expect(read.object).toMatchObject({ status: { seen: -1 } });
 });
 
-test('a dry run in another version shows what would be left once it is stored', async () => {
+test('a dry run in another version is pruned like a stored object', async () => {
   await define('widgets', 'Widget', {
     versions: [
       { ...v1, schema: specSchema({ size: { type: 'string' } }) },
@@ -240,7 +240,7 @@ test('a dry run in another version shows what would be left once it is stored', 
   expect(created.object).not.toHaveProperty('spec.count');
 });
 
-test('an unknown field is told between quotes as it is', async () => {
+test('an unknown field is reported without escaping', async () => {
   await define('widgets', 'Widget');
   const object = { apiVersion: `${GROUP}/v1`, kind: 'Widget', metadata: { name: 'a' }, spec: { 'a"b': 1 } };
   const bytes = Buffer.from(JSON.stringify(object));
@@ -248,7 +248,7 @@ test('an unknown field is told between quotes as it is', async () => {
   expect(fixture.warnings).toEqual(['unknown field "spec.a"b"']);
 });
 
-test('rules that cost all they may are evaluated in many turns of the event loop', async () => {
+test('expensive rules yield to the event loop', async () => {
   const names = { type: 'array', maxItems: 1000, items: { type: 'string', maxLength: 8 } };
   const rule = 'self.names.all(a, self.names.exists_one(b, b == a))';
   const properties = { names };
@@ -260,11 +260,11 @@ test('rules that cost all they may are evaluated in many turns of the event loop
   await expect(make('widgets', 'a', many)).rejects.toThrow(
     'Widget.example.com "a" is invalid: spec: Invalid value: "object": ',
   );
-  // A million steps are never done within one.
+  // A million steps do not fit into one turn.
   expect(turns.given - given).toBeGreaterThan(3);
 });
 
-test('who owns fields is forgotten when an owner wrote in a version that lacks some, unless a webhook converts', async () => {
+test("managedFields are reset if a manager's version lacks fields, unless a webhook converts", async () => {
   const versions = [v1, beta] as Spec['versions'];
   const webhook = { clientConfig: { url: 'https://127.0.0.1:1/convert' }, conversionReviewVersions: ['v1'] };
   await define('widgets', 'Widget', { versions });

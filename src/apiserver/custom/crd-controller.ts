@@ -33,25 +33,24 @@ export interface CrdHost extends ApiCore {
   forget(resource: ServedResource): void;
 }
 
-/** What is kept of each definition: of a thousand, the parsed objects would be too much. */
+/** A summary of each CRD. Keeping a thousand parsed CRDs would use too much memory. */
 interface Known {
   readonly uid: string;
   readonly group: string;
   readonly names: CustomResourceDefinitionNames;
-  /** What the served resources were made of. */
+  /** Fingerprint of the CRD from which the resources were built. */
   readonly form: string;
   readonly resources: ReadonlyMap<string, ServedResource>;
 }
 
 const context: RequestContext = { user: loopbackUser, userAgent: 'kube-apiserver', warn: () => {} };
-/** Definitions worked on at a time; names are given to one after the other. */
+/** Number of CRDs reconciled concurrently. Names are accepted one CRD at a time. */
 const WORKERS = 4;
 const RETRY_MS = 100;
 
 /**
- * Serves custom resources: follows the definitions, gives them their names, makes their resources as soon as those are
- * theirs, and takes everything away when a definition goes. It needs nothing but the API server's own core, so that a
- * server without controllers serves custom resources too.
+ * Watches CRDs, accepts their names, serves their resources, and cleans up when one is deleted. It depends only on the
+ * API server's core, so a server without controllers also serves custom resources.
  * https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/
  */
 export class CrdController {
@@ -62,7 +61,7 @@ export class CrdController {
   readonly #feed: CrdFeed;
   readonly #known = new Map<string, Known>();
   readonly #byGroup = new Map<string, Set<string>>();
-  /** Names of definitions that want work, in order. */
+  /** Queue of CRD names to reconcile. */
   readonly #waiting = new Set<string>();
   readonly #working = new Set<string>();
   readonly #removing = new Map<string, AbortController>();
@@ -83,7 +82,7 @@ export class CrdController {
     });
   }
 
-  /** Resolves when all definitions that there are have been seen, and those that were served are served. */
+  /** Resolves after the initial sync, when established CRDs are served. */
   get ready(): Promise<void> {
     return this.#feed.ready;
   }
@@ -94,7 +93,7 @@ export class CrdController {
     for (const removal of this.#removing.values()) removal.abort();
   }
 
-  /** Called in the turn of the write, before its client has the answer. */
+  /** Called synchronously by the write, before its client gets the response. */
   #set(definition: CustomResourceDefinition, revision: number): void {
     const { name, uid } = definition.metadata;
     const before = this.#known.get(name);
@@ -112,7 +111,7 @@ export class CrdController {
     }
     ofGroup.add(name);
     this.#enqueue(name);
-    // A name that was given up may be what another one waits for.
+    // Another CRD may be waiting for a released name.
     if (known && !deepEqual(known.names, names)) this.#enqueueOthers(group, name);
   }
 
@@ -131,13 +130,13 @@ export class CrdController {
     for (const { name: version, served: isServed } of definition.spec.versions) {
       const resource = made.get(version);
       const there = resources.find(definition.spec.group, version, definition.status.acceptedNames.plural);
-      // What is built in stays so.
+      // Built-in resources cannot be replaced.
       if (there && !there.custom) continue;
       if (resource && isServed) resources.add(resource);
       else if (there) resources.remove(there.group, version, there.data.resource);
     }
     const [old] = known?.resources.values() ?? [];
-    // Who watches under the old form watches again under the new one.
+    // End existing watches, so that clients reconnect under the new schema.
     if (old) this.#core.forget(old);
     return made;
   }
@@ -162,7 +161,7 @@ export class CrdController {
 
   #read(name: string): CustomResourceDefinition | undefined {
     const { group, version, data } = this.#definition;
-    // What this cache holds was decoded as definitions.
+    // Safe cast: this cache holds only CRDs.
     return this.#core.objects.get(group, version, data.resource, '', name) as CustomResourceDefinition | undefined;
   }
 
@@ -211,7 +210,7 @@ export class CrdController {
     if (status !== definition.status) await this.#write({ ...definition, status });
   }
 
-  /** Conditions and names as they should be; the same status where they are. */
+  /** The desired conditions and accepted names. Returns the existing status if nothing changes. */
   #nextStatus(definition: CustomResourceDefinition): CustomResourceDefinition['status'] {
     const { metadata, spec } = definition;
     const now = this.#clock.now();
@@ -249,7 +248,7 @@ export class CrdController {
     return status;
   }
 
-  /** Others must not be given the names while they are being written. */
+  /** Reserves the names while the status is being written. */
   #claim(name: string, names: CustomResourceDefinitionNames): void {
     const known = this.#known.get(name);
     if (known) this.#known.set(name, { ...known, names });
@@ -266,7 +265,10 @@ export class CrdController {
     return stored.object as CustomResourceDefinition; // of the same kind
   }
 
-  /** Empties the resource, then lets the definition go. Runs beside other work: it may wait for others' finalizers. */
+  /**
+   * Deletes all instances, then removes the CRD's finalizer. Runs in the background, since it may wait for the
+   * instances' finalizers.
+   */
   #finalize(definition: CustomResourceDefinition): void {
     const { name } = definition.metadata;
     if (this.#removing.has(name)) return;
@@ -322,7 +324,7 @@ export class CrdController {
   }
 }
 
-/** What must be equal for the resources to stay as they are. */
+/** A fingerprint that changes when the resources must be rebuilt. */
 const formOf = (definition: CustomResourceDefinition): string =>
   JSON.stringify([
     definition.metadata.generation,

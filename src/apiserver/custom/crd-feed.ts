@@ -4,7 +4,7 @@ import type { Clock, Timer } from '../../utils/clock.ts';
 import type { ApiCore, CoreWatch, RequestContext, ServedResource } from '../interfaces/core.ts';
 
 export interface CrdSink {
-  /** For every definition there is, and every change, in the turn of its write. */
+  /** Called for each existing CRD, and synchronously for each write. */
   set(definition: CustomResourceDefinition, revision: number): void;
   delete(name: string): void;
 }
@@ -13,7 +13,7 @@ const context: RequestContext = { user: loopbackUser, userAgent: 'kube-apiserver
 const INITIAL_END = 'k8s.io/initial-events-end';
 const RETRY_MS = 100;
 
-/** Follows the definitions, and keeps nothing of them but their names. */
+/** Watches CRDs, keeping only their names. */
 export class CrdFeed {
   readonly ready: Promise<void>;
   readonly #core: ApiCore;
@@ -62,7 +62,7 @@ export class CrdFeed {
             if (type === 'BOOKMARK') {
               if (synced || stored.object.metadata.annotations?.[INITIAL_END] !== 'true') return;
               synced = true;
-              // What went while nobody watched sent no event.
+              // CRDs deleted between watches produced no event.
               for (const one of this.#known) if (!seen.has(one)) this.#sink.delete(one);
               this.#known = seen;
               this.#synced();
@@ -71,7 +71,7 @@ export class CrdFeed {
               this.#sink.delete(name);
             } else {
               seen.add(name);
-              // The resource's own schema has decoded it.
+              // Safe cast: decoded with the CRD schema.
               this.#sink.set(stored.object as CustomResourceDefinition, stored.revision);
             }
           },

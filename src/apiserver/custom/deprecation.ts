@@ -1,7 +1,7 @@
 import type { CustomResourceDefinition, CustomResourceDefinitionVersion } from '../../api/apiextensions/v1.gen.ts';
 import { compareVersions } from '../../api/version-priority.ts';
 
-/** What whoever uses a deprecated version is told; undefined for the others. */
+/** The warning for a deprecated version; undefined for other versions. */
 export function deprecationWarning(
   { group, names, versions }: CustomResourceDefinition['spec'],
   { name, deprecated, deprecationWarning: own }: CustomResourceDefinitionVersion,

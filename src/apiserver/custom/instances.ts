@@ -1,10 +1,10 @@
 import { isNotFound } from '../../api/errors.ts';
 import type { ApiCore, RequestContext, ServedResource, Target } from '../interfaces/core.ts';
 
-/** Objects deleted at a time. */
+/** Number of concurrent deletes. */
 const WORKERS = 16;
 
-/** Deletes all objects of a resource, and waits until the last is gone: others may have put finalizers on them. */
+/** Deletes all objects of a resource, and waits for those with finalizers. */
 export async function removeInstances(
   core: ApiCore,
   resource: ServedResource,
@@ -28,7 +28,7 @@ export async function removeInstances(
         left.delete(keyOf(object.metadata.namespace, object.metadata.name));
         if (left.size === 0) resolve();
       },
-      // Whoever called looks again.
+      // The caller checks again.
       end: () => resolve(),
     },
   );

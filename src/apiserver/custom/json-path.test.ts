@@ -29,7 +29,7 @@ test.each([
   expect(parseJsonPath(path)?.(object)).toEqual(found);
 });
 
-test('what is no path is told', () => {
+test('returns undefined for an invalid path', () => {
   expect(parseJsonPath('.a[')).toBeUndefined();
   expect(parseJsonPath('.a[?(@.b=~"x")]')).toBeUndefined();
 });

@@ -1,17 +1,17 @@
 import { compareInt64, fromBigInt, isJsonNumber, LargeInt } from '../../schema/int64.ts';
 
 /**
- * JSONPath as definitions use it for columns: `.status.conditions[?(@.type=="Ready")].status`. Fields, quoted fields,
- * positions, slices, wildcards and filters; what else Kubernetes' kubectl knows is refused when a definition is made.
+ * JSONPath for printer columns: `.status.conditions[?(@.type=="Ready")].status`. Supports fields, quoted fields,
+ * indexes, slices, wildcards and filters. The rest of kubectl's syntax is rejected when a CRD is created.
  * https://kubernetes.io/docs/reference/kubectl/jsonpath/
  */
 
-/** Everything a path finds in a value, in order; what is missing on the way finds nothing. */
+/** Returns all matches in order. Missing fields give no match. */
 export type JsonPath = (value: unknown) => readonly unknown[];
 
 type Step = (value: unknown, found: unknown[]) => void;
 
-/** Undefined where the text is no path. */
+/** Returns undefined for an invalid path. */
 export function parseJsonPath(text: string): JsonPath | undefined {
   const steps = parseSteps(text);
   if (!steps) return undefined;
@@ -69,7 +69,7 @@ const members: Step = (value, found) => {
   if (typeof value === 'object' && value !== null) for (const member of Object.values(value)) found.push(member);
 };
 
-/** How many values below one are looked at. */
+/** Maximum number of values that a recursive descent visits. */
 const MAX_DESCENDANTS = 10_000;
 
 const descendants: Step = (value, found) => {
@@ -97,7 +97,7 @@ function bracketStep(match: RegExpExecArray): Step {
       return at < 0 ? at + length : at;
     };
     const [start, end, step] = [place(from, 0), place(to, length), by ? Number(by) : 1];
-    // A slice that reaches beyond the list finds nothing of it.
+    // An out-of-range slice matches nothing.
     if (start < 0 || end > length || step === 0) return;
     for (let i = start; i < end; i += step) found.push(value[i]);
   };

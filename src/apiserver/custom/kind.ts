@@ -14,7 +14,7 @@ export const isTrue = ({ status }: CustomResourceDefinition, type: string): bool
   (status.conditions ?? []).some((condition) => condition.type === type && condition.status === 'True');
 
 const verbs: readonly Verb[] = ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch'];
-/** What discovery has left of them while the definition is being deleted. */
+/** The verbs in discovery while the CRD is terminating. */
 const lastVerbs: readonly Verb[] = ['delete', 'deletecollection', 'get', 'list', 'watch'];
 
 export const discoveredVerbs = ({ custom, data }: ServedResource): readonly Verb[] =>
@@ -22,8 +22,8 @@ export const discoveredVerbs = ({ custom, data }: ServedResource): readonly Verb
 const subresourceVerbs: readonly Verb[] = ['get', 'patch', 'update'];
 
 /**
- * The resources that a definition makes, one for each version. `current` gives the definition as it is, so that a
- * thousand of them need not be kept in parsed form; `since` is the revision up to which objects are read anew.
+ * Builds one resource per version of a CRD. `current` reads the CRD on demand, so that parsed CRDs need not stay in
+ * memory. Objects up to revision `since` are refitted to the schema on read.
  */
 export function resourcesOf(
   definition: CustomResourceDefinition,
@@ -97,7 +97,7 @@ export function resourcesOf(
   return made;
 }
 
-/** ".spec.replicas" by its steps; none where there is no path. */
+/** Splits ".spec.replicas" into field names; empty without a path. */
 const splitPath = (path: string | undefined): readonly string[] => (path ? path.replace(/^\./, '').split('.') : []);
 
 function subresourcesOf(
@@ -115,7 +115,7 @@ function subresourcesOf(
   };
 }
 
-/** One function for all versions: the cache keeps what it finds, whoever asks. */
+/** One function for all versions, because cache entries memoize its result. */
 function selectOf(versions: readonly CustomResourceDefinitionVersion[]): SelectFields | undefined {
   const paths = new Set(versions.flatMap(({ selectableFields }) => selectableFields?.map((one) => one.jsonPath) ?? []));
   if (paths.size === 0) return undefined;

@@ -9,8 +9,8 @@ export interface Naming {
 }
 
 /**
- * Which of the names that a definition asks for it gets: those that no other definition of its group has, and what it
- * had before in place of the others. `others` are the names that all definitions of the group have been given.
+ * Accepts the requested names that no other CRD of the group has, and keeps the previous ones where they conflict.
+ * `others` are the accepted names of the group's CRDs.
  */
 export function acceptNames(
   definition: CustomResourceDefinition,

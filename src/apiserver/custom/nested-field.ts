@@ -2,7 +2,7 @@ import { goText } from '../../schema/go-text.ts';
 import { LargeInt } from '../../schema/int64.ts';
 import { isJsonObject } from '../../schema/json.ts';
 
-/** What is at a path of field names: a value, nothing, or why it cannot be read, in Kubernetes' words. */
+/** The value at a field path, undefined if it is absent, or Kubernetes' message if it cannot be read. */
 export type Nested<T> = { readonly value: T | undefined } | { readonly why: string };
 
 function nestedField(object: object, path: readonly string[]): Nested<unknown> {

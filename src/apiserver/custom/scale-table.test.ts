@@ -4,7 +4,7 @@ import { builtInResources } from '../http/fake-core.ts';
 import { builtinScale, scaleOf } from '../registry/scale.ts';
 import { tableResource } from './scale-table.ts';
 
-it('the Scale of a Deployment is shown as numbers of replicas', () => {
+it("the table of a Deployment's Scale shows replica counts", () => {
   const resource = builtInResources().find('apps', 'v1', 'deployments');
   if (!resource) throw new Error('there are no deployments');
   const metadata = {

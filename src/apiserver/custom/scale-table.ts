@@ -30,7 +30,7 @@ const builtInStrategy = define<KubeObject & Scale>({
   ],
 });
 
-/** What the rows of a table are of: a Scale is shown as what it is, not as what it scales. */
+/** The resource whose columns a table uses. A Scale has its own, not those of its parent. */
 export function tableResource({ resource, subresource }: Target): ServedResource {
   if (subresource !== 'scale') return resource;
   const { group, version, data, schema, prefix } = resource;

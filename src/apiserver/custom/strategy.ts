@@ -15,7 +15,7 @@ import { type CrdVersionSchema, fieldsOf } from './version-schema.ts';
 
 export type SelectFields = (object: KubeObject) => Readonly<Record<string, string>>;
 
-/** What all custom resources do, as far as their definition says so. */
+/** The strategy of a custom resource, derived from its CRD. */
 export function customStrategy(
   { scale }: CustomKind,
   shape: CrdVersionSchema,
@@ -84,7 +84,7 @@ const MAX_REPLICAS = 2 ** 31 - 1;
 
 const where = (path: readonly string[]): Path => Path.of(`.${path.join('.')}`);
 
-/** What is wrong with a number that a Scale would show. */
+/** Validates a replica count of the scale subresource. */
 function replicas(object: KubeObject, path: readonly string[]): FieldError[] {
   const found = nestedInteger(object, path);
   if ('why' in found) return [fieldErrors.invalid(where(path), 0, found.why)];
@@ -111,7 +111,7 @@ const standard: ReadonlySet<string> = new Set(['orphan', 'foregroundDeletion', '
 const needsWarning = (name: string): boolean =>
   !standard.has(name) && (!name.includes('/') || qualifiedNameProblems(name).length > 0);
 
-/** Finalizers that are new and whose names may collide with others'. */
+/** Warns about new finalizers whose names are not domain-qualified. */
 function finalizerWarnings(object: KubeObject, old: KubeObject | undefined): readonly string[] {
   const { finalizers } = object.metadata;
   if (!finalizers?.length) return [];

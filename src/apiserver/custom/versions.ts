@@ -6,7 +6,7 @@ import { Entry } from '../cache/entry.ts';
 import type { Versions } from '../conversion/versions.ts';
 import type { CustomKind, ServedResource, Stored } from '../interfaces/core.ts';
 
-/** Asks a definition's webhook for objects in another version. Rejects with what is to be told to the client. */
+/** Converts objects through a CRD's webhook. Rejects with an error for the client. */
 export type ConvertObjects = (
   served: ServedResource,
   objects: readonly KubeObject[],
@@ -17,17 +17,17 @@ type CustomResource = ServedResource & { readonly custom: CustomKind };
 export const isCustomResource = (resource: ServedResource): resource is CustomResource => resource.custom !== undefined;
 
 /**
- * How a served version of a custom resource shows what is stored. Objects that were stored in this very form are shown
- * as they are; others are fitted to the schema, once each, and those of another version are converted before that.
+ * Converts stored custom resources to a served version. Objects stored in this version under the current schema are
+ * served as they are. Others are converted if needed, then pruned and defaulted, once each.
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definition-versioning/
  */
 export class CustomVersions implements Versions {
   readonly storage: ServedResource;
-  /** Where a webhook converts: makes the views that are not there yet. */
+  /** With a webhook: converts the entries that have no cached view. */
   readonly prepare: ((stored: readonly Stored[]) => Promise<void>) | undefined;
   readonly #served: CustomResource;
   readonly #apiVersion: string;
-  /** What the bytes of objects in this version begin with. */
+  /** The JSON prefix of objects in this version. */
   readonly #head: Buffer;
   readonly #convert: ConvertObjects | undefined;
   readonly #views = new WeakMap<Stored, Stored>();
@@ -53,32 +53,32 @@ export class CustomVersions implements Versions {
     return this.#keep(stored, this.#coerce({ ...object, apiVersion: this.#apiVersion }));
   };
 
-  /** In the form that is stored; may take the object over. */
+  /** Converts to the storage version. May take ownership of the object. */
   toStorage(object: Mutable<KubeObject>): Mutable<KubeObject> | Promise<Mutable<KubeObject>> {
     const apiVersion = apiVersionOf(this.storage);
     if (object.apiVersion === apiVersion) {
-      // A status that a writer may not set was dropped after the defaults were filled in; readers see its default.
+      // The strategy dropped the status after defaulting, but readers must see its default.
       const { shape } = this.#served.custom;
       const without = !Object.hasOwn(object, 'status') && shape.defaultsStatus;
-      return without ? (shape.fit(object) as Mutable<KubeObject>) : object; // made anew, as below
+      return without ? (shape.fit(object) as Mutable<KubeObject>) : object; // a new object, as below
     }
-    // With the defaults that every reader would fill in.
+    // Apply the defaults that every read would.
     const coerced = (converted: KubeObject) =>
-      // Made anew by the fitting, but for parts that nobody writes into.
+      // Safe cast: `fit` returns a new object, and its shared parts are never mutated.
       (this.storage.custom?.shape.fit(converted) ?? converted) as Mutable<KubeObject>;
     if (!this.#convert) return coerced({ ...object, apiVersion });
     return this.#convert(this.#served, [object], apiVersion).then(([converted]) => coerced(converted ?? object));
   }
 
-  /** Whether the bytes are what this version shows. */
+  /** Whether the stored bytes can be served as they are. */
   #isOwn(stored: Stored): boolean {
-    // What was never stored was made for this version.
+    // An unstored object was built for this version.
     if (!(stored instanceof Entry)) return stored.object.apiVersion === this.#apiVersion;
     const { length } = this.#head;
     return stored.revision > this.#served.custom.since && stored.json.compare(this.#head, 0, length, 0, length) === 0;
   }
 
-  /** As the schema of the object's own version has it now, with its defaults. */
+  /** Prunes and defaults an object with the current schema of its own version. */
   #storedForm(object: KubeObject): KubeObject {
     const { version = '' } = parseApiVersion(object.apiVersion) ?? {};
     return this.#served.custom.sibling(version)?.custom?.shape.fit(object) ?? object;

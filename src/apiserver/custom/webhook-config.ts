@@ -3,7 +3,7 @@ import type { WebhookClientConfig } from '../../api/apiextensions/v1.gen.ts';
 
 const PEM = /-----BEGIN CERTIFICATE-----[^-]*(?:-(?!----)[^-]*)*-----END CERTIFICATE-----/g;
 
-/** Whether what a webhook's certificate is to be checked against can be read; none is fine. */
+/** Whether the caBundle is empty or parses. */
 export function hasValidBundle(config: WebhookClientConfig | undefined): boolean {
   const text = Buffer.from(config?.caBundle ?? '', 'base64').toString();
   if (text === '') return true;

@@ -13,14 +13,14 @@ import type { ServedResource } from '../interfaces/core.ts';
 import { validateAnnotations } from '../metadata/object-meta.ts';
 import type { ConvertObjects } from './versions.ts';
 
-/** How long Kubernetes waits for a conversion. */
+/** As in Kubernetes. */
 const TIMEOUT_MS = 30_000;
-/** Objects in one call. */
+/** Maximum number of objects per call. */
 const BATCH = 500;
 const GROUP = 'apiextensions.k8s.io';
 
 /**
- * Converts objects between versions by asking the definition's webhook.
+ * Converts objects by calling the CRD's conversion webhook.
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definition-versioning/#webhook-conversion
  */
 export function webhookConversion(client: WebhookClient): ConvertObjects {
@@ -67,7 +67,7 @@ async function convertBatch(
 
 const kindText = ({ apiVersion, kind }: KubeObject): string => `${apiVersion}, Kind=${kind}`;
 
-/** What the webhook's answer holds; throws for an answer to something else, or a refusal. */
+/** The objects in a ConversionReview response. Throws for a mismatched response or a failure. */
 function convertedObjects(answer: unknown, version: string, uid: string): readonly unknown[] {
   if (!isJsonObject(answer)) throw new Error('no response provided');
   const { kind = '', apiVersion = '', response } = answer;
@@ -86,7 +86,7 @@ function convertedObjects(answer: unknown, version: string, uid: string): readon
   return Array.isArray(response.convertedObjects) ? response.convertedObjects : [];
 }
 
-/** The converted object with the original's metadata, of which a webhook may change but labels and annotations. */
+/** The converted object with the original's metadata. A webhook may change only its labels and annotations. */
 function accepted(original: KubeObject, converted: unknown, apiVersion: string, invalid: string): KubeObject {
   const refuse = (why: string) => errors.unknown(`${invalid} ${why}`);
   if (!isJsonObject(converted)) throw refuse('object at index 0: not a JSON object');
@@ -144,5 +144,5 @@ function texts(
     if (typeof value === 'string') continue;
     throw refuse(`metadata.${field}[${key}] must be a string in converted object`);
   }
-  return given as Readonly<Record<string, string>>; // by the loop
+  return given as Readonly<Record<string, string>>; // checked by the loop
 }

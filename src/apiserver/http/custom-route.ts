@@ -4,7 +4,7 @@ import { groupResourceOf } from '../registry/write.ts';
 import type { Route } from './route.ts';
 import type { RequestInfo } from './transport/request-info.ts';
 
-/** Verbs of requests for all namespaces at once. */
+/** Verbs allowed across all namespaces. */
 const across: ReadonlySet<string> = new Set(['list', 'watch']);
 const verbs: ReadonlySet<string> = new Set<Route>([
   'get',
@@ -19,8 +19,8 @@ const verbs: ReadonlySet<string> = new Set<Route>([
 const isVerb = (verb: string): verb is Route => verbs.has(verb);
 
 /**
- * What a request for a custom resource means. Kubernetes serves them by the verb alone, without a route for each path;
- * what cannot be is told in other words than for built-in resources.
+ * Routes a custom resource request. Kubernetes dispatches these by verb instead of by path, so the errors differ from
+ * those of built-in resources.
  */
 export function customRoute(resource: ServedResource, info: RequestInfo): Route | ApiError {
   const { data } = resource;

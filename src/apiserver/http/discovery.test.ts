@@ -6,7 +6,7 @@ import { json, TestServer } from './test-server.ts';
 const facts = '../shared/facts/discovery.json';
 const aggregated = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json';
 
-describe.skipIf(!existsSync(facts))('aggregated discovery is that of a v1.36 server (needs ../shared)', () => {
+describe.skipIf(!existsSync(facts))('aggregated discovery matches a v1.36 server (needs ../shared)', () => {
   test.each(['/api', '/apis'])('%s', async (path) => {
     const expected: Record<string, unknown> = JSON.parse(readFileSync(facts, 'utf8'));
     const server = await TestServer.start();
@@ -22,7 +22,7 @@ describe.skipIf(!existsSync(facts))('aggregated discovery is that of a v1.36 ser
   });
 });
 
-test('an ETag saves the second answer', async () => {
+test('a matching ETag gives 304', async () => {
   const server = await TestServer.start();
   try {
     const { headers } = await server.http1('GET', '/apis', { accept: aggregated });

@@ -14,9 +14,8 @@ import type { Request } from './request/request.ts';
 import { acceptsGzip, commonHeaders, respondGzip, respondJson } from './request/response.ts';
 
 /**
- * What the server has, told in two ways: the list of groups with a list of resources for each version, and all at
- * once ("aggregated"). https://kubernetes.io/docs/concepts/overview/kubernetes-api/#discovery-api
- * The bytes are made once and kept until a resource comes or goes.
+ * Serves legacy and aggregated discovery. The documents are cached until a resource is added or removed.
+ * https://kubernetes.io/docs/concepts/overview/kubernetes-api/#discovery-api
  */
 export class Discovery {
   readonly #resources: ResourceTable;
@@ -43,7 +42,7 @@ export class Discovery {
     paths.add('/apis/', this.#legacy);
   }
 
-  /** Paths of group-versions, for the answer to `/`. */
+  /** Group-version paths, for the response to `/`. */
   paths(): readonly string[] {
     return [...this.#current().legacy.keys()];
   }
@@ -101,8 +100,8 @@ interface Documents {
 type Form = 'application/json' | typeof PROTOBUF;
 
 /**
- * Clients that know aggregated discovery name it first; v2beta1 is gone, those fall through to the plain lists.
- * Undefined where the plain lists are wanted.
+ * The aggregated form that the Accept header requests, or undefined for legacy discovery. v2beta1 was removed, so its
+ * clients get legacy discovery.
  */
 function aggregatedForm(accept: string | undefined): Form | undefined {
   if (!accept?.includes('APIGroupDiscoveryList')) return undefined;
@@ -130,7 +129,7 @@ function respondAggregated(request: Request, { json, etag }: Document, form: For
   exchange.respond(200, headers, form === PROTOBUF ? [bytes] : [bytes, NEWLINE]);
 }
 
-/** Asked for so seldom that it is not kept. */
+/** Rarely requested, so not cached. */
 function inProtobuf(file: string, value: { readonly kind: string; readonly apiVersion?: string }): Buffer {
   const { kind, apiVersion = '' } = value;
   return encodeProtoEnvelope({ apiVersion, kind }, encodeProtoMessage(model.type(`${file}.${kind}`), value));
@@ -202,7 +201,7 @@ function makeDocuments(resources: ResourceTable, serverAddress: string, aggregat
   return {
     generation: resources.generation,
     remote: aggregator?.generation ?? 0,
-    // Below a group that definitions made, nothing but the definitions is known.
+    // Only groups with a built-in version: unknown paths below a CRD-only group get the plain 404.
     groups: new Set([...byGroup].filter(([, versions]) => hasBuiltIn(versions)).map(([group]) => group)),
     legacy,
     aggregated: { '/api': all((name) => name === ''), '/apis': all((name) => name !== '') },
@@ -226,14 +225,14 @@ const storedAs: Readonly<Record<string, string>> = {
   'events.k8s.io/Event': '/v1',
 };
 
-/** Tells storage migrators when a kind comes to be stored in another version. Undefined for what is not stored. */
+/** The storageVersionHash, by which migrators detect a new storage version. Undefined for unstored resources. */
 function hashOf({ group, version, data, custom }: ServedResource): string | undefined {
   if (!data.verbs.includes('watch')) return undefined;
   const stored = storedAs[`${group}/${data.kind}`] ?? `${group}/${custom?.storage().version ?? version}`;
   return createHash('sha256').update(`${stored}/${data.kind}`).digest().subarray(0, 8).toString('base64');
 }
 
-/** What could not be had anew is what was known before, and says so. */
+/** If a refresh failed, the last known resources are listed as Stale. */
 function discoveredRemotely({ version, resources, freshness }: RemoteVersion): object {
   return { version, ...(resources.length > 0 && { resources }), freshness };
 }
@@ -263,7 +262,7 @@ function apiResources(resource: ServedResource): object[] {
   return [own, ...subresources];
 }
 
-/** Those of definitions by their names. */
+/** Built-in resources first, then custom ones by name. */
 function discoveredIn(list: readonly ServedResource[]): readonly object[] {
   const byName = (a: ServedResource, b: ServedResource) => (a.data.resource < b.data.resource ? -1 : 1);
   const custom = list.filter((resource) => resource.custom).sort(byName);
@@ -272,7 +271,7 @@ function discoveredIn(list: readonly ServedResource[]): readonly object[] {
 
 function discovered(resource: ServedResource): object {
   const { data, custom } = resource;
-  // What is built in does not say of which group-version its own kinds are.
+  // For built-in resources, responseKind omits their own group and version.
   const own = custom ? ([resource.group, resource.version] as const) : undefined;
   const responseKind = (kind: string, of: readonly [string, string] | undefined = own) => ({
     group: of?.[0] ?? '',

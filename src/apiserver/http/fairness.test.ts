@@ -73,7 +73,7 @@ afterEach(async () => {
   await server.stop();
 });
 
-test('answers name what they were matched with; requests wait for seats, then for nothing', async () => {
+test('responses carry their classification, and requests queue for seats', async () => {
   const session = server.session();
   const held = [ask(session, 'GET', path), ask(session, 'GET', path)];
   await underWay(2);
@@ -88,7 +88,7 @@ test('answers name what they were matched with; requests wait for seats, then fo
   const overHttp1 = await server.http1('GET', path);
   expect([overHttp1.status, overHttp1.headers['x-kubernetes-pf-flowschema-uid']]).toEqual([429, 'uid-of-users']);
 
-  // Those who administer the cluster do not wait.
+  // Cluster administrators are exempt.
   const admin = ask(session, 'GET', path, { 'user-agent': 'admin' });
   await underWay(3);
   stuck[0]?.();
@@ -97,7 +97,7 @@ test('answers name what they were matched with; requests wait for seats, then fo
   expect((await Promise.all([...held, queued, admin])).map(({ status }) => status)).toEqual([500, 500, 500, 500]);
 });
 
-test('nobody waits longer than a quarter of their time, and who has gone waits no more', async () => {
+test('a queued request is rejected after a quarter of its timeout, or removed on disconnect', async () => {
   const session = server.session();
   const held = [ask(session, 'GET', path), ask(session, 'GET', path)];
   await underWay(2);
@@ -123,7 +123,7 @@ test('nobody waits longer than a quarter of their time, and who has gone waits n
   expect(asked).toBe(2);
 });
 
-test('a watch has its seats only until it has begun', async () => {
+test('a watch holds its seats only until it is established', async () => {
   const session = server.session();
   const watches = Array.from({ length: 5 }, () => session.request({ ':path': '/api/v1/configmaps?watch=1' }));
   const answers = watches.map((watch) => {
@@ -136,7 +136,7 @@ test('a watch has its seats only until it has begun', async () => {
   expect(fairness.levels.find(({ name }) => name === 'few')?.requests.seatsInUse).toBe(0);
 });
 
-test('what is going on is shown as v1.36 shows it', async () => {
+test("the debug endpoints match v1.36's format", async () => {
   const held = server.http2('GET', path);
   await underWay(1);
   const show = async (name: string) => {
@@ -159,8 +159,8 @@ test('what is going on is shown as v1.36 shows it', async () => {
   await held;
 });
 
-describe('a server that stops', () => {
-  test('answers all that it has accepted, over both protocols', async () => {
+describe('graceful shutdown', () => {
+  test('completes accepted requests over both protocols', async () => {
     const session = server.session();
     const held = [
       ask(session, 'GET', path, { 'user-agent': 'admin' }),
@@ -168,7 +168,7 @@ describe('a server that stops', () => {
     ];
     await underWay(2);
     const closed = server.server.close();
-    // Longer than connections without requests are waited for.
+    // Longer than the grace period for idle connections.
     await new Promise((resolve) => setTimeout(resolve, 300));
     for (const end of stuck) end();
     expect((await Promise.all(held)).map(({ status }) => status)).toEqual([500, 500]);
@@ -176,7 +176,7 @@ describe('a server that stops', () => {
     await closed;
   });
 
-  test('tells newcomers to come again, where it is asked to', async () => {
+  test('sends Retry-After to new requests if configured', async () => {
     await server.stop();
     server = await TestServer.start({ limits: { shutdownMs: 100, shutdownSendsRetryAfter: true } });
     server.core.get = () => {
@@ -196,7 +196,7 @@ describe('a server that stops', () => {
   });
 });
 
-test('connections from one address are bounded; the others are served', async () => {
+test('limits connections per address and still serves others', async () => {
   await server.stop();
   server = await TestServer.start({ limits: { shutdownMs: 100, connectionsPerAddress: 2 } });
   const [first, second] = [server.session(), server.session()];
@@ -209,7 +209,7 @@ test('connections from one address are bounded; the others are served', async ()
   await expect.poll(async () => (await server.http2('GET', '/livez').catch(() => undefined))?.status).toBe(200);
 });
 
-test('clients over HTTP/2 are asked to connect anew now and then', async () => {
+test('goawayChance sends GOAWAY to HTTP/2 clients', async () => {
   await server.stop();
   server = await TestServer.start({ limits: { shutdownMs: 100, goawayChance: 1 } });
   const session = server.session();
@@ -218,7 +218,7 @@ test('clients over HTTP/2 are asked to connect anew now and then', async () => {
   expect(await away).toBe(0);
 });
 
-test('strangers do not keep connections over HTTP/2', async () => {
+test('closes the HTTP/2 connections of unauthenticated clients', async () => {
   for (const who of [undefined, { name: 'system:anonymous', groups: ['system:unauthenticated'] }]) {
     await server.stop();
     server = await TestServer.start({ limits: { shutdownMs: 100 }, authenticate: () => who });

@@ -15,7 +15,7 @@ import type {
 } from '../interfaces/core.ts';
 import { buildResourceTable } from '../resources/resource-table.ts';
 
-/** The built-in resources, for tests of what is in front of the core. */
+/** The built-in resources without strategies, for tests of the HTTP layer. */
 export const builtInResources = (): ResourceTable => buildResourceTable(model, {});
 
 type Unstored = Pick<KubeObject, 'apiVersion' | 'kind'> & { readonly metadata: Partial<KubeObject['metadata']> };
@@ -30,7 +30,7 @@ function stored(object: KubeObject): Stored {
   };
 }
 
-/** A core over a map: just enough to see what the front does with requests and answers. */
+/** A minimal in-memory ApiCore for tests of the HTTP layer. */
 export class FakeCore implements ApiCore {
   readonly resources: ResourceTable = builtInResources();
   readonly objects = new Map<string, Stored>();
@@ -38,7 +38,7 @@ export class FakeCore implements ApiCore {
   readonly calls: { method: string; target: Target; options?: unknown; body?: unknown }[] = [];
   revision = 1;
 
-  /** Stores an object under a revision of its own. */
+  /** Stores an object at a new revision. */
   put(resource: string, object: Unstored): Stored {
     const set = { creationTimestamp: '2026-01-01T00:00:00Z', resourceVersion: String(++this.revision) };
     const metadata = { name: '', uid: '', ...object.metadata, ...set };
@@ -47,7 +47,7 @@ export class FakeCore implements ApiCore {
     return entry;
   }
 
-  /** Sends an event to every watcher that reads. */
+  /** Sends an event to every watcher. */
   emit(type: WatchEventType, entry: Stored): void {
     for (const watcher of [...this.watchers]) watcher.event(type, entry);
   }
@@ -111,7 +111,7 @@ export class FakeCore implements ApiCore {
     return this.list(context, target, list);
   };
 
-  /** Refuses what carries the word "forbidden". */
+  /** Rejects options that contain the word "forbidden". */
   async admitConnect<T extends ConnectOptions>(_context: RequestContext, target: Target, options: T): Promise<T> {
     this.calls.push({ method: 'connect', target, options });
     if (JSON.stringify(options).includes('forbidden'))

@@ -3,19 +3,18 @@ import { type Family, labelText, type Registry, Values } from '../../utils/metri
 import type { PathHandler, PathRouter } from './request/path-router.ts';
 import { commonHeaders, respondText } from './request/response.ts';
 
-/** One thing that must be well for the server to be. */
 export interface HealthCheck {
   readonly name: string;
-  /** Why it is not well, for the log; undefined when it is. */
+  /** Returns the reason for failure, which is logged, or undefined. */
   check(): string | undefined | Promise<string | undefined>;
-  /** Left out of these paths; a server that is starting is alive, but not ready. */
+  /** Paths that skip this check. A starting server is live but not ready. */
   readonly except?: readonly HealthPath[];
 }
 
 export type HealthPath = '/healthz' | '/livez' | '/readyz';
 
 /**
- * What checks found when they were last asked, and how often they found it, which /metrics/slis shows as well.
+ * The last result and result counts of each check, also served at /metrics/slis.
  * https://kubernetes.io/docs/reference/instrumentation/slis/
  */
 export class HealthMetrics implements Family {
@@ -104,7 +103,7 @@ function all(name: string, checks: readonly HealthCheck[], log: Logger): PathHan
       if (problem === undefined) {
         report += `[+]${check.name} ok\n`;
       } else {
-        // The path is open to everybody; reasons are for the log.
+        // The path is unauthenticated, so reasons go only to the log.
         report += `[-]${check.name} failed: reason withheld\n`;
         failed.push(`${check.name}: ${problem}`);
       }

@@ -15,7 +15,7 @@ beforeEach(async () => {
       headers['user-agent'] === 'admin' ? admin : { name: 'someone', groups: ['system:authenticated'] },
   });
   asked = 0;
-  // Nothing is answered before its time.
+  // Requests hang until the test releases them.
   const never = () => {
     asked++;
     return new Promise<never>((_, reject) => stuck.push(() => reject(new Error('too late'))));
@@ -29,7 +29,7 @@ let asked = 0;
 const stuck: (() => void)[] = [];
 const underWay = (count: number) => expect.poll(() => asked).toBe(count);
 
-test('more requests than there are places for are refused, readers and writers apart', async () => {
+test('rejects requests over the limit, counting reads and writes separately', async () => {
   const held = [server.http2('GET', path), server.http2('GET', path), server.http2('DELETE', path)];
   await underWay(3);
   for (const method of ['GET', 'DELETE']) {
@@ -38,7 +38,7 @@ test('more requests than there are places for are refused, readers and writers a
     expect(refused.headers['retry-after']).toBe('1');
     expect(refused.body.toString()).toBe('Too many requests, please try again later.\n');
   }
-  // Administrators and what runs long are not counted.
+  // Administrators and long-running requests are not counted.
   held.push(server.http2('GET', path, { 'user-agent': 'admin' }));
   await underWay(4);
   const session = server.session();
@@ -47,7 +47,7 @@ test('more requests than there are places for are refused, readers and writers a
   const status = await new Promise((resolve) => watching.on('response', (headers) => resolve(headers[':status'])));
   expect(status).toBe(200);
   watching.close();
-  // A place is free again when its answer is complete and nobody works at it any more.
+  // A slot is freed only when the response is sent and the handler has finished.
   await clock.advance(60_000);
   expect((await Promise.all(held)).map((answer) => answer.status)).toEqual([504, 504, 504, 504]);
   expect((await server.http2('GET', path)).status).toBe(429);
@@ -58,7 +58,7 @@ test('more requests than there are places for are refused, readers and writers a
   expect((await next).status).toBe(504);
 });
 
-test('a request has a minute, or what it asks for', async () => {
+test('a request times out after a minute, or after its timeout parameter', async () => {
   const usual = server.http2('GET', path);
   await underWay(1);
   const short = server.http1('GET', `${path}?timeout=2s`);

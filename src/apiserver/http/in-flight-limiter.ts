@@ -10,31 +10,30 @@ interface Flight {
 }
 
 /**
- * Requests under way, but for the long-running: how many there may be (--max-requests-inflight and
- * --max-mutating-requests-inflight) and how long each may take (--request-timeout). One timer watches over all that
- * have the usual time.
+ * Enforces --max-requests-inflight, --max-mutating-requests-inflight and --request-timeout for requests that are not
+ * long-running. All requests with the default timeout share one timer.
  */
 export class InFlightLimiter {
   readonly #limits: Limits;
   readonly #clock: Clock;
   readonly #late: (exchange: Exchange) => void;
-  /** In the order of their deadlines. */
+  /** In deadline order. */
   readonly #usual = new Set<Flight>();
-  /** With less time than usual. */
+  /** Requests with a shorter timeout. */
   readonly #short = new Set<Exchange>();
   #drained: (() => void)[] = [];
   #timer: Timer | undefined;
   #reading = 0;
   #mutating = 0;
 
-  /** `late` is called with an exchange whose time is over. */
+  /** `late` is called when an exchange times out. */
   constructor(limits: Limits, clock: Clock, late: (exchange: Exchange) => void) {
     this.#limits = limits;
     this.#clock = clock;
     this.#late = late;
   }
 
-  /** Starts a request's time (ms), at most the usual one; returns what ends it. */
+  /** Starts a request's timeout, capped at the default. Returns a function that cancels it. */
   begin(exchange: Exchange, timeoutMs: number | undefined): () => void {
     const usual = this.#limits.requestTimeoutMs;
     if (timeoutMs !== undefined && timeoutMs > 0 && timeoutMs < usual) {
@@ -55,13 +54,12 @@ export class InFlightLimiter {
     };
   }
 
-  /** Requests whose time is running. */
   *underWay(): Generator<Exchange> {
     for (const { exchange } of this.#usual) yield exchange;
     yield* this.#short;
   }
 
-  /** Resolves when none is under way, or after so long (ms). */
+  /** Resolves when no request is in flight, or after `withinMs`. */
   drained(withinMs: number): Promise<void> {
     if (this.#usual.size + this.#short.size === 0) return Promise.resolve();
     return new Promise((resolve) => {
@@ -91,7 +89,7 @@ export class InFlightLimiter {
     }
   };
 
-  /** Takes a place among the requests of its sort; undefined where there is none left, else what gives it back. */
+  /** Takes a read or write slot and returns its release function, or undefined if none is free. */
   admit(verb: string): (() => void) | undefined {
     if (readingVerbs.has(verb)) {
       if (this.#reading >= this.#limits.requestsInFlight) return undefined;

@@ -1,7 +1,7 @@
 import { defaultLimits, type Limits } from '../../component-base/http/limits.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 
-/** kube-apiserver's flags about how much is served at a time, by their names. Durations in milliseconds. */
+/** kube-apiserver's flags for concurrency limits. Durations are in milliseconds. */
 export interface LimitFlags {
   readonly enablePriorityAndFairness?: boolean;
   readonly maxRequestsInflight?: number;
@@ -16,13 +16,13 @@ export interface LimitFlags {
 
 export interface LimitSettings {
   readonly limits: Partial<Limits>;
-  /** All that fairness shares out; undefined where it is off. */
+  /** Total seats for API Priority and Fairness; undefined if it is off. */
   readonly seats: number | undefined;
-  /** How long requests are served as before after the server was asked to stop: load balancers need to find out. */
+  /** How long to keep serving after a stop request, so that load balancers can notice. */
   readonly shutdownDelayMs: number;
 }
 
-/** Throws a ConfigurationError for what makes no sense. */
+/** Throws a ConfigurationError for invalid flags. */
 export function readLimitFlags(flags: LimitFlags): LimitSettings {
   const { goawayChance = 0, http2MaxStreamsPerConnection: streams } = flags;
   if (!(goawayChance >= 0 && goawayChance <= 0.02))

@@ -3,26 +3,26 @@ import type { ServedResource } from '../interfaces/core.ts';
 import type { Request } from './request/request.ts';
 import { isLongRunning } from './transport/request-info.ts';
 
-/** Upper bounds in seconds, kube-apiserver's. */
+/** kube-apiserver's buckets, in seconds. */
 const bounds = [0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1, 1.25, 1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 45, 60];
-/** The service level is not told apart below this. */
+/** The lowest bucket of the SLI histogram. */
 const SLI_FROM = 0.05;
-/** In bytes, kube-apiserver's. */
+/** kube-apiserver's buckets, in bytes. */
 const answerBounds = exponential(1000, 10, 7);
 const bodyBounds = Array.from({ length: 31 }, (_, i) => 50_000 + 100_000 * i);
 const readOnly: ReadonlySet<string> = new Set(['get', 'list', 'watch', 'options', 'head']);
 
-/** Distinct label sets kept; names in them come from the server's own tables, but verbs and codes multiply. */
+/** Maximum number of label sets. Label values are bounded, but their combinations multiply. */
 const MAX_SERIES = 10_000;
 
-/** All that is counted of requests that have the same labels but for their codes. */
+/** The metrics of requests that share all labels except the code. */
 class Series {
   readonly labels: RequestLabels;
   readonly byCode = new Map<number, number>();
   readonly seconds = new Distribution(bounds);
-  /** Of what is read. */
+  /** Response sizes of reads. */
   answers: Distribution | undefined;
-  /** Of what is sent with a request. */
+  /** Request body sizes. */
   bodies: Distribution | undefined;
 
   constructor(labels: RequestLabels) {
@@ -31,7 +31,7 @@ class Series {
 }
 
 interface RequestLabels {
-  /** "" where the request was no dry run. */
+  /** "" unless the request is a dry run. */
   readonly dryRun: string;
   readonly component: string;
   /** All labels from `group` on, which come after `dry_run`. */
@@ -39,12 +39,12 @@ interface RequestLabels {
 }
 
 /**
- * The API server's request metrics under Kubernetes' names, labels and their order. They are on the way of every
- * request, hence counters that are found by the resource and a number, rendered when somebody scrapes.
+ * Request metrics with Kubernetes' names, labels and label order. They are on the hot path, so series are looked up by
+ * resource and a numeric index, and rendered only on scrape.
  */
 export class RequestMetrics implements Family {
   readonly #series = new Map<string, Series>();
-  /** Of a resource, by subresource: at `placeOf` verb, scope and dry run. */
+  /** By resource and subresource, then indexed by `placeOf`. */
   readonly #byResource = new WeakMap<ServedResource, Map<string, (Series | undefined)[]>>();
   readonly #answers = new Histogram(
     'apiserver_response_sizes',
@@ -83,7 +83,7 @@ export class RequestMetrics implements Family {
     this.#handshakes.set('', 0);
   }
 
-  /** Counts a request in, which asks for `served` where it asks for a resource; the function it returns counts it out. */
+  /** Starts measuring a request, for `served` if it names a resource. Returns a function that records its end. */
   start(request: Request, served?: ServedResource): (status: number) => void {
     const began = performance.now();
     const { info, exchange } = request;
@@ -114,7 +114,7 @@ export class RequestMetrics implements Family {
     };
   }
 
-  /** A request was refused, or ended, because there is too much to do. */
+  /** Counts a request that was rejected or terminated because of overload. */
   terminated(code: number): void {
     this.#rejected.add(
       `code="${code}",component="apiserver",group="",resource="",scope="",subresource="",verb="",version=""`,
@@ -125,7 +125,7 @@ export class RequestMetrics implements Family {
     this.#handshakes.add('');
   }
 
-  /** What there is of a resource, without a look at any text; undefined for verbs and dry runs that nobody needs. */
+  /** Fast path without string building; undefined for unusual verbs and dry runs. */
   #known(request: Request, served: ServedResource): Series | undefined {
     const place = placeOf(request);
     if (place < 0) return undefined;
@@ -155,7 +155,7 @@ export class RequestMetrics implements Family {
     return series;
   }
 
-  /** One that nobody sees where there are too many. */
+  /** Beyond MAX_SERIES, returns a series that is not exported. */
   #named(labels: RequestLabels): Series {
     const key = labels.dryRun === '' ? labels.rest : labels.dryRun + labels.rest;
     const found = this.#series.get(key);
@@ -198,7 +198,7 @@ export class RequestMetrics implements Family {
   }
 }
 
-/** As kube-apiserver calls them in the metrics of bodies. */
+/** The verb label of kube-apiserver's body size metric. */
 const bodyVerb = (verb: string): string => (verb === 'deletecollection' ? 'delete_collection' : verb);
 
 const deprecated: ReadonlySet<string> = new Set(['endpoints', 'componentstatuses']);
@@ -210,7 +210,7 @@ const verbPlaces: ReadonlyMap<string, number> = new Map(
 );
 const APPLY = verbPlaces.size;
 
-/** A number for what of a resource's requests differs in their labels; -1: look at the labels. */
+/** The index of a resource request's series, or -1 if it needs the lookup by labels. */
 function placeOf({ info, query, exchange }: Request): number {
   if (query?.has('dryRun')) return -1;
   let verb = verbPlaces.get(info.verb) ?? -1;
@@ -246,7 +246,7 @@ const verbNames: ReadonlyMap<string, string> = new Map([
   ['options', 'OPTIONS'],
 ]);
 
-/** Paths that are no resources and are counted one by one. */
+/** Non-resource paths that get their own label. */
 const plainPaths: ReadonlySet<string> = new Set([
   '/',
   '/api',
@@ -260,7 +260,7 @@ const plainPaths: ReadonlySet<string> = new Set([
   '/version',
 ]);
 
-/** Only words of the server's own become labels: a client that makes up resources must not grow the metrics. */
+/** Only known names become label values, so that clients cannot raise the cardinality. */
 function labelsOf({ info, known, query, exchange }: Request): RequestLabels {
   const applies = info.verb === 'patch' && isApply(exchange.headers['content-type']);
   const verb = applies ? 'APPLY' : (verbNames.get(info.verb) ?? 'other');

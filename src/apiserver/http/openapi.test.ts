@@ -27,13 +27,13 @@ test.each([
   else expect(json(answer)).toMatchObject({ swagger: '2.0' });
 });
 
-test('what /openapi cannot be had in is 406', async () => {
+test('an unsupported media type gives 406', async () => {
   for (const path of ['/openapi/v2', '/openapi/v3/api/v1']) {
     expect((await server.http2('GET', path, { accept: 'text/html' })).status).toBe(406);
   }
 });
 
-test('each form has an ETag of its own that saves the next answer', async () => {
+test('each format has its own ETag, which gives 304', async () => {
   const first = await server.http2('GET', '/openapi/v2', { accept: ofOld });
   const plain = await server.http2('GET', '/openapi/v2');
   const etag = first.headers.etag ?? '';
@@ -47,14 +47,14 @@ test('each form has an ETag of its own that saves the next answer', async () => 
   expect(changed.status).toBe(200);
 });
 
-test('protobuf comes compressed to whoever asks', async () => {
+test('compresses protobuf on request', async () => {
   const plain = await server.http2('GET', '/openapi/v2', { accept: ofOld });
   const packed = await server.http2('GET', '/openapi/v2', { accept: ofOld, 'accept-encoding': 'gzip' });
   expect([packed.headers['content-encoding'], packed.headers.vary]).toEqual(['gzip', 'Accept, Accept-Encoding']);
   expect(gunzipSync(packed.body).equals(plain.body)).toBe(true);
 });
 
-test('version 3 in protobuf has the tag of the JSON; a hash makes it last, a wrong one leads to the right one', async () => {
+test("v3 protobuf has the JSON's ETag; the right hash is immutable and a wrong one redirects", async () => {
   const server = await TestServer.start();
   try {
     const path = '/openapi/v3/apis/apps/v1';

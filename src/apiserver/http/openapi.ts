@@ -8,20 +8,20 @@ import type { Request } from './request/request.ts';
 import { acceptsGzip, commonHeaders, respondGzip } from './request/response.ts';
 
 const INDEX = '/openapi/v3';
-/** A document under its own hash never changes. */
+/** A document requested by its hash never changes. */
 const FOREVER = 'public, immutable';
 const YEAR_MS = 365 * 24 * 3600 * 1000;
 
 const PRIVATE = 'no-cache, private';
 const JSON_TYPE = 'application/json';
-/** What version 2 in protobuf is called; clients of old ask for it by a name that is no media type. */
+/** The media type of v2 in protobuf. Old clients request a variant that is not a valid media type. */
 const PROTOBUF = 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf';
-/** The same of version 3. */
+/** The same for v3. */
 const PROTOBUF3 = 'application/com.github.proto-openapi.spec.v3.v1.0+protobuf';
 const v3MediaTypes = [JSON_TYPE, 'application/com.github.proto-openapi.spec.v3@v1.0+protobuf', PROTOBUF3];
 const v2MediaTypes = [JSON_TYPE, 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf', PROTOBUF];
 
-/** /openapi/v2, /openapi/v3 and the group-versions below it, with ETag and the hash in their addresses. */
+/** Serves /openapi/v2, /openapi/v3 and its group-versions, with ETags and hashed URLs. */
 export function installOpenApi(
   paths: PathRouter,
   resources: ResourceTable,
@@ -40,7 +40,7 @@ export function installOpenApi(
     }
   });
   paths.add(INDEX, async (request) =>
-    // Kubernetes does not say that it is JSON.
+    // Kubernetes serves the index as text/plain.
     respond(request, 'text/plain; charset=utf-8', await documents.v3Index(), {
       'cache-control': PRIVATE,
     }),
@@ -69,7 +69,7 @@ export function installOpenApi(
   });
 }
 
-/** RFC 9110: a list of tags, or a star for whatever there is. */
+/** Matches If-None-Match (RFC 9110): a list of tags, or "*". */
 function known(header: string | undefined, etag: string): boolean {
   if (header === undefined) return false;
   return header.split(',').some((tag) => [etag, `W/${etag}`, '*'].includes(tag.trim()));

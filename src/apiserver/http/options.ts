@@ -12,7 +12,7 @@ import { booleanParameter } from './transport/request-info.ts';
 const none = new URLSearchParams();
 
 /**
- * The options of a request from its query; the core judges them.
+ * Parses request options from the query. The core validates them.
  * https://kubernetes.io/docs/reference/kubernetes-api/common-parameters/common-parameters/
  */
 export function getOptions(query: URLSearchParams = none): { readonly resourceVersion?: string } {
@@ -24,9 +24,9 @@ export function getOptions(query: URLSearchParams = none): { readonly resourceVe
 
 export function listOptions(query: URLSearchParams = none): ListParameters {
   if (query.size === 0) return {};
-  // No list waits; a time that cannot be read is refused all the same.
+  // Lists ignore the timeout, but an invalid one is still rejected.
   integerParameter(query, 'timeoutSeconds');
-  // A list does not take sendInitialEvents, and says so.
+  // Passed on so that validation can reject it for a list.
   const sendInitialEvents = booleanParameter(query, 'sendInitialEvents');
   return { ...selection(query), ...(sendInitialEvents !== undefined && { sendInitialEvents }) };
 }
@@ -66,7 +66,7 @@ export function patchOptions(query: URLSearchParams = none): PatchParameters {
   return { ...writeOptions(query), force: booleanParameter(query, 'force') };
 }
 
-/** DeleteOptions of a query; a body, where there is one, is read instead. */
+/** DeleteOptions from the query, used if there is no body. */
 export function deleteOptionsOfQuery(query: URLSearchParams = none): DeleteParameters {
   const dryRun = query.getAll('dryRun');
   const preconditions = {

@@ -30,9 +30,8 @@ import { type ResourceServices, serveResource } from './resources.ts';
 import { ClientGoneError, type Exchange } from './transport/exchange.ts';
 import { isLongRunning, parseRequestInfo, type RequestInfo } from './transport/request-info.ts';
 
-/** A handler of some subresource that is not an object: logs, exec, proxies. */
+/** Serves streaming subresources: logs, exec and proxies. */
 export interface Connector {
-  /** "pods/log" */
   handles(request: Request): boolean;
   serve(request: Request): Promise<void>;
 }
@@ -48,15 +47,15 @@ export interface PipelineOptions extends ResourceServices {
   readonly aggregator: Aggregator | undefined;
   readonly auditor: Auditor | undefined;
   readonly refusals: DenialLog | undefined;
-  /** Who is served first; without it only the number of requests under way is bounded. */
+  /** Without API Priority and Fairness, only the max-in-flight limits apply. */
   readonly fairness: Fairness | undefined;
   readonly log: Logger;
 }
 
 /**
- * The one road of every request, in this order: limits, request info, authentication, impersonation, seats among the
- * requests under way, metrics, then the resource handlers (where the core authorizes) or authorization and the handler of the path. Whatever is
- * thrown on the way becomes a Status here, and only here.
+ * The handler chain of every request, in order: limits, request info, authentication, impersonation, flow control,
+ * metrics, then either a resource handler (where the core authorizes) or authorization and a path handler. This is the
+ * only place where a thrown error becomes a Status.
  */
 export function createPipeline(options: PipelineOptions): {
   readonly handle: (exchange: Exchange) => void;
@@ -200,13 +199,13 @@ async function serve(options: PipelineOptions, inFlightLimiter: InFlightLimiter,
     answerError(options.log, exchange, request, error);
   } finally {
     if (ticket && fairness) {
-      // Of a watch only the beginning is counted, which is over when its handler has returned.
+      // A watch holds seats only until it is established, which is when its handler returns.
       const own = ticket;
       if (asked.closed || own.info.verb === 'watch') fairness.leave(own);
       else asked.onClose(() => fairness.leave(own));
     }
     if (landed || leave) {
-      // Until the client has it all: answers that nobody reads are what the bounds are for.
+      // Hold the limits until the response is fully sent, so that they also bound unread responses.
       if (exchange.closed) {
         landed?.();
         leave?.();
@@ -224,7 +223,7 @@ async function serve(options: PipelineOptions, inFlightLimiter: InFlightLimiter,
       else exchange.onClose(() => void record.completed());
     }
     if (done) {
-      // A watch goes on after its handler has returned.
+      // A watch continues after its handler has returned.
       const end = done;
       if (exchange.closed || !isLong(request)) end(exchange.status);
       else exchange.onClose(() => end(exchange.status));
@@ -232,7 +231,7 @@ async function serve(options: PipelineOptions, inFlightLimiter: InFlightLimiter,
   }
 }
 
-/** Parameters that cannot be decoded are not there, as for Go. */
+/** As in Go, parameters that cannot be decoded are dropped. */
 function parseQuery(text: string): URLSearchParams {
   if (!/%(?![0-9a-f]{2})|;/i.test(text)) return new URLSearchParams(text);
   const readable = text.split('&').filter((part) => !/%(?![0-9a-f]{2})|;/i.test(part));
@@ -240,24 +239,24 @@ function parseQuery(text: string): URLSearchParams {
 }
 
 /**
- * Strangers do not keep connections, which are cheap for them and not for the server; and who shows a certificate that is
- * not trusted yet comes back with a new handshake, by which it may be.
+ * Closes the connection of an unauthenticated client, since it costs the server more than the client. A client whose
+ * certificate is not trusted yet also needs a new handshake.
  */
 function dismiss(exchange: Exchange): void {
   if (exchange.version === '2') exchange.connection.retire?.();
   else if (exchange.connection.peerCertificate) exchange.addHeaders({ connection: 'close' });
 }
 
-/** For the log of refused requests. */
+/** For the denial log. */
 const NO_CREDENTIALS = 'the request has no credentials and anonymous authentication is disabled';
 
 const TOO_MANY = 'Too many requests, please try again later.\n';
 const busy = () => errors.tooManyRequests(TOO_MANY.trimEnd());
 
-/** Those who administer the cluster are always answered. */
+/** This group is exempt from the limits. */
 const PRIVILEGED = 'system:masters';
 
-/** The time that a client gives its request (ms), where it says so. */
+/** The request's `timeout` parameter in milliseconds, if any. */
 function timeoutOf(query: URLSearchParams | undefined): number | undefined {
   const text = query?.get('timeout');
   if (!text) return undefined;
@@ -272,7 +271,7 @@ const allottedTime = Buffer.from(
   '{"metadata":{},"status":"Failure","message":"Timeout: request did not complete within the allotted timeout","reason":"Timeout","details":{},"code":504}\n',
 );
 
-/** A request that took too long: kube-apiserver's own short answer, or the end of one that has begun. */
+/** Sends kube-apiserver's timeout response, or aborts a response that has started. */
 function respondLate(exchange: Exchange): void {
   if (exchange.status !== 0) exchange.abort();
   else exchange.respond(504, commonHeaders(exchange, 'text/plain; charset=utf-8'), [allottedTime]);
@@ -281,13 +280,13 @@ function respondLate(exchange: Exchange): void {
 const hasSubresource = ({ data }: ServedResource, subresource: string): boolean =>
   subresource === '' || (data.subresources !== undefined && Object.hasOwn(data.subresources, subresource));
 
-/** Of /api/x and /apis/GROUP/x: whether there is such a group. */
+/** Whether the path is below /api, or below /apis/GROUP of a known group. */
 function belowGroup(discovery: Discovery, path: string): boolean {
   const [, root, group = ''] = path.split('/');
   return root === 'api' || (root === 'apis' && group !== '' && discovery.hasGroup(group));
 }
 
-/** A mistake of the server's own: what a client did, or a store that cannot be reached, is none. */
+/** Whether the error is a server bug, as opposed to a client disconnect or an unavailable dependency. */
 const isFailure = (error: unknown): boolean =>
   !(error instanceof ClientGoneError || error instanceof AuthorizationError || error instanceof StoreUnavailableError);
 
@@ -307,7 +306,7 @@ function answerError(log: Logger, exchange: Exchange, request: Request | undefin
       return;
     }
     log.error({ err: error, method: exchange.method, path: request?.info.path }, 'request failed');
-    // What the store cannot do its operator has to know; the rest is nobody's business but the log's.
+    // Store outages are reported to the client. Other errors go only to the log.
     const why = error instanceof StoreUnavailableError ? error.message : 'the server failed to handle the request';
     respondError(exchange, errors.internal(why));
   } catch (second) {

@@ -3,7 +3,7 @@ import { coreFixture } from '../../../test/support/core-fixture.ts';
 import { strategies } from '../strategies/index.ts';
 import { json, TestServer } from './test-server.ts';
 
-/** The front over a real core: which complaint is told where a request gives rise to several, and in what words. */
+/** The HTTP layer over a real core: which error wins if a request has several, and its message. */
 const fixture = coreFixture({ strategies });
 let server: TestServer;
 beforeAll(async () => {
@@ -71,7 +71,7 @@ test.each([
   else expect(answer).toMatchObject({ kind: 'ConfigMap' });
 });
 
-test('a pod that is evicted as a table is a Status all the same', async () => {
+test('an eviction returns a Status even if a Table is requested', async () => {
   const spec = { containers: [{ name: 'a', image: 'a' }] };
   const send = (path: string, body: object) => {
     const headers = { 'content-type': 'application/json', accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };

@@ -54,7 +54,6 @@ import { joinParts } from './transport/chunks.ts';
 import { nameInSelector, type RequestInfo } from './transport/request-info.ts';
 import { serveWatch, type WatchServices } from './watch.ts';
 
-/** What handlers of resources need of the server. */
 export interface ResourceServices extends WatchServices {
   readonly authorizer: Authorizer;
   readonly limits: Limits;
@@ -62,7 +61,7 @@ export interface ResourceServices extends WatchServices {
 
 function route(resource: ServedResource | undefined, request: Request): Route | ApiError {
   const { info, exchange } = request;
-  // /api/v1/proxy/... has a verb to be authorized by, but went away long ago.
+  // /api/v1/proxy/... is still authorized by its verb, but is no longer served.
   if (!resource || info.verb === 'proxy') return 'not-found';
   if (resource.custom) return customRoute(resource, info);
   const { data } = resource;
@@ -110,17 +109,17 @@ function route(resource: ServedResource | undefined, request: Request): Route | 
   }
 }
 
-/** Two slashes in a row before what a subresource passes on: the router knows no such path. */
+/** A double slash before a subresource's trailing path matches no route. */
 const hasEmptySegment = ({ path, rest }: RequestInfo): boolean => {
   const at = path.indexOf('//');
   return at >= 0 && at < path.length - rest.length;
 };
 
-/** A namespace's own path names it twice: /namespaces/x is the namespace x "in" x. */
+/** For /namespaces/x, both the name and the namespace are x. */
 const isNamespace = ({ group, resource, namespace, name }: RequestInfo): boolean =>
   group === '' && resource === 'namespaces' && namespace === name;
 
-/** What may be done on a path of each kind; a resource that can do none of it has no such path. */
+/** The verbs of each path shape. A resource with none of them has no such path. */
 const acrossVerbs = new Set(['list', 'watch']);
 const collectionVerbs = new Set(['list', 'watch', 'create', 'deletecollection']);
 const objectVerbs = new Set(['get', 'update', 'patch', 'delete', 'watch']);
@@ -128,7 +127,7 @@ const objectVerbs = new Set(['get', 'update', 'patch', 'delete', 'watch']);
 const hasAny = (data: ServedResource['data'], verbs: ReadonlySet<string>): boolean =>
   data.verbs.some((verb) => verbs.has(verb));
 
-/** Whoever asks for one of these in whatever way is told that it is going. */
+/** Deprecation warnings for all requests to these resources. */
 const deprecated: ReadonlyMap<string, string> = new Map([
   ['endpoints', 'v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice'],
   ['componentstatuses', 'v1 ComponentStatus is deprecated in v1.19+'],
@@ -141,7 +140,7 @@ function warnOfDeprecated(request: Request): void {
   if (request.observer) request.observer.deprecated = true;
 }
 
-/** Serves one request for a resource. Rejects with ApiError for what the client must be told. */
+/** Serves a resource request. Rejects with ApiError for errors that the client should see. */
 export async function serveResource(services: ResourceServices, request: Request): Promise<void> {
   const { info } = request;
   const resource = services.core.resources.find(info.group, info.version, info.resource);
@@ -154,7 +153,7 @@ export async function serveResource(services: ResourceServices, request: Request
   const [why] = info.named ? pathSegment(info.name, false) : [];
   if (resource && !why && !(action instanceof ApiError) && isRead(action))
     return reads[action](services, request, target(resource, request));
-  // The core authorizes too. Strangers are not told what exists before that, and have no body read.
+  // The core also authorizes, but an unauthorized client must not learn what exists or have its body read.
   const selectors = info.verb === 'deletecollection' ? selectorsOf(request) : undefined;
   await authorize(services.authorizer, { ...request.attributes(), ...selectors }, request.observer);
   if (!resource || action === 'not-found') return request.notFound();
@@ -194,7 +193,7 @@ function representation(request: Request, resource: ServedResource, stream = fal
   return wantsPretty(request.query, request.userAgent) ? withPretty(rep) : rep;
 }
 
-/** Runs what may refuse a read before the core has seen it, and lets authorization have the first word when it does. */
+/** Runs request parsing that may throw. On failure it authorizes first, so that a 403 takes precedence. */
 async function afterAuthorization<T>(services: ResourceServices, request: Request, prepare: () => T): Promise<T> {
   try {
     return prepare();
@@ -286,7 +285,7 @@ const writes: Readonly<Record<'create' | 'update' | 'patch' | 'delete' | 'delete
     const options = await deleteOptions(services, request);
     const { gone, blank, stored } = await services.core.delete(request, at, options);
     if (!gone || blank || returnsDeleted(at.resource)) {
-      // Who asked the old way for dependents to go first is told that the object is still there.
+      // With the legacy orphanDependents=false, 202 means that the object still exists.
       const status = !gone && options.orphanDependents === false ? 202 : 200;
       return respondStored(services, request, at, status, stored, rep);
     }
@@ -307,7 +306,7 @@ const writes: Readonly<Record<'create' | 'update' | 'patch' | 'delete' | 'delete
   async deletecollection(services, request, at) {
     const rep = representation(request, at.resource);
     const selection = listOptions(request.query);
-    // What is to go is judged before anybody looks how.
+    // Selector errors take precedence over errors in the DeleteOptions.
     checkSelection(at.resource, selection);
     const options = await deleteOptions(services, request);
     const deleted = await services.core.deleteCollection(request, at, options, selection);
@@ -343,8 +342,8 @@ function respondStored(
   asked: Representation,
 ): void | Promise<void> {
   checkTransform(asked, at.resource, false);
-  // What an eviction or a binding came to is told as it is.
-  // An entry is never a Status, and may have to be parsed to tell its kind.
+  // The Status of an eviction or binding is not transformed. An Entry is never a Status, and checking its kind could
+  // require parsing it.
   const rep = !(stored instanceof Entry) && stored.object.kind === 'Status' ? untransformed(asked) : asked;
   request.observer?.answersObject(stored.object, () => shownAs(services, request, at, stored, rep));
   switch (rep.as) {
@@ -363,7 +362,7 @@ function respondStored(
   return respondObject(request, status, stored.json, rep);
 }
 
-/** A large object is indented or converted to YAML in several turns. */
+/** Indenting a large object or converting it to YAML yields to the event loop. */
 function respondObject(
   { exchange, warnings }: Request,
   status: number,
@@ -379,7 +378,7 @@ function respondObject(
 const metadataOf = ({ resource }: Target, stored: Stored, { metaVersion }: Representation): Buffer =>
   joinParts(partialMetadata(resource, stored, metaVersion));
 
-/** What an audit event says was answered: the object in the form asked for, in JSON. */
+/** The response object for the audit event: in the requested form, as JSON. */
 function shownAs(
   services: ResourceServices,
   request: Request,

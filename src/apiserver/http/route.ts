@@ -1,4 +1,4 @@
-/** What a request's method means on its path, or why it means nothing: the router of resource paths. */
+/** The result of routing a resource request: its action, or why it has none. */
 export type Route =
   | 'get'
   | 'list'

@@ -25,7 +25,7 @@ const path = '/api/v1/namespaces/ns/configmaps';
 describe.each(['http1', 'http2'] as const)('over %s', (version) => {
   const send: TestServer['http1'] = (...args) => server[version](...args);
 
-  test('an object is sent as the bytes it was stored in', async () => {
+  test('an object is sent as its stored bytes', async () => {
     const { json: bytes } = server.core.put('configmaps', configMap('a', { k: 'ä"\\' }));
     const answer = await send('GET', `${path}/a`);
     expect(answer.status).toBe(200);
@@ -34,7 +34,7 @@ describe.each(['http1', 'http2'] as const)('over %s', (version) => {
     expect(answer.body.toString()).toBe(`${bytes}\n`);
   });
 
-  test('a list leaves out kind and apiVersion of its items, as Go does for built-in kinds', async () => {
+  test('list items of built-in kinds omit kind and apiVersion, as in Kubernetes', async () => {
     server.core.put('configmaps', configMap('a', { k: 'v' }));
     server.core.put('configmaps', configMap('b'));
     const list = json(await send('GET', path));
@@ -60,7 +60,7 @@ describe.each(['http1', 'http2'] as const)('over %s', (version) => {
     expect(json(answer).items).toHaveLength(300);
   });
 
-  test('long answers are compressed for those who ask', async () => {
+  test('compresses large responses on request', async () => {
     server.core.put('configmaps', configMap('a', { text: 'x'.repeat(200_000) }));
     const answer = await send('GET', `${path}/a`, { 'accept-encoding': 'gzip' });
     expect(answer.headers['content-encoding']).toBe('gzip');
@@ -69,7 +69,7 @@ describe.each(['http1', 'http2'] as const)('over %s', (version) => {
     expect(short.headers['content-encoding']).toBeUndefined();
   });
 
-  test('metadata alone', async () => {
+  test('serves PartialObjectMetadata', async () => {
     server.core.put('configmaps', configMap('a', { tricky: '}{"\\"' }));
     const accept = 'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1';
     const metadata = { name: 'a', namespace: 'ns', uid: 'uid-a', resourceVersion: '2', creationTimestamp };
@@ -84,7 +84,7 @@ describe.each(['http1', 'http2'] as const)('over %s', (version) => {
     });
   });
 
-  test('a table', async () => {
+  test('serves a Table', async () => {
     server.core.put('configmaps', configMap('a'));
     const accept = 'application/json;as=Table;g=meta.k8s.io;v=v1';
     const table = json(await send('GET', `${path}?includeObject=None`, { accept }));
@@ -106,7 +106,7 @@ describe.each(['http1', 'http2'] as const)('over %s', (version) => {
     const yaml = await send('GET', `${path}/a`, { accept: 'application/yaml' });
     expect(yaml.body.toString()).toContain('kind: ConfigMap\n');
     const posted = await send('POST', path, { 'content-type': 'application/vnd.kubernetes.protobuf' }, proto.body);
-    // The fake core takes only bytes; what it was given is the decoded object.
+    // The fake core accepts only bytes, but records the decoded object.
     expect(posted.status).toBe(500);
     expect(server.core.calls.at(-1)?.body).toMatchObject({ object: { kind: 'ConfigMap', data: { k: 'v' } } });
     const deleted = await send('DELETE', `${path}/a`, { accept: 'application/vnd.kubernetes.protobuf, */*' });
@@ -121,7 +121,7 @@ describe.each(['http1', 'http2'] as const)('over %s', (version) => {
     expect(server.core.calls.at(-1)?.options).toMatchObject({ dryRun: ['All'], fieldManager: 'me' });
   });
 
-  test('a delete answers with a Status, for some kinds with the object', async () => {
+  test('a delete returns a Status, or the object for some kinds', async () => {
     server.core.put('configmaps', configMap('a'));
     const options = { kind: 'DeleteOptions', apiVersion: 'v1', gracePeriodSeconds: 0, preconditions: { uid: 'uid-a' } };
     expect(json(await send('DELETE', `${path}/a`, {}, JSON.stringify(options)))).toEqual({
@@ -163,7 +163,7 @@ describe.each(['http1', 'http2'] as const)('over %s', (version) => {
     expect([answer.status, json(answer).message]).toEqual([status, message]);
   });
 
-  test('paths that say nothing are refused in plain text', async () => {
+  test('rejects malformed paths in plain text', async () => {
     const undecodable = await send('GET', '/api/v1/namespaces/%zz/pods');
     expect([undecodable.status, undecodable.headers['content-type']]).toEqual([400, 'text/plain; charset=utf-8']);
     const unfinished = await send('GET', '/api/v1/watch');
@@ -173,7 +173,7 @@ describe.each(['http1', 'http2'] as const)('over %s', (version) => {
     );
   });
 
-  test('a body that is too large is refused, and the server goes on', async () => {
+  test('rejects an oversized body and keeps serving', async () => {
     const answer = await send('POST', path, {}, Buffer.alloc(3 * 1024 * 1024 + 1, 'x')).catch((error: Error) => error);
     // A client that is still sending may see the connection close before it sees the answer.
     if (!(answer instanceof Error)) {
@@ -182,14 +182,14 @@ describe.each(['http1', 'http2'] as const)('over %s', (version) => {
     expect((await send('GET', '/version')).status).toBe(200);
   });
 
-  test('a body of several megabytes is taken', async () => {
+  test('accepts a body of several megabytes', async () => {
     const text = 'x'.repeat(2_500_000);
     const answer = await send('POST', path, {}, JSON.stringify(configMap('big', { text })));
     expect(answer.status).toBe(201);
     expect(json(answer)).toMatchObject({ data: { text } });
   });
 
-  test('what a client makes up becomes no label of the metrics', async () => {
+  test('unknown resource names do not become metric labels', async () => {
     for (const made of ['watch/namespaces/ns/configmaps/a/made%22%0Aup', 'namespaces/ns/configmaps/a/made-up'])
       expect((await send('GET', `/api/v1/${made}`)).status).toBe(404);
     const metrics = (await send('GET', '/metrics')).body.toString();
@@ -211,7 +211,7 @@ describe.each(['http1', 'http2'] as const)('over %s', (version) => {
     );
   });
 
-  test('OpenAPI, under its hash for ever', async () => {
+  test('OpenAPI by hash is immutable', async () => {
     const index = json(await send('GET', '/openapi/v3'));
     const paths = index.paths as Record<string, { serverRelativeURL: string }>;
     const url = paths['apis/apps/v1']?.serverRelativeURL ?? '';
@@ -225,7 +225,7 @@ describe.each(['http1', 'http2'] as const)('over %s', (version) => {
 });
 
 describe('authentication and authorization', () => {
-  test('401 without a user, 403 in the authorizer’s words, and nothing is told before that', async () => {
+  test('returns 401 without a user and 403 if denied, before any other error', async () => {
     const strict = await TestServer.start({
       authenticate: ({ headers }) => (headers.authorization ? { name: 'jane', groups: [] } : undefined),
       authorizer: { authorize: ({ path }) => ({ allowed: path === '/version', reason: '' }) },
@@ -260,7 +260,7 @@ describe('authentication and authorization', () => {
     }
   });
 
-  test('impersonation reaches the core with groups that hold commas', async () => {
+  test('impersonated groups may contain commas', async () => {
     const seen: unknown[] = [];
     const get = server.core.get;
     server.core.get = (context, ...rest) => {
@@ -313,7 +313,7 @@ describe('watches', () => {
     expect(second.object).toMatchObject({ kind: 'Table', columnDefinitions: null, rows: [{}] });
   });
 
-  test('a browser watches by WebSocket, a message an event', async () => {
+  test('a WebSocket watch sends one message per event', async () => {
     const entry = server.core.put('configmaps', configMap('a'));
     const socket = server.webSocket(`${path}?watch=true`);
     const messages: unknown[] = [];
@@ -340,7 +340,7 @@ describe('watches', () => {
     expect((await answer).body.length).toBe(0);
   });
 
-  test('a client that goes away stops its watch', async () => {
+  test('a client disconnect stops its watch', async () => {
     const session = server.session();
     const stream = session.request({ ':path': `${path}?watch=true` });
     stream.on('error', () => {});
@@ -373,7 +373,7 @@ describe('watches', () => {
 });
 
 describe('closing', () => {
-  test('ends watches, and answers what was accepted', async () => {
+  test('ends watches and completes accepted requests', async () => {
     const session = server.session();
     const watch = ask(session, 'GET', `${path}?watch=true`);
     await expect.poll(() => server.core.watchers.size).toBe(1);
@@ -397,7 +397,7 @@ describe('closing', () => {
   });
 });
 
-test('neither HTTP nor TLS: the server shrugs', async () => {
+test('survives input that is not valid HTTP', async () => {
   const { cert } = testCertificate();
   const talk = (text: string, protocol: string) =>
     new Promise<string>((resolve) => {
@@ -414,11 +414,11 @@ test('neither HTTP nor TLS: the server shrugs', async () => {
     });
   expect(await talk('NONSENSE\r\n\r\n', 'http/1.1')).toMatch(/^HTTP\/1.1 400/);
   expect(await talk(`GET / HTTP/1.1\r\nx: ${'y'.repeat(200_000)}\r\n\r\n`, 'http/1.1')).toMatch(/^HTTP\/1.1 431/);
-  // A GOAWAY (type 7) and the end.
+  // A GOAWAY frame (type 7), then the connection closes.
   expect(await talk('GET / HTTP/1.1\r\nhost: x\r\n\r\n', 'h2')).toContain('\x07\0\0\0\0\0');
   expect((await server.http1('GET', '/version')).status).toBe(200);
 });
 
-test('an address that is too long is refused', async () => {
+test('rejects an overlong URL with 414', async () => {
   expect((await server.http1('GET', `/version?${'x'.repeat(70_000)}`)).status).toBe(414);
 });

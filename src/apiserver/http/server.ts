@@ -40,34 +40,34 @@ export interface HttpServerOptions {
   readonly clock?: Clock;
   readonly limits?: Partial<Limits>;
   readonly health?: readonly HealthCheck[];
-  /** Where the server's own metrics go, beside others; shown on /metrics. */
+  /** The registry served at /metrics, to which the server adds its own. */
   readonly registry?: Registry;
-  /** Further paths that are no resources: /openid/v1/jwks. One with a trailing slash takes all below it. */
+  /** Additional non-resource paths, such as /openid/v1/jwks. One with a trailing slash matches everything below it. */
   readonly handlers?: Readonly<Record<string, PathHandler>>;
   /** Logs, exec and proxies. */
   readonly connector?: Connector;
-  /** Of add-ons; the set changes as they start and stop. */
+  /** Add-on endpoints. The set changes as add-ons start and stop. */
   readonly endpoints?: ReadonlySet<AddonEndpoint>;
-  /** Group-versions of other servers. */
+  /** Proxies to extension API servers. */
   readonly aggregator?: Aggregator;
-  /** Records requests; closed by who made it. */
+  /** The caller closes it. */
   readonly auditor?: Auditor;
-  /** Remembers requests that were refused. */
+  /** The denial log. */
   readonly refusals?: DenialLog;
-  /** Who is served first; closed by who made it. Without it only the number of requests under way is bounded. */
+  /** The caller closes it. Without it, only the max-in-flight limits apply. */
   readonly fairness?: Fairness;
-  /** In which headers front proxies name users, beside X-Remote-... */
+  /** Matches front-proxy identity headers besides X-Remote-*. */
   readonly proxyHeaders?: HeaderTest;
   /** host:port that clients reach the server at; default is what it listens on. */
   readonly advertise?: string;
 }
 
 export interface HttpServer {
-  /** Resolves with the port in use; 0 asks for any. */
+  /** Resolves with the bound port; 0 picks a free one. */
   listen(port: number, address?: string): Promise<number>;
-  /** New connections get the new certificate; those that stand keep theirs. */
+  /** New connections get the new certificate; open ones keep theirs. */
   reload(tls: ServerTls): void;
-  /** Takes no new requests, ends watches, and lets other requests finish within `limits.shutdownMs`. */
+  /** Stops accepting requests, ends watches, and lets other requests finish within `limits.shutdownMs`. */
   close(): Promise<void>;
 }
 
@@ -76,10 +76,10 @@ const metricsHeaders = {
   'cache-control': 'no-cache, private',
 };
 
-/** After so long without a word, TCP asks whether the client is still there. */
+/** Idle time before TCP keep-alive probes. */
 const KEEP_ALIVE_MS = 60_000;
 
-/** The API server's front: TLS, HTTP/1.1 and HTTP/2 on one port, and the road of a request (see README.md). */
+/** The API server's HTTP layer: TLS, HTTP/1.1 and HTTP/2 on one port, and the handler chain (see README.md). */
 export function createHttpServer(options: HttpServerOptions): HttpServer {
   const limits: Limits = { ...defaultLimits, ...options.limits };
   const { core, log } = options;
@@ -170,7 +170,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
       }
     },
   );
-  // Before the handshake, which is what costs.
+  // Enforce connection limits before the expensive TLS handshake.
   tls.on('connection', (socket: Socket) => {
     if (!connections.admit(socket)) socket.destroy();
   });
@@ -212,12 +212,12 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
       const destroy = (except?: ReadonlySet<unknown>) => {
         for (const socket of sockets) if (!except?.has(socket)) socket.destroy();
       };
-      // Requests that were accepted have what is left of their time; what is no request has ended by itself or never will.
+      // Accepted requests may use the rest of their timeout. Connections without one are closed.
       let rest: NodeJS.Timeout | undefined;
       const resetLimiter = setTimeout(async () => {
         destroy(new Set([...inFlightLimiter.underWay()].map(({ connection }) => connection.socket)));
         await inFlightLimiter.drained(limits.requestTimeoutMs);
-        // The last answers are on their way.
+        // Let the last responses drain.
         rest = setTimeout(() => destroy(), limits.shutdownMs);
       }, limits.shutdownMs + limits.watchEndMs);
       const kill = setTimeout(() => destroy(), limits.requestTimeoutMs + limits.watchEndMs + 2 * limits.shutdownMs);

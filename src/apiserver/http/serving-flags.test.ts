@@ -31,7 +31,7 @@ function pair(commonName: string, ...dns: string[]) {
   return { cert, key: privateKeyPem(privateKey) };
 }
 
-/** Writes a certificate and its key; the flag's value for both. */
+/** Writes a certificate and its key, and returns their paths. */
 function files(name: string, { cert, key } = pair(name, name)): readonly [cert: string, key: string] {
   const paths = [join(dir, `${name}.crt`), join(dir, `${name}.key`)] as const;
   writeFileSync(paths[0], cert);
@@ -39,7 +39,7 @@ function files(name: string, { cert, key } = pair(name, name)): readonly [cert: 
   return paths;
 }
 
-describe('what is refused, and in which words', () => {
+describe('invalid flags', () => {
   const refuse = (flags: ServingFlags) => expect(() => readServingFlags(flags));
   test.each<[ServingFlags, string]>([
     [{ tlsCertFile: '/x' }, 'missing filename for serving cert'],
@@ -53,7 +53,7 @@ describe('what is refused, and in which words', () => {
     refuse(flags).toThrow(words);
   });
 
-  test('files that are no certificate and its key', () => {
+  test('files that are not a certificate and its key', () => {
     const [cert, key] = files('a');
     const [, other] = files('b');
     refuse({ tlsCertFile: cert, tlsPrivateKeyFile: other }).toThrow('private key does not match public key');
@@ -70,7 +70,7 @@ describe('a server', () => {
   };
   afterEach(() => server.stop());
 
-  /** Whose certificate a client sees, and what was agreed on. */
+  /** The certificate, protocol and cipher that a client negotiates. */
   const shake = (options: ConnectionOptions = {}) =>
     new Promise<{ readonly name: string; readonly protocol: string | null; readonly cipher: string }>(
       (resolve, reject) => {
@@ -89,7 +89,7 @@ describe('a server', () => {
   const flags = (given: ServingFlags, onChange = () => {}) =>
     new ServingFiles(readServingFlags(given), { clock: new FakeClock(), log: silent, onChange });
 
-  test('shows the certificate of the host that is asked for', async () => {
+  test('selects the certificate by SNI', async () => {
     const sni = [files('a.example'), files('b.example'), files('c', pair('c', '*.wild.example'))];
     const settings = flags({
       tlsSniCertKey: [`${sni[0]}`, `${sni[1]}:given.example,a.example`, `${sni[2]}`],
@@ -98,7 +98,7 @@ describe('a server', () => {
     const shown = async (servername?: string) => (await shake({ servername })).name;
     expect(await shown()).toBe('own');
     expect(await shown('other.example')).toBe('own');
-    // Names that were given count more than those in a certificate.
+    // Explicit names take precedence over those in a certificate.
     expect(await shown('a.example')).toBe('b.example');
     expect(await shown('given.example')).toBe('b.example');
     expect(await shown('b.example')).toBe('own');
@@ -106,7 +106,7 @@ describe('a server', () => {
     settings.stop();
   });
 
-  test('with a certificate of somebody else shows its own to those who ask for its names', async () => {
+  test('with --tls-cert-file still serves its own certificate for its own names', async () => {
     const [tlsCertFile, tlsPrivateKeyFile] = files('theirs');
     const settings = flags({ tlsCertFile, tlsPrivateKeyFile });
     await serve(settings.tls(own, ['kubernetes']));
@@ -115,7 +115,7 @@ describe('a server', () => {
     settings.stop();
   });
 
-  test('speaks the versions and ciphers it was told, after a reload, too', async () => {
+  test('applies the configured versions and ciphers, also after a reload', async () => {
     const settings = flags({ tlsMinVersion: 'VersionTLS13' });
     await serve(settings.tls(own, []));
     await expect(shake({ maxVersion: 'TLSv1.2' })).rejects.toThrow();
@@ -131,7 +131,7 @@ describe('a server', () => {
     suites.stop();
   });
 
-  test('takes up files that change, and waits for the key of a new certificate', async () => {
+  test('reloads changed files, and waits for the key of a new certificate', async () => {
     const clock = new FakeClock();
     const [tlsCertFile, tlsPrivateKeyFile] = files('a');
     const settings = new ServingFiles(readServingFlags({ tlsCertFile, tlsPrivateKeyFile }), {

@@ -8,7 +8,7 @@ import { blame, ConfigurationError } from '../../utils/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
 import { readBounded, readTextFile } from '../../utils/text-file.ts';
 
-/** kube-apiserver's flags about TLS, by their names. */
+/** kube-apiserver's TLS flags. */
 export interface ServingFlags {
   readonly tlsCertFile?: string;
   readonly tlsPrivateKeyFile?: string;
@@ -17,7 +17,7 @@ export interface ServingFlags {
   readonly tlsCipherSuites?: readonly string[];
 }
 
-/** Where a certificate and its key lie, and for which hosts; the first without names is for all others. */
+/** The paths of a certificate and its key, and its SNI names. The first without names is the default. */
 interface ServingFile {
   readonly flag: string;
   readonly cert: string;
@@ -25,7 +25,7 @@ interface ServingFile {
   readonly names: readonly string[];
 }
 
-/** What the flags say, with all files read. */
+/** The parsed flags, with all files read. */
 export interface ServingSettings {
   readonly minVersion?: SecureVersion;
   readonly ciphers?: readonly string[];
@@ -33,7 +33,7 @@ export interface ServingSettings {
   readonly sni: readonly ServingFile[];
 }
 
-/** Throws a ConfigurationError for what kube-apiserver refuses, and for files that hold no certificate with its key. */
+/** Throws a ConfigurationError for flags that kube-apiserver rejects, and for files that are not a key pair. */
 export function readServingFlags(flags: ServingFlags): ServingSettings {
   const { tlsCertFile: cert = '', tlsPrivateKeyFile: key = '', tlsMinVersion = '', tlsCipherSuites = [] } = flags;
   if ((cert === '') !== (key === '')) {
@@ -88,7 +88,7 @@ function pairProblem(pair: { readonly cert: string; readonly key: string }): str
   }
 }
 
-/** The files of the flags, read again whenever they change; a certificate without its key waits for it. */
+/** Reloads the certificate files when they change. A new certificate is used only once its key matches. */
 export class ServingFiles {
   readonly #settings: ServingSettings;
   readonly #files: readonly ServingFile[];
@@ -116,7 +116,7 @@ export class ServingFiles {
     );
   }
 
-  /** `own` is the certificate where --tls-cert-file names none; `forOwnNames`: hosts that get it all the same. */
+  /** `own` is the default unless --tls-cert-file is set. The hosts in `forOwnNames` always get it. */
   tls(own: ServingPair, forOwnNames: readonly string[]): Omit<ServerTls, 'ca'> {
     const { minVersion, ciphers, own: given } = this.#settings;
     const pairs = this.#files.map(({ names }, i) => ({ ...(this.#pairs[i] ?? own), names }));

@@ -2,16 +2,16 @@ import type { Limits } from '../../component-base/http/limits.ts';
 import { respondText } from './request/response.ts';
 import type { Exchange } from './transport/exchange.ts';
 
-/** Answered even by a server that stops: whoever watches over it has to know. */
+/** Served even during shutdown, for monitoring. */
 const always = ['/readyz', '/livez', '/healthz', '/metrics'];
 
-/** What a request meets first: whether the server takes it at all, and whether its connection is to go on. */
+/** The first handler: decides whether to accept a request, and whether to close its connection. */
 export class ShutdownGate {
   readonly #limits: Limits;
   readonly #handle: (exchange: Exchange) => void;
   /** In [0, 1). */
   readonly #random: () => number;
-  /** The server is about to stop. */
+  /** The server is shutting down. */
   closing = false;
 
   constructor(limits: Limits, handle: (exchange: Exchange) => void, random: () => number = Math.random) {

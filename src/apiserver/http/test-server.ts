@@ -17,7 +17,7 @@ export interface TestResponse {
 
 let certificate: { cert: string; key: string } | undefined;
 
-/** A certificate for 127.0.0.1 that is its own authority, made once a run. */
+/** A self-signed certificate for 127.0.0.1, generated once per run. */
 export function testCertificate(): { cert: string; key: string } {
   if (!certificate) {
     const { publicKey, privateKey } = generateKey();
@@ -39,7 +39,7 @@ export function testCertificate(): { cert: string; key: string } {
 export const admin: UserInfo = { name: 'admin', groups: ['system:masters', 'system:authenticated'] };
 export const everybody: Authorizer = { authorize: () => ({ allowed: true, reason: '' }) };
 
-/** The front over a fake core on a port of its own, and clients for it. */
+/** The HTTP layer over a fake core on a free port, with clients. */
 export class TestServer {
   readonly core: FakeCore;
   readonly server: HttpServer;

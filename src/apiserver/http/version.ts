@@ -1,6 +1,6 @@
 import { kubernetesVersion, skiffCommit } from '../../utils/version.ts';
 
-/** What GET /version answers (k8s.io/apimachinery version.Info): the Kubernetes version that the API is of. */
+/** The response to GET /version (k8s.io/apimachinery version.Info). */
 export const version = {
   major: '1',
   minor: '36',

@@ -12,7 +12,7 @@ afterAll(() => server.stop());
 const PROTOBUF = 'application/vnd.kubernetes.protobuf';
 const transformed = (as: string, version = 'v1') => `;as=${as};g=meta.k8s.io;v=${version}`;
 
-/** What a watcher is sent of an object that is made, and of the error that ends the watch. */
+/** The watch response for one created object, followed by an error. */
 async function watched(accept: string): Promise<TestResponse> {
   const answer = server.http2('GET', '/api/v1/namespaces/ns/configmaps?watch=true', { accept });
   await expect.poll(() => server.core.watchers.size).toBe(1);
@@ -23,7 +23,7 @@ async function watched(accept: string): Promise<TestResponse> {
   return answer;
 }
 
-/** Frames in protobuf: a length in four bytes, and behind the event's type the envelope of what it carries. */
+/** Splits protobuf watch frames: a four-byte length, then the event type and the object's envelope. */
 function frames(body: Buffer): { readonly type: string; readonly object: ReturnType<typeof openProto> }[] {
   const found = [];
   for (let at = 0; at < body.length; ) {
@@ -73,7 +73,7 @@ test.each([
 });
 
 test.each([`${PROTOBUF}${transformed('Table')}`, 'application/yaml', `application/yaml${transformed('Table')}`])(
-  'there are no events in %s',
+  'a watch does not support %s',
   async (accept) => {
     const path = '/api/v1/namespaces/ns/configmaps?watch=true';
     expect((await server.http2('GET', path, { accept })).status).toBe(406);

@@ -36,8 +36,8 @@ export interface WatchServices {
 }
 
 /**
- * Events as bytes. An event goes to all watchers of its resource in one turn, so remembering the last frame made for
- * a representation is enough for all of them to share it.
+ * Encodes watch events. An event reaches all its watchers in one turn, so caching the last frame per representation
+ * lets them share it.
  */
 export class WatchFrames {
   readonly metrics: WatchMetrics;
@@ -62,12 +62,12 @@ interface EventCounts {
   readonly bytes: Distribution;
 }
 
-/** In bytes, kube-apiserver's. */
+/** kube-apiserver's buckets, in bytes. */
 const sizeBounds = exponential(1024, 2, 8);
 /** In seconds. */
 const listBounds = [0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1, 2, 4, 6, 8, 10, 15, 20, 30, 45, 60];
 
-/** What watches are sent, under kube-apiserver's names. */
+/** kube-apiserver's watch metrics. */
 class WatchMetrics {
   readonly #registry: Registry;
   readonly #counts = new WeakMap<ServedResource, EventCounts>();
@@ -92,7 +92,7 @@ class WatchMetrics {
     return counts;
   }
 
-  /** A watch has sent all that there was when it began. */
+  /** Records that a watch has sent its initial events. */
   listed({ resource, namespace }: Target, single: boolean, seconds: number): void {
     const { group, version, data } = resource;
     const scope = single ? 'resource' : namespace === '' ? 'cluster' : 'namespace';
@@ -133,7 +133,7 @@ class LastFrame {
   }
 }
 
-/** The bookmark after the state that a watch began with is no use without what says so. */
+/** The initial-events-end bookmark is useless without its annotation. */
 const saysWhereItBegan = ({ object }: Stored): boolean =>
   object.metadata.annotations?.['k8s.io/initial-events-end'] !== undefined;
 
@@ -217,7 +217,7 @@ export async function serveWatch(
     startsPaused: true,
     event(type, stored) {
       if (ended || !stream) return;
-      // No event is a list: Kubernetes fails at the first one, and ends.
+      // An event is not a list, so Kubernetes ends the watch at the first one.
       if (rep.as === 'PartialObjectMetadataList') {
         finish();
         session?.stop();
@@ -226,7 +226,7 @@ export async function serveWatch(
       const bytes = frame(type, stored);
       full = !stream.write(bytes);
       if (initial > 0) initial--;
-      // A short row may have taken parsing a large object.
+      // A short row may have required parsing a large object.
       sliceBytes += initial > 0 && stored instanceof Entry ? Math.max(bytes.length, stored.bytes / 4) : bytes.length;
       if (full || (initial > 0 && sliceBytes >= CHUNK_BYTES)) session?.pause();
     },
@@ -241,7 +241,7 @@ export async function serveWatch(
   try {
     session = await services.core.watch(request, at, options, sink);
   } catch (error) {
-    // Who asks for the state of a revision that is not there yet has been answered before that is known.
+    // With sendInitialEvents, a revision that is too new is reported as an ERROR event after the headers.
     if (!options.sendInitialEvents || !(error instanceof ApiError) || error.reason !== 'Timeout') throw error;
     earlyError = error;
     ended = true;

@@ -87,14 +87,14 @@ test('a v1beta1 CustomResourceDefinition keeps its schema, columns and webhook',
   });
 });
 
-test('custom resources with sorted fields are laid out anew', () => {
+test('custom resources with sorted fields are reordered to the native layout', () => {
   const object = { apiVersion: 'a.io/v1', data: { metadata }, kind: 'A', metadata };
   expect(isNative(goJson(object))).toBe(false);
   expect(decodeCustom(goJson(object))).toEqual(object);
   expect(isNative(Buffer.from(JSON.stringify(decodeCustom(goJson(object)))))).toBe(true);
 });
 
-test('encrypted protobuf is read with its key and refused with another', async () => {
+test('encrypted protobuf is read with its key and rejected with another', async () => {
   const provider = (n: number) =>
     providerChain('', [{ ...named('k', aesGcm(Buffer.alloc(32, n))), prefix: 'k8s:enc:aesgcm:v1:' }], '');
   const secret = protobuf('core/v1.Secret', 'v1', { data: { a: 'Yg==' } });

@@ -6,7 +6,7 @@ import { KeyResources } from '../resources/key-resources.ts';
 import type { Resources } from '../resources/resource-table.ts';
 import { decodeBuiltIn, decodeCustom, isNative } from './decode.ts';
 
-/** Shows the objects that kube-apiserver wrote as Skiff would have written them, at their own revisions. */
+/** Presents objects written by kube-apiserver in Skiff's format, at their original revisions. */
 export class KubeStorage extends MappedStore {
   readonly #resources: Resources;
   readonly #keys: KeyResources;

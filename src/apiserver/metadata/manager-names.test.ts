@@ -7,12 +7,12 @@ test.each([
   ['no slash', 'no slash'],
   ['a\tb\u00a0ü/1', 'abü'],
   ['x'.repeat(200), 'x'.repeat(128)],
-  // 129 bytes, and no half letters.
+  // Over 128 bytes: truncated at a character boundary.
   [`${'ü'.repeat(64)}ü`, 'ü'.repeat(64)],
   [`x${'ü'.repeat(64)}`, `x${'ü'.repeat(63)}`],
-])('the user agent %j goes by %j', (userAgent, manager) => expect(managerOf(userAgent)).toBe(manager));
+])('the user agent %j gives the manager %j', (userAgent, manager) => expect(managerOf(userAgent)).toBe(manager));
 
-test('names that clients give are told where they cannot be printed', () => {
+test('rejects unprintable and overlong manager names', () => {
   const problems = (manager?: string) => managerProblems(Path.of('fieldManager'), manager).map(({ body }) => body);
   expect(problems()).toEqual([]);
   expect(problems('ü\u0007')).toEqual(['Invalid value: "ü\\a": invalid character U+0007 (at position 2)']);

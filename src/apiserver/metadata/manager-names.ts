@@ -2,11 +2,11 @@ import { StringDecoder } from 'node:string_decoder';
 import { type FieldError, fieldErrors, type Path } from '../../schema/field-error.ts';
 
 const MAX_BYTES = 128;
-/** What Go's unicode.IsPrint takes for printable, and what mostly comes. */
+/** Go's unicode.IsPrint, and an ASCII fast path. */
 const printable = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u;
 const ascii = /^[ -~]*$/;
 
-/** The name that a user agent goes by in managedFields: "kubectl" of "kubectl/v1.36.0 (linux/amd64)". */
+/** The field manager for a user agent: "kubectl" for "kubectl/v1.36.0 (linux/amd64)". */
 export function managerOf(userAgent: string): string {
   const slash = userAgent.indexOf('/');
   const given = slash < 0 ? userAgent : userAgent.slice(0, slash);
@@ -15,7 +15,7 @@ export function managerOf(userAgent: string): string {
   return new StringDecoder().write(Buffer.from(name).subarray(0, MAX_BYTES));
 }
 
-/** What is wrong with a name that a client gave a manager. */
+/** Validates a client-supplied field manager name. */
 export function managerProblems(path: Path, manager = ''): FieldError[] {
   const found: FieldError[] = [];
   if (Buffer.byteLength(manager) > MAX_BYTES) found.push(fieldErrors.tooLong(path, MAX_BYTES));

@@ -25,7 +25,7 @@ function counts(problems: readonly { readonly field: string }[]) {
   return [of('metadata.labels'), of('metadata.finalizers[0]')];
 }
 
-// What a v1.36 answers to an update with a bad label and a finalizer without a domain: how often it tells of each.
+// How many times v1.36 reports each error for an update with an invalid label and an unqualified finalizer.
 test.each([
   ['', 'v1', 'configmaps', true, '', [4, 2]],
   ['', 'v1', 'replicationcontrollers', true, '', [3, 1]],
@@ -50,7 +50,7 @@ test.each([
   expect(counts(problems)).toEqual(expected);
 });
 
-test('finalizers of new objects have a domain, unless they are Kubernetes own', () => {
+test('finalizers of new objects must be standard or domain-qualified', () => {
   const configmaps = served('', 'v1', 'configmaps');
   const finalizers = ['kubernetes', 'orphan', 'a.example/b', 'mine'];
   const found = createdMetadataProblems(configmaps, { name: 'a', namespace: 'one', finalizers } as never);
@@ -64,7 +64,7 @@ test('finalizers of new objects have a domain, unless they are Kubernetes own', 
   expect(createdMetadataProblems(leases, { name: 'a', namespace: 'one', finalizers } as never)).toEqual([]);
 });
 
-test('Services may be called as Pods are, with a digit in front', () => {
+test('Service names may start with a digit, like Pod names', () => {
   const meta = { ...wrong, labels: {}, finalizers: [], namespace: 'a' };
   const services = served('', 'v1', 'services');
   expect(createdMetadataProblems(services, { ...meta, name: '1a' })).toEqual([]);

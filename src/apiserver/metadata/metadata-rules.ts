@@ -6,15 +6,15 @@ import { nameRuleOf, pathSegment } from './names.ts';
 import { finalizerNameProblem, validateMetadata, validateMetadataUpdate } from './object-meta.ts';
 
 /**
- * How often, and how, each kind's metadata is looked at. Kubernetes looks at it once for all kinds; most strategies do
- * so again, some of them as if the object were new, and clients are told what is wrong as often as it is found.
+ * How each kind's metadata is validated. Kubernetes validates it once generically, and most strategies do so again,
+ * some as if the object were new. Clients see each error as often as it is found.
  */
 interface Rules {
-  /** Finalizers are to be Kubernetes' own or have a domain: kinds that use the rules of the core group. */
+  /** Finalizers must be standard or domain-qualified, as in the core group. */
   readonly domains: boolean;
-  /** An update is compared with what was there a second time. */
+  /** An update is compared with the old metadata a second time. */
   readonly compares: boolean;
-  /** An update is looked at as a whole, as on create. */
+  /** An update is also validated in full, as on create. */
   readonly whole: boolean;
 }
 
@@ -74,7 +74,7 @@ const rules: Readonly<Record<string, Rules>> = {
   'volumeattributesclasses.storage.k8s.io': both,
 };
 
-/** Of statuses, where it is not that the strategy compares. */
+/** Status subresources that differ from the default, which only compares. */
 const statusRules: Readonly<Record<string, Rules>> = {
   'certificatesigningrequests.certificates.k8s.io': both,
   'cronjobs.batch': neither,
@@ -85,22 +85,22 @@ const statusRules: Readonly<Record<string, Rules>> = {
   'volumeattachments.storage.k8s.io': asNew,
 };
 
-/** Of the resource that the client named: events have other rules in each of their groups. */
+/** By the requested resource, because Events have different rules in each group. */
 function rulesOf({ group, data, schema }: ServedResource, subresource = ''): Rules {
   const name = groupResourceName({ group, resource: data.resource });
-  // Custom resources have no rules of the core group.
+  // The core group's rules do not apply to custom resources.
   const own = rules[name] ?? (schema.proto === undefined ? plain : usual);
   return subresource === '' ? own : (statusRules[name] ?? { ...own, compares: true, whole: false });
 }
 
-/** What is wrong with the metadata of an object to be created. */
+/** Validates the metadata of a new object. */
 export function createdMetadataProblems(resource: ServedResource, meta: ObjectMeta): FieldError[] {
   const found = validateMetadata(meta, resource.data.namespaced, nameRuleOf(resource));
   if (rulesOf(resource).domains) found.push(...finalizerProblems(meta));
   return found;
 }
 
-/** What is wrong with the metadata of an object, or with what `subresource` has changed in it. */
+/** Validates the metadata of an update through `subresource`. */
 export function updatedMetadataProblems(
   resource: ServedResource,
   subresource: string,
@@ -119,14 +119,14 @@ export function updatedMetadataProblems(
   return found;
 }
 
-/** Complaints about a new object in Kubernetes' order; `found` are the strategy's. Mostly the metadata's come first. */
+/** Orders a create's errors as Kubernetes does, usually metadata first. `found` comes from the strategy. */
 export function orderedOnCreate(
   { group, data }: ServedResource,
   ofMetadata: readonly FieldError[],
   found: readonly FieldError[],
 ): readonly FieldError[] {
   const name = groupResourceName({ group, resource: data.resource });
-  // Its strategy leaves the metadata to what all kinds share, which is asked only when the strategy is content.
+  // Its strategy leaves metadata to the generic validation, which runs only if the strategy finds nothing.
   if (name === 'poddisruptionbudgets.policy' && found.length > 0) return found;
   const all = [...ofMetadata, ...found];
   const leads = ({ field }: FieldError) => leadingFields[name]?.test(field);
@@ -142,7 +142,7 @@ const leadingFields: Readonly<Record<string, RegExp>> = {
   'resourceclaimtemplates.resource.k8s.io': /\.adminAccess$/,
 };
 
-/** The same about an update. Only of StatefulSets is the status looked at before the names of finalizers. */
+/** The same for an update. Only StatefulSets validate the status before finalizer names. */
 export function orderedOnUpdate(
   { group, data }: ServedResource,
   subresource: string,
@@ -151,7 +151,7 @@ export function orderedOnUpdate(
 ): readonly FieldError[] {
   if (group !== 'apps' || data.resource !== 'statefulsets' || subresource !== 'status')
     return [...ofMetadata, ...found];
-  // The strategy's comparison finds the very problems again that the shared one found.
+  // The strategy's comparison repeats the errors of the generic one.
   const shared = [...new Set(ofMetadata)].filter(({ field }) => !field.startsWith('metadata.finalizers['));
   return [...shared, ...found, ...ofMetadata.slice(shared.length)];
 }

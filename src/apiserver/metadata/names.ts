@@ -4,12 +4,11 @@ import { dns1123LabelProblems, dns1123SubdomainProblems, pathSegmentProblems } f
 import type { ServedResource } from '../interfaces/core.ts';
 
 /**
- * What is wrong with a name; empty when nothing is. With `prefix` it is a generateName, which may end in a dash.
+ * Returns a name's problems. With `prefix` it is a generateName, which may end in a dash.
  * https://kubernetes.io/docs/concepts/overview/working-with-objects/names/
  */
 export type NameRule = (name: string, prefix: boolean) => readonly string[];
 
-/** Whatever can be one step of a path. */
 export const pathSegment: NameRule = pathSegmentProblems;
 
 const masked = (name: string, prefix: boolean): string =>
@@ -19,7 +18,7 @@ export const subdomainName: NameRule = (name, prefix) => dns1123SubdomainProblem
 const declaredSubdomainName: NameRule = (name, prefix) => dns1123SubdomainProblems(masked(name, prefix), 'bytes');
 const labelName: NameRule = (name, prefix) => dns1123LabelProblems(masked(name, prefix));
 
-/** Kinds whose rule is declared with the name have none for what names are made of. */
+/** Kinds with declarative name validation do not validate generateName. */
 const whole =
   (rule: NameRule): NameRule =>
   (name, prefix) =>
@@ -27,7 +26,7 @@ const whole =
 
 const NO_ADDRESS = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
 
-/** Kinds whose names follow another rule than that of DNS subdomains. */
+/** Kinds whose names are not DNS subdomains. */
 const rules: Readonly<Record<string, NameRule>> = {
   namespaces: labelName,
   services: labelName,
@@ -43,7 +42,7 @@ const rules: Readonly<Record<string, NameRule>> = {
   'events.events.k8s.io': (name, prefix) => (prefix ? subdomainName : pathSegment)(name, prefix),
   events: pathSegment,
   'statefulsets.apps': labelName,
-  // Addresses; the kind's own rules look at them.
+  // The kind's own validation checks the name.
   'ipaddresses.networking.k8s.io': (name, prefix) => (prefix && !isIP(name) ? [NO_ADDRESS] : []),
 };
 
@@ -54,20 +53,17 @@ export function nameRuleOf(resource: ServedResource): NameRule {
 
 export const namespaceName = labelName;
 
-/** Letters that cannot spell words by accident. */
+/** No vowels, so that suffixes cannot spell words. */
 const ALPHABET = 'bcdfghjklmnpqrstvwxz2456789';
 const SUFFIX = 5;
 const MAX_NAME_LENGTH = 63;
 
-/** A name from a generateName: cut to leave room, and five random characters. `random` gives numbers in [0, 1). */
+/** Truncates `base` and appends five random characters. `random` returns numbers in [0, 1). */
 export function generateName(base: string, random: () => number): string {
   const parts = [base.slice(0, MAX_NAME_LENGTH - SUFFIX)];
   for (let i = 0; i < SUFFIX; i++) parts.push(ALPHABET.charAt(Math.floor(random() * ALPHABET.length)));
   return parts.join('');
 }
 
-/**
- * Node's are in lower case already, but V8 keeps them as the tree of pieces that they were made of: larger, and
- * slow as keys of maps. This gives a plain string.
- */
+/** `toLowerCase` flattens the string. V8 keeps Node's UUIDs as ropes, which are larger and slow as Map keys. */
 export const newUid = (): string => randomUUID().toLowerCase();

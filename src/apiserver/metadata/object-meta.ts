@@ -31,7 +31,7 @@ const paths = {
 export const ORPHAN_FINALIZER = 'orphan';
 export const FOREGROUND_FINALIZER = 'foregroundDeletion';
 
-/** The same metadata with fields in the model's order and none that is undefined: equal objects have equal bytes. */
+/** Puts fields in the model's order and drops undefined ones, so that equal objects serialize equally. */
 export function canonicalMetadata(meta: ObjectMeta): Mutable<ObjectMeta> {
   const out: Record<string, unknown> = {};
   for (const field of metadataFields) {
@@ -61,7 +61,7 @@ export const metadataFields = [
   'managedFields',
 ] as const satisfies readonly (keyof ObjectMeta)[];
 
-/** What k8s.io/apimachinery's ValidateObjectMeta finds, in its words and order. */
+/** Matches the messages and order of k8s.io/apimachinery's ValidateObjectMeta. */
 export function validateMetadata(meta: ObjectMeta, namespaced: boolean, rule: NameRule): FieldError[] {
   const found: FieldError[] = [];
   if (meta.generateName) {
@@ -90,7 +90,7 @@ export function validateMetadata(meta: ObjectMeta, namespaced: boolean, rule: Na
   return found;
 }
 
-/** Annotations of anything that has them; complaints are added to `found`. */
+/** Adds errors to `found`. */
 export function validateAnnotations(
   annotations: Readonly<Record<string, string>>,
   path: Path,
@@ -133,7 +133,7 @@ function validateOwners(owners: readonly OwnerReference[], found: FieldError[]):
 /** Kubernetes' own finalizers, which need no domain. */
 const standardFinalizers: ReadonlySet<string> = new Set(['kubernetes', ORPHAN_FINALIZER, FOREGROUND_FINALIZER]);
 
-/** Why a finalizer is no name of the core group's objects; undefined where it may be. */
+/** Why a finalizer name is invalid in the core group, or undefined. */
 export function finalizerNameProblem(name: string): string | undefined {
   if (name.includes('/') || standardFinalizers.has(name)) return undefined;
   return 'name is neither a standard finalizer name nor is it fully qualified';
@@ -167,7 +167,7 @@ function validateManagedFields(entries: NonNullable<ObjectMeta['managedFields']>
   });
 }
 
-/** What an update may not do to metadata, whatever the kind. `isValid`: `validateMetadata` found nothing to repeat. */
+/** Validates a metadata update of any kind. `isValid` means that `validateMetadata` found no errors to repeat. */
 export function validateMetadataUpdate(meta: ObjectMeta, old: ObjectMeta, isValid: boolean): FieldError[] {
   const found: FieldError[] = [];
   if (old.deletionTimestamp) {

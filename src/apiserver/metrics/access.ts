@@ -5,10 +5,10 @@ import { type Distribution, exponential, labelText, type Registry } from '../../
 import type { Authenticate } from '../authentication/authenticator.ts';
 import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../interfaces/authorizer.ts';
 
-/** Seconds, kube-apiserver's: from one millisecond to sixteen seconds. */
+/** kube-apiserver's buckets: 1 ms to 16 s. */
 const bounds = exponential(0.001, 2, 15);
 
-/** Users that are counted by name; the names of all others are somebody else's, and without end. */
+/** Usernames that get their own label value. Others are unbounded. */
 const named: ReadonlySet<string> = new Set([
   'admin',
   'client',
@@ -17,7 +17,7 @@ const named: ReadonlySet<string> = new Set([
   'system:serviceaccount:kube-system:default',
 ]);
 
-/** Counts who was found to be whom, and how long that took, under kube-apiserver's names. */
+/** Adds kube-apiserver's authentication metrics. */
 export function meterAuthenticate(authenticate: Authenticate, registry: Registry): Authenticate {
   const users = registry.counter('authenticated_user_requests', '[ALPHA] Authenticated requests.');
   const attempts = registry.counter('authentication_attempts', '[ALPHA] Authentication attempts.');
@@ -82,8 +82,8 @@ function resultOf({ allowed, denied, error }: AuthorizerDecision): string {
 }
 
 /**
- * Counts what was allowed and what not. `counts` tells of which requests the answer is counted: the HTTP front asks
- * before it reads a body, and the core asks again.
+ * Adds authorization metrics. `counts` selects the decisions to count, because the HTTP layer authorizes before reading
+ * a body and the core authorizes again.
  */
 export function meterAuthorizer(
   authorizer: Authorizer,

@@ -1,12 +1,12 @@
 import { type Distribution, type Histogram, labelText, type Registry } from '../../utils/metrics.ts';
 import type { AdmissionOperation } from '../interfaces/admission.ts';
 
-/** Seconds, kube-apiserver's. */
+/** kube-apiserver's buckets, in seconds. */
 const bounds = [0.005, 0.025, 0.1, 0.5, 1, 2.5];
 
 export type AdmissionType = 'admit' | 'validate';
 
-/** How long plugins took with one sort of requests. */
+/** Plugin durations for one kind of request. */
 export class PluginTimes {
   readonly #labels: (rejected: boolean) => string;
   readonly #histogram: Histogram;
@@ -26,7 +26,7 @@ export class PluginTimes {
   }
 }
 
-/** The metrics of built-in admission plugins, and of their steps, under kube-apiserver's names. */
+/** kube-apiserver's metrics for built-in admission plugins and admission steps. */
 export class AdmissionMetrics {
   readonly #plugins: Histogram;
   readonly #steps: Histogram;

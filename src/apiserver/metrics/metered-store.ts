@@ -11,7 +11,7 @@ import {
 import { KeyResources } from '../resources/key-resources.ts';
 import type { Resources } from '../resources/resource-table.ts';
 
-/** Seconds, kube-apiserver's. */
+/** kube-apiserver's buckets, in seconds. */
 const bounds = [0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1, 1.25, 1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 45, 60];
 
 type StoreOperation = 'get' | 'list' | 'create' | 'update' | 'delete';
@@ -22,16 +22,16 @@ interface Series {
   readonly failed: () => void;
 }
 
-/** What is done with the objects of one prefix. */
+/** The series of one resource's store operations. */
 type Measures = Partial<Record<StoreOperation, Series>> & { readonly group: string; readonly resource: string };
 
-/** A store whose requests are counted and timed, under the names that kube-apiserver has for those to etcd. */
+/** Counts and times store requests, under the names of kube-apiserver's etcd metrics. */
 export class MeteredStore extends StoreView {
   readonly #keys: KeyResources;
   readonly #requests: Values;
   readonly #errors: Values;
   readonly #seconds: Histogram;
-  /** By the prefix of a resource. */
+  /** By resource prefix. */
   readonly #measures = new Map<string, Measures>();
 
   constructor(store: Store, resources: Resources, registry: Registry) {
@@ -63,7 +63,7 @@ export class MeteredStore extends StoreView {
     return first && first.type !== 'check' ? this.#time(first.key, operationOf(first), began, result) : result;
   }
 
-  /** Looks at how long it takes without standing in its way. */
+  /** Times the operation without delaying its result. */
   #time<T>(key: string, operation: StoreOperation, began: number, result: Promise<T>): Promise<T> {
     const measures = this.#measuresOf(key);
     if (!measures) return result;

@@ -36,7 +36,7 @@ test('requests to the store are counted by resource, and other keys are not', as
   await store.close();
 });
 
-test('users are counted by name only where Kubernetes knows the name', () => {
+test('only well-known usernames become labels', () => {
   const registry = new Registry();
   const names = ['admin', 'eve', 'eve@example.com', 'mallory'];
   const authenticate = meterAuthenticate(() => ({ name: names.shift() ?? '', groups: [] }), registry);
@@ -54,7 +54,7 @@ test('users are counted by name only where Kubernetes knows the name', () => {
   ]);
 });
 
-test('answers of authorizers are counted where they are asked for', () => {
+test('counts the selected authorization decisions', () => {
   const registry = new Registry();
   const about = {
     user: { name: 'a', groups: [] },
@@ -76,7 +76,7 @@ test('answers of authorizers are counted where they are asked for', () => {
   ]);
 });
 
-test('plugins are timed one by one, the refusing one as such', async () => {
+test('times each plugin and labels the one that rejects', async () => {
   const registry = new Registry();
   const plugin = (name: string, refuses: boolean) => ({
     name,

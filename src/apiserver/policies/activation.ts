@@ -1,4 +1,4 @@
-/** What the expressions of a policy evaluate against, and what evaluating them may cost. */
+/** The variables and cost budgets of a policy's expressions. */
 import type { KubeObject } from '../../api/resource.ts';
 import type { Condition } from '../../cel/admission.ts';
 import { type AuthorizationLookup, newAuthorizer, newResourceCheck, PendingCheck } from '../../cel/authorizer.ts';
@@ -10,9 +10,9 @@ import { quote } from '../../schema/quote.ts';
 import type { Attributes } from './attributes.ts';
 import type { RequestAuthorizer } from './request-authorizer.ts';
 
-/** What all expressions of one binding (and parameter) may cost together. */
+/** Total cost budget for the expressions of one binding and parameter. */
 export const COST_BUDGET = 10_000_000;
-/** What its match conditions may cost together. */
+/** Total cost budget for its match conditions. */
 export const CONDITIONS_BUDGET = 2_500_000;
 
 export interface Expression {
@@ -20,7 +20,7 @@ export interface Expression {
   readonly compiled: Condition;
 }
 
-/** Expressions have cost more than they may; ends all of them. */
+/** The cost budget is exhausted, which stops all remaining expressions. */
 export class OutOfBudget extends Error {
   constructor() {
     super('validation failed due to running out of cost budget, no further validation rules will be run');
@@ -32,11 +32,11 @@ export interface Inputs {
   /** In the version that was matched. */
   readonly object: KubeObject | undefined;
   readonly oldObject: KubeObject | undefined;
-  /** As `admissionRequest` makes it. */
+  /** From `admissionRequest`. */
   readonly request: object;
   readonly params: KubeObject | undefined;
   readonly namespaceObject: object | undefined;
-  /** Where the expressions may ask it. */
+  /** Set if the expressions may use `authorizer`. */
   readonly authorizer?: RequestAuthorizer;
 }
 
@@ -44,11 +44,11 @@ export type Outcome = { readonly value: Value } | { readonly error: string };
 
 const VARIABLES = structType('kubernetes.variables');
 
-/** Expressions that see the same: each variable is evaluated once, when the first of them asks for it. */
+/** Evaluates expressions over the same inputs. Each variable is evaluated lazily, at most once. */
 export class Activation {
   readonly #inputs: Inputs;
   readonly #variables: Value;
-  /** Spent on variables, and not charged yet. */
+  /** Cost of variables that is not charged yet. */
   #spent = 0;
   #budget: number;
   /** Variables that are being evaluated. */
@@ -60,7 +60,7 @@ export class Activation {
     this.#budget = budget;
   }
 
-  /** What is left of the budget. */
+  /** The remaining budget. */
   get budget(): number {
     return this.#budget;
   }
@@ -104,7 +104,7 @@ export class Activation {
     const begun = this.#begun.get(name);
     const execution = begun ?? compiled.program.begin((asked) => this.#resolve(asked));
     if (!begun) this.#begun.set(name, execution);
-    // Where its time is over it ends what asked for it, too: both go on from where they were.
+    // If the time slice ends, the referencing expression is suspended too, and both resume later.
     const { value, cost } = execution.finish(this.#inputs.attributes.pace.until);
     this.#begun.delete(name);
     this.#spent += cost;

@@ -16,7 +16,7 @@ const optionsFields = {
   CONNECT: [],
 } as const;
 
-/** What the request asked for beside its object, as an object of meta.k8s.io; null of a conversation. */
+/** The request's options as a meta.k8s.io object; null for CONNECT. */
 function operationOptions({ request }: Attributes): JsonObject | null {
   const kind = optionsKinds[request.operation];
   if (!kind) return null;

@@ -30,7 +30,7 @@ const kinds: readonly (readonly [string, ResourceType, object])[] = [
 ];
 
 // Conformance: "should support ... API operations" of each kind.
-test.each(kinds)('the life of %s', async (_, type, spec) => {
+test.each(kinds)('supports the API operations of %s', async (_, type, spec) => {
   await using fixture = await policyFixture();
   const { core, context, client } = fixture;
   const target = fixture.target(type.resource, '');
@@ -56,7 +56,7 @@ test.each(kinds)('the life of %s', async (_, type, spec) => {
   expect(seen).toEqual(['ADDED a', 'ADDED b', 'MODIFIED a', 'MODIFIED a', 'DELETED a', 'DELETED b']);
 });
 
-test('the status of a ValidatingAdmissionPolicy is its own', async () => {
+test('the status of a ValidatingAdmissionPolicy is a separate subresource', async () => {
   await using fixture = await policyFixture();
   await fixture.validating('p', { validations: [{ expression: 'true' }] });
   const api = fixture.client.resource(validatingadmissionpolicies);

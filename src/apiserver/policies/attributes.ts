@@ -1,4 +1,4 @@
-/** A request as rules and expressions of admission see it. */
+/** A request's attributes for admission rules and expressions. */
 import type { Namespace } from '../../api/core/v1.gen.ts';
 import type { KubeObject, Mutable } from '../../api/resource.ts';
 import type { Model } from '../../schema/resolve.ts';
@@ -15,13 +15,13 @@ export interface GroupVersionKind {
   readonly kind: string;
 }
 
-/** A resource that a rule matched, with the kind that its objects (or the subresource's) have. */
+/** A resource that a rule matched, and the kind of its objects or of the subresource's. */
 export interface Matched {
   readonly resource: ServedResource;
   readonly kind: GroupVersionKind;
 }
 
-/** What looking at requests needs to know of the API. */
+/** The API lookups that matching needs. */
 export interface MatchContext {
   readonly model: Model;
   readonly resources: Resources;
@@ -32,13 +32,13 @@ export interface MatchContext {
 export class Attributes {
   readonly request: AdmissionRequest;
   readonly name: string;
-  /** Of a namespace its own name. */
+  /** For a Namespace, its own name. */
   readonly namespace: string;
   readonly kind: GroupVersionKind;
   readonly isNamespace: boolean;
-  /** The namespace that the request is in, or is about; undefined where there is none (yet). */
+  /** The request's namespace, or the Namespace itself; undefined if it does not exist. */
   readonly namespaceObject: Namespace | undefined;
-  /** Of all expressions that look at the request. */
+  /** Shared by all expressions of the request. */
   readonly pace = new Pacer();
   readonly #environment: MatchContext;
 
@@ -48,11 +48,11 @@ export class Attributes {
     this.#environment = environment;
     this.isNamespace = isNamespace(target);
     const name = request.name ?? target.name;
-    // By the time of validation a generated name is there.
+    // A generated name is set by the time of validating admission.
     this.name = name || (operation === 'CREATE' && object?.metadata?.name) || '';
     this.namespace = this.isNamespace ? name : target.namespace;
     this.namespaceObject = namespaceObject;
-    // What a conversation is asked for with says by itself what it is.
+    // A CONNECT request's options carry their own kind.
     this.kind =
       operation === 'CONNECT' && object
         ? { group: '', version: 'v1', kind: String((object as Partial<Record<'kind', unknown>>).kind) }
@@ -61,7 +61,7 @@ export class Attributes {
 
   static async of(request: AdmissionRequest, environment: MatchContext): Promise<Attributes> {
     const { target, oldObject } = request;
-    // A namespace's own schema has decoded it.
+    // Safe cast: decoded with the Namespace schema.
     if (isNamespace(target)) return new Attributes(request, environment, oldObject as Namespace | undefined);
     const found = target.namespace === '' ? undefined : environment.namespace(target.namespace);
     return new Attributes(request, environment, found instanceof Promise ? await found : found);
@@ -72,7 +72,7 @@ export class Attributes {
     return { resource: this.request.target.resource, kind: this.kind };
   }
 
-  /** Other resources that show the same stored objects, and have the subresource. */
+  /** Equivalent resources: those with the same storage that also have the subresource. */
   *equivalents(): Generator<ServedResource> {
     const { resource, subresource } = this.request.target;
     for (const other of this.#environment.resources.all()) {
@@ -85,7 +85,7 @@ export class Attributes {
     return kindOf(this.#environment.model, { ...this.request.target, resource });
   }
 
-  /** How objects of the request look in the version that was matched. */
+  /** Converts an object of the request to the matched version. */
   view(object: KubeObject | undefined, { resource }: Matched): KubeObject | undefined {
     const storage = this.#environment.resources.storageOf(this.request.target.resource);
     if (!object || resource === storage || this.#standsAlone) return object;
@@ -99,7 +99,7 @@ export class Attributes {
     return conversionOf(resource).toStorage(object);
   }
 
-  /** Whether the object is of a kind that only the subresource has: Scale, Eviction. */
+  /** Whether the subresource has its own kind, such as Scale or Eviction. */
   get #standsAlone(): boolean {
     return this.kind.kind !== this.request.target.resource.data.kind;
   }

@@ -1,7 +1,10 @@
-/** Conditions under which a policy looks at a request. https://kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/#matching-requests-matchconditions */
+/**
+ * Evaluates matchConditions.
+ * https://kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/#matching-requests-matchconditions
+ */
 import { type Activation, type Expression, OutOfBudget } from './activation.ts';
 
-/** Whether they hold: false where one does not, whatever the others; an error where one fails and none is false. */
+/** False if any condition is false; otherwise an error if any fails; otherwise true. */
 export async function conditionsMatch(
   conditions: readonly Expression[],
   activation: Activation,
@@ -9,7 +12,7 @@ export async function conditionsMatch(
   const found = new Set<string>();
   try {
     const outcomes = [];
-    // All are evaluated before any is looked at: an expression too costly counts before one that is false.
+    // Evaluate all first, so that an exceeded cost budget takes precedence over a false condition.
     for (const condition of conditions) outcomes.push(await activation.evaluate(condition));
     for (const outcome of outcomes) {
       if ('error' in outcome) found.add(outcome.error);

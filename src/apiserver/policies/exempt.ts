@@ -16,11 +16,11 @@ const reviews: ReadonlySet<string> = new Set([
   'subjectaccessreviews.authorization.k8s.io',
 ]);
 
-/** What no policy is asked about: policies, so that none locks out who would mend it, and what is only a question. */
+/** Policies never apply to policy configuration, so that a bad one can be repaired, or to reviews. */
 const isExempt = (group: string, resource: string): boolean =>
   group === 'admissionregistration.k8s.io' ? configurations.has(resource) : reviews.has(`${resource}.${group}`);
 
-/** Whether a plugin for these operations looks at a request. */
+/** A `handles` function that skips exempt resources and the given operations. */
 export const handlesUnlessExempt =
   (...left: readonly AdmissionOperation[]) =>
   (operation: AdmissionOperation, group: string, resource: string): boolean =>

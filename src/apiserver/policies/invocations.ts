@@ -6,14 +6,14 @@ import type { Attributes, MatchContext, Matched } from './attributes.ts';
 import { resourcesMatch } from './matching.ts';
 import { ConfigurationError, collectParams, paramResource } from './params.ts';
 
-/** One policy with one binding and one parameter, that a request is to go through. */
+/** One evaluation of a policy, with one binding and one parameter. */
 export interface Invocation<B> {
   readonly binding: B;
   readonly matched: Matched;
   readonly params: KubeObject | undefined;
 }
 
-/** What keeps a policy, or one of its bindings, from being followed. */
+/** A configuration error of a policy or one of its bindings. */
 export interface Misconfiguration<B> {
   readonly binding: B | undefined;
   readonly problem: string;
@@ -31,7 +31,7 @@ interface InvocationOptions extends Pick<MatchContext, 'resources'> {
   readonly objects: ObjectReader;
 }
 
-/** How often a policy is to look at a request, and as what; none where it does not match. */
+/** The invocations of a policy for a request; none if it does not match. */
 export async function invocationsOf<B extends Binding>(
   { policy, bindings }: { readonly policy: Policy; readonly bindings: readonly B[] },
   attributes: Attributes,

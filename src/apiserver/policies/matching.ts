@@ -1,4 +1,7 @@
-/** Which requests the rules of admission are about. https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/#matching-requests-rules */
+/**
+ * Matches requests against admission rules and selectors.
+ * https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/#matching-requests-rules
+ */
 import type { MatchResources, RuleWithOperations } from '../../api/admissionregistration/v1.gen.ts';
 import { errors } from '../../api/errors.ts';
 import { type Labels, labelSelector, type Selector } from '../../api/labels.ts';
@@ -10,7 +13,7 @@ import type { Attributes, Matched } from './attributes.ts';
 const has = (items: readonly string[] | undefined, wanted: string): boolean =>
   items !== undefined && (items.includes('*') || items.includes(wanted));
 
-/** Whether a rule is about the request, had it been made to `resource`. */
+/** Whether a rule would match the request if it were made to `resource`. */
 export function ruleMatches(rule: RuleWithOperations, attributes: Attributes, resource: ServedResource): boolean {
   const { operation, target } = attributes.request;
   if (!has(rule.operations, operation)) return false;
@@ -62,7 +65,7 @@ export function selectorOf(selector: LabelSelector): Selector {
 
 type Labelled = { readonly metadata?: { readonly labels?: Labels } } | undefined;
 
-/** Whether the object or the one before has such labels; what a conversation is asked for with has none. */
+/** Whether the new or the old object matches. CONNECT options have no labels. */
 export function objectSelected(selector: LabelSelector | undefined, { request }: Attributes): boolean {
   const compiled = selector && selectorOf(selector);
   if (!compiled || compiled.everything) return true;
@@ -73,10 +76,7 @@ export function objectSelected(selector: LabelSelector | undefined, { request }:
   return selected(request.object) || selected(request.oldObject);
 }
 
-/**
- * Whether the request's namespace has such labels; a request outside of namespaces is always selected. Undefined where
- * the namespace does not exist.
- */
+/** Whether the request's namespace matches; undefined if it does not exist. Cluster-scoped requests always match. */
 export function namespaceSelected(selector: LabelSelector | undefined, attributes: Attributes): boolean | undefined {
   const { isNamespace, namespace, namespaceObject, request } = attributes;
   if (namespace === '' && !isNamespace) return true;
@@ -89,7 +89,10 @@ export function namespaceSelected(selector: LabelSelector | undefined, attribute
   return namespaceObject ? compiled.matches(namespaceObject.metadata.labels) : undefined;
 }
 
-/** As what a policy's or binding's constraints match a request; undefined where they do not. Throws where its namespace is gone. */
+/**
+ * The resource and kind by which a policy's or binding's constraints match a request, or undefined. Throws if the
+ * namespace does not exist.
+ */
 export function resourcesMatch(match: MatchResources, attributes: Attributes): Matched | undefined {
   const inNamespace = namespaceSelected(match.namespaceSelector, attributes);
   if (inNamespace === false || !objectSelected(match.objectSelector, attributes)) return undefined;

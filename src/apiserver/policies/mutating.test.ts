@@ -29,7 +29,7 @@ const matchConstraints: MatchResources = {
 };
 
 // Conformance: "should mutate a Deployment", "... with annotations".
-test('a deployment is changed, and what comes of it has defaults', async () => {
+test('mutates a Deployment and defaults the result', async () => {
   await using fixture = await policyFixture();
   await fixture.mutating('scaled', {
     matchConstraints,
@@ -55,7 +55,7 @@ test('a deployment is changed, and what comes of it has defaults', async () => {
   ]);
 });
 
-test('mutations follow each other, and see what those before them made', async () => {
+test('later mutations see the results of earlier ones', async () => {
   await using fixture = await policyFixture();
   await fixture.mutating('steps', {
     variables: [{ name: 'seen', expression: 'object.data.a' }],
@@ -65,7 +65,7 @@ test('mutations follow each other, and see what those before them made', async (
   expect(made.data).toEqual({ k: 'v', a: '1', b: '12' });
 });
 
-test('a JSON patch is applied, unless a test in it does not hold', async () => {
+test('applies a JSON patch unless its test operation fails', async () => {
   await using fixture = await policyFixture();
   await fixture.mutating('patched', {
     ...patch(
@@ -79,7 +79,7 @@ test('a JSON patch is applied, unless a test in it does not hold', async () => {
   expect(made.data).toEqual({ k: 'v' });
 });
 
-// The words are those of v1.36.
+// The messages match v1.36.
 test.each([
   [
     apply('Object{foo: "x"}'),
@@ -101,7 +101,7 @@ test.each([
     patch('[JSONPatch{op: "remove", path: "/data/zz"}]'),
     "JSON Patch: error in remove for path: '/data/zz': Unable to remove nonexistent key: zz: missing value",
   ],
-])('%j is refused unless failures are ignored', async (mutations, why) => {
+])('%j is rejected unless failures are ignored', async (mutations, why) => {
   await using fixture = await policyFixture();
   await fixture.mutating('ignored', { failurePolicy: 'Ignore', ...mutations });
   const api = fixture.client.resource(configmaps);
@@ -116,7 +116,7 @@ test.each([
   });
 });
 
-test('what only goes as a whole is not merged into', async () => {
+test('an apply configuration cannot change atomic fields', async () => {
   await using fixture = await policyFixture();
   await fixture.mutating('p', {
     matchConstraints,
@@ -128,7 +128,7 @@ test('what only goes as a whole is not merged into', async () => {
   );
 });
 
-test('a patch to what the kind does not have is an error of the server', async () => {
+test('a patch that adds an unknown field gives 500', async () => {
   await using fixture = await policyFixture();
   await fixture.mutating('p', patch('[JSONPatch{op: "add", path: "/foo", value: 1}]'));
   expect(await refusalOf(fixture.client.resource(configmaps).create(NAMESPACE, config('a')))).toMatchObject({
@@ -137,7 +137,7 @@ test('a patch to what the kind does not have is an error of the server', async (
   });
 });
 
-test('policies that want it look again at what others changed', async () => {
+test('reinvokes IfNeeded policies after later changes', async () => {
   await using fixture = await policyFixture();
   const once = (key: string) =>
     patch(
@@ -149,7 +149,7 @@ test('policies that want it look again at what others changed', async () => {
   expect(made.data).toEqual({ k: 'v', a: '0!', b: '0' });
 });
 
-test('each parameter is another invocation', async () => {
+test('invokes a policy once per parameter', async () => {
   await using fixture = await policyFixture();
   const api = fixture.client.resource(configmaps);
   for (const name of ['p1', 'p2']) {

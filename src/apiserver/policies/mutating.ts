@@ -31,15 +31,15 @@ interface Invoked extends Invocation<Binding> {
 
 interface Failure {
   readonly message: string;
-  /** "" keeps the answer's own. */
+  /** "" keeps the default reason. */
   readonly reason: '' | 'Invalid';
 }
 
 const NAME = 'MutatingAdmissionPolicy';
 
-/** What the rounds of one request know of each other. */
+/** Reinvocation state of one request. */
 interface Rounds {
-  /** Eligible for another round should anything change. */
+  /** Invocations that are repeated if the object changes later. */
   readonly invoked: Set<string>;
   /** To be invoked again. */
   readonly again: Set<string>;
@@ -47,7 +47,7 @@ interface Rounds {
 }
 
 const roundsOf = ({ state }: Reinvocation): Rounds => {
-  // Nobody else keeps anything under this name.
+  // Safe cast: only this plugin uses the key.
   const known = state.get(NAME) as Rounds | undefined;
   if (known) return known;
   const rounds: Rounds = { invoked: new Set(), again: new Set(), output: undefined };
@@ -60,7 +60,10 @@ function changed({ invoked, again }: Rounds): void {
   invoked.clear();
 }
 
-/** Changes objects as policies say. https://kubernetes.io/docs/reference/access-authn-authz/mutating-admission-policy/ */
+/**
+ * The MutatingAdmissionPolicy plugin.
+ * https://kubernetes.io/docs/reference/access-authn-authz/mutating-admission-policy/
+ */
 export function mutatingAdmissionPolicy(options: PolicyOptions): AdmissionPlugin {
   const names = { policies: 'mutatingadmissionpolicies', bindings: 'mutatingadmissionpolicybindings' };
   const source = new PolicySource<MutatingAdmissionPolicy, Binding, CompiledMutatingPolicy>(
@@ -158,12 +161,12 @@ class Pass {
       if (!deepEqual(before, object)) changed(rounds);
       if (policy.spec.reinvocationPolicy === 'IfNeeded') rounds.invoked.add(key);
     }
-    // Whatever the policies did, they and the plugins before them look at the outcome once more.
+    // After any mutation, earlier policies and plugins are reinvoked.
     if (mutated) changed(rounds);
     rounds.output = cloneJson(object);
   }
 
-  /** Evaluates one mutation, and makes the object what it says. */
+  /** Evaluates one mutation and applies it to the object. */
   async #mutate(object: Mutable<KubeObject>, mutation: CompiledMutation, invocation: Invoked): Promise<void> {
     const { hook, matched, params } = invocation;
     const { compiled } = mutation.expression;

@@ -6,10 +6,10 @@ import type { ServedResource } from '../interfaces/core.ts';
 import type { Resources } from '../resources/resource-table.ts';
 import { selectorOf } from './matching.ts';
 
-/** A policy or binding that cannot be followed; the policy's failurePolicy says what comes of it. */
+/** A misconfigured policy or binding, handled according to the policy's failurePolicy. */
 export class ConfigurationError extends Error {}
 
-/** The resource of a parameter kind; throws ConfigurationError where the API does not have it. */
+/** Resolves a paramKind. Throws ConfigurationError if it is not served. */
 export function paramResource(resources: Resources, { apiVersion = '', kind = '' }: ParamKind): ServedResource {
   const { group, version } = parseApiVersion(apiVersion) ?? { group: '', version: '' };
   for (const served of resources.all()) {
@@ -19,8 +19,9 @@ export function paramResource(resources: Resources, { apiVersion = '', kind = ''
 }
 
 /**
- * The objects that a binding hands to its policy, one evaluation each; `undefined` in the list evaluates without one.
- * Throws ConfigurationError. https://kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/#parameter-resources
+ * A binding's parameter objects, one per evaluation; an undefined entry evaluates without one. Throws
+ * ConfigurationError.
+ * https://kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/#parameter-resources
  */
 export async function collectParams(
   resource: ServedResource | undefined,

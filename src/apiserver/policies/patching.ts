@@ -1,4 +1,7 @@
-/** How the two kinds of mutations change an object. https://kubernetes.io/docs/reference/access-authn-authz/mutating-admission-policy/ */
+/**
+ * Applies ApplyConfiguration and JSONPatch mutations.
+ * https://kubernetes.io/docs/reference/access-authn-authz/mutating-admission-policy/
+ */
 import { errors } from '../../api/errors.ts';
 import { model } from '../../api/model.ts';
 import { apiVersionOf, type KubeObject, type Mutable, parseApiVersion } from '../../api/resource.ts';
@@ -16,10 +19,10 @@ import { decodeExpected, type ExpectedKind } from '../registry/body.ts';
 import { unstructuredErrorMessage } from '../registry/patch.ts';
 import { configurationValue, misnamedTypes, NotPlain, patchValue } from './plain-values.ts';
 
-/** A mutation that does not work out; the policy's failurePolicy says what comes of it. */
+/** A failed mutation, handled according to the policy's failurePolicy. */
 export class MutationError extends Error {}
 
-/** Merges what the expression made, as server-side apply would, but without owners. Throws MutationError. */
+/** Merges the expression's result like server-side apply, without field management. Throws MutationError. */
 export function applyConfiguration(expected: ExpectedKind, object: KubeObject, made: Value): Mutable<KubeObject> {
   if (!(made instanceof CelStruct))
     throw new MutationError('unsupported return type from ApplyConfiguration expression');
@@ -27,7 +30,7 @@ export function applyConfiguration(expected: ExpectedKind, object: KubeObject, m
   if (wrong.length > 0) throw new MutationError(`type mismatch: ${wrong.join('\n')}`);
   const config = plain(configurationValue, made, 'invalid return type');
   if (!isJsonObject(config)) throw new MutationError('invalid return type');
-  // Kubernetes looks for the kind in its own group-version, where this one is not.
+  // Kubernetes looks for the schema in the resource's group-version, which has no Scale.
   if (expected.kind === 'Scale') {
     const why = `no corresponding type for ${expected.group}/${expected.version}, Kind=${expected.kind}`;
     throw new MutationError(`error applying patch: failed to convert patch object to typed object: ${why}`);
@@ -47,7 +50,7 @@ export function applyConfiguration(expected: ExpectedKind, object: KubeObject, m
   return merged(expected, mergeValues(shapeOf(expected.schema), object, whole));
 }
 
-/** Paths of what the configuration would replace as a whole. */
+/** Paths of the atomic fields that the configuration would replace. */
 function atomicParts(node: Schema, field: Field | undefined, value: unknown, path: string): string[] {
   if (node.node === 'object' && isJsonObject(value)) {
     const own = (field?.atomic ?? false) || (node.atomic && !field?.granular) ? [path] : [];
@@ -69,8 +72,8 @@ function atomicParts(node: Schema, field: Field | undefined, value: unknown, pat
 }
 
 /**
- * Applies the JSON patch that the expression made. A test in it that does not hold leaves the object as it is. Throws
- * MutationError, and an ApiError for what is no object of the kind any more.
+ * Applies the expression's JSON patch. A failed test operation leaves the object unchanged. Throws MutationError, or an
+ * ApiError if the result is not a valid object of the kind.
  */
 export function applyPatch(expected: ExpectedKind, object: KubeObject, made: Value): Mutable<KubeObject> | undefined {
   if (!(made instanceof CelList))
@@ -125,12 +128,12 @@ function merged(expected: ExpectedKind, value: unknown): Mutable<KubeObject> {
   }
 }
 
-/** A patched one, which must be of the kind and have no other fields than it. */
+/** Strictly decodes a patched object, which must keep its kind. */
 function decoded(expected: ExpectedKind, value: unknown): Mutable<KubeObject> {
   checkKind(expected, value);
   try {
     const { object, unknown } = decodeExpected(expected, value);
-    // Custom resources lose what their schema does not have, and are not asked.
+    // Unknown fields of custom resources are pruned without an error.
     if (unknown.length === 0 || expected.shape) return object;
     const list = unknown.map((path) => `unknown field ${quote(path)}`);
     throw errors.internal(`strict decoding error: ${list.join(', ')}`);
@@ -142,7 +145,7 @@ function decoded(expected: ExpectedKind, value: unknown): Mutable<KubeObject> {
 
 const SCHEME = 'in scheme "pkg/runtime/scheme.go:111"';
 
-/** A value without kind or version is taken for what is expected. */
+/** A missing kind or apiVersion defaults to the expected one. */
 function checkKind(expected: ExpectedKind, value: unknown): void {
   if (!isJsonObject(value)) return;
   const apiVersion = value.apiVersion || apiVersionOf(expected);

@@ -1,4 +1,4 @@
-/** Values that expressions make, as JSON: for patches, and for configurations, where Kubernetes takes less. */
+/** Converts CEL values to JSON, for JSON patches and for the more restricted apply configurations. */
 
 import { asJson } from '../../cel/json-values.ts';
 import {
@@ -21,14 +21,14 @@ import { type JsonObject, setOwn } from '../../schema/json.ts';
 import { quote } from '../../schema/quote.ts';
 import { formatMicroTime, formatTime } from '../../schema/time.ts';
 
-/** A value that JSON cannot say, in cel-go's words. */
+/** A value without a JSON form, with cel-go's message. */
 export class NotPlain extends Error {}
 
-/** Whole numbers beyond are written as text, as protobuf's JSON has them. */
+/** Larger integers become strings, as in protobuf's JSON mapping. */
 const MAX_WHOLE = 2n ** 53n;
 const NANOSECONDS = 1_000_000_000n;
 
-/** The value of an operation of a patch. Throws NotPlain. */
+/** The value of a JSON patch operation. Throws NotPlain. */
 export function patchValue(value: Value): unknown {
   const simple = simpleValue(value);
   if (simple !== undefined) return simple;
@@ -48,7 +48,7 @@ export function patchValue(value: Value): unknown {
   throw new NotPlain(`type conversion error from '${name.slice(name.lastIndexOf('.') + 1)}' to '*structpb.Value'`);
 }
 
-/** What both take as it is; undefined for everything else. */
+/** Values that patches and configurations both use as they are; otherwise undefined. */
 function simpleValue(value: Value): unknown {
   switch (typeof value) {
     case 'string':
@@ -92,8 +92,8 @@ function instant(nanoseconds: bigint): string {
 const NULL = new GoValue('NULL_VALUE', '0');
 
 /**
- * A configuration as it is merged. Objects are written down with their types; of maps and lists that an expression makes
- * only the outermost counts, and what is in them is a value that no field takes. Throws NotPlain.
+ * Converts an apply configuration for merging. Objects must be written with their type names. Of map and list literals
+ * only the outermost is converted; a nested one becomes a value that no field accepts. Throws NotPlain.
  */
 export function configurationValue(value: Value): unknown {
   if (value instanceof CelStruct) return fieldsOf(value, configurationValue);
@@ -141,8 +141,8 @@ function fieldsOf(map: CelMap, convert: (value: Value) => unknown): JsonObject {
 }
 
 /**
- * What is wrong with the names of the types an object was put together from: below `Object{spec: ...}` stands an
- * `Object.spec`. Lists and maps between them have no names.
+ * Checks the type names in an object literal: the value in `Object{spec: ...}` must be an `Object.spec`. Lists and maps
+ * add no path segment.
  */
 export function misnamedTypes(value: Value, path: string): string[] {
   if (value instanceof CelList) return Array.from(value).flatMap((element) => misnamedTypes(element, path));

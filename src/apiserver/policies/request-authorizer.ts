@@ -8,10 +8,10 @@ import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { serviceAccountGroups, splitServiceAccountUsername } from '../../component-base/authentication/users.ts';
 import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../interfaces/authorizer.ts';
 
-/** Distinct questions that expressions of one request may ask. */
+/** Maximum number of distinct authorizer checks per request. */
 const MAX_QUESTIONS = 1024;
 
-/** What expressions of one request ask the authorizer; each question is asked once. */
+/** Runs and caches the authorizer checks of one request's expressions. */
 export class RequestAuthorizer {
   readonly #authorizer: Authorizer;
   readonly #user: UserInfo;
@@ -22,7 +22,7 @@ export class RequestAuthorizer {
     this.#user = user;
   }
 
-  /** Undefined where the answer takes time: `ask`, and look again. */
+  /** Returns undefined if the check is asynchronous: call `ask`, then retry. */
   readonly lookup: AuthorizationLookup = (question) => {
     const key = questionKey(question);
     const known = this.#answers.get(key);
@@ -60,7 +60,7 @@ export class RequestAuthorizer {
   }
 }
 
-/** As a service account is asked about: without the group of all who are authenticated. */
+/** A service account's user for a check, without system:authenticated. */
 function accountUser(name: string): UserInfo {
   const account = splitServiceAccountUsername(name);
   return { name, groups: account ? serviceAccountGroups(account.namespace) : [] };

@@ -23,7 +23,7 @@ const aboutDeployments: MatchResources = {
 };
 
 // Conformance: "should validate against a Deployment".
-test('a deployment is held against an expression, in the words of v1.36', async () => {
+test("validates a Deployment, with v1.36's message", async () => {
   await using fixture = await policyFixture();
   await fixture.validating('few', {
     matchConstraints: aboutDeployments,
@@ -51,7 +51,7 @@ test('a deployment is held against an expression, in the words of v1.36', async 
 });
 
 // Conformance: "should allow expressions to refer variables."
-test('expressions use variables, and variables those before them; each is evaluated at most once', async () => {
+test('variables can reference earlier ones and are evaluated at most once', async () => {
   let asked = 0;
   await using fixture = await policyFixture(() => {
     asked++;
@@ -78,7 +78,7 @@ test('expressions use variables, and variables those before them; each is evalua
   expect(asked).toBe(0);
 });
 
-test('a policy holds from the moment its binding was answered, and its parameters from the moment they changed', async () => {
+test('a new binding and changed parameters take effect at once', async () => {
   await using fixture = await policyFixture();
   const api = fixture.client.resource(configmaps);
   await api.create(NAMESPACE, config('limits', { max: '3' }));
@@ -105,7 +105,7 @@ test('a policy holds from the moment its binding was answered, and its parameter
   );
 });
 
-test('what a policy denies may only warn', async () => {
+test('the Warn action admits with a warning', async () => {
   await using fixture = await policyFixture();
   await fixture.validating(
     'w',
@@ -122,7 +122,7 @@ test.each<[NonNullable<Validation['reason']>, number]>([
   ['Forbidden', 403],
   ['RequestEntityTooLarge', 413],
   ['Invalid', 422],
-])('the reason %s has its code', async (reason, code) => {
+])('the reason %s sets the status code', async (reason, code) => {
   await using fixture = await policyFixture();
   await fixture.validating('r', { validations: [{ expression: 'false', reason }] });
   const refused = await refusalOf(fixture.client.resource(configmaps).create(NAMESPACE, config('a')));
@@ -132,7 +132,7 @@ test.each<[NonNullable<Validation['reason']>, number]>([
 test.each([
   ['object.data.zz == "1"', 'expression \'object.data.zz == "1"\' resulted in error: no such key: zz'],
   ['1 / 0 == 1', "expression '1 / 0 == 1' resulted in error: division by zero"],
-])('%s fails, which refuses unless failures are ignored', async (expression, message) => {
+])('%s fails, which rejects unless failures are ignored', async (expression, message) => {
   await using fixture = await policyFixture();
   await fixture.validating('fails', { validations: [{ expression }] });
   await fixture.validating('ignored', { failurePolicy: 'Ignore', validations: [{ expression }] });
@@ -142,7 +142,7 @@ test.each([
   ]);
 });
 
-test('expressions cost no more than their budget', async () => {
+test('enforces the cost budget', async () => {
   await using fixture = await policyFixture();
   const costly = { expression: "!object.data.text.contains('y')" };
   await fixture.validating('costly', { validations: Array.from({ length: 110 }, () => costly) });
@@ -167,7 +167,7 @@ test.each<[string, MatchResources]>([
   const matchConstraints: MatchResources = { resourceRules: [configMaps], ...constraints };
   await fixture.validating('other', { matchConstraints, validations: [{ expression: 'false' }] });
   await fixture.client.resource(configmaps).create(NAMESPACE, config('a'));
-  // A binding narrows a policy down in the same way.
+  // A binding's matchResources works the same way.
   await fixture.validating('bound', { validations: [{ expression: 'false' }] }, { matchResources: matchConstraints });
   await fixture.client.resource(configmaps).create(NAMESPACE, config('a2'));
   // Without the constraints, the same policy denies the same request.
@@ -176,7 +176,7 @@ test.each<[string, MatchResources]>([
   expect(denied.message).toContain("ValidatingAdmissionPolicy 'unconstrained'");
 });
 
-test('deletions show the object that was, and one of a collection by its name alone', async () => {
+test('a delete has oldObject, and a collection delete has no request name', async () => {
   await using fixture = await policyFixture();
   const api = fixture.client.resource(configmaps);
   await api.create(NAMESPACE, config('keep'));
@@ -194,7 +194,7 @@ test('deletions show the object that was, and one of a collection by its name al
   expect((await refusalOf(api.deleteCollection(NAMESPACE))).message).toContain('denied request: keep true of all');
 });
 
-test('a generated name is there when validations run', async () => {
+test('validations see the generated name', async () => {
   await using fixture = await policyFixture();
   await fixture.validating('named', {
     matchConstraints: { resourceRules: [{ ...configMaps, resources: ['secrets'] }] },
@@ -206,7 +206,7 @@ test('a generated name is there when validations run', async () => {
   expect((await refusalOf(create('other-'))).message).toContain('failed expression: request.name.startsWith');
 });
 
-test('the request, its namespace and its user are known', async () => {
+test('expressions can use request, namespaceObject and authorizer', async () => {
   await using fixture = await policyFixture(({ user, verb, resource }) => ({
     allowed: user.name === 'tester' && verb === 'create' && resource === 'configmaps',
     reason: '',
@@ -232,7 +232,7 @@ test('the request, its namespace and its user are known', async () => {
   expect(refusal.message).toContain("request.operation == 'CREATE'");
 });
 
-test('of a namespace its own labels count, and it is in no other', async () => {
+test('a Namespace is matched by its own labels and has no namespaceObject', async () => {
   await using fixture = await policyFixture();
   await fixture.validating('ns', {
     matchConstraints: {
@@ -247,7 +247,7 @@ test('of a namespace its own labels count, and it is in no other', async () => {
   expect(refused.message).toContain('denied request: shuttrue');
 });
 
-test('no policy locks out who would mend policies', async () => {
+test('policies do not apply to policy configuration', async () => {
   await using fixture = await policyFixture();
   const all: NamedRuleWithOperations = { operations: ['*'], apiGroups: ['*'], apiVersions: ['*'], resources: ['*'] };
   await fixture.validating('closed', {
@@ -259,7 +259,7 @@ test('no policy locks out who would mend policies', async () => {
   expect(refused.message).toContain("'another'");
 });
 
-test('what audit annotations say goes to the audit event, and failures that are only audited too', async () => {
+test('audit annotations and audited failures reach the audit event', async () => {
   await using fixture = await policyFixture();
   await fixture.validating(
     'audited',
@@ -284,7 +284,7 @@ test('what audit annotations say goes to the audit event, and failures that are 
   });
 });
 
-test('an expression that costs all it may takes many turns of the event loop', async () => {
+test('an expensive expression yields to the event loop', async () => {
   await using fixture = await policyFixture();
   const loops = 'variables.keys.all(a, variables.keys.all(b, variables.keys.all(c, a + b != c)))';
   await fixture.validating('slow', {
@@ -297,6 +297,6 @@ test('an expression that costs all it may takes many turns of the event loop', a
   expect(refused.message).toContain(
     `denied request: expression '${loops}' resulted in error: operation cancelled: actual cost limit exceeded`,
   );
-  // A million steps are never done within one.
+  // A million steps do not fit into one turn.
   expect(turns.given - given).toBeGreaterThan(3);
 });

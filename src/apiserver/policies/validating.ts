@@ -18,7 +18,7 @@ import { type Decision, evaluatePolicy } from './validation.ts';
 export interface PolicyOptions extends MatchContext {
   readonly objects: ObjectReader;
   readonly authorizer: Authorizer;
-  /** Between versions of custom resources. */
+  /** Converts between versions of custom resources. */
   readonly convert: ConvertObjects;
 }
 
@@ -37,7 +37,10 @@ const codes: Readonly<Record<string, number>> = {
   Invalid: 422,
 };
 
-/** Refuses what policies say may not be. https://kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/ */
+/**
+ * The ValidatingAdmissionPolicy plugin.
+ * https://kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/
+ */
 export function validatingAdmissionPolicy(options: PolicyOptions): AdmissionPlugin {
   const names = { policies: 'validatingadmissionpolicies', bindings: 'validatingadmissionpolicybindings' };
   const source = new PolicySource<ValidatingAdmissionPolicy, Binding, CompiledValidatingPolicy>(
@@ -64,7 +67,7 @@ export function validatingAdmissionPolicy(options: PolicyOptions): AdmissionPlug
   };
 }
 
-/** Why one policy refuses the request; warns where a binding only warns. */
+/** Yields one policy's denials, and emits warnings for bindings with the Warn action. */
 async function* denials(
   hook: PolicyHook,
   attributes: Attributes,
@@ -91,7 +94,7 @@ async function* denials(
     }
   }
   const { audit } = attributes.request.context;
-  // Bindings with parameters of their own may each have something else to say.
+  // Bindings with different parameters may produce different values.
   for (const [key, values] of annotations) audit?.add(`${policy}/${key}`, [...values].join(', '));
 }
 

@@ -1,4 +1,4 @@
-/** What one policy makes of one request, with one parameter. */
+/** Evaluates one policy for one request and parameter. */
 import type { Namespace } from '../../api/core/v1.gen.ts';
 import type { KubeObject } from '../../api/resource.ts';
 import type { ConvertObjects } from '../custom/versions.ts';
@@ -16,15 +16,15 @@ const MAX_ANNOTATION = 10 * 1024;
 
 export interface Decision {
   readonly message: string;
-  /** "" of what failed, and of nothing else. */
+  /** "" exactly if evaluation failed. */
   readonly reason: string;
-  /** Of the validation, among those of the policy. */
+  /** Index in the policy's validations. */
   readonly index: number;
 }
 
 export interface PolicyResult {
   readonly denied: readonly Decision[];
-  /** Of audit annotations; each refuses the request, whatever the binding's actions. */
+  /** Errors of audit annotations. Each rejects the request, whatever the binding's actions. */
   readonly annotationErrors: readonly string[];
   /** For the audit event. */
   readonly annotations: readonly (readonly [key: string, value: string])[];
@@ -78,7 +78,7 @@ export async function evaluatePolicy(
   }
 }
 
-/** What validations see, and match conditions, which do not see the namespace. */
+/** The inputs of validations and of match conditions, which cannot see the namespace. */
 export async function inputsOf(
   attributes: Attributes,
   matched: Matched,
@@ -110,7 +110,7 @@ export async function inputsOf(
   };
 }
 
-/** The parts of a namespace that expressions have types for. */
+/** The fields of a Namespace that its CEL type declares. */
 function shownNamespace({ metadata, spec, status }: Namespace): object {
   const { ownerReferences: _owners, managedFields: _fields, selfLink: _link, ...shown } = metadata;
   return { metadata: shown, spec, status };
@@ -126,7 +126,7 @@ async function evaluateAll(
   return { values, budget: activation.budget };
 }
 
-/** All of them are evaluated, out of what the validations left of the budget, whether they are needed or not. */
+/** Evaluates all message expressions, needed or not, with the budget that the validations left. */
 async function messagesFor(
   { validations, variables }: CompiledValidatingPolicy,
   inputs: Inputs,
@@ -153,7 +153,7 @@ function messageOf({ message, expression }: CompiledValidation, outcome: Outcome
   return trim(message) || `failed expression: ${trim(expression.text)}`;
 }
 
-/** All are evaluated, whether anybody keeps an audit log or not: what fails to evaluate refuses the request. */
+/** Evaluated even without an audit log, because an evaluation error rejects the request. */
 async function annotationsFor(
   { annotations, variables }: CompiledValidatingPolicy,
   inputs: Inputs,

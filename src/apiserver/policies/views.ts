@@ -1,10 +1,9 @@
-/** Objects of a request in the version that a rule matched, and back. */
+/** Converts a request's objects to and from the version that a rule matched. */
 import { apiVersionOf, type KubeObject, type Mutable } from '../../api/resource.ts';
 import type { ConvertObjects } from '../custom/versions.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import type { Attributes, Matched } from './attributes.ts';
 
-/** How an object of the request looks in the version that was matched. */
 export async function toMatchedVersion(
   attributes: Attributes,
   object: KubeObject | undefined,
@@ -13,12 +12,12 @@ export async function toMatchedVersion(
 ): Promise<KubeObject | undefined> {
   const { resource, kind } = matched;
   const apiVersion = apiVersionOf(kind);
-  // What only the subresource has (Scale, Eviction) is of one version.
+  // A subresource's own kind (Scale, Eviction) has only one version.
   if (!object || object.apiVersion === apiVersion || kind.kind !== resource.data.kind) return object;
   return resource.custom ? customAs(resource, object, apiVersion, convert) : attributes.view(object, matched);
 }
 
-/** A changed object back in the version that the request's own object has. */
+/** Converts a mutated object back to the request's version. */
 export async function toRequestVersion(
   attributes: Attributes,
   changed: Mutable<KubeObject>,
@@ -29,7 +28,7 @@ export async function toRequestVersion(
   const { resource } = matched;
   if (changed.apiVersion === apiVersion) return changed;
   if (!resource.custom) return attributes.unview(changed, matched);
-  // Made anew by the conversion.
+  // Safe cast: conversion returns a new object.
   return (await customAs(resource, changed, apiVersion, convert)) as Mutable<KubeObject>;
 }
 
@@ -44,7 +43,7 @@ async function customAs(
   return converted ?? object;
 }
 
-/** Makes an object, which others hold, equal to another. */
+/** Replaces an object's contents in place, because callers hold references to it. */
 export function replaceContents(object: Mutable<KubeObject>, by: Mutable<KubeObject>): void {
   const fields = object as Partial<Mutable<KubeObject>>;
   for (const field of Object.keys(object)) if (!Object.hasOwn(by, field)) delete fields[field as keyof KubeObject];

@@ -7,12 +7,9 @@ import type { ServedResource } from '../interfaces/core.ts';
 export const isCrdResource = ({ group, data }: ServedResource): boolean =>
   group === 'apiextensions.k8s.io' && data.resource === 'customresourcedefinitions';
 
-/**
- * The definition as its first deletion leaves it: it stays until its objects are gone. `now` in milliseconds. Undefined
- * when it has been deleted before.
- */
+/** Marks a CRD as terminating until its objects are deleted; undefined if it already is. `now` is in milliseconds. */
 export function markCrdTerminating(object: KubeObject, now: number): Mutable<KubeObject> | undefined {
-  const definition = object as CustomResourceDefinition; // by isDefinitions
+  const definition = object as CustomResourceDefinition; // checked by isDefinitions
   const { metadata, status } = definition;
   if (metadata.deletionTimestamp) return undefined;
   const finalizers = metadata.finalizers ?? [];
@@ -31,6 +28,6 @@ export function markCrdTerminating(object: KubeObject, now: number): Mutable<Kub
     },
     status: { ...status, conditions: withCondition(status.conditions, pending, now) },
   };
-  // Shares what it does not change with the frozen original; nobody writes into it.
+  // Shares unchanged parts with the frozen original, and is never mutated.
   return marked as unknown as Mutable<KubeObject>;
 }

@@ -4,15 +4,15 @@ import { configurationProblems } from '../../schema/configuration-problems.ts';
 import type { ServedResource, Target } from '../interfaces/core.ts';
 
 /**
- * Why the owners of an object's fields cannot be kept: one of them wrote in another version, whose schema lacks what the
- * object has. Kubernetes compares each owner's fields in the owner's version, without asking a schema what to drop.
+ * Why managedFields cannot be kept: a manager wrote in another version whose schema lacks some of the object's fields.
+ * Kubernetes compares each manager's fields in that manager's version, without pruning.
  */
 export function managedFieldsProblem(
   resource: ServedResource,
   owned: KubeObject | undefined,
   objects: readonly (KubeObject | undefined)[],
 ): string | undefined {
-  // A webhook converts what the object has; without one only apiVersion becomes another.
+  // A webhook converts the fields. Without one, only apiVersion changes.
   if (resource.custom?.conversion.strategy === 'Webhook') return undefined;
   const own = apiVersionOf(resource);
   const versions = new Set(owned?.metadata.managedFields?.map(({ apiVersion }) => apiVersion));
@@ -29,7 +29,10 @@ export function managedFieldsProblem(
   return undefined;
 }
 
-/** Throws for an apply that Kubernetes cannot do: what others own, or the Scale itself, cannot be had in their version. */
+/**
+ * Throws for an apply that fails in Kubernetes because other managers' fields, or the Scale, cannot be converted to
+ * their version.
+ */
 export function checkManagedFields({ resource, subresource }: Target, live: KubeObject | undefined): void {
   if (!resource.custom || !live) return;
   if (subresource === 'scale') {

@@ -5,7 +5,7 @@ import { isJsonObject, type JsonObject } from '../../schema/json.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import type { SubresourceStrategy } from '../interfaces/strategy.ts';
 
-/** Kinds whose metadata.generation counts the changes that their controllers are to follow. */
+/** Kinds that track metadata.generation. */
 const generational: ReadonlySet<string> = new Set([
   'pods',
   'podtemplates',
@@ -35,7 +35,7 @@ const generational: ReadonlySet<string> = new Set([
   'validatingwebhookconfigurations.admissionregistration.k8s.io',
 ]);
 
-/** What kinds do that bring no strategy of their own: status belongs to its subresource, and some count generations. */
+/** For kinds without their own strategy: resets status, and sets the generation if the kind tracks it. */
 export function defaultPrepareForCreate(resource: ServedResource, object: Mutable<KubeObject>): void {
   if (countsGenerations(resource)) object.metadata.generation = 1;
   if (!hasStatus(resource)) return;
@@ -61,7 +61,7 @@ const countsGenerations = (resource: ServedResource): boolean =>
 
 const hasStatus = (resource: ServedResource): boolean => resource.data.subresources?.status !== undefined;
 
-/** Objects as maps of fields; every object is one. */
+/** Narrows an object to a field map. */
 function fieldsOf(object: object): JsonObject {
   if (!isJsonObject(object)) throw new Error('not an object');
   return object;
@@ -72,7 +72,7 @@ function copy(to: JsonObject, from: JsonObject, field: string): void {
   else to[field] = from[field];
 }
 
-/** The status of kinds whose strategy says nothing about it: metadata and status are the client's, the rest stays. */
+/** The default status strategy: only metadata and status can change. */
 const statusOnly: SubresourceStrategy<KubeObject> = {
   prepareForUpdate: (object, old) => {
     const fields = fieldsOf(object);

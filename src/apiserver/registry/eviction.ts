@@ -15,7 +15,7 @@ import type { Registry } from './registry.ts';
 import { MODIFIED } from './update-checks.ts';
 import { groupResourceOf, type Write } from './write.ts';
 
-/** Evictions of a budget that its controller has not seen yet. */
+/** Maximum size of a budget's disruptedPods, the evictions that its controller has not seen yet. */
 const MAX_DISRUPTED = 2000;
 const MAX_RACES = 20;
 
@@ -29,10 +29,10 @@ export async function evictPod(
   write: Write,
   body: KubeObject,
 ): Promise<Status & KubeObject> {
-  // Decoded over the model's Eviction.
+  // Safe cast: decoded as an Eviction.
   const options = optionsOf((body as unknown as Eviction).deleteOptions, write);
   validateDeleteOptions(options);
-  // Admission has seen the eviction.
+  // Admission already ran for the eviction.
   const deletion: Write = { ...write, dryRun: (options.dryRun?.length ?? 0) > 0, admission: false };
   const { target, storage } = write;
   const asked = options.preconditions?.resourceVersion !== undefined;
@@ -43,7 +43,7 @@ export async function evictPod(
     const ended = isEnded(pod);
     const free = ended || pod.status?.phase === 'Pending';
     const guarded = free ? !ended : await takeFromBudget(registry, resources, deletion, pod);
-    // One that must not go all the same is not marked: the deletion says why.
+    // If a precondition fails, skip the condition and let the delete report the error.
     const marked = isMeant(entry, options) ? await mark(registry, deletion, entry, pod) : entry;
     const version = { resourceVersion: String((marked ?? entry).revision) };
     const careful =
@@ -66,7 +66,7 @@ function isMeant({ revision, object }: Entry, { preconditions }: DeleteParameter
 }
 
 /**
- * Tells in the pod's conditions why it ends, for those who count its failure. Undefined when somebody was faster.
+ * Adds the DisruptionTarget condition. Returns undefined on a conflict.
  * https://kubernetes.io/docs/concepts/workloads/pods/disruptions/#pod-disruption-conditions
  */
 async function mark(registry: Registry, write: Write, entry: Entry, pod: Pod): Promise<Entry | undefined> {
@@ -85,7 +85,7 @@ async function mark(registry: Registry, write: Write, entry: Entry, pod: Pod): P
   if (before?.status === 'True')
     condition.lastTransitionTime = before.lastTransitionTime ?? condition.lastTransitionTime;
   const conditions = before ? known.map((other) => (other === before ? condition : other)) : [...known, condition];
-  // Shares what it does not change with the frozen original; nobody writes into it.
+  // Shares unchanged parts with the frozen original, and is never mutated.
   const changed = { ...pod, status: { ...pod.status, conditions } } as unknown as Mutable<KubeObject>;
   const stored = await registry.overwrite(write, entry, changed);
   return 'conflict' in stored ? undefined : (stored as Entry);
@@ -107,8 +107,8 @@ const isReady = (pod: Pod): boolean =>
   pod.status?.conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True') ?? false;
 
 /**
- * Counts the eviction against the pod's budget. True when the pod may go only in the state it was seen in: it is not
- * ready, and so takes nothing from the budget.
+ * Charges the eviction to the pod's PodDisruptionBudget. Returns true if the pod is not ready and was not charged, so
+ * the delete must be conditional on the observed state.
  */
 async function takeFromBudget(registry: Registry, resources: Resources, write: Write, pod: Pod): Promise<boolean> {
   const storage = resources.find('policy', 'v1', 'poddisruptionbudgets');
@@ -131,14 +131,14 @@ async function takeFromBudget(registry: Registry, resources: Resources, write: W
     const changed = decremented(budget, pod.metadata.name, registry.clock.now());
     if (write.dryRun) return false;
     const target = { resource: storage, namespace, name: budget.metadata.name, subresource: 'status' };
-    // Lists of an unconverted resource are made of the cache's entries.
+    // Safe cast: an unconverted list holds cache entries.
     const stored = await registry.overwrite({ ...write, target, storage }, found as Entry, changed);
     if (!('conflict' in stored)) return false;
   }
   throw errors.timeout(`couldn't update PodDisruptionBudget due to conflicts`, 10);
 }
 
-/** An empty selector selects every pod of the namespace, none at all selects nothing. */
+/** An empty selector matches every pod in the namespace, and a missing one matches none. */
 const covers = (budget: PodDisruptionBudget, pod: Pod): boolean =>
   labelSelector(budget.spec?.selector).matches(pod.metadata.labels);
 
@@ -172,11 +172,11 @@ function decremented(budget: PodDisruptionBudget, podName: string, now: number):
       disruptedPods: { ...disrupted, [podName]: formatTime(now) },
     },
   };
-  // Shares what it does not change with the frozen original; nobody writes into it.
+  // Shares unchanged parts with the frozen original, and is never mutated.
   return changed as unknown as Mutable<KubeObject>;
 }
 
-/** Where the budget's controller has failed, its numbers say nothing. */
+/** If the budget's controller has failed, its numbers are meaningless. */
 function whyNone({ status }: PodDisruptionBudget): string {
   const { desiredHealthy = 0, currentHealthy = 0, conditions = [] } = status ?? {};
   const no = 'does not allow evicting pods currently';

@@ -2,26 +2,26 @@ import type { KubeObject, Mutable } from '../../api/resource.ts';
 import type { Operation } from '../../store/store.ts';
 
 /**
- * What else a write takes or gives back, in the transaction of the write itself: either all of it happens or nothing, in
- * whatever process and however it ends.
+ * Allocations that a write makes or releases. They are part of its transaction, so they are atomic across servers and
+ * crashes.
  */
 export interface Reservation {
   readonly operations: readonly Operation[];
-  /** Another write took what these operations wanted; chooses anew and changes the object, or refuses. */
+  /** Called after losing a race for an allocation. Allocates again and updates the object, or rejects. */
   again(object: Mutable<KubeObject>): Promise<void>;
-  /** The write is over, whatever came of it. Called once. */
+  /** Called once when the write has succeeded or failed. */
   done(): void;
 }
 
 /**
- * What a resource does around its writes beyond its strategy: things that reach other state than the object. Called
- * before the strategy prepares and validates, as kube-apiserver's BeginCreate and BeginUpdate.
+ * Write hooks for state outside the object. Called before the strategy prepares and validates, like kube-apiserver's
+ * BeginCreate and BeginUpdate.
  */
 export interface RegistryHooks {
   beginCreate?(object: Mutable<KubeObject>, dryRun: boolean): Promise<Reservation | undefined>;
   beginUpdate?(object: Mutable<KubeObject>, old: KubeObject, dryRun: boolean): Promise<Reservation | undefined>;
-  /** What is given back along with the object. */
+  /** Operations that release a deleted object's allocations. */
   release?(last: KubeObject): readonly Operation[];
-  /** Whether an object without finalizers may go as soon as an update leaves it so; default true. */
+  /** Whether an update that removes the last finalizer may delete the object. Default: true. */
   deletableDuringUpdate?(object: KubeObject): boolean;
 }

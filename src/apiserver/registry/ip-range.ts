@@ -1,21 +1,20 @@
 import { addressNumber, addressText, familyOf, familyOfRange, type IPFamily } from '../../utils/ip.ts';
 
-/** Addresses of a CIDR that can be given out: not the network's own, nor for IPv4 its broadcast address. */
+/** The allocatable addresses of a CIDR: all but the network address and the IPv4 broadcast address. */
 export class IpRange {
   readonly family: IPFamily;
   readonly cidr: string;
-  /** The network's address. */
+  /** The network address. */
   readonly base: string;
-  /** How many addresses there are. */
   readonly size: bigint;
   /**
-   * The lower part, left to those who choose addresses themselves as long as there are others.
+   * Size of the lower band for static allocation, used dynamically only when the rest is full.
    * https://kubernetes.io/docs/reference/networking/virtual-ips/#service-ip-static-sub-range
    */
   readonly reserved: bigint;
   readonly #first: bigint;
 
-  /** Throws for what is no CIDR. */
+  /** Throws for an invalid CIDR. */
   constructor(cidr: string) {
     const [address = '', bits = ''] = cidr.split('/');
     const family = familyOfRange(cidr);

@@ -1,4 +1,4 @@
-/** What is looked over once mutating admission is through with an object, and what its client is told of it. */
+/** Metadata cleanup after mutating admission, and its warnings. */
 import type { ManagedFieldsEntry } from '../../api/meta/v1.gen.ts';
 import type { KubeObject, Mutable } from '../../api/resource.ts';
 import { quote } from '../../schema/quote.ts';
@@ -7,8 +7,8 @@ import type { AdmissionRequest } from '../interfaces/admission.ts';
 import type { RequestContext } from '../interfaces/core.ts';
 
 /**
- * Mutates the object, and puts right what admission made of its metadata: owners that nobody could read are those from
- * before, owner references that say the same are one. `request` is undefined where no plugin looks.
+ * Runs mutating admission, then restores managedFields if they became invalid and deduplicates ownerReferences.
+ * `request` is undefined if no plugin is active.
  */
 export async function runMutatingAdmission(
   chain: AdmissionChain,
@@ -31,7 +31,7 @@ export async function runMutatingAdmission(
   dedupeOwnerReferences(object, context, ' after mutating admission happens');
 }
 
-/** Of owner references that say the same one is enough; the client is told. `when` says where they were found. */
+/** Drops duplicate ownerReferences with a warning. `when` says where they were found. */
 export function dedupeOwnerReferences(object: Mutable<KubeObject>, context: RequestContext, when = ''): void {
   const { ownerReferences } = object.metadata;
   if (!ownerReferences || ownerReferences.length < 2) return;

@@ -5,13 +5,13 @@ import type { RegistryHooks } from './hooks.ts';
 const NAME_LABEL = 'kubernetes.io/metadata.name';
 
 /**
- * Namespaces end in two steps: the namespace controller empties them and then, with the finalize subresource,
- * spec.finalizers; only then may they go.
+ * Namespace deletion has two steps: the namespace controller deletes the contents, then clears spec.finalizers through
+ * the finalize subresource.
  * https://kubernetes.io/docs/concepts/overview/working-with-objects/namespaces/
  */
 export const namespaceHooks: RegistryHooks = {
   async beginCreate(object: Mutable<KubeObject>) {
-    // The registry calls this for Namespaces.
+    // Safe cast: the registry calls this only for Namespaces.
     const namespace = object as Mutable<Namespace>;
     const finalizers = namespace.spec?.finalizers ?? [];
     if (!finalizers.includes('kubernetes')) {
@@ -27,7 +27,7 @@ export const namespaceHooks: RegistryHooks = {
   deletableDuringUpdate: (object) => !(object as Namespace).spec?.finalizers?.length,
 };
 
-/** Every namespace can be selected by its name. */
+/** Sets the name label, so that selectors can match a namespace by name. */
 function label({ metadata }: Mutable<KubeObject>): void {
   if (!metadata.name || metadata.labels?.[NAME_LABEL] === metadata.name) return;
   metadata.labels = { ...metadata.labels, [NAME_LABEL]: metadata.name };

@@ -53,13 +53,13 @@ const problems = () => {
   return lines.filter((line) => /port_errors_total\{/.test(line)).map((line) => line.replace(/.*type=|\}/g, ''));
 };
 
-test('where all is well nothing is done', async () => {
+test('does nothing if allocations are consistent', async () => {
   await create('a', 30001);
   await repair.round();
   expect([events, problems(), await held()]).toEqual([[], [], ['30001 a']]);
 });
 
-test('a port that is held for nobody is held again', async () => {
+test('restores a missing allocation', async () => {
   await create('a', 30001);
   await f.store.txn([{ type: 'delete', key: `${NODE_PORTS_PREFIX}30001` }]);
   await repair.round();
@@ -69,7 +69,7 @@ test('a port that is held for nobody is held again', async () => {
   await expect(create('b', 30001)).rejects.toThrow('provided port is already allocated');
 });
 
-test('a port that no Service has is let go in the third round', async () => {
+test('releases a leaked port in the third round', async () => {
   await hold(30005, 'gone');
   repair.start();
   await settle();
@@ -80,7 +80,7 @@ test('a port that no Service has is let go in the third round', async () => {
   await create('a', 30005);
 });
 
-test('of two Services with one port the first has it, and people are told', async () => {
+test('a duplicate port stays with the first Service and causes an event', async () => {
   const { spec } = await create('a', 30001);
   const twin = { kind: 'Service', apiVersion: 'v1', metadata: { name: 'b', namespace: 'one', uid: 'u' }, spec };
   const value = Buffer.from(JSON.stringify(twin));
@@ -94,7 +94,7 @@ test('of two Services with one port the first has it, and people are told', asyn
   expect(await held()).toEqual(['30001 a']);
 });
 
-test('a port out of the range is told of, and not held', async () => {
+test('an out-of-range port causes an event and is not allocated', async () => {
   const spec = { type: 'NodePort', ports: [{ port: 1, protocol: 'TCP', nodePort: 20001 }] };
   const value = Buffer.from(
     JSON.stringify({ kind: 'Service', apiVersion: 'v1', metadata: { name: 'a', namespace: 'one', uid: 'u' }, spec }),

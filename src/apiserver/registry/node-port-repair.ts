@@ -7,7 +7,7 @@ import type { Logger } from '../../utils/log.ts';
 import { labelText, type Registry, type Values } from '../../utils/metrics.ts';
 import { NODE_PORTS_PREFIX, reservePort } from './service-allocator.ts';
 
-/** kube-apiserver's: how often, and in which round a port goes that nobody has. */
+/** As in kube-apiserver: the repair interval, and the round in which a leaked port is released. */
 const INTERVAL_MS = 3 * 60_000;
 const ROUNDS_BEFORE_CLEANUP = 3;
 
@@ -17,9 +17,9 @@ export interface NodePortRepairOptions {
   readonly log: Logger;
   /** First and last node port. */
   readonly nodePorts: readonly [first: number, last: number];
-  /** Every Service there is, in order of namespace and name. */
+  /** All Services, by namespace and name. */
   readonly services: () => Promise<readonly Service[]>;
-  /** Tells people, as a Warning about the Service. */
+  /** Records a Warning event for the Service. */
   readonly warn: (service: Service, reason: string, message: string) => void;
   readonly metrics?: Registry;
 }
@@ -27,15 +27,15 @@ export interface NodePortRepairOptions {
 type Problem = 'repair' | 'duplicate' | 'outOfRange' | 'leak';
 
 /**
- * Keeps node ports and Services in agreement, whoever damaged either: at the start and every three minutes. A port that
- * a Service has is held, one that nobody has in three rounds is let go, and where two Services have one, or a
- * port is out of the range, people are told. Kubernetes' API server does the same.
+ * Repairs node port allocations at start and every three minutes, as kube-apiserver does. It restores missing
+ * allocations, releases ports that are leaked for three rounds, and records events for duplicate and out-of-range
+ * ports.
  */
 export class NodePortRepair {
   readonly #options: NodePortRepairOptions;
   readonly #problems: Values | undefined;
   readonly #failures: Values | undefined;
-  /** Rounds that are left to ports that are held for nobody. */
+  /** Remaining rounds of each leaked port. */
   readonly #leaks = new Map<number, number>();
   #timer: Timer | undefined;
   #running: Promise<void> = Promise.resolve();
@@ -55,7 +55,6 @@ export class NodePortRepair {
     this.#failures?.set('', 0);
   }
 
-  /** Looks at all ports at once, and every three minutes from then on. */
   start(): void {
     if (this.#stopped) return;
     this.#running = this.round()
@@ -74,11 +73,11 @@ export class NodePortRepair {
     await this.#running;
   }
 
-  /** One look at everything. */
+  /** One repair pass. */
   async round(): Promise<void> {
     const { store, services, nodePorts } = this.#options;
     const [first, last] = nodePorts;
-    // Before the Services: a port that is taken meanwhile comes with its Service.
+    // Read allocations before Services, so that a concurrent create does not look like a leak.
     const { items } = await store.range(NODE_PORTS_PREFIX, prefixEnd(NODE_PORTS_PREFIX));
     const held = new Map(items.map((item) => [Number(item.key.slice(NODE_PORTS_PREFIX.length)), item]));
     const owners = new Map<number, Service>();
@@ -98,7 +97,7 @@ export class NodePortRepair {
       if (holder && holds(holder.value, service)) continue;
       const expect = holder?.modRevision ?? 0;
       const { ok } = await store.txn([{ ...reservePort(port, service), expect }]);
-      // Where it has been taken since, or its Service has gone, the next round sees it.
+      // If the port was taken or the Service deleted meanwhile, the next round handles it.
       if (!ok || holder) continue;
       this.#count('repair');
       this.#options.warn(service, 'PortNotAllocated', `Port ${port} is not allocated; repairing`);
@@ -129,14 +128,14 @@ export class NodePortRepair {
   }
 }
 
-/** Whether a port's key says that it is this Service's. */
+/** Whether an allocation belongs to this Service. */
 function holds(value: Buffer, { metadata }: Service): boolean {
   const holder: unknown = jsonParse(value.toString());
   if (!isJsonObject(holder) || !isJsonObject(holder.service)) return false;
   return holder.service.namespace === metadata.namespace && holder.service.name === metadata.name;
 }
 
-/** The ports of a Service; one that it has twice for the same protocol twice. */
+/** A Service's node ports. One that is used twice with the same protocol is listed twice. */
 function portsOf({ spec }: Service): readonly number[] {
   const ports: number[] = [];
   const seen = new Set<string>();

@@ -9,7 +9,7 @@ function refuse(kind: string, found: readonly FieldError[]): void {
   if (found.length > 0) throw errors.invalid({ group: 'meta.k8s.io', kind }, '', found);
 }
 
-/** Refuses create and update options that Kubernetes does not know. */
+/** Rejects invalid create and update options. */
 export function validateWriteOptions(kind: 'CreateOptions' | 'UpdateOptions', options: WriteParameters): void {
   if (options.fieldManager || options.dryRun || options.fieldValidation) refuse(kind, common(options));
 }

@@ -31,17 +31,17 @@ test.each([
   [{ metadata: { labels: 'a' } }, 'cannot restore map from string'],
   [{ metadata: { finalizers: {} } }, 'cannot restore slice from map'],
   [{ spec: { template: 'x' } }, 'cannot restore struct from: string'],
-])('a strategic merge of %j is refused: %s', (value, why) => {
+])('a strategic merge of %j is rejected: %s', (value, why) => {
   expect(refusal('strategic', value)).toContain(why);
 });
 
-test('a merge patch is refused in the words of JSON', () => {
+test("a merge patch is rejected with Go's JSON error", () => {
   expect(refusal('merge', { spec: { replicas: 'x' } })).toContain(
     'json: cannot unmarshal string into Go struct field DeploymentSpec.spec.replicas of type int32',
   );
 });
 
-test('a version or kind that is no text is refused by what looks for it first', () => {
+test('a non-string apiVersion or kind fails in the first decoder that reads it', () => {
   expect(refusal('merge', { apiVersion: 1 })).toContain(
     "couldn't get version/kind; json parse error: json: cannot unmarshal number into Go struct field .apiVersion of type string",
   );
@@ -51,7 +51,7 @@ test('a version or kind that is no text is refused by what looks for it first', 
   expect(refusal('strategic', { apiVersion: 1 })).toContain('cannot convert int64 to string');
 });
 
-test('what a patch leaves without a version has no name either, unless it is a strategic merge', () => {
+test('a patch that removes apiVersion gives a missing-name error, unless it is a strategic merge', () => {
   const nameless = 'the name of the object (d based on URL) was undeterminable: name must be provided';
   expect(refusal('merge', { apiVersion: null })).toBe(nameless);
   expect(refusal('merge', { apiVersion: '' })).toBe(nameless);
@@ -60,7 +60,7 @@ test('what a patch leaves without a version has no name either, unless it is a s
   expect(refusal('strategic', { apiVersion: null })).toBe('none');
 });
 
-test('a strategic merge that cannot be made is an error without a reason', () => {
+test('an invalid strategic merge gives an error without a reason', () => {
   const containers = (list: unknown) => ({ spec: { template: { spec: { containers: list } } } });
   expect(refusal('strategic', containers([{ name: 'c', $patch: 'merge' }]))).toBe(
     'merging lists cannot yet be specified in the patch',
@@ -88,7 +88,7 @@ test.each([
   expect(refusal(type, value)).toBe(message);
 });
 
-test('a refused strategic merge shows what merging left of the patch', () => {
+test('a rejected strategic merge shows the patch as merging left it', () => {
   const containers = [{ name: 'c', env: [{ name: 'E', value: 1 }] }];
   const spec = { '$setElementOrder/containers': [{ name: 'c' }], containers };
   const ordered = refusal('strategic', { spec: { replicas: 2, template: { spec } } });

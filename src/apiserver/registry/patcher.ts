@@ -11,7 +11,10 @@ import { resetFields } from './reset-fields.ts';
 import { checkIdentity, expectedKind } from './targets.ts';
 import { groupResourceOf } from './write.ts';
 
-/** What a patch makes of an object, each time another one is there; without one only apply makes anything. */
+/**
+ * Returns a function that applies the patch to the current object, once per attempt. Only apply can create a missing
+ * object.
+ */
 export function patcher(
   context: RequestContext,
   target: Target,

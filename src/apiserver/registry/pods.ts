@@ -20,7 +20,7 @@ export const success: Status & KubeObject = {
   code: 201,
 };
 
-/** POST pods/NAME/binding: the scheduler's word that a pod is to run on a node. */
+/** POST pods/NAME/binding: assigns a pod to a node. */
 export async function bindPod(registry: Registry, write: Write, binding: Binding): Promise<Status & KubeObject> {
   const { target, storage } = write;
   const found = problems(binding);
@@ -28,7 +28,7 @@ export async function bindPod(registry: Registry, write: Write, binding: Binding
   let old = await registry.reader.get(storage, target.namespace, target.name);
   for (let race = 0; race < MAX_RACES; race++) {
     if (!old) throw errors.notFound(groupResourceOf(target.resource), target.name);
-    // The store's pods prefix holds pods.
+    // Safe cast: this prefix holds pods.
     const pod = old.object as Pod;
     const conflict = (why: string): ApiError =>
       errors.conflict({ group: '', resource: 'pods/binding' }, target.name, why);
@@ -59,7 +59,7 @@ export async function bindPod(registry: Registry, write: Write, binding: Binding
   throw errors.conflict({ group: '', resource: 'pods/binding' }, target.name, MODIFIED);
 }
 
-/** Kubernetes lets these complaints through without saying what they are about. */
+/** Kubernetes returns these errors as a 500 without a reason. */
 function unclassified(found: readonly FieldError[]): ApiError {
   const each = found.map((error) => `${error.field}: ${error.body}`);
   const message = each.length === 1 ? (each[0] ?? '') : `[${each.join(', ')}]`;
@@ -81,7 +81,7 @@ function boundPod(pod: Pod, binding: Binding, now: number): Mutable<KubeObject> 
   const scheduled: PodCondition = {
     type: 'PodScheduled',
     status: 'True',
-    lastProbeTime: null as unknown as undefined, // Shown even where there is none.
+    lastProbeTime: null as unknown as undefined, // Serialized as null when unset.
     lastTransitionTime: formatTime(now),
   };
   const { nominatedNodeName: _, ...status } = pod.status ?? {};
@@ -96,6 +96,6 @@ function boundPod(pod: Pod, binding: Binding, now: number): Mutable<KubeObject> 
     spec: { ...pod.spec, nodeName: binding.target.name },
     status: { ...status, conditions: [...others, scheduled] },
   };
-  // Shares what it does not change with the frozen original; nobody writes into it.
+  // Shares unchanged parts with the frozen original, and is never mutated.
   return bound as unknown as Mutable<KubeObject>;
 }

@@ -4,7 +4,7 @@ import type { ServedResource } from '../interfaces/core.ts';
 
 type Names = readonly string[];
 
-/** Fields by the names on the way to them, "metadata.labels". */
+/** A field set from dotted paths such as "metadata.labels". */
 function fields(paths: Names): FieldSet {
   return paths.reduce((all, path) => {
     const steps = path.split('.').map(nameStep);
@@ -16,7 +16,7 @@ const status = fields(['status']);
 const spec = fields(['spec']);
 const metadataAndSpec = fields(['metadata', 'spec']);
 
-/** Kinds whose status endpoint keeps metadata too. */
+/** Kinds whose status subresource also resets metadata. */
 const keepingMetadata: ReadonlySet<string> = new Set([
   'customresourcedefinitions.apiextensions.k8s.io',
   'apiservices.apiregistration.k8s.io',
@@ -28,7 +28,7 @@ const keepingMetadata: ReadonlySet<string> = new Set([
   'volumeattachments.storage.k8s.io',
 ]);
 
-/** What differs from the rule, by resource and subresource. */
+/** Exceptions to the default, by resource and subresource. */
 const exceptions: Readonly<Record<string, FieldSet>> = {
   'deployments.apps/status': fields(['spec', 'metadata.labels']),
   'pods/status': fields(['spec', 'metadata.deletionTimestamp', 'metadata.ownerReferences']),
@@ -38,8 +38,8 @@ const exceptions: Readonly<Record<string, FieldSet>> = {
 };
 
 /**
- * Fields that a write through a subresource ("" for none) leaves as they are, so that nobody comes to own them: what
- * kube-apiserver's strategies name in GetResetFields.
+ * Fields that a write through a subresource ("" for none) cannot change and therefore does not own, like
+ * kube-apiserver's GetResetFields.
  */
 export function resetFields(resource: ServedResource, subresource: string): FieldSet | undefined {
   if (resource.data.subresources?.status === undefined) return undefined;

@@ -16,10 +16,12 @@ import {
 import { unstoredResponse } from './targets.ts';
 import { groupResourceOf, type Write } from './write.ts';
 
-/** Where the target's kind has what a Scale shows. */
 export const scalePathsOf = ({ resource }: Target): ScalePaths => resource.custom?.scale ?? builtinScale;
 
-/** PUT and PATCH of the scale subresource: admission and managedFields see the Scale that `make` gives, the store its parent. */
+/**
+ * PUT and PATCH of the scale subresource. Admission and field management see the Scale from `make`; the parent object
+ * is stored.
+ */
 export async function updateScale(
   registry: Registry,
   versions: Versions,

@@ -11,7 +11,7 @@ import type { ScalePaths } from '../interfaces/core.ts';
 import type { ExpectedKind } from './body.ts';
 import { decodeAs } from './body.ts';
 
-/** Deployments, replica sets, stateful sets; replication controllers select by a plain map. */
+/** For Deployments, ReplicaSets, StatefulSets and ReplicationControllers, whose selector is a plain map. */
 export const builtinScale: ScalePaths = {
   replicas: ['spec', 'replicas'],
   statusReplicas: ['status', 'replicas'],
@@ -27,7 +27,7 @@ export function scaleKind(): ExpectedKind {
 /** The object's Scale. https://kubernetes.io/docs/reference/generated/kubernetes-api/v1.36/#scale-v1-autoscaling */
 export function scaleOf(object: KubeObject, paths: ScalePaths): Scale {
   const { name, namespace, uid, resourceVersion, creationTimestamp } = object.metadata;
-  // An empty path is of no field, not of the object.
+  // An empty path means no selector, not the whole object.
   const selector = paths.selector.length > 0 && selectorText(at(object, paths.selector));
   const value = {
     metadata: { name, namespace, uid, resourceVersion, creationTimestamp },
@@ -37,34 +37,34 @@ export function scaleOf(object: KubeObject, paths: ScalePaths): Scale {
   return asScale(decodeAs(scaleKind(), value, 'Scale').object);
 }
 
-/** The object's Scale with the owners that it has as the Scale: what is written through it is tracked there. */
+/** The object's Scale with managedFields mapped to it, so that writes through it are tracked. */
 export function scaleWithManagedFields(object: KubeObject, paths: ScalePaths, custom: boolean): KubeObject {
   const found = scaleOf(object, paths);
   const unset = custom && at(object, paths.replicas) === undefined;
   const shown = unset ? { ...found, spec: { ...found.spec, replicas: UNSET } } : found;
-  const scale = shown as unknown as KubeObject; // its metadata is always there
+  const scale = shown as unknown as KubeObject; // it always has metadata
   const managedFields = scaleManagedFields(object.metadata.managedFields, object.apiVersion, paths.replicas);
   return { ...scale, metadata: { ...scale.metadata, managedFields } };
 }
 
-/** What the Scale of a custom resource that has no number yet is given to be changed. */
+/** Placeholder replicas in the Scale of a custom resource that has none yet. */
 const UNSET = -(2 ** 31);
 
 const pathText = (path: readonly string[]): string => quote(`.${path.join('.')}`);
 
-/** Throws where a custom resource has no number that a Scale could show. */
+/** Throws if a custom resource has no replicas field. */
 export function checkScales(object: KubeObject, { replicas }: ScalePaths): void {
   if (at(object, replicas) !== undefined) return;
   throw errors.internal(`the spec replicas field ${pathText(replicas)} does not exist`);
 }
 
-/** Throws BadRequest for a changed Scale of a custom resource that still has no number. */
+/** Throws BadRequest if the updated Scale still has the placeholder. */
 export function checkScaled({ spec }: Scale, { replicas }: ScalePaths): void {
   if (spec?.replicas === UNSET)
     throw errors.badRequest(`the spec replicas field ${pathText(replicas)} cannot be empty`);
 }
 
-/** Notes in the owners of an updated Scale who changed what. */
+/** Updates the managedFields of a changed Scale. */
 export function trackScale(
   before: KubeObject,
   scale: Mutable<KubeObject>,
@@ -72,14 +72,14 @@ export function trackScale(
 ): void {
   const kind = scaleKind();
   const owners = trackUpdate(kind.schema, before, scale, { ...by, apiVersion: apiVersionOf(kind) });
-  // Made anew for this object.
+  // Safe cast: a new array.
   scale.metadata.managedFields = owners as Mutable<typeof owners>;
 }
 
-/** For objects that were decoded over the model's Scale. */
+/** For objects that were decoded as a Scale. */
 export const asScale = (object: KubeObject): Scale => object as unknown as Scale;
 
-/** Throws Invalid for a Scale that no object can have. */
+/** Throws Invalid for negative replicas. */
 export function validateScale(scale: Scale): void {
   const replicas = scale.spec?.replicas ?? 0;
   if (replicas >= 0) return;
@@ -87,7 +87,7 @@ export function validateScale(scale: Scale): void {
   throw errors.invalid({ group: 'autoscaling', kind: 'Scale' }, scale.metadata?.name ?? '', [problem]);
 }
 
-/** A copy of the object with the Scale's number of replicas, its resourceVersion and its owners. */
+/** A copy of the object with the Scale's replicas, resourceVersion and managedFields. */
 export function withScale(object: KubeObject, scale: Scale, paths: ScalePaths): Mutable<KubeObject> {
   const { uid, resourceVersion } = scale.metadata ?? {};
   const changed = setAt(object, paths.replicas, scale.spec?.replicas ?? 0);

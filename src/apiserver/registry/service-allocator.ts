@@ -16,16 +16,16 @@ import { initFamilies } from './service-families.ts';
 import { allocateNodePorts, hasNodePorts } from './service-node-ports.ts';
 import { preserveAllocated } from './service-preserve.ts';
 
-/** A key below it for each port that is held. */
+/** Prefix of one key per allocated port. */
 export const NODE_PORTS_PREFIX = '/registry/ranges/servicenodeports/';
 
-/** Dry runs count node ports from here, past those that there are. */
+/** Dry runs get node ports from here, above the default range. */
 const DRY_RUN_PORT = 32768;
 const MAX_RANGES = 1000;
 const ALLOCATED = 'provided port is already allocated';
 const MISMATCH = 'the provided network does not match the current range';
 
-/** Where node ports' holders are written down; not served. */
+/** The internal resource of node port allocations. It is not served. */
 export const nodePortsInUse = { prefix: NODE_PORTS_PREFIX, data: { namespaced: false }, strategy: {} } as const;
 
 export interface ServiceAllocatorOptions {
@@ -33,7 +33,7 @@ export interface ServiceAllocatorOptions {
   readonly clock: Clock;
   /** In [0, 1). */
   readonly random: () => number;
-  /** Which families the cluster has, the first the default; at most one of each. */
+  /** At most one range per IP family. The first is the default. */
   readonly ranges: readonly IpRange[];
   /** First and last node port. */
   readonly nodePorts: readonly [first: number, last: number];
@@ -41,11 +41,11 @@ export interface ServiceAllocatorOptions {
   readonly addresses: () => WatchCache | Promise<WatchCache>;
   readonly ports: () => WatchCache | Promise<WatchCache>;
   readonly services: () => WatchCache | Promise<WatchCache>;
-  /** ServiceCIDR objects, from which addresses come; `ranges` until there are any. */
+  /** ServiceCIDR objects to allocate from. `ranges` is used until one exists. */
   readonly cidrs: () => WatchCache | Promise<WatchCache>;
 }
 
-/** What a Service holds. */
+/** A Service's allocations. */
 interface Holdings {
   readonly ips: ReadonlySet<string>;
   readonly ports: ReadonlySet<number>;
@@ -53,28 +53,28 @@ interface Holdings {
 
 type Family = NonNullable<ServiceSpec['ipFamilies']>[number];
 
-/** Where cluster IPs come from, and why one that was asked for cannot be had. */
+/** Allocates cluster IPs, and explains why a requested one is unavailable. */
 interface Addresses {
   readonly next: (family: Family) => string | undefined;
   readonly check: (ip: string, family: Family) => string | undefined;
 }
 
-/** A choice that is the client's and cannot be replaced by another. */
+/** Values that the client requested, which cannot be reallocated. */
 interface Chosen {
   readonly ips: ReadonlySet<string>;
   readonly ports: ReadonlySet<number>;
 }
 
 /**
- * Gives Services their cluster IPs and node ports. An address is held by an IPAddress object, a port by a key of its
- * own; both are written in the Service's own transaction and only where nobody holds them, so that Services written at
- * the same time, here or by another API server, never share one, and none is lost when a server dies.
+ * Allocates cluster IPs and node ports. An address is held by an IPAddress object and a port by its own key. Both are
+ * created in the Service's transaction only if they do not exist, so concurrent writers on any API server never share
+ * one, and a crash leaks none.
  * https://kubernetes.io/docs/reference/networking/virtual-ips/#ip-address-objects
  */
 export class ServiceAllocator implements RegistryHooks {
   readonly #options: ServiceAllocatorOptions;
   #repaired: Promise<void> | undefined;
-  /** Keys that writes on their way are about to take. */
+  /** Keys that writes in flight are about to take. */
   readonly #claimed = new Set<string>();
   /** By CIDR. */
   readonly #parsed = new Map<string, IpRange>();
@@ -84,7 +84,7 @@ export class ServiceAllocator implements RegistryHooks {
   }
 
   async beginCreate(object: Mutable<KubeObject>, dryRun: boolean): Promise<Reservation | undefined> {
-    // The registry calls this for Services.
+    // Safe cast: the registry calls this only for Services.
     const service = object as Mutable<Service>;
     const spec = service.spec;
     if (!spec) return undefined;
@@ -156,7 +156,7 @@ export class ServiceAllocator implements RegistryHooks {
     for (const { type, key } of operations) if (type === 'put') this.#claimed.delete(key);
   }
 
-  /** Whether nobody holds a key, nor is about to. */
+  /** Whether a key is neither allocated nor claimed. */
   #isFree(cache: WatchCache, name: string | number): boolean {
     const key = cache.prefix + name;
     return cache.get(key) === undefined && !this.#claimed.has(key);
@@ -174,13 +174,13 @@ export class ServiceAllocator implements RegistryHooks {
     return [...operations, ...giveBack(gone)];
   }
 
-  /** The ranges of a family from which addresses are given, those of ServiceCIDRs that are ready. */
+  /** The ranges of a family's ready ServiceCIDRs. */
   #rangesOf(family: string, cidrs: WatchCache): readonly IpRange[] {
     const found = new Map<string, IpRange>();
     let any = false;
     for (const { object } of cidrs.values()) {
       any = true;
-      const cidr = object as ServiceCIDR; // that is what the cache holds
+      const cidr = object as ServiceCIDR; // the cache holds ServiceCIDRs
       if (!isReady(cidr)) continue;
       for (const text of cidr.spec?.cidrs ?? []) if (!found.has(text)) found.set(text, this.#parse(text));
     }
@@ -198,7 +198,7 @@ export class ServiceAllocator implements RegistryHooks {
     return range;
   }
 
-  /** What a dry run would have got: addresses are checked and shown, none is looked for. */
+  /** A dry run checks requested addresses and fills in placeholders, without searching for free ones. */
   async #dryRun(service: Mutable<Service>, old: Service | undefined): Promise<void> {
     const cidrs = await this.#options.cidrs();
     const rangeOf = (family: Family): IpRange | undefined => this.#rangesOf(family, cidrs)[0];
@@ -211,7 +211,7 @@ export class ServiceAllocator implements RegistryHooks {
     });
     const taken = await this.#options.ports();
     const own = new Set<number>();
-    // Any number will do; this one is no node port that anybody has.
+    // Any number outside the node port range will do.
     const next = (): number => {
       const port = (own.size === 0 ? DRY_RUN_PORT : Math.max(...own)) + 1;
       own.add(port);
@@ -236,7 +236,7 @@ export class ServiceAllocator implements RegistryHooks {
     });
   }
 
-  /** An address of each family that needs one; the first that cannot be had ends it. */
+  /** Allocates an address for each family that needs one, and stops at the first failure. */
   #giveIps(service: Mutable<Service>, old: Service | undefined, { next, check }: Addresses): void {
     const { spec } = service;
     const ips = [...(spec.clusterIPs ?? [])];
@@ -259,7 +259,7 @@ export class ServiceAllocator implements RegistryHooks {
     throw errors.internal(`failed to allocate a serviceIP for Service "${service.metadata.name}": range is full`);
   }
 
-  /** A free address: from the upper part at random, then from the part that is left to people. */
+  /** Finds a free address at random in the dynamic band, then in the static band. */
   #findIn(range: IpRange, isFree: (ip: string) => boolean): string | undefined {
     const parts: readonly (readonly [start: bigint, size: bigint])[] = [
       [range.reserved, range.size - range.reserved],
@@ -293,7 +293,7 @@ export class ServiceAllocator implements RegistryHooks {
   #findPort(own: Set<number>, isFree: (port: number) => boolean): number {
     const [first, last] = this.#options.nodePorts;
     const size = last - first + 1;
-    // As with addresses, the lower part is left to those who choose their ports.
+    // As with addresses, the lower band is reserved for static allocation.
     const reserved = size < 16 ? 0 : Math.min(Math.max(16, Math.floor(size / 32)), 128);
     for (const [start, count] of [
       [first + reserved, size - reserved],
@@ -330,7 +330,7 @@ export class ServiceAllocator implements RegistryHooks {
     return { type: 'put', key: addressKey(ip), value: Buffer.from(JSON.stringify(address)), expect: 0 };
   }
 
-  /** Services that something else wrote (a copy of another cluster's state) get what they claim. */
+  /** Creates missing allocations for Services written by something else, such as a copy of another cluster's store. */
   async #repair(): Promise<void> {
     const { store } = this.#options;
     const [addresses, ports, services] = await Promise.all([
@@ -344,7 +344,7 @@ export class ServiceAllocator implements RegistryHooks {
       const missing: Operation[] = [];
       for (const ip of has.ips) if (!addresses.get(addresses.prefix + ip)) missing.push(this.#take(ip, service));
       for (const port of has.ports) if (!ports.get(ports.prefix + port)) missing.push(reservePort(port, service));
-      // One by one: what another Service holds already stays with it.
+      // One at a time, so that a conflict with another Service skips only that allocation.
       for (const operation of missing) await store.txn([operation]);
     }
   }
@@ -352,7 +352,7 @@ export class ServiceAllocator implements RegistryHooks {
 
 const addressKey = (ip: string): string => `/registry/ipaddresses/${ip}`;
 
-/** Holds a port for a Service where nobody does. */
+/** Allocates a port if it is free. */
 export function reservePort(port: number, service: Service): PutOperation {
   const { name, namespace } = service.metadata;
   const holder = { metadata: { name: String(port) }, service: { namespace, name } };
@@ -366,7 +366,7 @@ function giveBack({ ips, ports }: Holdings): Operation[] {
   ];
 }
 
-/** What a type has no use for is given back, though it may be named still. */
+/** Omits values that the Service's type does not use, even if the spec still has them. */
 function holdings(spec: ServiceSpec | undefined): Holdings & Chosen {
   const ips = new Set<string>();
   const ports = new Set<number>();
@@ -377,8 +377,8 @@ function holdings(spec: ServiceSpec | undefined): Holdings & Chosen {
 }
 
 /**
- * Whether the address of a family is to be had anew: all of a new Service and of one that was only a name, and the second
- * where it is. Any other change is not to be, as validation will tell.
+ * Whether the i-th family needs a new address: all do for a new or former ExternalName Service, and the second on an
+ * upgrade to dual-stack. Validation rejects other changes.
  */
 function needsNewIp(spec: ServiceSpec, old: ServiceSpec | undefined, i: number): boolean {
   if (!needsIp(spec)) return false;
@@ -386,7 +386,7 @@ function needsNewIp(spec: ServiceSpec, old: ServiceSpec | undefined, i: number):
   return needsIp(old) && i === 1 && old.ipFamilies?.length === 1;
 }
 
-/** One whose controller has said nothing yet is. */
+/** A ServiceCIDR without a Ready condition counts as ready. */
 function isReady({ metadata, status }: ServiceCIDR): boolean {
   if (metadata.deletionTimestamp) return false;
   const condition = status?.conditions?.find(({ type }) => type === 'Ready');
@@ -401,7 +401,7 @@ function setIps(spec: Mutable<ServiceSpec>, ips: readonly string[]): void {
   spec.clusterIPs = [...ips];
 }
 
-/** Takes out what was given without being asked for. */
+/** Removes automatically allocated values. */
 function forgetGiven(spec: Mutable<ServiceSpec> | undefined, chosen: Chosen): void {
   if (!spec) return;
   if (needsIp(spec)) {

@@ -42,7 +42,7 @@ test.each([
     { clusterIP: 'fd00::1', clusterIPs: ['fd00::1'], ipFamilies: ['IPv4'] },
     'expected an IPv4 value as indicated by `ipFamilies[0]`',
   ],
-])('an IPv4 cluster refuses %j', (spec, message) => {
+])('an IPv4 cluster rejects %j', (spec, message) => {
   expect(() => settled(spec, ['IPv4'])).toThrow(message);
 });
 

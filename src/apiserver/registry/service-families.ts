@@ -37,7 +37,7 @@ const stackLists = [
 const count = (spec: ServiceSpec | undefined, field: 'clusterIPs' | 'ipFamilies'): number => spec?.[field]?.length ?? 0;
 const isSingle = ({ ipFamilyPolicy }: ServiceSpec): boolean => ipFamilyPolicy === 'SingleStack';
 
-/** A headless Service without a selector uses nothing of the cluster's ranges, so it may have any family. */
+/** A headless Service without a selector needs no cluster range, so it may have any family. */
 const isUnbound = ({ clusterIP, selector = {} }: ServiceSpec): boolean =>
   clusterIP === 'None' && countSet(selector) === 0;
 
@@ -92,7 +92,7 @@ const satisfiable = define<ServiceSpec, Scope>(() =>
   ),
 );
 
-/** The families that were asked for, then the cluster's, as far as the policy takes them. */
+/** The requested families, then the cluster's, up to the number that the policy allows. */
 function chooseFamilies(spec: ServiceSpec, configured: readonly Family[]) {
   const others: readonly Family[] = isUnbound(spec) || configured.length === 0 ? ['IPv4', 'IPv6'] : [];
   const ranked = new Set([...(spec.ipFamilies ?? []), ...impliedFamilies(spec), ...configured, ...others]);
@@ -106,7 +106,7 @@ const isResolved = (spec: ServiceSpec, old: ServiceSpec): boolean =>
   old.type === spec.type &&
   stackLists.every(({ field }) => deepEqual(spec[field] ?? [], old[field] ?? []));
 
-/** Sets a Service's ipFamilyPolicy and ipFamilies. Throws Invalid if the cluster cannot give what it asks for. */
+/** Sets a Service's ipFamilyPolicy and ipFamilies. Throws Invalid if the cluster cannot provide them. */
 export function initFamilies(
   service: Mutable<Service>,
   stored: Service | undefined,

@@ -8,13 +8,13 @@ import type { RequestContext, Stored, Target } from '../interfaces/core.ts';
 import { type ExpectedKind, kindOf } from './body.ts';
 import { scaleKind } from './scale.ts';
 
-/** Of a collection, as the client wrote them. */
+/** The raw selectors of a collection request. */
 export interface Selectors {
   readonly fieldSelector?: string;
   readonly labelSelector?: string;
 }
 
-/** What the authorizer is asked about a request. */
+/** The authorizer attributes of a request. */
 export function attributesOf(
   context: RequestContext,
   target: Target,
@@ -29,9 +29,9 @@ export function attributesOf(
     version: resource.version,
     resource: resource.data.resource,
     subresource,
-    // A namespace is an object of its own: who may do all in it, by its roles, may read it too.
+    // A Namespace counts as being in itself, so that its own RoleBindings can grant access to it.
     namespace: resource.group === '' && resource.data.resource === 'namespaces' ? name : namespace,
-    // A collection narrowed down to one name is that object, for rules with resourceNames and for nodes.
+    // An exact metadata.name selector names that object, for resourceNames and the Node authorizer.
     name: name || (fieldSelector && /(?:^|,)metadata\.name==?([^,=]+)(?:,|$)/.exec(fieldSelector)?.[1]) || '',
     fieldSelector: fieldSelector || undefined,
     labelSelector: labelSelector || undefined,
@@ -39,7 +39,7 @@ export function attributesOf(
   };
 }
 
-/** Refuses verbs and subresources that discovery does not have. */
+/** Rejects verbs and subresources that discovery does not list. */
 export function requireVerb(target: Target, verb: string): void {
   const { data } = target.resource;
   if (target.subresource === '') {
@@ -56,7 +56,7 @@ function subresourceOf(target: Target): SubresourceData {
   return sub;
 }
 
-/** The kind that bodies for the target have. */
+/** The kind that a request body for the target must have. */
 export function expectedKind(model: Model, target: Target): ExpectedKind {
   if (target.subresource === '') return kindOf(target.resource);
   const { kind, of } = subresourceOf(target);
@@ -71,12 +71,12 @@ export function expectedKind(model: Model, target: Target): ExpectedKind {
   return { group, version, kind, schema };
 }
 
-/** An answer that was never stored; with the revision of what it tells about. */
+/** A response that is not stored, with the key and revision of the object that it is about. */
 export const unstoredResponse = (object: object, about?: Stored): Stored =>
-  // Handlers answer with objects of API kinds.
+  // Safe cast: handlers return API objects.
   Entry.unstored(about?.key ?? '', about?.revision ?? 0, object as KubeObject);
 
-/** The legacy collection that pods are bound through. */
+/** The legacy `bindings` resource. */
 export const isBindings = ({ resource }: Target): boolean =>
   resource.group === '' && resource.data.resource === 'bindings';
 

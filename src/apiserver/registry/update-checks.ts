@@ -7,14 +7,14 @@ import { groupResourceOf, type Write } from './write.ts';
 
 export const MODIFIED = 'the object has been modified; please apply your changes to the latest version and try again';
 
-/** The revision that an object names, 0 for none. Kubernetes lets its parser's error through as it is. */
+/** Parses an object's resourceVersion; 0 if it has none. Kubernetes returns the parse error unwrapped. */
 export function revisionOf(resourceVersion: string | undefined): number {
   const parsed = parseResourceVersion(resourceVersion);
   if (parsed && 'why' in parsed) throw errors.unknown(parsed.why);
   return parsed?.revision ?? 0;
 }
 
-/** Optimistic concurrency: who names another revision than the present one may not write, nor, for some kinds, who names none. */
+/** Optimistic concurrency: rejects a stale resourceVersion, and for some kinds a missing one. */
 export function checkVersion({ target, storage }: Write, resourceVersion: string | undefined): void {
   const gr = groupResourceOf(target.resource);
   if (revisionOf(resourceVersion) !== 0) throw errors.conflict(gr, target.name, MODIFIED);
@@ -24,9 +24,9 @@ export function checkVersion({ target, storage }: Write, resourceVersion: string
   throw errors.invalid({ group: gr.group, kind: gr.resource }, target.name, [problem]);
 }
 
-/** Equal but for the order of fields, the resourceVersion and when managers wrote what they own still. */
+/** Equal apart from field order, the resourceVersion and managedFields timestamps. */
 export function isNoOpUpdate(object: KubeObject, old: KubeObject): boolean {
-  // What differs after most writes, before anything is copied.
+  // Check what most writes change first, before copying anything.
   if (object.metadata.generation !== old.metadata.generation) return false;
   if (object.metadata.deletionTimestamp !== old.metadata.deletionTimestamp) return false;
   if ('status' in object && 'status' in old && !deepEqual(object.status, old.status)) return false;

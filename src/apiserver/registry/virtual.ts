@@ -5,9 +5,8 @@ import type { ExpectedKind } from './body.ts';
 import { setNamespace, type Write } from './write.ts';
 
 /**
- * What happens to every object that is sent to be created, be it one that is only answered (reviews, tokens): it is
- * of the path's namespace, what the server alone says is taken away (subresources have a use for it), and its fields
- * have an owner.
+ * Prepares every object sent to be created, including unstored ones (reviews, tokens): sets the namespace from the
+ * path, clears server-set metadata except on subresources, and records managedFields.
  */
 export function prepareVirtual(
   object: Mutable<KubeObject>,
@@ -29,7 +28,7 @@ export function prepareVirtual(
     apiVersion: apiVersionOf(expected),
     now,
   });
-  // Entries are made anew for every write and belong to the object.
+  // Safe cast: the entries are new and owned by the object.
   if (entries) object.metadata.managedFields = entries as Mutable<typeof entries>;
   else delete object.metadata.managedFields;
 }

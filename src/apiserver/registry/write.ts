@@ -4,25 +4,25 @@ import type { GroupResource, Mutable } from '../../api/resource.ts';
 import type { Versions } from '../conversion/versions.ts';
 import type { DeleteParameters, RequestContext, ServedResource, Target, WriteParameters } from '../interfaces/core.ts';
 
-/** A write as the registry sees it: the target names what clients see, `storage` what is stored. */
+/** A write in the registry. `target` is the requested resource, and `storage` the stored one. */
 export interface Write {
   readonly context: RequestContext;
   readonly target: Target;
   readonly storage: ServedResource;
   readonly dryRun: boolean;
-  /** As the client gave them. */
+  /** The request's options. */
   readonly options?: WriteParameters | DeleteParameters;
-  /** One of a collection that is deleted: admission sees it without a name. */
+  /** Part of a deletecollection, which admission sees without a name. */
   readonly ofCollection?: true;
-  /** Who comes to own the fields that the write changes; absent where apply has settled that already. */
+  /** The field manager of the changed fields; absent if apply has already set managedFields. */
   readonly tracking?: { readonly manager: string; readonly subresource: string };
-  /** Asked before an update creates what is not there: that takes the right to create, too. */
+  /** Authorizes the verb create before an update creates a missing object. */
   readonly authorizeCreate?: () => Promise<void>;
-  /** Of custom resources, which are written as `storage`, the version of the request, and converted to be stored. */
+  /** For custom resources, whose `storage` is the request's version: converts to the storage version. */
   readonly versions?: Versions;
-  /** A patch: what it says of the uid is no precondition. */
+  /** A patch, whose uid is not a precondition. */
   readonly patches?: true;
-  /** False where admission saw another object that stands for this write (Scale). */
+  /** False if admission already ran on another object for this write, such as a Scale. */
   readonly admission?: false;
 }
 
@@ -31,11 +31,11 @@ export const groupResourceOf = (resource: ServedResource): GroupResource => ({
   resource: resource.data.resource,
 });
 
-/** Joined, so that it is a plain string: it is compared for as long as the object lives. */
+/** `join` gives a flat string, which matters because the key is compared for the object's lifetime. */
 export const keyOf = (resource: ServedResource, namespace: string, name: string): string =>
   (resource.data.namespaced ? [resource.prefix, namespace, '/', name] : [resource.prefix, name]).join('');
 
-/** The namespace of the path is the object's; throws BadRequest where it names another. */
+/** Sets the namespace from the path. Throws BadRequest if the object has a different one. */
 export function setNamespace(meta: Mutable<ObjectMeta>, target: Target): void {
   if (target.resource.data.namespaced && meta.namespace && meta.namespace !== target.namespace) {
     throw errors.badRequest('the namespace of the provided object does not match the namespace sent on the request');

@@ -3,17 +3,17 @@ import type { Resources } from './resource-table.ts';
 
 const ROOT = '/registry/'.length;
 
-/** Whose objects lie at a key of the store. Only prefixes of resources are remembered, so there is no end of keys. */
+/** Maps store keys to resources. Only resource prefixes are cached, so the cache is bounded. */
 export class KeyResources {
   readonly #resources: Resources;
-  /** By prefix; false: the prefix has another step ("/registry/services/specs/"). */
+  /** By prefix. False if the prefix has another segment ("/registry/services/specs/"). */
   readonly #byPrefix = new Map<string, ServedResource | false>();
 
   constructor(resources: Resources) {
     this.#resources = resources;
   }
 
-  /** One of the versions that share the prefix; maybe one that has been replaced since, with the same names. */
+  /** Any version with the key's prefix. It may have been replaced since by one with the same names. */
   of(key: string): ServedResource | undefined {
     const first = key.indexOf('/', ROOT) + 1;
     const short = key.slice(0, first);

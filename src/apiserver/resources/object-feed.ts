@@ -3,21 +3,21 @@ import { loopbackUser } from '../../component-base/authentication/user.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { ApiCore, CoreWatch, RequestContext } from '../interfaces/core.ts';
 
-/** Who keeps an index of one resource. */
+/** Maintains an index of one resource. */
 export interface ObjectSink<T extends KubeObject> {
-  /** For every object there is, and every change; `before` is the version that this watch showed last. */
+  /** Called for each existing object and each change. `before` is the version that this watch last delivered. */
   set(object: T, before: T | undefined): void;
   delete(object: T): void;
 }
 
 const context: RequestContext = { user: loopbackUser, userAgent: 'kube-apiserver', warn: () => {} };
 const initialEnd = 'k8s.io/initial-events-end';
-/** Ended watches begin anew after this long. */
+/** Delay before an ended watch restarts. */
 const retryMs = 100;
 
 /**
- * Keeps an index inside the API server up to date with a resource: a watch that begins anew whenever it ends. `ready`
- * resolves when the sink has seen all that there was.
+ * Keeps an index inside the API server in sync with a resource, restarting the watch when it ends. `ready` resolves
+ * after the initial sync.
  */
 export function feedObjects<T extends KubeObject>(
   core: ApiCore,
@@ -55,13 +55,13 @@ export function feedObjects<T extends KubeObject>(
             if (eventType === 'BOOKMARK') {
               if (synced || object.metadata.annotations?.[initialEnd] !== 'true') return;
               synced = true;
-              // What is gone since the last watch sent no event.
+              // Objects deleted between watches produced no event.
               for (const [k, old] of known) if (!seen.has(k)) sink.delete(old);
               known = seen;
               resolve();
               return;
             }
-            // The resource's own schema has decoded it.
+            // Safe cast: decoded with the resource's schema.
             const own = object as T;
             if (eventType === 'DELETED') {
               seen.delete(key);

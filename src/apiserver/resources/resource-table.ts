@@ -8,7 +8,7 @@ import type { Strategy } from '../interfaces/strategy.ts';
 /** Strategies by resource: "pods", "deployments.apps". */
 export type Strategies = Readonly<Record<string, Strategy>>;
 
-/** Where Kubernetes keeps kinds whose prefix is not their resource's name. */
+/** Kubernetes' store prefixes that differ from the resource name. */
 const prefixes: Readonly<Record<string, string>> = {
   services: 'services/specs',
   endpoints: 'services/endpoints',
@@ -19,7 +19,7 @@ const prefixes: Readonly<Record<string, string>> = {
   'customresourcedefinitions.apiextensions.k8s.io': 'apiextensions.k8s.io/customresourcedefinitions',
 };
 
-/** Resources of which a group-version shows what another one stores. */
+/** Resources that are stored in another group-version. */
 const storedAs: Readonly<Record<string, string>> = {
   'events.k8s.io/v1 events': 'v1 events',
   'autoscaling/v1 horizontalpodautoscalers': 'autoscaling/v2 horizontalpodautoscalers',
@@ -31,10 +31,10 @@ const nothing: Strategy = {};
 const keyOf = ({ group, version, data }: ServedResource): string =>
   `${apiVersionOf({ group, version })} ${data.resource}`;
 
-/** The resources this server has; custom ones come and go. */
+/** The served resources. Custom ones are added and removed at run time. */
 export class Resources implements ResourceTable {
   readonly #all = new Map<string, ServedResource>();
-  /** By plural name: the versions and groups that have it are few. Every request looks here. */
+  /** By plural name, which few versions and groups share. Every request looks it up. */
   readonly #byName = new Map<string, readonly ServedResource[]>();
   #generation = 1;
 
@@ -52,7 +52,7 @@ export class Resources implements ResourceTable {
     return this.#generation;
   }
 
-  /** Adds a resource, or takes the place of the one it had. */
+  /** Adds or replaces a resource. */
   add(resource: ServedResource): void {
     this.#all.set(keyOf(resource), resource);
     this.#index(resource.data.resource);
@@ -72,7 +72,7 @@ export class Resources implements ResourceTable {
     this.#generation++;
   }
 
-  /** The version in which the resource's objects are stored: itself for most. */
+  /** The resource's storage version, usually itself. */
   storageOf(resource: ServedResource): ServedResource {
     if (resource.custom) return resource.custom.storage();
     if (!shown.has(resource.data.resource)) return resource;
@@ -81,10 +81,7 @@ export class Resources implements ResourceTable {
   }
 }
 
-/**
- * All built-in resources that are served, but for those of add-ons. A resource without a strategy does what all kinds
- * share.
- */
+/** All served built-in resources except those of add-ons. One without a strategy gets the generic behaviour. */
 export function buildResourceTable(model: Model, strategies: Strategies, { serves } = defaultFeatures): Resources {
   const table = new Resources();
   for (const gv of model.groups) {
@@ -111,7 +108,7 @@ function served(
     data,
     strategy: strategies[name] ?? nothing,
     prefix: `/registry/${prefixes[name] ?? data.resource}/`,
-    // Resolved when first asked for: start-up must not walk every type.
+    // Lazy, so that startup does not resolve every type.
     get schema() {
       schema ??= model.kind(gv.group, gv.version, data.kind);
       if (!schema) throw new Error(`the model has no ${data.kind} in ${apiVersionOf(gv)}`);

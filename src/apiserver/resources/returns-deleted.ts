@@ -1,6 +1,6 @@
 import type { ServedResource } from '../interfaces/core.ts';
 
-/** Kinds of which a DELETE answers with the object even when it is gone; all others answer with a Status. */
+/** Kinds whose DELETE returns the deleted object instead of a Status. */
 const kinds: ReadonlySet<string> = new Set([
   '/persistentvolumeclaims',
   '/persistentvolumes',

@@ -55,7 +55,7 @@ const selector = (field: string, requirement: Rules<Expression>) =>
     ],
   });
 
-/** The context is whom the review asks about; undefined for a review of the caller. */
+/** The context is the review's subject; undefined for a self review. */
 const reviewSpec = define<ReviewSpec, Subject | undefined>(() => [
   {
     nonResourceAttributes: invalidIf(

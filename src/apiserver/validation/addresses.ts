@@ -42,7 +42,7 @@ export const canonicalIp = define<string>(() =>
 const notIn = (pattern: RegExp, detail: string | ((ip: string) => string)): Rule<string> =>
   invalidIf((ip) => pattern.test(looseAddress(ip) ?? ''), detail);
 
-/** The address of one other machine. */
+/** A unicast address of another machine. */
 export const routableAddress = define<string>(() =>
   firstError(
     notIn(/^$/, 'must be a valid IP address'),
@@ -62,7 +62,7 @@ interface Range {
   readonly width: number;
 }
 
-/** "10.9.8.7/24", however it is spelled; undefined if it is no range. */
+/** Parses a CIDR such as "10.9.8.7/24" in any spelling; undefined if it is invalid. */
 function readRange(value: string): Range | undefined {
   const [address = '', prefix = '', ...more] = value.split('/');
   const plain = looseAddress(address);

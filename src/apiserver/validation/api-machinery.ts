@@ -18,7 +18,7 @@ import { servicePort } from './webhook-client.ts';
 
 const expectedName = ({ spec: { version = '', group = '' } }: APIService): string => `${version}.${group}`;
 
-/** A name that is no path segment has been reported with the metadata. */
+/** A name that is not a valid path segment was reported with the metadata. */
 const name = define<string, Write<APIService>>(() =>
   invalidIf(
     (given, _, { object }) => given && given !== expectedName(object) && pathSegment(given, false).length === 0,

@@ -146,7 +146,7 @@ const permanent = [...decisions, 'Failed'];
 const ofType = ({ status }: Request, wanted: string) =>
   (status?.conditions ?? []).filter(({ type }) => type === wanted);
 
-/** Refuses to `verb` conditions of the types; `did` gets the new and the old ones of a type. */
+/** Forbids `verb` on conditions of these types. `did` gets the new and the old conditions of a type. */
 const mayNot = (
   verb: string,
   types: readonly string[],

@@ -18,15 +18,15 @@ const binding =
 const driver = (name: string, ...verbs: string[]) =>
   `status.devices: Forbidden: changing status.devices requires resource="resourceclaims/driver", verb="[${verbs.map((verb) => `${verb}:patch`).join(' ')}]" permission: no driver n/${name} ${verbs[0]}:patch`;
 
-/** Statuses before and after, what the user may do, and the complaints. The user is a service account of node n1. */
+/** The old and new status, the user's permissions, and the errors. The user is a service account on node n1. */
 test.each<[string, ResourceClaimStatus, ResourceClaimStatus, readonly string[], readonly string[]]>([
   ['nothing changes', { allocation: anywhere, devices: [device] }, { allocation: anywhere, devices: [device] }, [], []],
   ['an allocation', {}, { allocation: anywhere }, [], [binding]],
   ['a reservation', { allocation: anywhere }, { allocation: anywhere, reservedFor }, [], [binding]],
-  ['an allocation by who may', {}, { allocation: anywhere }, ['binding  patch'], []],
-  ['an allocation that goes takes its devices along', { allocation: anywhere, devices: [device] }, {}, [], [binding]],
+  ['an allocation by a permitted user', {}, { allocation: anywhere }, ['binding  patch'], []],
+  ['deallocation also removes the devices', { allocation: anywhere, devices: [device] }, {}, [], [binding]],
   [
-    'drivers that are new, gone and changed',
+    'added, removed and changed drivers',
     { allocation: anywhere, devices: [{ ...device, driver: 'c.io' }, device] },
     { allocation: anywhere, devices: [other, { ...device, conditions: [] }] },
     ['driver n/b.io arbitrary-node:patch'],
@@ -47,7 +47,7 @@ test.each<[string, ResourceClaimStatus, ResourceClaimStatus, readonly string[], 
     [driver('b.io', 'associated-node', 'arbitrary-node')],
   ],
   [
-    'devices of nodes that are selected otherwise',
+    'devices with another form of node selector',
     { allocation: on('n1', 'x') },
     { allocation: on('n1', 'x'), devices: [device] },
     ['driver n/a.io associated-node:patch'],

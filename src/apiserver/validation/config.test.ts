@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { validateSecret } from './config.ts';
 
-// v1.36 takes null for the bytes of a key; what is made of JSON must not be empty.
+// v1.36 accepts null as a key's bytes, but a key that must hold JSON cannot be empty.
 test.each([
   ['Opaque', 'a', []],
   ['kubernetes.io/dockerconfigjson', '.dockerconfigjson', ['data[.dockerconfigjson]']],

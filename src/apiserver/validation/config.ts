@@ -93,7 +93,7 @@ const hasKey = (key: string): Rule<Data> =>
 
 function jsonObjectProblem(encoded: string): string | undefined {
   const text = Buffer.from(encoded, 'base64').toString();
-  // The Secret is refused for its size.
+  // The Secret is rejected for its size anyway.
   if (text.length > MAX_SIZE) return undefined;
   const problem = jsonSyntaxError(text);
   if (problem !== undefined) return problem;

@@ -2,11 +2,11 @@ import type { CustomResourceDefinition } from '../../api/apiextensions/v1.gen.ts
 import type { Condition } from '../../api/crd/conditions.ts';
 import { quote } from '../../schema/quote.ts';
 
-/** The annotation that names who approved. */
+/** Links to the approval of an API in a protected group. */
 export const APPROVAL = 'api-approved.kubernetes.io';
 const SEE = 'see https://github.com/kubernetes/enhancements/pull/1111';
 
-/** What the definition says of its approval, where its group is the community's; undefined elsewhere. */
+/** The approval condition of a CRD in a k8s.io or kubernetes.io group; undefined for other groups. */
 export function approvalOf({ metadata, spec }: CustomResourceDefinition): Condition | undefined {
   if (!/(?:^|\.)(?:k8s|kubernetes)\.io$/.test(spec.group)) return undefined;
   const annotation = metadata.annotations?.[APPROVAL] ?? '';

@@ -1,4 +1,4 @@
-/** Compiles the CEL rules of a CRD's schema, and holds their estimated cost against the budgets. */
+/** Compiles the CEL rules of a CRD's schema, and checks their estimated cost against the budgets. */
 
 import type { JsonSchema, Structural } from '../../api/crd/structural.ts';
 import { forbiddenIf, invalid, invalidIf, satisfies } from '../../api/validation/constraints.ts';
@@ -22,7 +22,7 @@ function costProblem(what: string, cost: number, limit: number): string {
   return `${what} exceeds budget by factor of ${times} (${advice})`;
 }
 
-/** Rounded to even where it is just between two, as Go does. */
+/** Rounds ties to even, as Go does. */
 const oneDecimal = (value: number): string => ((value * 4) % 4 === 1 ? (value - 0.05).toFixed(1) : value.toFixed(1));
 
 /** Undefined under a logical keyword, where rules are not allowed. */
@@ -117,7 +117,7 @@ function* compileAt(site: Site, root: Structural): Steps<Placed[] | FieldError> 
   }));
 }
 
-/** If all expressions together are over budget, names the four dearest that take a percent of it or more. */
+/** If the total is over budget, names the four most expensive expressions that take at least one percent of it. */
 function totalProblems(placed: readonly Placed[], path: Path): FieldError[] {
   const costs = placed.flatMap((rule) => [
     { path: rule.path.child('rule'), cost: rule.cost },

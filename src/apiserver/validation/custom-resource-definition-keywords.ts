@@ -106,7 +106,7 @@ export const ratcheted = {
 
 export interface KeywordScope {
   readonly site: Site;
-  /** Whether a ratcheted rule does not apply. It reads the whole stored schema, so it is asked only on an error. */
+  /** Whether a ratcheted rule is waived. It reads the whole stored schema, so it is called only on an error. */
   readonly waived: (rule: Rule<JsonSchema>) => boolean;
 }
 
@@ -220,7 +220,7 @@ const multiline = (text: string): boolean => /[\n\r]/.test(text);
 const NOT_BLANK = 'must be non-empty if specified';
 const ONE_LINE = 'must not contain line breaks';
 
-/** What can be said of a CEL rule without compiling it. */
+/** Checks of a CEL rule that need no compilation. */
 const celRule = define<ValidationRule, KeywordScope>(() => [
   firstError(
     { rule: missingIf((rule) => rule.trim() === '', 'rule is not specified') },

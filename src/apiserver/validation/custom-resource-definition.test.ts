@@ -8,7 +8,7 @@ const validate = (...args: Parameters<typeof validatingDefinition>) => atOnce(va
 
 function definition(schema: JsonSchema, more: object = {}): CustomResourceDefinition {
   const version = { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: schema }, ...more };
-  // As the API has it: in JSON a schema is written where the type has the union it came from.
+  // In JSON, a schema stands directly where the Go type has a union.
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
@@ -30,19 +30,19 @@ const problems = (schema: JsonSchema, more: object = {}): string[] =>
 const ofSpec = (spec: JsonSchema): JsonSchema => ({ type: 'object', properties: { spec } });
 
 describe('schemas', () => {
-  test('are structural', () => {
+  test('must be structural', () => {
     expect(problems({ type: 'object' })).toEqual([]);
     expect(problems({})).toEqual([`${AT}.type: Required value: must not be empty at the root`]);
     expect(problems(ofSpec({ type: 'string', anyOf: [{ type: 'string' }] }))).toEqual([
       `${AT}.properties[spec].anyOf[0].type: Forbidden: must be empty to be structural`,
     ]);
-    // Only what is said of the whole object must be about what the spine knows.
+    // Only the root's constraints must refer to declared properties.
     expect(problems({ type: 'object', allOf: [{ properties: { a: { maxLength: 1 } } }] })).toEqual([
       `${AT}.properties[a]: Required value: because it is defined in ${AT}.allOf[0].properties[a]`,
     ]);
   });
 
-  test('have keys in lists that are maps, and defaults that fit', () => {
+  test('need keys for map lists, and valid defaults', () => {
     const list: JsonSchema = {
       type: 'array',
       'x-kubernetes-list-type': 'map',
@@ -63,7 +63,7 @@ describe('rules', () => {
     ofSpec({ type: 'array', items: { type: 'string', 'x-kubernetes-validations': [{ rule, ...more }] } });
   const at = `${AT}.properties[spec].items.x-kubernetes-validations[0]`;
 
-  test('compile, and cost no more than they may', () => {
+  test('must compile and stay within the cost budget', () => {
     expect(problems(text('self'))).toEqual([
       `${at}.rule: Invalid value: {"Rule":"self","Message":"","MessageExpression":"","Reason":null,"FieldPath":"","OptionalOldSelf":null}: cel expression must evaluate to a bool`,
     ]);
@@ -72,14 +72,14 @@ describe('rules', () => {
     );
   });
 
-  test('ask for old values where there can be any', () => {
+  test('may use oldSelf only where it is correlatable', () => {
     expect(problems(text('self == oldSelf', {}))).toContainEqual(
       `${at}.rule: Invalid value: "self == oldSelf": oldSelf cannot be used on the uncorrelatable portion of the schema within ${AT}.properties[spec]`,
     );
   });
 });
 
-describe('the rest', () => {
+describe('other fields', () => {
   test('columns, paths, selectable fields', () => {
     expect(
       problems({ type: 'object' }, { additionalPrinterColumns: [{ name: 'a', type: 'x', jsonPath: 'y' }] }),
@@ -90,7 +90,7 @@ describe('the rest', () => {
     expect(problems(ofSpec({ type: 'object' }), { selectableFields: [{ jsonPath: '.spec' }] })).toHaveLength(1);
   });
 
-  test('what an established definition may not change', () => {
+  test('the immutable fields of an established CRD', () => {
     const old = definition({ type: 'object' });
     const established = { ...old.status, conditions: [{ type: 'Established', status: 'True' }] };
     const before = { ...old, status: established } as CustomResourceDefinition;
@@ -101,7 +101,7 @@ describe('the rest', () => {
     ]);
   });
 
-  test('a schema that was not structural when it was stored may stay so where unknown fields are kept', () => {
+  test('a stored non-structural schema may stay so with preserveUnknownFields', () => {
     const old = definition({ type: 'object', properties: { a: {} } });
     const before = { ...old, spec: { ...old.spec, preserveUnknownFields: true } };
     expect(validate(before, before)).toEqual([]);

@@ -264,7 +264,7 @@ const storedVersions = define<readonly string[], Write<Definition>, Definition['
   ),
 );
 
-/** An update is refused only if it changes the state of the approval. */
+/** An update is rejected only if it changes the state of the approval. */
 const approval = define<Definition, Write<Definition>>(() =>
   at(
     Path.of('metadata', 'annotations').key(APPROVAL),
@@ -334,7 +334,7 @@ const updated = define<Definition, Update<Definition>, undefined>(() => [
   statusAndPolicy,
 ]);
 
-/** Real schemas have tens of thousands of nodes, so this takes several turns. */
+/** Real schemas have tens of thousands of nodes, so validation yields to the event loop. */
 export const validatingDefinition = (object: Definition, old?: Definition) =>
   old ? validating(updated, object, { object, old }) : validating(created, object, { object, old });
 

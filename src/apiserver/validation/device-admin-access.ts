@@ -1,6 +1,6 @@
 /**
- * Who may have devices that others use (adminAccess): only claims in namespaces that an administrator has labelled
- * for it. https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/#admin-access
+ * adminAccess is allowed only in namespaces that an administrator has labelled for it.
+ * https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/#admin-access
  */
 import type { DeviceRequest, DeviceRequestAllocationResult } from '../../api/resource/v1.gen.ts';
 import type { FieldErrorList } from '../../api/validation/values.ts';
@@ -12,7 +12,7 @@ const RESULTS = Path.of('status').child('allocation', 'devices', 'results');
 
 type Labels = Readonly<Record<string, string>>;
 
-/** `labels` are the namespace's. Specs are immutable, so this is asked of creates alone. */
+/** `labels` are the namespace's. Specs are immutable, so this runs only on create. */
 export function checkAdminRequests(
   requests: readonly DeviceRequest[] | undefined,
   labels: () => Labels,

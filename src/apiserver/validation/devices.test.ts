@@ -36,7 +36,7 @@ test.each([
   expect(found).toEqual(body === undefined ? [] : [[AT, body]]);
 });
 
-test('a reference names a request, or an alternative of one', async () => {
+test('a reference must name a request or a subrequest', async () => {
   const requests = [
     { name: 'q', firstAvailable: [{ name: 's', deviceClassName: 'c', allocationMode: 'All' as const }] },
   ];
@@ -47,7 +47,7 @@ test('a reference names a request, or an alternative of one', async () => {
   expect(await constraint('q/t')).toHaveLength(1);
 });
 
-test('a capacity that is shared is asked for in steps', () => {
+test('validates the request range of a shared capacity', () => {
   const slice = (max: string): ResourceSlice => ({
     apiVersion: 'resource.k8s.io/v1',
     kind: 'ResourceSlice',

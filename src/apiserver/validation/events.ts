@@ -1,5 +1,5 @@
 /**
- * Events are one kind in two groups. events.k8s.io is `strict`: it asks for more than the core group.
+ * Events are one kind in two groups. events.k8s.io is `strict`: it requires more than the core group.
  * https://kubernetes.io/docs/reference/kubernetes-api/cluster-resources/event-v1/
  */
 import type { Event, EventSeries, ObjectReference } from '../../api/core/v1.gen.ts';

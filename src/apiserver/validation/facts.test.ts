@@ -8,7 +8,7 @@ import { validateCronJob } from './cron-job.ts';
 import { checkDomainPrefixedPath } from './domain-path.ts';
 import { overlap, parseIndexes } from './job-indexes.ts';
 
-// What Kubernetes v1.36.1 answered.
+// Recorded from Kubernetes v1.36.1.
 describe('indexes of a Job', () => {
   it.each([
     ['', 0],
@@ -25,7 +25,7 @@ describe('indexes of a Job', () => {
     ],
   ])('%j', (text, expected) => expect(parseIndexes(text, 4)).toEqual(expected));
 
-  it('of two texts: the first that both name', () => {
+  it('finds the first index that two lists share', () => {
     expect(overlap('0-1,4', '2-4', 5)).toBe(4);
     expect(overlap('0-1', '2', 5)).toBeUndefined();
   });
@@ -52,7 +52,7 @@ describe('addresses and ranges', () => {
   ])('range %j', (text, problem) => expect(details(cidr, text)).toEqual(problem ? [problem] : []));
 });
 
-it('a domain-prefixed path is complained of part by part', () => {
+it('reports errors in each part of a domain-prefixed path', () => {
   const bodies = (value: string): readonly string[] => {
     const found: FieldErrorList = [];
     checkDomainPrefixedPath(value, Path.of('x'), found);
@@ -80,7 +80,7 @@ it.each([
     metadata: { name: 'c' },
     spec: { schedule: '* * * * *', timeZone, concurrencyPolicy: 'Allow', jobTemplate: { spec: { template } } },
   };
-  // Only the parts that the rules about time zones read are there.
+  // Only the fields that the time zone rules read.
   const found = validateCronJob(cronJob as unknown as CronJob);
   expect(found.filter(({ field }) => field === 'spec.timeZone').map(({ body }) => body)).toEqual(expected);
 });

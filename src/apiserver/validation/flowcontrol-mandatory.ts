@@ -1,10 +1,10 @@
 import type { FlowSchema, PriorityLevelConfiguration } from '../../api/flowcontrol/v1.gen.ts';
 
-/** Of no stored object. */
+/** Placeholder metadata, since these objects are not stored. */
 const meta = (name: string) => ({ name, uid: '', resourceVersion: '', creationTimestamp: '' });
 const apiVersion = 'flowcontrol.apiserver.k8s.io/v1';
 
-/** Levels and schemas that are in force even where nobody has made the objects: as v1.36 has them. */
+/** v1.36's mandatory levels and schemas, which apply even if their objects do not exist. */
 export const mandatoryLevels: readonly PriorityLevelConfiguration[] = [
   {
     apiVersion,
@@ -31,7 +31,7 @@ const everything = {
 };
 const groups = (...names: string[]) => names.map((name) => ({ kind: 'Group', group: { name } }));
 
-/** The first and the last that are tried. */
+/** The schemas with the first and the last matching precedence. */
 export const mandatorySchemas: readonly [FlowSchema, FlowSchema] = [
   {
     apiVersion,

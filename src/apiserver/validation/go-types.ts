@@ -1,11 +1,9 @@
 /**
- * How Kubernetes' own types of pods, volumes, devices, flow control and jobs' policies name their fields, in the order they have: messages show values as
- * Go's encoding/json writes them. A field is its Go name, `=` its JSON name where that is more than the first letter
- * in lower case, and `:` what it is: nothing a string, `b` a boolean, `i` a number, `q` a quantity, `n` a number or
- * string, all of which are shown as zero where they are absent; `l` a label selector or null, `r` an
- * object as it was sent, `o` an object's metadata, which stands among the others without a name, `p` a pod's spec, `?` anything
- * else or null; `T` a structure
- * of type T, `*T` one that may be null, `[]T` a list of them. `+T` stands for all fields of type T.
+ * The fields of Kubernetes' internal Go types, in order, because error messages show values as encoding/json writes
+ * them. A field is `GoName[=jsonName][:type]`; the JSON name defaults to the Go name with a lower-case first letter.
+ * - No type: string. `b` boolean, `i` number, `q` quantity, `n` int-or-string. Absent ones show their zero value.
+ * - `l` label selector or null, `r` raw object, `o` inline object metadata, `p` pod spec, `?` anything else or null.
+ * - `T` struct T, `*T` nullable T, `[]T` list of T. `+T` embeds all fields of T.
  */
 export const goTypes: Readonly<Record<string, string>> = {
   AWSElasticBlockStoreVolumeSource: 'VolumeID FSType=fsType Partition:i ReadOnly:b',

@@ -32,7 +32,9 @@ function fieldsOf(type: string): readonly GoField[] {
 
 const isFields = (value: unknown): value is Fields => isJsonContainer(value);
 
-/** A value of one of Kubernetes' types (see go-types.ts) as Go's encoding/json would write it: all fields, Go's names. */
+/**
+ * Renders a value of an internal type (see go-types.ts) as Go's encoding/json would: all fields, under their Go names.
+ */
 export function goValue(type: string, value: unknown): Readonly<Record<string, unknown>> {
   const given = isFields(value) ? value : {};
   const out: Record<string, unknown> = {};
@@ -72,13 +74,13 @@ function goField(kind: string, value: unknown): unknown {
   }
 }
 
-/** These have JSON names, too. */
+/** ObjectMeta has JSON tags, so it keeps its JSON names. */
 function metadata(value: unknown): Fields {
   const given = Object.entries(isFields(value) ? value : {}).filter(([, one]) => one !== null);
   return Object.fromEntries(given.map(([key, one]) => [key, sorted(one)]));
 }
 
-/** These have JSON names, and say nothing of what is absent. */
+/** Label selectors have JSON tags and omit absent fields. */
 function labelSelector(value: unknown): unknown {
   if (!isFields(value)) return null;
   const { matchLabels, matchExpressions } = value;
@@ -95,7 +97,7 @@ function labelSelector(value: unknown): unknown {
   };
 }
 
-/** In Kubernetes' own type what a pod shares with its host is part of its security context. */
+/** In the internal type, the host namespace fields are part of the security context. */
 export function goPodSpec(spec: Fields): Readonly<Record<string, unknown>> {
   const { hostNetwork, hostPID, hostIPC, shareProcessNamespace, hostUsers, securityContext, ...rest } = spec;
   const context = isFields(securityContext) ? securityContext : {};

@@ -26,7 +26,7 @@ function problemOf(fragments: readonly (readonly string[])[], completions: numbe
 
 const rangeOf = (bounds: readonly string[]) => ({ first: Number(bounds[0]), last: Number(bounds.at(-1)) });
 
-/** How many indexes the list names, or what is wrong with it. */
+/** The number of indexes in the list, or its problem. */
 export function parseIndexes(text: string, completions: number): number | IndexesProblem {
   const fragments = fragmentsOf(text);
   const problem = problemOf(fragments, completions);

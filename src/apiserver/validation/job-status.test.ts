@@ -9,11 +9,11 @@ const spec = { parallelism: 2, completions: 3, completionMode: 'Indexed', backof
 const is = (...types: readonly string[]) => types.map((type) => ({ type, status: 'True' }));
 const [one, two] = ['2026-01-01T00:00:01Z', '2026-01-01T00:00:02Z'];
 
-// What pkg/apis/batch/validation has against a change of a Job's status, in its order.
+// The errors of pkg/apis/batch/validation for a Job status update, in order.
 it.each<[string, Status, Status, Partial<Job['spec']>, readonly string[]]>([
-  ['nothing where nothing changes', { active: 1, ready: 2 }, { active: 1, ready: 2 }, {}, []],
+  ['no errors for an unchanged status', { active: 1, ready: 2 }, { active: 1, ready: 2 }, {}, []],
   [
-    'an end that contradicts itself',
+    'contradictory terminal conditions',
     {},
     {
       conditions: is('Complete', 'Failed'),
@@ -40,7 +40,7 @@ it.each<[string, Status, Status, Partial<Job['spec']>, readonly string[]]>([
     ],
   ],
   [
-    'indexes of a Job that has none',
+    'indexes on a non-indexed Job',
     {},
     { completedIndexes: '0', failedIndexes: '0' },
     { completionMode: 'NonIndexed', backoffLimitPerIndex: undefined },
@@ -51,7 +51,7 @@ it.each<[string, Status, Status, Partial<Job['spec']>, readonly string[]]>([
     ],
   ],
   [
-    'a way back',
+    'a status that goes backwards',
     { conditions: is('FailureTarget'), startTime: one, failed: 2, succeeded: 2 },
     { startTime: two, failed: 1, succeeded: 1, completionTime: one },
     {},
@@ -65,7 +65,7 @@ it.each<[string, Status, Status, Partial<Job['spec']>, readonly string[]]>([
     ],
   ],
 ])('%s', (_what, before, status, more, expected) => {
-  // The rules read nothing of the rest.
+  // Only the fields that the rules read.
   const job = (of: Status) => ({ metadata: { name: 'j' }, spec: { ...spec, ...more }, status: of }) as unknown as Job;
   const found = validateJobStatusUpdate(job(status), job(before));
   expect(found.map(({ field, body }) => `${field}: ${body}`)).toEqual(expected);

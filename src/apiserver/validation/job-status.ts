@@ -54,7 +54,7 @@ const active: Fact = (status) => status.active ?? 0;
 const onChange = (facts: readonly Fact[], part: Rules<JobStatus, JobUpdate>): Rule<JobStatus, JobUpdate> =>
   when((status, _, { old }) => facts.some((fact) => !deepEqual(fact(status), fact(old.status))), part);
 
-/** Refuses a set of conditions. */
+/** Rejects a combination of conditions. */
 const never = (
   test: (status: JobStatus, old: JobStatus, job: Job) => unknown,
   detail: string,

@@ -2,11 +2,11 @@ import type { KubeObject, Mutable } from '../../api/resource.ts';
 import { DecodeError } from '../../schema/decode.ts';
 import { parseInt64 } from '../../schema/go-number.ts';
 
-/** Whole numbers that were fields before apps/v1 and have stood in annotations since. */
+/** Integer fields from before apps/v1, now kept in annotations. */
 export const TEMPLATE_GENERATION = 'deprecated.daemonset.template.generation';
 export const ROLLBACK_TO = 'deprecated.deployment.rollback.to';
 
-/** Throws DecodeError, whose message begins with `prefix`, where the annotation holds something else. */
+/** Throws a DecodeError that starts with `prefix` if the annotation is not an integer. */
 export function legacyNumber({ metadata }: KubeObject, annotation: string, prefix = ''): number | undefined {
   const text = metadata.annotations?.[annotation];
   if (text === undefined) return undefined;

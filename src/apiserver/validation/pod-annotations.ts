@@ -61,7 +61,7 @@ function readTolerations(text: string): readonly Toleration[] | string {
   }
 }
 
-/** Kubernetes refuses `+1` and `007`, but not `-007`. */
+/** Kubernetes rejects `+1` and `007`, but not `-007`. */
 const isCost = (text: string): boolean =>
   /^(?:0|[1-9][0-9]*|-[0-9]+)$/.test(text) && Number(text) >= -(2 ** 31) && Number(text) < 2 ** 31;
 
@@ -193,7 +193,7 @@ export const annotationsOfPod = define<Pod>(() =>
   }),
 );
 
-/** Refuses the entries that are fixed for a pod's life, where `differs`. */
+/** Rejects changes to immutable annotations, where `differs`. */
 const fixedAnnotations = (
   verb: string,
   differs: (value: string, key: string, update: Update<Pod>) => boolean,

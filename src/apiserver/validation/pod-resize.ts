@@ -32,7 +32,7 @@ function fixedPart({ resources }: Resourced) {
 }
 
 const fixedContainer = (container: Container) => ({ ...container, resources: fixedPart(container) });
-/** Kubernetes also refuses to resize a pod whose containers use resource claims. */
+/** Kubernetes also rejects resizing a pod whose containers use resource claims. */
 const changesMore = ({ object, old }: Update<Container>) =>
   old.resources?.claims || !deepEqual(fixedContainer(object), fixedContainer(old));
 
@@ -58,7 +58,7 @@ const podLevel = define<Update<PodSpec>>(() =>
   ),
 );
 
-/** Rules for each container beside its old self. */
+/** Rules for each container paired with its old version. */
 const eachPair = (kind: Kind, part: Rules<Update<Container>>): Rule<Update<PodSpec>> =>
   at(
     kind,

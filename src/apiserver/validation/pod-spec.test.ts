@@ -8,7 +8,7 @@ interface Given {
   readonly [field: string]: unknown;
 }
 
-/** What Kubernetes' rules find in an object as a client sends it, in the order in which they find it. */
+/** The validation errors of an object as a client sends it, in Kubernetes' order. */
 function problems(resource: 'pods' | 'podtemplates', { annotations, ...given }: Given): readonly string[] {
   const served = table.find('', 'v1', resource);
   if (!served) throw new Error(`no ${resource}`);
@@ -30,7 +30,7 @@ const windows = 'Forbidden: cannot be set for a windows pod';
 
 test.each<[string, Given, readonly string[]]>([
   [
-    'variables read from files of volumes: looked up when all else is done',
+    'fileKeyRef volumes are checked last',
     {
       ...container({ env: [variable('A', 'gone'), variable('B', 'config')] }),
       volumes: [{ name: 'config', configMap: { name: 'c' } }],
@@ -42,14 +42,14 @@ test.each<[string, Given, readonly string[]]>([
       'spec.containers[0].env[1].valueFrom.fileKeyRef.volumeName: Invalid value: "config": referenced volume must be of type emptyDir',
     ],
   ],
-  ['names of sources of variables may end with a dash', container({ envFrom: [{ secretRef: { name: 'a-' } }] }), []],
+  ['envFrom source names may end with a dash', container({ envFrom: [{ secretRef: { name: 'a-' } }] }), []],
   [
-    'operators are written as JSON',
+    'operators are shown as JSON',
     { tolerations: [{ key: 'a', operator: '<' }] },
     ['spec.tolerations[0].operator: Unsupported value: "\\u003c": supported values: "Equal", "Exists"'],
   ],
   [
-    'lists given without anything in them, where a field must not be set',
+    'explicitly empty lists in forbidden fields',
     {
       os: { name: 'windows' },
       securityContext: { supplementalGroups: [], runAsUser: 1, seLinuxOptions: {} },
@@ -64,12 +64,12 @@ test.each<[string, Given, readonly string[]]>([
     ],
   ],
   [
-    'the same for the pod as a whole',
+    'explicitly empty lists in forbidden pod-level fields',
     { resources: { claims: [], limits: { cpu: '1' } } },
     ['spec.resources.claims: Forbidden: claims may not be set for Resources at pod-level'],
   ],
   [
-    'the same for claims yet to be made',
+    'explicitly empty lists in claim templates',
     {
       volumes: [
         {
@@ -88,7 +88,7 @@ test.each<[string, Given, readonly string[]]>([
     ),
   ],
   [
-    'static pods: what is wrong with a pod as such has no field',
+    'errors about a static pod as a whole have no field',
     {
       annotations: { 'kubernetes.io/config.mirror': 'x' },
       nodeName: 'n',
@@ -96,7 +96,7 @@ test.each<[string, Given, readonly string[]]>([
     },
     ['[]: Forbidden: static pods do not support resource claims'],
   ],
-  ['costs of deletion', { annotations: { 'controller.kubernetes.io/pod-deletion-cost': '-007' } }, []],
+  ['deletion cost', { annotations: { 'controller.kubernetes.io/pod-deletion-cost': '-007' } }, []],
   [
     'tolerations in an annotation',
     { annotations: { 'scheduler.alpha.kubernetes.io/tolerations': '[{"key":"a","operator":"Is"}]' } },
@@ -105,7 +105,7 @@ test.each<[string, Given, readonly string[]]>([
     ],
   ],
   [
-    'tolerations in an annotation that is none',
+    'an invalid tolerations annotation',
     { annotations: { 'scheduler.alpha.kubernetes.io/tolerations': 'all' } },
     [
       `metadata.annotations: Invalid value: "scheduler.alpha.kubernetes.io/tolerations": invalid character 'a' looking for beginning of value`,
@@ -113,7 +113,7 @@ test.each<[string, Given, readonly string[]]>([
   ],
 ])('pods: %s', (_, given, expected) => expect(problems('pods', given)).toEqual(expected));
 
-test('templates of pods have the annotations of pods', () => {
+test('pod templates validate annotations like pods', () => {
   const annotations = {
     'container.apparmor.security.beta.kubernetes.io/b': 'mine',
     'seccomp.security.alpha.kubernetes.io/pod': 'unconfined',

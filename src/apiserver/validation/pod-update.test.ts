@@ -26,8 +26,8 @@ const container = (more: Partial<Pod['spec']['containers'][number]>): Pod['spec'
   ...more,
 });
 
-describe('what cannot be changed of a pod', () => {
-  test('is shown as a diff in the names and order of Kubernetes\u2019 own types', () => {
+describe('a change of immutable pod fields', () => {
+  test("is shown as a diff with the names and order of Kubernetes' internal types", () => {
     const [problem, ...more] = validatePodUpdate(
       pod({ containers: [container({ env: [{ name: 'A', value: 'B' }] })] }),
       pod({}),
@@ -54,7 +54,7 @@ describe('what cannot be changed of a pod', () => {
     );
   });
 
-  test('an image can', () => {
+  test('does not include the image', () => {
     expect(validatePodUpdate(pod({ containers: [container({ image: 'other' })] }), pod({}))).toEqual([]);
   });
 
@@ -71,7 +71,7 @@ describe('what cannot be changed of a pod', () => {
   test.each<[string, Pod, Pod, readonly string[]]>([
     ['may be narrowed', gated([{ matchExpressions: [zone, zone] }]), gated([{ matchExpressions: [zone] }]), []],
     [
-      'may not be narrowed where it was nothing',
+      'an empty term may not be extended',
       gated([{ matchExpressions: [zone] }]),
       gated([{}]),
       [
@@ -79,30 +79,30 @@ describe('what cannot be changed of a pod', () => {
       ],
     ],
     [
-      'may not be taken away',
+      'may not be removed',
       gated([], { affinity: undefined }),
       gated([{ matchExpressions: [zone] }]),
       [`${terms}: Invalid value: null: no additions/deletions to non-empty NodeSelectorTerms list are allowed`],
     ],
-    ['may come', gated([{ matchExpressions: [zone] }]), gated([], { affinity: undefined }), []],
+    ['may be added', gated([{ matchExpressions: [zone] }]), gated([], { affinity: undefined }), []],
     [
-      'new gates are not for it, told of once a name',
+      'new gates are rejected, once per name',
       gated([{}], { schedulingGates: [{ name: 'g.io/b' }] }),
       gated([{}]),
       ["spec.schedulingGates[0].name: Forbidden: only deletion is allowed, but found new scheduling gate 'g.io/b'"],
     ],
-  ])('the choice of nodes of a pod that waits at a gate: %s', (_, now, before, expected) =>
+  ])('node selection of a gated pod: %s', (_, now, before, expected) =>
     expect(validatePodUpdate(now, before).map(({ field, body }) => `${field}: ${body}`)).toEqual(expected),
   );
 
-  test('annotations are judged twice', () => {
+  test('annotation errors are reported twice', () => {
     const priced = pod({});
     const annotations = { 'controller.kubernetes.io/pod-deletion-cost': 'much' };
     const found = validatePodUpdate({ ...priced, metadata: { ...priced.metadata, annotations } }, priced);
     expect(found.map(({ body }) => body)).toEqual(Array(2).fill('Invalid value: "much": must be a 32bit integer'));
   });
 
-  test('debugging containers stay as they are', () => {
+  test('existing ephemeral containers are immutable', () => {
     const debug = (image: string): Pod => pod({ ephemeralContainers: [{ ...container({ name: 'dbg', image }) }] });
     const [problem] = validateEphemeralContainersUpdate(debug('changed'), debug('i'));
     expect(problem?.body).toBe(
@@ -122,7 +122,7 @@ describe('a resize', () => {
     expect(validatePodResize(sized({ cpu: '2' }), sized({ cpu: '1' }))).toEqual([]);
   });
 
-  test('takes nothing away and changes nothing else', () => {
+  test('cannot remove resources or change other fields', () => {
     const removed = validatePodResize(sized({ cpu: '1' }), sized({ cpu: '1', memory: '1Gi' }));
     expect(removed.map(({ field, body }) => `${field}: ${body}`)).toEqual([
       'spec.containers[0].resources.requests: Forbidden: resource requests cannot be removed',
@@ -134,7 +134,7 @@ describe('a resize', () => {
     expect(other.map(({ body }) => body)).toEqual(['Forbidden: only cpu and memory resources are mutable']);
   });
 
-  test('keeps the class of service', () => {
+  test('cannot change the QoS class', () => {
     const best = { ...pod({}), status: { qosClass: 'BestEffort' as const } };
     const found = validatePodResize({ ...sized({ cpu: '1' }), status: best.status }, best);
     expect(found.map(({ body }) => body)).toContain(

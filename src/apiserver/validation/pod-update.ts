@@ -207,7 +207,7 @@ function ephemeralChange(before: EphemeralContainer, { spec }: Pod): string | un
   return deepEqual(after, before) ? undefined : `changed\n${ephemeralContainerDiff(before, after)}`;
 }
 
-/** Refuses an update of a static pod's mirror. */
+/** Rejects an update of a mirror pod. */
 export const notMirror = (detail: string): Rule<Pod, PodUpdate> =>
   at(
     WHOLE_OBJECT,

@@ -8,7 +8,7 @@ import { podSpec } from './pod-spec.ts';
 
 const unpadded = define<readonly Container[]>(() => each({ image: unpaddedImage }));
 
-/** What holds for a pod whenever it is written. */
+/** Rules for every write of a pod. */
 export const anyPod = define<Pod>(() => [
   annotationsOfPod,
   {

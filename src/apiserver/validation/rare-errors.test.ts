@@ -316,7 +316,7 @@ test.each<[string, object, object, string, Expected]>([
   expect(errorsOf(body, old, subresource)).toMatchObject(matchers(expected));
 });
 
-test('an access review asks one question, about somebody', () => {
+test('an access review needs exactly one set of attributes, and a subject', () => {
   const spec = {
     resourceAttributes: {
       namespace: 'b',

@@ -191,7 +191,7 @@ export const validateDeviceClass = pacedValidator<DeviceClass>(() => ({
 
 const uuid = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/;
 
-/** Why a text is no UUID, in any of the forms that one is written in: with a prefix, in braces, without dashes. */
+/** Why a text is not a UUID. The URN, braced and dashless forms are accepted. */
 function uuidProblem(text: string): string | undefined {
   const length = Buffer.byteLength(text);
   const lower = text.toLowerCase();

@@ -7,7 +7,7 @@ import { unifiedDiff } from './unified-diff.ts';
 /** The Go form of a value has every field, so its text is up to twenty times as long. */
 const MAX_COMPARED_VALUES = 3000;
 
-/** What a change of what cannot be changed changes, as Kubernetes tells it. */
+/** The diff that Kubernetes shows for a change of immutable fields. */
 function diff<T>(goForm: (value: T) => unknown, old: T, now: T): string {
   if (Math.max(countValues(old), countValues(now)) > MAX_COMPARED_VALUES) return '(too large to show the difference)\n';
   return unifiedDiff(goJson(goForm(old), 1), goJson(goForm(now), 1));

@@ -11,9 +11,9 @@ const told = (found: Found): readonly string[] => found.map(({ field, body }) =>
 
 const metadata = { name: 'a', uid: 'u', resourceVersion: '1', creationTimestamp: '2020-01-01T00:00:00Z' };
 
-// What Kubernetes v1.36.1 answered.
-describe('statuses', () => {
-  test('the phase of a namespace follows from its deletion', () => {
+// Recorded from Kubernetes v1.36.1.
+describe('status updates', () => {
+  test("a namespace's phase must match its deletion state", () => {
     const namespace: Namespace = {
       apiVersion: 'v1',
       kind: 'Namespace',
@@ -27,7 +27,7 @@ describe('statuses', () => {
     expect(validateNamespaceStatusUpdate({ ...namespace, status: { phase: 'Active' } })).toEqual([]);
   });
 
-  test('only load balancers are reached through others', () => {
+  test('only LoadBalancer Services may have ingress points', () => {
     const service = (type: Service['spec']['type'], ip: string): Service => ({
       apiVersion: 'v1',
       kind: 'Service',
@@ -45,7 +45,7 @@ describe('statuses', () => {
     expect(validateServiceStatusUpdate(service('LoadBalancer', '10.0.0.1'), old)).toEqual([]);
   });
 
-  test('quotas name what there are quotas for', () => {
+  test("a quota's status must name valid resources", () => {
     const quota: ResourceQuota = {
       apiVersion: 'v1',
       kind: 'ResourceQuota',
@@ -59,7 +59,7 @@ describe('statuses', () => {
     ]);
   });
 
-  test('claims have got storage, and no less than none', () => {
+  test("a claim's storage capacity must not be negative", () => {
     const claim: PersistentVolumeClaim = {
       apiVersion: 'v1',
       kind: 'PersistentVolumeClaim',
@@ -74,7 +74,7 @@ describe('statuses', () => {
   });
 });
 
-test('an immutable spec is shown with the names of its type in Go', () => {
+test("an immutable spec is shown with Go's field names", () => {
   const spec = {
     devices: { requests: [{ name: 'r' }], config: [{ opaque: { driver: 'a.io', parameters: { x: 1 } } }] },
   };

@@ -15,7 +15,7 @@ describe('a unified diff', () => {
     expect(unifiedDiff(before, after)).toBe('@@ -2,7 +2,7 @@\n 2\n 3\n 4\n-5\n+five\n 6\n 7\n 8\n');
   });
 
-  test('gives changes far apart hunks of their own, and those that are close one', () => {
+  test('separates distant changes into hunks and merges close ones', () => {
     const before = numbers(1, 30).join('\n');
     const far = numbers(1, 30).map((n) => (n === '5' || n === '25' ? `${n}!` : n));
     expect(unifiedDiff(before, far.join('\n')).match(/^@@/gm)).toHaveLength(2);
@@ -29,7 +29,7 @@ describe('a unified diff', () => {
     );
   });
 
-  test('of a beginning and of an end counts from where it is', () => {
+  test('numbers hunks at the start and the end correctly', () => {
     expect(unifiedDiff('a', 'a\nb')).toBe('@@ -1 +1,2 @@\n a\n+b\n');
     expect(unifiedDiff('a\nb', 'b')).toBe('@@ -1,2 +1 @@\n-a\n b\n');
   });

@@ -19,7 +19,7 @@ const FORM = '; desired format: https://host[/path]';
 
 const schemeOf = (url: string): string => URL.parse(url)?.protocol.slice(0, -1) ?? url.replace(/:?[^:]*$/, '');
 
-/** Refuses a URL in which `partOf` finds something. */
+/** Rejects a URL in which `partOf` finds something. */
 const without = (partOf: (url: URL) => string, detail: string): Rule<string> =>
   derived((url: string) => URL.parse(url), derived(partOf, optional(invalid(detail))));
 

@@ -2,7 +2,7 @@ import { isJsonObject } from '../../schema/json.ts';
 import type { AuditAnnotations } from '../interfaces/audit-annotations.ts';
 import type { Hook } from './hooks.ts';
 
-/** What audit events say of one call of a mutating webhook, in the round and at the place that it has. */
+/** The audit annotations of one mutating webhook call, keyed by its round and index. */
 export class WebhookAudit {
   readonly #audit: AuditAnnotations | undefined;
   readonly #hook: Hook;
@@ -33,7 +33,7 @@ export class WebhookAudit {
   }
 }
 
-/** With its members by name, as Go writes maps. */
+/** Sorts keys, as Go does when it serializes maps. */
 const inOrder = (operation: unknown): unknown =>
   isJsonObject(operation)
     ? Object.fromEntries(Object.entries(operation).sort(([a], [b]) => (a < b ? -1 : 1)))

@@ -1,4 +1,4 @@
-/** Asks one webhook about one request, whatever kind of webhook it is. */
+/** Calls one mutating or validating webhook. */
 import type { MutatingWebhook, ValidatingWebhook } from '../../api/admissionregistration/v1.gen.ts';
 import { errors } from '../../api/errors.ts';
 import type { WebhookClient } from '../../component-base/webhook/client.ts';
@@ -17,7 +17,7 @@ import {
   type WebhookResponse,
 } from './review.ts';
 
-/** A webhook could not be asked, or did not answer what can be understood: its failure policy decides. */
+/** The call failed or its response was invalid. The webhook's failure policy applies. */
 export class WebhookCallFailed extends Error {
   /** For the metrics. */
   readonly code: number;
@@ -31,7 +31,10 @@ export class WebhookCallFailed extends Error {
 const DEFAULT_TIMEOUT_SECONDS = 10;
 const withoutSideEffects: ReadonlySet<string> = new Set(['None', 'NoneOnDryRun']);
 
-/** The answer of a webhook that allows the request. Rejects with CallFailed, or with ApiError where it refuses. */
+/**
+ * Returns the response if the webhook allows the request. Rejects with WebhookCallFailed, or with ApiError for a
+ * denial.
+ */
 export async function callWebhook(
   client: WebhookClient,
   { webhook }: Hook,
@@ -78,10 +81,10 @@ async function answerOf(
   }
 }
 
-/** What is thrown where a failure policy lets nothing through. */
+/** The error for failurePolicy Fail. */
 export const failedClosed = (failure: WebhookCallFailed) => errors.internal(failure.message);
 
-/** Whoever waits for the request is gone: nothing more is asked on its behalf. */
+/** Stops calling webhooks once the client has disconnected. */
 export function throwIfAbandoned({ request }: Attributes): void {
   if (request.context.signal?.aborted) throw errors.timeout('request did not complete within requested timeout', 0);
 }

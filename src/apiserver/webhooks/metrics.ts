@@ -3,14 +3,14 @@ import { Histogram, labelText, Values } from '../../utils/metrics.ts';
 import type { AdmissionOperation } from '../interfaces/admission.ts';
 import { WebhookCallFailed } from './caller.ts';
 
-/** From 5 ms to the longest that a webhook may take. */
+/** From 5 ms up to the range of the maximum webhook timeout. */
 const bounds = [0.005, 0.025, 0.1, 0.5, 1, 2.5, 10, 25];
-/** Codes above are shown as this one, so that no webhook makes series without end. */
+/** Higher codes are clamped, to bound the label's cardinality. */
 const MAX_CODE = 600;
 
 export type WebhookType = 'admit' | 'validating';
 
-/** The metrics of admission webhooks under kube-apiserver's names. */
+/** kube-apiserver's admission webhook metrics. */
 export class WebhookMetrics {
   readonly #seconds = new Histogram(
     'apiserver_admission_webhook_admission_duration_seconds',
@@ -29,7 +29,7 @@ export class WebhookMetrics {
     '[ALPHA] Requests admitted despite a failed webhook call (failurePolicy Ignore).',
   );
 
-  /** Counts a webhook's answer, or its failure. `ignored`: its failure policy lets the request through. */
+  /** Records a webhook's response or failure. `ignored` means that it failed open. */
   observe(
     name: string,
     type: WebhookType,

@@ -21,18 +21,18 @@ type Changeable = AdmissionRequest & { readonly object: Mutable<KubeObject> | un
 
 const NAME = 'MutatingAdmissionWebhook';
 
-/** What one request's rounds know of each other. */
+/** Reinvocation state of one request. */
 interface Rounds {
-  /** The object as the webhooks left it, where one of them may be asked again. */
+  /** The object after the webhooks ran, if one of them may be reinvoked. */
   output: unknown;
-  /** Webhooks that want to see what others change after them. */
+  /** Invoked webhooks with reinvocationPolicy IfNeeded. */
   readonly asked: Set<string>;
-  /** Those for which there is something to see. */
+  /** Those that must be reinvoked. */
   readonly due: Set<string>;
 }
 
 /**
- * Lets the webhooks that a request concerns change its object, one after the other.
+ * Calls the matching mutating webhooks in order.
  * https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/
  */
 export function mutatingAdmissionWebhook(options: WebhookOptions): AdmissionPlugin {
@@ -49,7 +49,7 @@ export function mutatingAdmissionWebhook(options: WebhookOptions): AdmissionPlug
       const attributes = await Attributes.of(request, options);
       for (const [index, hook] of hooks.entries()) {
         const invocation = await invocationOf(hook, attributes, options);
-        // A webhook that was not asked the first time is not asked the second time either.
+        // A webhook that was skipped in the first round is skipped in the second too.
         if (!invocation || (reinvocation.again && !rounds.due.has(hook.id))) continue;
         throwIfAbandoned(attributes);
         const audit = new WebhookAudit(request.context.audit, hook, reinvocation.again ? 1 : 0, index);
@@ -59,14 +59,14 @@ export function mutatingAdmissionWebhook(options: WebhookOptions): AdmissionPlug
         }
         if (hook.webhook.reinvocationPolicy === 'IfNeeded') rounds.asked.add(hook.id);
       }
-      // Whoever comes later changes the object in place.
+      // Clone, because later plugins mutate the object in place.
       rounds.output = rounds.asked.size > 0 ? cloneJson(request.object) : undefined;
     },
   };
 }
 
 function roundsOf({ state }: Reinvocation): Rounds {
-  // Only this plugin writes under its name.
+  // Safe cast: only this plugin uses the key.
   let rounds = state.get(NAME) as Rounds | undefined;
   if (!rounds) {
     rounds = { output: undefined, asked: new Set(), due: new Set() };
@@ -136,7 +136,7 @@ async function apply(
   return true;
 }
 
-/** The operations of a patch as far as they can be read. */
+/** Parses the operations of a response's patch. */
 function operationsOf(webhook: string, { patch }: WebhookResponse): readonly unknown[] {
   const undecodable = (why: string) =>
     new WebhookCallFailed(webhook, `received undecodable patch in webhook response: ${why}`, 503);

@@ -12,8 +12,8 @@ import { decodeExpected, type ExpectedKind } from '../registry/body.ts';
 import { expectedKind } from '../registry/targets.ts';
 
 /**
- * The object as a webhook's patch leaves it, in canonical form with defaults, as if a client had sent it. Throws
- * ApiError where the patch does not apply or leaves no object of the kind.
+ * Applies a webhook's patch, then decodes and defaults the result like a request body. Throws ApiError if the patch
+ * does not apply or the result is not of the kind.
  */
 export function patchedBy(
   operations: readonly unknown[],
@@ -29,7 +29,7 @@ export function patchedBy(
     if (other && target.resource.custom && !sameKind) throw notOfKind(expected, patched);
     if (other) throw errors.internal(other);
     if (object.metadata !== undefined) return decodeExpected(expected, patched).object;
-    // What a conversation is asked for with has no metadata, which objects cannot be without.
+    // CONNECT options have no metadata, which the object decoder requires.
     const { object: bare } = decode(expected.schema, patched, { defaults: true });
     return { ...bare, apiVersion: object.apiVersion, kind: object.kind } as unknown as Mutable<KubeObject>;
   } catch (error) {
@@ -38,7 +38,7 @@ export function patchedBy(
   }
 }
 
-/** A custom resource of another kind can be read, and is refused as what it is not. */
+/** A custom resource of another kind decodes, but is then invalid. */
 function notOfKind({ group, kind: wanted }: ExpectedKind, patched: unknown): ApiError {
   const { kind, metadata } = isJsonObject(patched) ? patched : {};
   const name = isJsonObject(metadata) && typeof metadata.name === 'string' ? metadata.name : '';
@@ -46,7 +46,7 @@ function notOfKind({ group, kind: wanted }: ExpectedKind, patched: unknown): Api
   return errors.invalid({ group, kind: String(kind) }, name, [found]);
 }
 
-/** Says that a patch made another kind of an object; one that is left out is taken to be what it was. */
+/** An error message if the patch changed the kind. An omitted kind counts as unchanged. */
 function otherKind(expected: ExpectedKind, patched: unknown): string | undefined {
   if (!isJsonObject(patched)) return undefined;
   const wanted = apiVersionOf(expected);

@@ -5,7 +5,7 @@ import type { MatchContext } from '../policies/attributes.ts';
 import type { InvocationOptions } from './invocation.ts';
 import type { WebhookMetrics } from './metrics.ts';
 
-/** What both plugins of webhooks need. */
+/** Dependencies of both webhook plugins. */
 export interface WebhookOptions extends MatchContext, InvocationOptions {
   readonly objects: ObjectReader;
   readonly client: WebhookClient;
@@ -21,6 +21,6 @@ const configurations: ReadonlySet<string> = new Set([
   'validatingwebhookconfigurations',
 ]);
 
-/** All but what webhooks and policies are configured with: a webhook that fails must not keep others from mending it. */
+/** Webhooks never apply to admission configuration, so that a failing one can be repaired. */
 export const handlesWebhooks = (_: AdmissionOperation, group: string, resource: string): boolean =>
   group !== 'admissionregistration.k8s.io' || !configurations.has(resource);

@@ -1,4 +1,7 @@
-/** What webhooks are asked, and what they may answer. https://kubernetes.io/docs/reference/config-api/apiserver-admission.v1/ */
+/**
+ * AdmissionReview requests and responses.
+ * https://kubernetes.io/docs/reference/config-api/apiserver-admission.v1/
+ */
 import { randomUUID } from 'node:crypto';
 import type { AdmissionResponse } from '../../api/admission/v1.gen.ts';
 import { ApiError, errors } from '../../api/errors.ts';
@@ -21,7 +24,7 @@ export interface Review {
   readonly body: object;
 }
 
-/** The AdmissionReview for a webhook that takes these versions; undefined where it takes none that there is. */
+/** The AdmissionReview for a webhook that accepts these versions; undefined if none is supported. */
 export function reviewFor(
   versions: readonly string[] | undefined,
   attributes: Attributes,
@@ -39,7 +42,7 @@ export function reviewFor(
   return { version, uid, body: { kind: 'AdmissionReview', apiVersion: `${GROUP}/${version}`, request } };
 }
 
-/** What a webhook answered, looked over. `patch` is text, empty where there is none. */
+/** A validated webhook response. `patch` is decoded text, or "". */
 export interface WebhookResponse {
   readonly allowed: boolean;
   readonly status: Status | undefined;
@@ -49,10 +52,10 @@ export interface WebhookResponse {
   readonly auditAnnotations: Readonly<Record<string, string>>;
 }
 
-/** An answer that is none, in Kubernetes' words. */
+/** An invalid response, with Kubernetes' message. */
 export class InvalidResponseError extends Error {}
 
-/** Throws BadAnswer, or DecodeError where the answer is no AdmissionReview. */
+/** Throws InvalidResponseError, or DecodeError if the value is not an AdmissionReview. */
 export function readReview({ version, uid }: Review, mutating: boolean, value: unknown): WebhookResponse {
   const response = responseOf(value, version);
   if (!response) throw new InvalidResponseError('webhook response was absent');
@@ -65,7 +68,7 @@ export function readReview({ version, uid }: Review, mutating: boolean, value: u
     warnings: response.warnings ?? [],
     auditAnnotations: response.auditAnnotations ?? {},
   };
-  // Nothing was checked in v1beta1.
+  // v1beta1 responses are not validated.
   if (version !== 'v1') return mutating ? { ...answer, patch, patchType: 'JSONPatch' } : answer;
   if (response.uid !== uid) {
     throw new InvalidResponseError(`expected response.uid=${quote(uid)}, got ${quote(response.uid ?? '')}`);
@@ -97,7 +100,7 @@ function responseOf(value: unknown, version: string): Partial<AdmissionResponse>
   if (wrong) throw new DecodeError(wrong);
   const { object } = decode(schema, value, { defaults: false });
   if (!isJsonObject(value) || !isJsonObject(value.response)) return undefined;
-  // The schema describes both; what decoding fills in where the webhook left it out is taken away again.
+  // Safe cast: decoded with the schema. patchType is taken as the webhook sent it.
   const response = object.response as Partial<AdmissionResponse>;
   const { patchType } = value.response;
   return { ...response, ...(typeof patchType === 'string' && { patchType }) };
@@ -110,7 +113,7 @@ function kindText(value: unknown): string {
   return `${gv.group}/${gv.version}, Kind=${String(kind)}`;
 }
 
-/** Says that a value is no AdmissionReview of the version; what is left out is taken to be right. */
+/** An error message if the value is not an AdmissionReview of the version. Omitted fields count as correct. */
 function wrongKind(value: unknown, version: string): string | undefined {
   if (!isJsonObject(value)) return undefined;
   const { apiVersion, kind } = value;
@@ -128,7 +131,7 @@ function wrongKind(value: unknown, version: string): string | undefined {
     : `no kind ${quote(what)} is registered for version ${quote(named)} in scheme ${quote(scheme)}`;
 }
 
-/** The refusal that a webhook's answer means. */
+/** The error for a webhook's denial. */
 export function rejection(name: string, status: Status | undefined): ApiError {
   const by = `admission webhook ${quote(name)} denied the request`;
   const { message, reason } = status ?? {};

@@ -1,4 +1,4 @@
-/** Where a service that a webhook is behind can be reached from this process. */
+/** Resolves a webhook's Service to an address that this process can reach. */
 
 import type { Service } from '../../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../../api/discovery/v1.gen.ts';
@@ -7,12 +7,11 @@ import type { ResolveService } from '../../component-base/webhook/client.ts';
 import { quote } from '../../schema/quote.ts';
 import type { ObjectReader } from '../cache/object-reader.ts';
 
-/** Labels by which slices belong to a service. */
 const SERVICE_NAME = 'kubernetes.io/service-name';
 
 /**
- * An endpoint that is ready, since this process may be where no proxy translates cluster addresses; the cluster address
- * where none is known. `random` is in [0, 1).
+ * Picks a ready endpoint, because this host may have no service proxy, and falls back to the cluster IP. `random`
+ * returns numbers in [0, 1).
  */
 export function serviceResolver(
   objects: () => ObjectReader | undefined,
@@ -26,7 +25,7 @@ export function serviceResolver(
   };
   return async ({ namespace, name, port = 443 }) => {
     await all('', 'services');
-    // The resource's own schema has decoded it; slices alike.
+    // Safe casts, here and for slices: decoded with the resource's schema.
     const service = objects()?.get('', 'v1', 'services', namespace, name) as Service | undefined;
     if (!service) throw new Error(`service ${quote(name)} not found`);
     const { spec } = service;
@@ -39,7 +38,7 @@ export function serviceResolver(
     const slices = (await all('discovery.k8s.io', 'endpointslices'))
       .map(({ object }) => object as EndpointSlice)
       .filter(({ metadata }) => metadata.namespace === namespace && metadata.labels?.[SERVICE_NAME] === name)
-      // Names that anybody chose, of whatever is there.
+      // FQDN endpoints could name any host.
       .filter(({ addressType }) => addressType !== 'FQDN');
     const choices = slices.flatMap(({ ports, endpoints }) => {
       const target = ports?.find((candidate) => (candidate.name ?? '') === (found.name ?? ''))?.port;

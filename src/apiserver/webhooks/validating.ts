@@ -7,7 +7,7 @@ import { type Invocation, invocationOf } from './invocation.ts';
 import { handlesWebhooks, type WebhookOptions } from './plugins.ts';
 
 /**
- * Asks all webhooks that a request concerns, at once, whether it may be.
+ * Calls all matching validating webhooks in parallel.
  * https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/
  */
 export function validatingAdmissionWebhook(options: WebhookOptions): AdmissionPlugin {
@@ -28,7 +28,7 @@ export function validatingAdmissionWebhook(options: WebhookOptions): AdmissionPl
       }
       if (invocations.length === 0) return;
       throwIfAbandoned(attributes);
-      // The first refusal counts, once all have answered.
+      // Wait for all webhooks, then report the first denial.
       let first: { readonly error: unknown } | undefined;
       for (const [index, { hook, invocation }] of invocations.entries()) {
         const answered = askOne(options, hook, index, attributes, invocation).catch((error: unknown) => {

@@ -32,7 +32,7 @@ const clock = new FakeClock();
 let core: Core;
 let security: Security;
 let webhook: TestWebhook;
-/** By path; what is not here allows. */
+/** Responses by path. Other paths allow the request. */
 let answers: Record<string, TestAnswer>;
 let warned: string[];
 
@@ -107,7 +107,7 @@ const message = async (attempt: Promise<unknown>) => (await status(attempt)).mes
 const asked = () => webhook.asked.map(({ path, request }) => `${request.operation} ${path}`);
 
 describe('validating webhooks', () => {
-  test('are asked from the moment they are created until they are deleted', async () => {
+  test('are called from their creation until their deletion', async () => {
     answers['/a'] = deny;
     await create('before');
     await validate('v', hook('/a'));
@@ -141,11 +141,11 @@ describe('validating webhooks', () => {
       options: { kind: 'UpdateOptions', apiVersion: 'meta.k8s.io/v1', fieldManager: 'me' },
     });
     expect(deleted).toMatchObject({ name: 'one', object: null, oldObject: { data: { d: 'e' } } });
-    // Those of a collection come without the name.
+    // Objects of a collection have no request name.
     expect(collected?.name).toBeUndefined();
   });
 
-  test('refuse in their own words, with their code, reason and details', async () => {
+  test('deny with their own message, code, reason and details', async () => {
     const said = {
       code: 403,
       reason: 'Forbidden',
@@ -166,7 +166,7 @@ describe('validating webhooks', () => {
     });
   });
 
-  test('warn', async () => {
+  test('return warnings', async () => {
     answers['/a'] = { response: { allowed: true, warnings: ['beware'] } };
     await validate('v', hook('/a'));
     const resource = core.resources.find('', 'v1', 'configmaps');
@@ -189,7 +189,7 @@ describe('validating webhooks', () => {
     expect(webhook.asked[0]?.request).toMatchObject({ subResource: 'attach', object: options, oldObject: null });
   });
 
-  test('are not asked about what their rules, selectors and conditions leave out', async () => {
+  test('are skipped unless their rules, selectors and conditions match', async () => {
     await validate(
       'v',
       hook('/scope', { rules: [rule({ scope: 'Cluster' })] }),
@@ -208,7 +208,7 @@ describe('validating webhooks', () => {
     expect(asked()).toEqual(['CREATE /all']);
   });
 
-  test('a condition that fails refuses, or lets the webhook out, as the failure policy says', async () => {
+  test('a failing condition rejects or skips the webhook, by failure policy', async () => {
     const failing = { matchConditions: [{ name: 'c', expression: 'object.nosuch == 1' }] };
     answers['/a'] = deny;
     const ignoring = await validate('v', hook('/a', { ...failing, failurePolicy: 'Ignore' }));
@@ -233,7 +233,7 @@ describe('validating webhooks', () => {
     expect(asked()).toHaveLength(1);
   });
 
-  test('of a version that is stored as another see what they asked for', async () => {
+  test('receive the version that their rule names', async () => {
     const scalers = rule({ apiGroups: ['autoscaling'], apiVersions: ['v1'], resources: ['horizontalpodautoscalers'] });
     await validate(
       'v',
@@ -254,8 +254,8 @@ describe('validating webhooks', () => {
     });
   });
 
-  test('with side effects are not asked for dry runs', async () => {
-    // Of v1 all webhooks must be free of them; this one is as an older version may have stored it.
+  test('with side effects are not called for dry runs', async () => {
+    // v1 forbids side effects, so store the webhook as an older version could have.
     const resource = core.resources.find('admissionregistration.k8s.io', 'v1', 'validatingwebhookconfigurations');
     if (!resource) throw new Error('no configurations');
     await validate('v', hook('/a', { sideEffects: 'NoneOnDryRun' }));
@@ -282,12 +282,12 @@ describe('webhooks that fail', () => {
     ],
     ['404', { raw: 'x', status: 404 }, 'failed to call webhook: the server could not find the requested resource'],
     [
-      'nothing',
+      'an empty body',
       { raw: '' },
       'failed to call webhook: 0-length response with status code: 200 and content type: application/json',
     ],
     [
-      'no JSON',
+      'invalid JSON',
       { raw: '{"kind":' },
       "failed to call webhook: couldn't get version/kind; json parse error: unexpected end of JSON input",
     ],
@@ -302,7 +302,7 @@ describe('webhooks that fail', () => {
       'received invalid webhook response: webhook response was absent',
     ],
     [
-      'a patch of a validating one',
+      'a patch from a validating webhook',
       patch({ op: 'add', path: '/data', value: {} }),
       'received invalid webhook response: validating webhook may not return response.patch',
     ],
@@ -311,7 +311,7 @@ describe('webhooks that fail', () => {
       { raw: `"${'x'.repeat(10 * 1024 * 1024)}"` },
       'failed to call webhook: the response exceeds 10485760 bytes',
     ],
-  ])('answering %s refuse, or let through, as their failure policy says', async (_, answer, why) => {
+  ])('returning %s reject or admit, by failure policy', async (_, answer, why) => {
     answers['/a'] = answer;
     const made = await validate('v', hook('/a'));
     expect(await status(create('one'))).toMatchObject({ code: 500, message: `${failing} ${why}` });
@@ -329,7 +329,7 @@ describe('webhooks that fail', () => {
     );
   });
 
-  test('by their silence, once their time is over', async () => {
+  test('by timing out', async () => {
     let heard = () => {};
     const silence = new Promise<void>((resolve) => {
       heard = resolve;
@@ -349,7 +349,7 @@ describe('webhooks that fail', () => {
     );
   });
 
-  test('since nobody listens, or somebody else does', async () => {
+  test('because of a refused connection or the wrong server', async () => {
     const { url, caBundle } = webhook;
     const at = (more: object) => hook('/a', { clientConfig: { url: `${url}/a`, caBundle, ...more } });
     const update = async (next: Webhook) => {
@@ -380,7 +380,7 @@ describe('webhooks that fail', () => {
 describe('mutating webhooks', () => {
   const add = (path: string, value: unknown) => patch({ op: 'add', path, value });
 
-  test('change what is stored, in order of configurations and webhooks', async () => {
+  test('mutate the object in the order of configurations and webhooks', async () => {
     answers['/one'] = add('/data/one', '1');
     answers['/two'] = add('/data/two', '2');
     await mutate('b', hook('/two'));
@@ -389,11 +389,11 @@ describe('mutating webhooks', () => {
     expect(made.data).toEqual({ a: 'b', one: '1', two: '2' });
     expect(asked()).toEqual(['CREATE /none', 'CREATE /one', 'CREATE /two']);
     expect(webhook.asked[2]?.request.object).toMatchObject({ data: { one: '1' } });
-    // Nobody owns what webhooks change.
+    // Fields that webhooks change have no manager.
     expect(made.metadata.managedFields?.[0]?.fieldsV1).toEqual({ 'f:data': { '.': {}, 'f:a': {} } });
   });
 
-  test('leave defaults to the server, and what does not fit to validation', async () => {
+  test('have their results defaulted and validated', async () => {
     answers['/a'] = add('/spec/containers/1', { name: 'side', image: 'i' });
     await mutate('m', hook('/a', { rules: [rule({ resources: ['pods'] })] }));
     const spec = { automountServiceAccountToken: false, containers: [{ name: 'c', image: 'i' }] };
@@ -428,22 +428,22 @@ describe('mutating webhooks', () => {
       `error in remove for path: '/data/zzz': Unable to remove nonexistent key: zzz: missing value`,
     ],
     [
-      'makes another type',
+      'changes the type of a field',
       patch({ op: 'replace', path: '/data', value: 'x' }),
       'json: cannot unmarshal string into Go struct field ConfigMap.data of type map[string]string',
     ],
     [
-      'is no patch',
+      'is invalid',
       { response: { allowed: true, patchType: 'JSONPatch', patch: Buffer.from('{}').toString('base64') } },
       'failed calling webhook "a.example.com": received undecodable patch in webhook response: json: cannot unmarshal object into Go value of type jsonpatch.Patch',
     ],
-  ])('whose patch %s refuse', async (_, answer, why) => {
+  ])('whose patch %s reject the request', async (_, answer, why) => {
     answers['/a'] = answer;
     await mutate('m', hook('/a'));
     expect(await message(create('x', { a: 'b' }))).toBe(`Internal error occurred: ${why}`);
   });
 
-  test('do not change what is deleted', async () => {
+  test('cannot mutate on delete', async () => {
     await create('x');
     answers['/a'] = add('/data', {});
     await mutate('m', hook('/a', { rules: [rule({ operations: ['DELETE'] })] }));
@@ -452,7 +452,7 @@ describe('mutating webhooks', () => {
     );
   });
 
-  test('are asked once more where others changed the object after them', async () => {
+  test('are reinvoked if a later one changes the object', async () => {
     answers['/late'] = add('/data/late', '1');
     await mutate(
       'm',
@@ -465,7 +465,7 @@ describe('mutating webhooks', () => {
     expect(webhook.asked[3]?.request.object).toMatchObject({ data: { late: '1' } });
   });
 
-  test('tell the audit event what they did', async () => {
+  test('add audit annotations', async () => {
     answers['/a'] = patch({ path: '/data/a', value: '1', op: 'add' });
     answers['/b'] = { raw: 'no', status: 500 };
     answers['/c'] = { response: { allowed: true, auditAnnotations: { said: 'hello', 'not a key': 'x' } } };
@@ -494,7 +494,7 @@ describe('mutating webhooks', () => {
     });
   });
 
-  test('are counted', async () => {
+  test('are counted in metrics', async () => {
     answers['/b'] = deny;
     await mutate('m', hook('/a'));
     await validate('v', hook('/b'));
@@ -508,7 +508,7 @@ describe('mutating webhooks', () => {
     );
   });
 
-  test('are reached over one connection, one request after the other', async () => {
+  test('reuse one connection for sequential requests', async () => {
     await mutate('m', hook('/a'));
     for (let i = 0; i < 5; i++) await create(`x${i}`);
     expect(webhook.asked).toHaveLength(5);

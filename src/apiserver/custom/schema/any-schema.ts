@@ -1,6 +1,6 @@
 import { isSchema, type JsonSchema } from '../../../api/crd/structural.ts';
 
-/** Whether any part of a schema, or all of it, is as asked. */
+/** Whether the schema or any subschema satisfies `is`. */
 export function anySchema(schema: JsonSchema, is: (schema: JsonSchema) => boolean): boolean {
   if (is(schema)) return true;
   for (const keyword of unnamed) {

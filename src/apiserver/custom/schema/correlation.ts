@@ -1,5 +1,5 @@
 /**
- * Which part of an object's old value is the same thing as a part of the new one: what did not change need not be valid.
+ * Correlates parts of the new object with the old one, for validation ratcheting: unchanged values need not be valid.
  * https://github.com/kubernetes/enhancements/tree/master/keps/sig-api-machinery/4008-crd-ratcheting
  */
 
@@ -7,7 +7,7 @@ import { memberOf, type Structural } from '../../../api/crd/structural.ts';
 import { deepEqual } from '../../../schema/equal.ts';
 import { isJsonContainer, isJsonObject, type JsonObject } from '../../../schema/json.ts';
 
-/** The elements of a list by the keys that tell them apart; the first of those that have the same. */
+/** Indexes list elements by their list-map keys. Of duplicates, the first wins. */
 export class KeyedList {
   readonly #keys: readonly string[];
   readonly #items = new Map<string, unknown>();
@@ -43,7 +43,7 @@ export class KeyedList {
   }
 }
 
-/** A value and its old value. Undefined, where one is expected, says that there is no old value to compare with. */
+/** A value and its old value. Methods return undefined if there is no old value to compare with. */
 export class Correlated {
   readonly value: unknown;
   readonly old: unknown;
@@ -70,7 +70,7 @@ export class Correlated {
     return new Correlated(value[name], old[name], node);
   }
 
-  /** Elements of lists that are maps have old values, others do not. */
+  /** Only elements of `map` lists have old values. */
   index(i: number): Correlated | undefined {
     const { value, old } = this;
     const { items, listType } = this.#node;

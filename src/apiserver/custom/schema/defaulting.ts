@@ -1,6 +1,5 @@
 /**
- * Fills in what a schema has defaults for, and drops nulls where null is no value. Values are not changed: what is
- * returned shares all that could stay.
+ * Applies schema defaults and drops non-nullable nulls. Inputs are not mutated; results share their unchanged parts.
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#defaulting
  */
 
@@ -9,11 +8,10 @@ import { isJsonContainer, isJsonObject, type JsonObject, setOwn } from '../../..
 import { countValues, ExcessError, excesses } from '../../../schema/json-limits.ts';
 import { mapList, mapMembers } from './pruning.ts';
 
-/** Null, where the schema knows no null. */
 const isWrongNull = (value: unknown, node: Structural | undefined): node is Structural =>
   value === null && node !== undefined && !node.nullable;
 
-/** Drops members that are null without being nullable; those that have a default wait for it. */
+/** Drops non-nullable nulls, except those that a default will replace. */
 export function dropNulls<T>(value: T, node: Structural | undefined): T;
 export function dropNulls(value: unknown, node: Structural | undefined): unknown {
   if (!node) return value;
@@ -31,7 +29,7 @@ export interface DefaultsBudget {
   left: number;
 }
 
-/** Fills in defaults. Those of lists' items and maps' values only stand in for nulls. Throws ExcessError. */
+/** Applies defaults. Those of list items and map values only replace nulls. Throws ExcessError. */
 export function applyDefaults<T>(value: T, node: Structural | undefined, budget?: DefaultsBudget): T;
 export function applyDefaults(value: unknown, node: Structural | undefined, budget?: DefaultsBudget): unknown {
   if (!node?.below.defaults) return value;
@@ -60,7 +58,7 @@ function withDefaults(node: Structural): readonly (readonly [string, Structural]
 
 function defaultMembers(object: JsonObject, node: Structural, budget: DefaultsBudget | undefined): JsonObject {
   let out = mapMembers(object, (value, name) => {
-    // Only nulls and what has members can change.
+    // Only nulls, objects and lists can change.
     if (typeof value !== 'object') return value;
     const property = node.properties.get(name);
     if (!property) return defaulted(value, node.additional, budget);

@@ -1,4 +1,4 @@
-/** Evaluating the rules of a schema on an object. */
+/** Evaluates a schema's CEL validation rules on an object. */
 
 import { withTypeAndMetadata } from '../../../api/crd/structural.ts';
 import type { Execution, Program } from '../../../cel/program.ts';
@@ -11,19 +11,19 @@ import { type Correlated, KeyedList, memberValue } from './correlation.ts';
 import type { CompiledRule, RuleTree } from './rules.ts';
 import { toValue } from './values.ts';
 
-/** What all rules together may cost for one object. */
+/** Runtime cost budget of all rules for one object. */
 const BUDGET = 10_000_000;
-/** The longest message an expression may make, in bytes. */
+/** Maximum bytes of a messageExpression result. */
 const MAX_MESSAGE = 5 * 1024;
 
 const OUT_OF_BUDGET = 'validation failed due to running out of cost budget, no further validation rules will be run';
 
-/** Complaints of rules that an update did not cause are only warned of. */
+/** Ratcheted rule failures become warnings. */
 export type Warn = (text: string) => void;
 
 /**
- * Evaluates all rules on an object; `correlated` has its old value for updates. What takes long is evaluated in several
- * turns of the event loop, and the answer is a promise then.
+ * Evaluates all rules on an object; `correlated` has its old value on update. Returns a promise if evaluation is slow
+ * enough to yield to the event loop.
  */
 export function evaluateRules(
   tree: RuleTree,
@@ -39,7 +39,7 @@ export function evaluateRules(
   return run.advance(pace) ? run.found : finished(run, pace);
 }
 
-/** The same at once, of values that are few and small: those that a definition itself has. */
+/** Synchronous evaluation, for small values in the CRD itself. */
 export function evaluateNow(tree: RuleTree, value: unknown, old: unknown, base: Path): FieldError[] {
   const run = new Evaluation(() => {});
   run.begin(tree, value, old, base, { current: undefined, parent: undefined });
@@ -53,7 +53,7 @@ async function finished(run: Evaluation, pace: Pacer): Promise<FieldError[]> {
   return run.found;
 }
 
-/** Whether a value is as it was: it, or if it cannot be compared what is around it. */
+/** Decides whether a value is unchanged, by its parent if it cannot be correlated itself. */
 interface Ratchet {
   readonly current: Correlated | undefined;
   readonly parent: Correlated | undefined;
@@ -62,7 +62,7 @@ interface Ratchet {
 const below = (ratchet: Ratchet, next: (current: Correlated) => Correlated | undefined): Ratchet =>
   ratchet.current ? { current: next(ratchet.current), parent: ratchet.current } : ratchet;
 
-/** A value whose rules are evaluated next, then what is below it, one after the other. */
+/** A stack frame: the value's rules are evaluated first, then those of its children. */
 interface Visit {
   readonly tree: RuleTree;
   readonly value: unknown;
@@ -73,10 +73,10 @@ interface Visit {
   below: Iterator<Visit> | undefined;
 }
 
-/** How long the evaluation may go on. */
+/** The time slice for evaluation. */
 type Share = Pick<Pacer, 'over' | 'until'>;
 
-/** The rules of one value: what they see, and how far they are. */
+/** The variables and progress of one value's rules. */
 interface Scope {
   readonly self: Value;
   readonly oldSelf: Value | undefined;
@@ -99,7 +99,7 @@ class Evaluation {
     this.#visits.push(visitOf(tree, value, old, path, ratchet));
   }
 
-  /** Answers whether it is done. */
+  /** Returns whether evaluation has finished. */
   advance(pace: Share): boolean {
     for (let visit = this.#visits.at(-1); visit; visit = this.#visits.at(-1)) {
       if (isFull(this.found)) return true;
@@ -129,7 +129,7 @@ class Evaluation {
     const scope = visit.rules;
     const { type } = scope;
     for (; scope.next < tree.rules.length; scope.next++) {
-      const compiled = tree.rules[scope.next] as CompiledRule; // within the list
+      const compiled = tree.rules[scope.next] as CompiledRule; // index is in range
       const { rule, program, problem, usesOldSelf } = compiled;
       if (problem !== undefined) {
         this.found.push(fieldErrors.invalid(path, type, `rule compile error: ${problem}`));
@@ -157,7 +157,7 @@ class Evaluation {
     return 'stop';
   }
 
-  /** The rule could not be evaluated. */
+  /** Reports an evaluation error. */
   #failed({ rule }: CompiledRule, why: string, path: Path, type: string): boolean {
     const shown = ruleText(rule);
     if (why.startsWith('operation cancelled: actual cost limit exceeded')) {
@@ -172,7 +172,7 @@ class Evaluation {
     return true;
   }
 
-  /** The rule said no. */
+  /** Reports a rule that evaluated to false. */
   #report(
     compiled: CompiledRule,
     value: unknown,
@@ -199,7 +199,10 @@ class Evaluation {
     return true;
   }
 
-  /** What a message expression says; nothing where it is of no use, `stop` where it was too costly to find out. */
+  /**
+   * Evaluates a messageExpression. Gives no message if the result is unusable, and `stop` if it exceeded the cost
+   * limit.
+   */
   #message(
     program: Program,
     source: string,
@@ -246,11 +249,11 @@ const variablesOf =
 
 const nothing: Iterator<Visit> = { next: () => ({ done: true, value: undefined }) };
 
-/** What is below a value and has rules. */
+/** The children of a value that have rules. */
 function membersOf({ tree, value, old, path, ratchet }: Visit): Iterator<Visit> {
   const { items } = tree;
   if (Array.isArray(value)) return items ? elements(tree, items, value, old, path, ratchet) : nothing;
-  // Below this there is no rule.
+  // No rules below this value.
   if (!isJsonObject(value) || (tree.properties.size === 0 && !tree.additional)) return nothing;
   return fields(tree, value, isJsonObject(old) ? old : undefined, path, ratchet);
 }

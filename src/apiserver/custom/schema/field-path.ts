@@ -1,4 +1,4 @@
-/** Paths that definitions name fields by: `.spec.items['key']`. They are held against the schema. */
+/** Field paths in CRDs, such as `.spec.items['key']`, resolved against the schema. */
 
 import type { Structural } from '../../../api/crd/structural.ts';
 import { Path } from '../../../schema/field-error.ts';
@@ -6,11 +6,11 @@ import { Path } from '../../../schema/field-error.ts';
 export interface FieldPath {
   readonly path: Path;
   readonly node: Structural | undefined;
-  /** The first step. */
+  /** The first segment. */
   readonly root: string;
 }
 
-/** Reads a path; an answer that is a text says what is wrong with it. */
+/** Parses a path. A string result is an error message. */
 export function fieldPath(text: string, root: Structural, options: { readonly arrays: boolean }): FieldPath | string {
   const tokens = tokensOf(text);
   let path = Path.root;
@@ -54,7 +54,7 @@ const escapes: Readonly<Record<string, string>> = {
   '\\': '\\',
 };
 
-/** The name in quotes, or what is wrong with them. */
+/** The unquoted name, or an error message. */
 function unquoted(token: string): { readonly name: string } | string {
   if (!/^'.*'$/s.test(token) || token.length < 2) return `expected single quoted string but got ${token}`;
   let bad: string | undefined;
@@ -66,7 +66,7 @@ function unquoted(token: string): { readonly name: string } | string {
   return bad === undefined ? { name } : `invalid string literal: invalid escape char ${bad}`;
 }
 
-/** Dots and brackets, and what is between them; quotes hide both. */
+/** Splits at dots and brackets outside quotes. */
 function tokensOf(text: string): string[] {
   const tokens: string[] = [];
   for (let at = 0; at < text.length; ) {

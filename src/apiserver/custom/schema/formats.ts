@@ -1,5 +1,5 @@
 /**
- * Formats of strings that definitions may name; others mean nothing.
+ * String formats that CRDs support. Others are ignored.
  * https://kubernetes.io/docs/reference/kubernetes-api/definitions/json-schema-props-v1-apiextensions/
  */
 import { isIP } from 'node:net';
@@ -17,7 +17,7 @@ function isHostname(text: string): boolean {
   return bytes(text) <= 255 && text.split('.').every((part) => bytes(part) <= 63) && HOST.test(text);
 }
 
-/** Addresses of four octets, which may have leading zeros. */
+/** Allows leading zeros. */
 const isLooseIpv4 = (text: string): boolean => {
   const octets = text.split('.');
   return octets.length === 4 && octets.every((octet) => /^[0-9]{1,}$/.test(octet) && Number(octet) <= 255);
@@ -118,7 +118,7 @@ const hasControl = (text: string): boolean => {
   return false;
 };
 
-/** What Go's url.ParseRequestURI takes: a path, or a scheme and what follows it. */
+/** What Go's url.ParseRequestURI accepts: an absolute path or a URI with a scheme. */
 function isRequestUri(text: string): boolean {
   if (hasControl(text) || /%(?![0-9a-fA-F]{2})/.test(text.split('?')[0] ?? '')) return false;
   if (text.startsWith('/') || text === '*') return true;
@@ -131,7 +131,7 @@ function isRequestUri(text: string): boolean {
 }
 
 const ATOM = "[A-Za-z0-9!#$%&'*+/=?^_`{|}~\\-\\u0080-\\u{10ffff}]+";
-/** Of names beside addresses, which may have dots anywhere. */
+/** A word of a display name, which may have dots anywhere. */
 const WORD = ATOM.replace('[', '[.');
 const ADDRESS = `(?:${ATOM}(?:\\.${ATOM})*|"(?:[^"\\\\\\r\\n]|\\\\.)+")@(?:${ATOM}(?:\\.${ATOM})*|\\[[^\\[\\]\\\\]*\\])`;
 const NAME = `(?:${WORD}|"(?:[^"\\\\]|\\\\.)*")`;
@@ -170,13 +170,13 @@ const formats: Readonly<Record<string, (text: string) => boolean>> = {
   k8slongname: (text) => dns1123SubdomainProblems(text).length === 0,
 };
 
-/** The check of a format of strings, whose names may have dashes anywhere; undefined of one that nobody knows. */
+/** The check for a string format, ignoring dashes in its name; undefined for an unknown format. */
 export const formatCheck = (format: string): ((text: string) => boolean) | undefined => {
   const name = format.replaceAll('-', '');
   return Object.hasOwn(formats, name) ? formats[name] : undefined;
 };
 
-/** The format of a schema where it means something for its type; "" where it does not. */
+/** The schema's format if it is supported for the type, otherwise "". */
 export function knownFormat({ format = '', type = '', ...schema }: JsonSchema): string {
   if (schema['x-kubernetes-int-or-string']) return '';
   if (type === '' || type === 'string') return formatCheck(format) ? format : '';

@@ -1,4 +1,4 @@
-/** Parts of a definition as Go writes its internal types in messages: every field, by its Go name. */
+/** Renders parts of a CRD as Kubernetes' messages show its internal Go types: all fields, under their Go names. */
 import type { CustomResourceDefinitionVersion, ValidationRule } from '../../../api/apiextensions/v1.gen.ts';
 import { isSchema, type JsonSchema, toJsonSchema } from '../../../api/crd/structural.ts';
 import { asGiven } from '../../../schema/given-empty.ts';
@@ -6,7 +6,7 @@ import { sorted } from '../../../schema/sorted-keys.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 
-/** A list or map as it was given: an empty one is not null. */
+/** Keeps an explicitly empty list or map distinct from null. */
 const given = <T extends object, K extends keyof T & string>(owner: T, field: K): T[K] | null =>
   asGiven(owner, field) as T[K] | null;
 
@@ -38,7 +38,7 @@ export const goRule = (rule: ValidationRule): Json => ({
   OptionalOldSelf: rule.optionalOldSelf ?? null,
 });
 
-/** Fields that are zero rather than null when they are not given, and all others, in the order of the type. */
+/** All fields in the Go type's order. Unset ones are zero values or null. */
 export function goSchema(schema: JsonSchema): Json {
   const docs = schema.externalDocs;
   return {

@@ -1,16 +1,15 @@
-/** A schema as the type model has it, for what is written over the model: apply, strict decoding. */
+/** Converts a structural schema to the type model, for server-side apply and strict decoding. */
 
 import type { Structural } from '../../../api/crd/structural.ts';
 import type { Field, ListType, ObjectSchema, Schema } from '../../../schema/model.ts';
 import { contains } from '../../../utils/lookup.ts';
 
-/** Anything at all. */
 const ANYTHING: Schema = { node: 'scalar', type: 'JSON' };
 const INT_OR_STRING: Schema = { node: 'scalar', type: 'IntOrString' };
 
 /**
- * The model of a kind. `metadata` is the model's ObjectMeta; `name` names the type in messages, below it each type by its
- * path: "example.com/v1.Widget.spec". Without a schema everything is kept.
+ * Builds the model of a kind. `metadata` is the model's ObjectMeta. `name` names the type in messages, and nested types
+ * append their path: "example.com/v1.Widget.spec". Without a schema, all fields are preserved.
  */
 export function toModel(root: Structural | undefined, name: string, metadata: ObjectSchema): ObjectSchema {
   const meta = fieldOf('metadata', metadata, undefined);

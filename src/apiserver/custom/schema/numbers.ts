@@ -1,4 +1,4 @@
-/** Bounds and factors of numbers. */
+/** Validation of minimum, maximum and multipleOf. */
 
 import type { JsonSchema } from '../../../api/crd/structural.ts';
 import { formatFloat, formatNumber, isInt64, isWhole } from '../../../schema/go-number.ts';
@@ -15,7 +15,7 @@ export function numberCheck(
   const bounded = minimum !== undefined || maximum !== undefined || multipleOf !== undefined;
   if (!bounded && !range) return undefined;
   return (value, path, out) => {
-    /** Whether a number of the schema is one of its type; if not that is told with each value. */
+    /** Whether a number in the schema fits its type. If not, every validated value gets an error. */
     const fits = (number: JsonNumber, what: string): boolean => {
       if (!range || range.holds(number)) return true;
       out.add(rootProblem(`${what} value must be of type ${range.words} in ${path}`));
@@ -24,7 +24,7 @@ export function numberCheck(
     fits(value, 'Checked');
     const exact = comparable(value);
     const whole = isInt64(value);
-    /** The limit as it is compared: a whole number with whole numbers. */
+    /** Limits are truncated for comparison with integers. */
     const limitOf = (limit: number, what: string): { at: number; text: () => string } =>
       fits(limit, what) && whole
         ? { at: Math.trunc(limit), text: () => formatNumber(Math.trunc(limit)) }
@@ -58,7 +58,7 @@ function isMultiple(value: JsonNumber, factor: number): boolean {
   return isWhole(factor < 1 ? (1 / factor) * value : value / factor);
 }
 
-/** The numbers that a type and format have; undefined of those that have all. */
+/** The range of a type and format; undefined if it is unrestricted. */
 function rangeOf(schema: JsonSchema): { holds: (value: JsonNumber) => boolean; words: string } | undefined {
   if (schema['x-kubernetes-int-or-string']) return undefined;
   if (schema.type === 'integer') {

@@ -1,6 +1,6 @@
 /**
- * Metadata of objects and of objects within objects (x-kubernetes-embedded-resource): it is Kubernetes' ObjectMeta,
- * whatever a schema says.
+ * Coerces the metadata of objects and embedded resources (x-kubernetes-embedded-resource) to ObjectMeta, regardless of
+ * the schema.
  */
 
 import { memberOf, type Structural } from '../../../api/crd/structural.ts';
@@ -15,15 +15,15 @@ import { pathSegment } from '../../metadata/names.ts';
 import { validateMetadata } from '../../metadata/object-meta.ts';
 import { mapList, mapMembers } from './pruning.ts';
 
-/** What is to become of metadata that is none. */
+/** How to handle invalid metadata. */
 export interface CoerceOptions {
-  /** Fields of a wrong type are dropped, as they are of objects from storage; otherwise they are a CoerceError. */
+  /** Drop fields of the wrong type, as for stored objects, instead of throwing CoerceError. */
   readonly dropInvalid: boolean;
-  /** Gets the paths of fields that metadata does not have. */
+  /** Collects the paths of unknown fields. */
   readonly unknown?: string[];
 }
 
-/** An object within an object is none. The message is Kubernetes' own. */
+/** An invalid embedded resource, with Kubernetes' message. */
 export class CoerceError extends Error {
   readonly problem: FieldError;
   constructor(problem: FieldError) {
@@ -33,7 +33,7 @@ export class CoerceError extends Error {
   }
 }
 
-/** Metadata as ObjectMeta has it. Throws DecodeError unless invalid fields are to be dropped. */
+/** Decodes metadata as ObjectMeta. Throws DecodeError unless `dropInvalid` is set. */
 export function coerceMetadata(metadata: unknown, path: string, options: CoerceOptions): JsonObject {
   try {
     return decoded(metadata, path, options.unknown);
@@ -60,7 +60,7 @@ function isValid(metadata: JsonObject): boolean {
   }
 }
 
-/** Gives objects within an object the metadata they may have. Throws CoerceError. */
+/** Coerces the metadata of embedded resources. Throws CoerceError. */
 export function coerceEmbedded<T>(value: T, node: Structural | undefined, options: CoerceOptions): T;
 export function coerceEmbedded(value: unknown, node: Structural | undefined, options: CoerceOptions): unknown {
   return node ? coerce(value, node, '', options) : value;
@@ -82,7 +82,7 @@ function coerce(value: unknown, node: Structural, path: string, options: CoerceO
   });
 }
 
-/** A member of an embedded object; undefined to drop it. */
+/** Coerces one field of an embedded resource; undefined drops it. */
 function coerceMeta(value: unknown, name: string, path: string, options: CoerceOptions): unknown {
   if (name === 'apiVersion' || name === 'kind') {
     if (typeof value === 'string') return value;
@@ -102,7 +102,7 @@ function coerceMeta(value: unknown, name: string, path: string, options: CoerceO
 const problem = (path: string, value: unknown, why: string): FieldError =>
   fieldErrors.invalid(Path.of(path), sorted(value), why);
 
-/** What is wrong with the apiVersion, kind and metadata of objects within an object. */
+/** Validates the apiVersion, kind and metadata of embedded resources. */
 export function embeddedProblems(object: JsonObject, root: Structural): FieldError[] {
   const found: FieldError[] = [];
   check(object, root, Path.root, found);
@@ -149,7 +149,7 @@ const versionProblems = (apiVersion: string): string[] =>
 function checkMetadata(metadata: unknown, path: Path, found: FieldError[]): void {
   let meta: ObjectMeta;
   try {
-    // What decode makes of the type is the type.
+    // Safe cast: decoded as ObjectMeta.
     meta = decoded(metadata, '', undefined) as unknown as ObjectMeta;
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;

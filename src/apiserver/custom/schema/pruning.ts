@@ -1,5 +1,5 @@
 /**
- * Drops what a schema does not name. Values are not changed: what is returned shares all that could stay.
+ * Prunes fields that the schema does not specify. Inputs are not mutated; results share their unchanged parts.
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#field-pruning
  */
 
@@ -10,8 +10,8 @@ import { MAX_REPORTED } from '../../../schema/message-limits.ts';
 const metaFields: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata']);
 
 /**
- * Prunes an object of the kind: its apiVersion, kind and metadata stay whatever the schema says. Paths of the fields that
- * go ("spec.rules[0].x") are added to `unknown`, in no particular order.
+ * Prunes a whole object, keeping apiVersion, kind and metadata. Adds the pruned paths ("spec.rules[0].x") to `unknown`,
+ * in no particular order.
  */
 export function pruneObject(object: JsonObject, root: Structural | undefined, unknown?: string[]): JsonObject {
   return pruneFields(object, root, { path: '', isResource: true, preserve: root?.preserveUnknown === true }, unknown);
@@ -39,7 +39,7 @@ interface Position {
   readonly path: string;
   /** The object has apiVersion, kind and metadata of its own. */
   readonly isResource: boolean;
-  /** Fields without a schema stay. */
+  /** Keep unknown fields. */
   readonly preserve: boolean;
 }
 
@@ -63,7 +63,7 @@ function pruneFields(
 
 const join = (path: string, name: string): string => (path === '' ? name : `${path}.${name}`);
 
-/** The list with each item replaced; the same list where all stay as they are. */
+/** Maps a list, returning the same list if no item changes. */
 export function mapList(list: readonly unknown[], each: (item: unknown, index: number) => unknown): unknown[] {
   let out: unknown[] | undefined;
   for (let i = 0; i < list.length; i++) {
@@ -73,10 +73,10 @@ export function mapList(list: readonly unknown[], each: (item: unknown, index: n
       out[i] = item;
     }
   }
-  return out ?? (list as unknown[]); // Nobody who gets it may change it.
+  return out ?? (list as unknown[]); // Callers must not mutate it.
 }
 
-/** The object with each member replaced, or dropped where it becomes undefined; the same where all stay as they are. */
+/** Maps an object's fields, dropping those mapped to undefined. Returns the same object if nothing changes. */
 export function mapMembers(object: JsonObject, each: (value: unknown, name: string) => unknown): JsonObject {
   const names = Object.keys(object);
   for (let i = 0; i < names.length; i++) {
@@ -87,7 +87,7 @@ export function mapMembers(object: JsonObject, each: (value: unknown, name: stri
   return object;
 }
 
-/** The same from a member on that is the first to change: what is left has no holes. */
+/** Continues `mapMembers` from the first changed field, building a new object instead of deleting keys. */
 function changedMembers(
   object: JsonObject,
   names: readonly string[],

@@ -180,6 +180,5 @@ function* isDeclared({ path, declaration }: Position): Iterable<FieldError> {
     yield fieldErrors.required(declaration.path, `because it is defined in ${path}`);
 }
 
-/** Whether a schema is structural. */
 export const isStructural = (schema: JsonSchema): boolean =>
   unsupportedKeyword(schema) === undefined && atOnce(structuralProblems(schema, Path.root)).length === 0;

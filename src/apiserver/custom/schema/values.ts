@@ -1,4 +1,4 @@
-/** Values of objects as expressions see them: read out of plain JSON when an expression asks, as the schema says. */
+/** Lazily converts JSON to CEL values according to the schema. */
 
 import { type Structural, withTypeAndMetadata } from '../../../api/crd/structural.ts';
 import { escapeProperty, fieldCalled } from '../../../cel/object-types.ts';
@@ -20,7 +20,7 @@ import { isInt64 } from '../../../schema/go-number.ts';
 import { isJsonNumber, LargeInt } from '../../../schema/int64.ts';
 import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
 
-/** A JSON value of a schema as a value of expressions; a CelError where it is not of the schema. */
+/** Converts a JSON value to a CEL value; a CelError if it does not match the schema. */
 export function toValue(value: unknown, node: Structural): Value {
   if (value === null || value === undefined) {
     return node.nullable ? null : new CelError('invalid data, got null for schema with nullable=false');
@@ -139,10 +139,10 @@ function listValue(list: readonly unknown[], node: Structural, items: Structural
   return new UniqueList(plain, keyOf);
 }
 
-/** Tells values of one type apart. */
+/** A key that distinguishes values of one type. */
 const textOf = (value: Value): string => JSON.stringify(display(value));
 
-/** A list whose elements are told apart by something of theirs: a set, or a map. */
+/** A list with x-kubernetes-list-type `set` or `map`. */
 class UniqueList extends CelList {
   readonly #list: CelList;
   readonly #keyOf: (item: Value) => string;
@@ -169,7 +169,7 @@ class UniqueList extends CelList {
     }
     return true;
   }
-  /** What has the same key as an element here takes its place. */
+  /** An element of `other` replaces one with the same key. */
   override joined(other: CelList): CelList {
     const all = this.#byKey();
     for (const item of other) all.set(this.#keyOf(item), item);
@@ -182,7 +182,7 @@ class UniqueList extends CelList {
   }
 }
 
-/** Names of properties by what expressions call them. */
+/** Property names by their escaped CEL names. */
 const unescaped = new WeakMap<Structural, ReadonlyMap<string, string>>();
 
 function namesOf(node: Structural): ReadonlyMap<string, string> {
@@ -216,7 +216,7 @@ class ObjectValue extends CelMap {
     if (name === undefined || !Object.hasOwn(this.#object, name)) return undefined;
     const value = this.#object[name];
     const schema = isObject ? properties.get(name) : additional;
-    // A property that is null is as if it were absent.
+    // A null property counts as absent.
     return schema && !(isObject && value === null) ? toValue(value, schema) : undefined;
   }
   override *keys(): Generator<Value> {

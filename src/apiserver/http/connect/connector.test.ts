@@ -14,7 +14,7 @@ import { podUpstream, serviceUpstream, splitSchemeNamePort } from './proxy.ts';
 
 let kubelet: Server;
 let server: TestServer;
-/** What the kubelet was asked. */
+/** Requests that the kubelet received. */
 let asked: IncomingMessage[];
 let answer: (request: IncomingMessage) => { status: number; body: string | Buffer; headers?: Record<string, string> };
 let authorizer: Authorizer;
@@ -98,7 +98,7 @@ test("a kubelet's redirect of a log request is neither followed nor passed on", 
   expect([headers.location, asked.map(({ url }) => url)]).toEqual([undefined, ['/containerLogs/ns/one/c']]);
 });
 
-test('a subprotocol that nobody speaks is refused', async () => {
+test('rejects an unknown subprotocol', async () => {
   const socket = server.webSocket(path('one', 'log'), ['unknown']);
   const [error] = await once(socket, 'error');
   expect(String(error)).toContain('400');
@@ -127,12 +127,12 @@ test.each([
   expect(asked).toEqual([]);
 });
 
-test('resources with names of JavaScript are not found', async () => {
+test('resources named after Object.prototype members are not found', async () => {
   for (const made of ['constructor', 'namespaces/x/constructor/y/z', 'namespaces/x/__proto__/y/z'])
     expect((await server.http1('GET', `/api/v1/${made}`)).status).toBe(404);
 });
 
-test('a pod that has no node yet has said nothing', async () => {
+test('the log of an unscheduled pod is empty', async () => {
   const { status, body } = await server.http1('GET', path('waiting', 'log'));
   expect([status, body.length]).toEqual([204, 0]);
 });
@@ -146,13 +146,13 @@ test.each([
   ],
   [404, 'nope', 404, 'the server could not find the requested resource ( pods/log one)'],
   [500, 'broken', 500, 'an error on the server ("broken") has prevented the request from succeeding ( pods/log one)'],
-])('a kubelet that answers %d', async (status, body, expected, message) => {
+])("maps a kubelet's %d response", async (status, body, expected, message) => {
   answer = () => ({ status, body });
   const refused = await server.http1('GET', path('one', 'log'));
   expect([refused.status, json(refused).message]).toEqual([expected, message]);
 });
 
-/** Upgrades over a raw connection; resolves with all that came back once `until` did. */
+/** Upgrades over a raw connection. Resolves with everything received once it includes `until`. */
 function upgrade(url: string, send: string, until: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const { cert } = testCertificate();
@@ -175,7 +175,7 @@ function upgrade(url: string, send: string, until: string): Promise<string> {
   });
 }
 
-test('exec is a tunnel to the kubelet, every byte both ways', async () => {
+test('exec tunnels bytes to and from the kubelet', async () => {
   const payload = 'x'.repeat(500_000);
   const url = path('two', 'exec?container=b&command=sh&command=-c&command=a%20b&stdin=true&stdout=1&tty=true');
   const got = await upgrade(url, `${payload}END`, 'END');
@@ -212,7 +212,7 @@ test.each([
   });
 });
 
-test('a GET takes the right to create, as a POST does; logs and proxies do not', async () => {
+test('exec, attach and port-forward require the verb create even with GET; logs and proxies do not', async () => {
   authorizer = { authorize: ({ verb }) => ({ allowed: verb !== 'create', reason: 'no rule' }) };
   for (const sub of ['exec?command=ls', 'attach', 'portforward']) {
     const refused = await server.http1('GET', path('one', sub));
@@ -222,7 +222,7 @@ test('a GET takes the right to create, as a POST does; logs and proxies do not',
   expect((await server.http1('GET', path('one', 'proxy'))).status).toBe(400);
 });
 
-test('what admission refuses is neither looked up nor connected', async () => {
+test('a request that admission rejects is neither looked up nor connected', async () => {
   for (const url of [path('none', 'exec?command=forbidden'), path('none', 'proxy/forbidden')]) {
     expect((await server.http1('GET', url)).status).toBe(403);
   }
@@ -234,7 +234,7 @@ test('port-forward goes to the pod', async () => {
   expect(asked[0]?.url).toBe('/portForward/ns/one');
 });
 
-test('an upgrade that is refused is answered in HTTP', async () => {
+test('a rejected upgrade gets a plain HTTP response', async () => {
   const got = await upgrade(path('none', 'exec?command=ls'), '', 'not found');
   expect(got).toMatch(/^HTTP\/1.1 404 Not Found/);
   expect(asked).toEqual([]);
@@ -280,7 +280,7 @@ test('proxies', async () => {
   const backend = createServer((request, response) => response.end(request.url));
   await new Promise<void>((resolve) => backend.listen(0, '127.0.0.1', resolve));
   try {
-    // The server's own machine is out of bounds for pods.
+    // A pod IP on the server's own host is rejected.
     const status = { podIP: '127.0.0.1' };
     server.core.put('pods', {
       apiVersion: 'v1',
@@ -333,7 +333,7 @@ test.each([
   expect(got.headers['content-encoding'] ?? 'identity').toBe('identity');
 });
 
-test('targets of proxies', () => {
+test('resolves proxy targets', () => {
   expect(splitSchemeNamePort('x')).toEqual({ scheme: '', name: 'x', port: '' });
   expect(splitSchemeNamePort('x:http')).toEqual({ scheme: '', name: 'x', port: 'http' });
   expect(splitSchemeNamePort('https:x:443')).toEqual({ scheme: 'https', name: 'x', port: '443' });
@@ -343,7 +343,7 @@ test('targets of proxies', () => {
     spec: { containers: [{ ports: [{ name: 'http', containerPort: 8080 }] }] },
     status: { podIP: '10.0.0.1' },
   };
-  // Only what is looked at.
+  // Only the fields that are read.
   const pod = web as unknown as Pod;
   expect(podUpstream(pod, '', '')).toMatchObject({ host: '10.0.0.1', port: 8080 });
   expect(podUpstream(pod, 'https', 'http')).toMatchObject({ port: 8080, tls: { rejectUnauthorized: false } });

@@ -35,7 +35,7 @@ export interface ConnectorOptions {
   readonly random?: () => number;
 }
 
-/** Subresources that are conversations with a node or a pod, not objects, by resource. */
+/** Subresources that stream to a node or pod, by resource. */
 const handled: ReadonlyMap<string, readonly string[]> = new Map([
   ['pods', ['log', 'exec', 'attach', 'portforward', 'proxy']],
   ['services', ['proxy']],
@@ -43,8 +43,8 @@ const handled: ReadonlyMap<string, readonly string[]> = new Map([
 ]);
 
 /**
- * Logs, exec, attach, port-forward and proxies. The server says who may and which container is meant; what is said
- * then is between the client and the kubelet (or the pod).
+ * Serves logs, exec, attach, port-forward and proxies. The server authorizes the request and resolves the container,
+ * then relays the stream between the client and the kubelet or pod.
  * https://kubernetes.io/docs/concepts/architecture/control-plane-node-communication/#control-plane-to-node
  */
 export function createConnector(options: ConnectorOptions): Connector {
@@ -79,7 +79,7 @@ export function createConnector(options: ConnectorOptions): Connector {
   };
 }
 
-/** A WebSocket begins with a GET. What it does takes the right to create all the same, as it does over SPDY. */
+/** A WebSocket upgrade is a GET, but requires the verb create, as SPDY does. */
 async function mayCreate(authorizer: Authorizer, request: Request): Promise<void> {
   const { info } = request;
   if (info.verb === 'create') return;
@@ -87,7 +87,7 @@ async function mayCreate(authorizer: Authorizer, request: Request): Promise<void
   if (!allowed) throw errors.forbidden({ group: '', resource: info.resource }, info.name, reason);
 }
 
-/** Asks admission, before anything is looked up. */
+/** Runs CONNECT admission, before any lookup. */
 function admit<T extends ConnectOptions>(
   core: ApiCore,
   request: Request,
@@ -110,7 +110,7 @@ async function read<T extends KubeObject>(
 ): Promise<T> {
   const namespace = resource.data.namespaced ? request.info.namespace : '';
   const target = { resource, namespace, name, subresource: '' };
-  // The resource's objects are of its kind.
+  // Safe cast: T is the resource's kind.
   return (await core.get(asServer(request), target, {})).object as T;
 }
 
@@ -129,7 +129,7 @@ async function logs(options: ConnectorOptions, request: Request, pod: Pod): Prom
   const container = chooseContainer(pod, query.get('container') || undefined);
   const node = pod.spec.nodeName ?? '';
   if (node === '') {
-    // Nothing has run yet, so nothing has been said.
+    // An unscheduled pod has no logs.
     const { 'content-type': _, ...headers } = commonHeaders(exchange, 'text/plain');
     exchange.respond(204, headers, []);
     return;
@@ -143,10 +143,10 @@ async function logs(options: ConnectorOptions, request: Request, pod: Pod): Prom
   await relay(exchange, response, await openStream(exchange, commonHeaders(exchange, 'text/plain'), byteProtocols));
 }
 
-/** A node that is not verified is not shown the server's certificate either. */
+/** The client certificate is not sent to an unverified node. */
 const noCredentials = { cert: undefined, key: undefined };
 
-/** PodLogOptions as the kubelet wants them; throws 422 for what makes no sense. */
+/** Converts PodLogOptions to the kubelet's query. Throws 422 for invalid options. */
 function logQuery(query: URLSearchParams): URLSearchParams {
   const wanted = new URLSearchParams();
   const found: FieldError[] = [];
@@ -185,7 +185,7 @@ function logQuery(query: URLSearchParams): URLSearchParams {
 /* ---- exec, attach, port-forward ---- */
 
 const verbs: Readonly<Record<string, string>> = { exec: 'exec', attach: 'attach', portforward: 'portForward' };
-/** What the API and what the kubelet call a stream. */
+/** The kubelet's name for each stream of the API. */
 const streams: Readonly<Record<Stream, string>> = { stdin: 'input', stdout: 'output', stderr: 'error', tty: 'tty' };
 
 async function session(options: ConnectorOptions, request: Request, pod: Pod, asked: SessionOptions): Promise<void> {
@@ -218,7 +218,7 @@ async function proxy(options: ConnectorOptions, request: Request): Promise<void>
   const resource = options.core.resources.find('', 'v1', info.resource);
   if (!resource) return request.notFound();
   const { kind } = resource.data.subresources?.proxy ?? { kind: '' };
-  // Behind it is the kubelet, which runs commands for this server.
+  // An upgrade through the node proxy can run commands on the kubelet.
   if (info.resource === 'nodes' && exchange.upgrade) await mayCreate(options.authorizer, request);
   const asked: ConnectOptions & { path?: string } = { apiVersion: 'v1', kind, ...(info.rest && { path: info.rest }) };
   const { path: rest = '/' } = await admit(options.core, request, resource, asked);
@@ -233,7 +233,7 @@ async function proxy(options: ConnectorOptions, request: Request): Promise<void>
     info.name,
     'proxy',
   ];
-  // It goes into HTML attributes, quoted either way.
+  // The prefix is inserted into HTML attributes with either kind of quotes.
   const prefix = `/${segments.map(encodeURIComponent).join('/')}`.replaceAll('%3A', ':').replaceAll("'", '%27');
   if (info.rest === '' && ['GET', 'HEAD'].includes(exchange.method)) {
     // Relative links resolve below the prefix only with the trailing slash.
@@ -269,7 +269,7 @@ async function upstreamOf(
       const target = { resource: slices, namespace: info.namespace, name: '', subresource: '' };
       const labelSelector = `kubernetes.io/service-name=${id.name}`;
       const { items } = await core.list(asServer(request), target, { labelSelector });
-      // The resource's objects are of its kind.
+      // Safe cast: the resource holds EndpointSlices.
       const endpoints = items.map(({ object }) => object as EndpointSlice);
       const findPod = (name: string) => read<Pod>(core, request, pods, name).catch(unlessNotFound);
       return serviceUpstream(service, endpoints, id.scheme, id.port, random(), findPod, tunnels?.ofPod);

@@ -4,7 +4,7 @@ import { errors } from '../../../api/errors.ts';
 const names = (containers: readonly { readonly name: string }[] | undefined): readonly string[] =>
   (containers ?? []).map(({ name }) => name);
 
-/** The container that a request means, in the rules and words of kube-apiserver; throws 400. */
+/** Resolves a request's container with kube-apiserver's rules and messages. Throws 400. */
 export function chooseContainer(pod: Pod, asked: string | undefined): string {
   const main = names(pod.spec.containers);
   const init = names(pod.spec.initContainers);

@@ -7,7 +7,7 @@ import { quote } from '../../../schema/quote.ts';
 import { isHostLocal } from '../../../utils/ip.ts';
 import type { Upstream } from '../upstream/upstream.ts';
 
-/** `name`, `name:port` or `scheme:name:port` as the path of a proxy names its target; undefined for anything else. */
+/** Parses a proxy target: `name`, `name:port` or `scheme:name:port`. Undefined if it is invalid. */
 export function splitSchemeNamePort(id: string): { scheme: string; name: string; port: string } | undefined {
   const parts = id.split(':');
   const [scheme, name, port] = parts.length === 1 ? ['', id, ''] : parts.length === 2 ? ['', ...parts] : parts;
@@ -15,10 +15,10 @@ export function splitSchemeNamePort(id: string): { scheme: string; name: string;
   return { scheme: scheme ?? '', name, port: port ?? '' };
 }
 
-/** Certificates of workloads are not checked: nobody here could know their authority (as kube-apiserver). */
+/** As in kube-apiserver, workload certificates are not verified, since their CA is unknown. */
 const unchecked = { rejectUnauthorized: false };
 
-/** Where a pod listens; its first declared port unless one is named. */
+/** The pod's address, with its first declared port by default. */
 export function podUpstream(pod: Pod, scheme: string, port: string, podTunnel?: FindPodTunnel): Upstream {
   const host = pod.status?.podIP ?? '';
   if (host === '') throw errors.badRequest('address not allowed');
@@ -54,8 +54,8 @@ const portNumber = (text: string): number | undefined =>
 const MAX_ENDPOINT_CHECKS = 16;
 
 /**
- * A ready endpoint of a service, chosen by `random` (in [0, 1)). Whoever writes an EndpointSlice chooses its addresses,
- * so only the address of a pod in the service's namespace counts. `findPod` looks in that namespace.
+ * Picks a ready endpoint of a Service with `random` (in [0, 1)). The writer of an EndpointSlice controls its addresses,
+ * so only the address of a pod in the Service's namespace is used. `findPod` looks in that namespace.
  */
 export async function serviceUpstream(
   service: Service,
@@ -99,7 +99,7 @@ export async function serviceUpstream(
 
 const unavailable = (message: string): ApiError => errors.serviceUnavailable(message);
 
-/** Whoever may make pods could otherwise have the server talk to its own machine, or to a cloud's metadata. */
+/** Prevents SSRF: a user who can create pods could otherwise reach the server's host or a cloud metadata service. */
 function refuseLocal(host: string): void {
   if (isIP(host) === 0 || isHostLocal(host)) throw errors.badRequest('address not allowed');
 }

@@ -14,7 +14,7 @@ function port(text: string): number {
   throw errors.badRequest(`strconv.ParseInt: parsing ${JSON.stringify(text)}: invalid syntax`);
 }
 
-/** A query as the object that it stands for: that is what admission sees. */
+/** Converts a query to the options object that admission sees. */
 export function sessionOptions(subresource: string, query: URLSearchParams): SessionOptions {
   if (subresource === 'portforward') {
     const ports = query.getAll('ports').flatMap((text) => text.split(','));

@@ -11,7 +11,7 @@ const metadata = { resourceVersion: '7', annotations: { 'k8s.io/initial-events-e
 function shown(group: string, version: string, name: string, asConverted = true): unknown {
   const resource = resources.find(group, version, name);
   if (!resource) throw new Error(`${name} is not served`);
-  // A bookmark has nothing but a resourceVersion.
+  // A bookmark has only a resourceVersion.
   const bare = { kind: 'Stored', apiVersion: 'stored/v1', metadata } as unknown as KubeObject;
   return JSON.parse(wholeBookmark(resource, Entry.unstored('', 7, bare), asConverted).json.toString());
 }

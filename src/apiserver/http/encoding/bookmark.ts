@@ -9,9 +9,8 @@ type Shape = (metadata: KubeObject['metadata'], asConverted: boolean) => KubeObj
 const shapes = new WeakMap<ServedResource, Shape>();
 
 /**
- * A bookmark as watchers see it: an object with nothing but how far the watch has come, in the watched version. Kinds
- * that Kubernetes has a type for show the fields which that type writes even when they are empty,
- * and `asConverted` those that its conversions fill in.
+ * A bookmark in the watched version. As in Kubernetes, built-in kinds include the fields that their Go type always
+ * serializes, and with `asConverted` those that conversion fills in.
  */
 export function wholeBookmark(resource: ServedResource, bookmark: Stored, asConverted = true): Stored {
   const {
@@ -35,7 +34,7 @@ export function wholeBookmark(resource: ServedResource, bookmark: Stored, asConv
   };
 }
 
-/** What Kubernetes' own conversions write into empty objects, beside what their types do. */
+/** Fields that Kubernetes' conversions add to empty objects. */
 const converted: Readonly<Record<string, (object: KubeObject) => object>> = {
   'apps/deployments': noReplicas,
   'apps/replicasets': noReplicas,

@@ -8,11 +8,11 @@ import { Chunker } from '../transport/chunks.ts';
 
 const deflate = promisify(deflateRaw);
 
-/** As in kube-apiserver: the network is fast, the processor is not. */
+/** As in kube-apiserver, speed matters more than ratio. */
 export const GZIP_LEVEL = 1;
-/** Answers up to this size are not worth compressing, kube-apiserver's bound. */
+/** Smaller responses are not compressed, as in kube-apiserver. */
 export const COMPRESS_FROM = 128 * 1024;
-/** Cuts the input of segments. */
+/** Splits input into segments. */
 export const gzipChunker = new Chunker(COMPRESS_FROM);
 const OUTPUT_CHUNK_BYTES = 16 * 1024;
 
@@ -29,7 +29,7 @@ export async function compressSegment(bytes: Uint8Array): Promise<Segment> {
   return { deflated: await deflate(bytes, options), crc, length: bytes.length };
 }
 
-/** Compresses a chunk of `gzipChunker` and takes it back. */
+/** Compresses a chunk from `gzipChunker` and recycles it. */
 export async function compressChunk(chunk: Uint8Array): Promise<Segment> {
   const segment = await compressSegment(chunk);
   gzipChunker.recycle(chunk);
@@ -38,7 +38,7 @@ export async function compressChunk(chunk: Uint8Array): Promise<Segment> {
 
 const MAX_STORED_BLOCK = 0xffff;
 
-/** A few bytes as they are, in stored blocks. */
+/** A few uncompressed bytes, as stored blocks. */
 export function literalSegment(bytes: Uint8Array): Segment {
   const parts: Uint8Array[] = [];
   for (let at = 0; at < bytes.length; at += MAX_STORED_BLOCK) {

@@ -9,7 +9,7 @@ test('indents as JSON.stringify does', () => {
   fc.assert(property, { seed: 1 });
 });
 
-test('a long text comes in parts, each line after the margin', () => {
+test('yields long text in parts, with the margin on each line', () => {
   const value = new Array(10_000).fill({ a: '"{[,:' });
   const parts = [...indentJson(JSON.stringify(value), '  ')];
   expect(parts.length).toBeGreaterThan(10);

@@ -25,7 +25,7 @@ const document = (length: number): LongDocument => ({
   ],
 });
 
-test.each([0, 1, 500])('%i items, piece by piece, are the document in one piece', (length) => {
+test.each([0, 1, 500])('the chunks of %i items join to the whole document', (length) => {
   const long = document(length);
   const whole = {
     ...Object.fromEntries(long.fields.map(([name, value]) => [name, JSON.parse(value)])),
@@ -37,7 +37,7 @@ test.each([0, 1, 500])('%i items, piece by piece, are the document in one piece'
   expect(text(yaml)).toBe(yamlText(whole));
 });
 
-test('nothing is made before somebody asks for it', () => {
+test('serializes items lazily', () => {
   let made = 0;
   const long = document(1000);
   const count = (i: number) => {
@@ -52,7 +52,7 @@ test('nothing is made before somebody asks for it', () => {
 });
 
 test.each(['application/yaml', 'application/json;as=Table;g=meta.k8s.io;v=v1', 'application/vnd.kubernetes.protobuf'])(
-  'a list as %s leaves others their turn',
+  'a list as %s yields to the event loop',
   async (accept) => {
     const server = await TestServer.start();
     try {

@@ -11,11 +11,11 @@ import { yamlParts, yamlText } from './yaml-text.ts';
 
 type Fields = readonly (readonly [name: string, json: string])[];
 
-/** A document that is long because of the array in it: a list, or a table. */
+/** A list or table, whose array is serialized incrementally. */
 export interface LongDocument {
   /** The fields before the array, as JSON, in the API server's order. */
   readonly fields: Fields;
-  /** Those behind it. */
+  /** The fields after the array. */
   readonly more?: Fields;
   readonly array: 'items' | 'rows';
   readonly length: number;
@@ -37,7 +37,7 @@ export function listDocument(list: StoredList, rep: Representation): LongDocumen
   const inVersion = ['apiVersion', JSON.stringify(apiVersion)] as const;
   const about = ['metadata', listMeta(list, !partial)] as const;
   return {
-    // Go has no type for lists of custom resources, and sorts what they have.
+    // Kubernetes has no Go type for custom resource lists, so their keys are sorted.
     ...(bare || partial ? { fields: [ofKind, inVersion, about] } : { fields: [inVersion], more: [ofKind, about] }),
     array: 'items',
     items,
@@ -52,13 +52,13 @@ export function listDocument(list: StoredList, rep: Representation): LongDocumen
   };
 }
 
-/** The document in the form that was negotiated, piece by piece: each is made when it is asked for. */
+/** Lazily yields the document's parts in the negotiated format. */
 export const documentParts = (document: LongDocument, rep: Representation): Generator<Part, void> =>
   rep.mediaType === 'application/yaml' ? yaml(document) : json(document, rep.pretty);
 
 const BYTES_PER_PAUSE = 256 * 1024;
 
-/** Says when to pause. A short row may take parsing a large object, so the length of the output does not tell. */
+/** Decides when to yield, by input size: a short row may require parsing a large object. */
 function pauses(items: readonly Stored[]): (index: number) => boolean {
   let bytes = 0;
   return (index) => {

@@ -29,7 +29,7 @@ test.each([
   expect(form(accept)).toBe(expected);
 });
 
-test('what is not offered is passed over, and 406 names what is', () => {
+test('skips unsupported types, and a 406 lists the supported ones', () => {
   expect(form('application/json;as=Table;g=meta.k8s.io;v=v1,application/json', { ...all, table: false })).toBe('json');
   expect(() => negotiate('text/html', all)).toThrow(
     'only the following media types are accepted: application/json, application/yaml, application/vnd.kubernetes.protobuf',
@@ -39,7 +39,7 @@ test('what is not offered is passed over, and 406 names what is', () => {
   );
 });
 
-test('custom resources have no protobuf, but their metadata has', () => {
+test('custom resources support protobuf only for their metadata', () => {
   const custom = { ...all, protobuf: false };
   const accept = 'application/vnd.kubernetes.protobuf';
   expect(form(`${accept},application/json`, custom)).toBe('json');
@@ -48,13 +48,13 @@ test('custom resources have no protobuf, but their metadata has', () => {
   }
 });
 
-test('equal forms are one object, so that they can key caches', () => {
+test('equal representations are one object, so that they can key caches', () => {
   const accept = 'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1';
   expect(negotiate(accept, all)).toBe(negotiate(`${accept};q=0.9`, all));
   expect(negotiate('application/json;charset=utf-8', all)).toBe(plainJson);
 });
 
-test('the media type of a body', () => {
+test('parses the media type of a body', () => {
   expect(bodyMediaType(undefined, true)).toBe('application/json');
   expect(bodyMediaType('application/YAML; charset=utf-8', true)).toBe('application/yaml');
   expect(() => bodyMediaType('text/plain', true)).toThrow('the body of the request was in an unknown format');
@@ -63,7 +63,7 @@ test('the media type of a body', () => {
   );
 });
 
-test('people get it pretty, programs do not', () => {
+test('pretty-prints for interactive user agents or on request', () => {
   const query = (text: string) => new URLSearchParams(text);
   expect(wantsPretty(undefined, 'curl/8.0')).toBe(true);
   expect(wantsPretty(undefined, 'kubectl/v1.36')).toBe(false);
@@ -71,7 +71,7 @@ test('people get it pretty, programs do not', () => {
   expect(wantsPretty(query('pretty=true'), 'kubectl')).toBe(true);
 });
 
-test('the router of built-in resources knows media types by their bare names only', () => {
+test('built-in routes accept only exact media type names', () => {
   const refused = (accept: string, collection = false) => {
     try {
       checkRouteAccepts(accept, collection);

@@ -12,11 +12,11 @@ const streamMediaTypes = ['application/json;stream=watch', 'application/vnd.kube
 
 export type Transform = '' | 'Table' | 'PartialObjectMetadata' | 'PartialObjectMetadataList';
 
-/** In which form an answer is sent. Equal ones are the same object, so that they can key caches. */
+/** The format of a response. Instances are interned, so that they can key caches. */
 export interface Representation {
   readonly mediaType: MediaType;
   readonly as: Transform;
-  /** Of meta.k8s.io, for `as`. */
+  /** The meta.k8s.io version for `as`. */
   readonly metaVersion: 'v1' | 'v1beta1';
   readonly pretty: boolean;
 }
@@ -50,11 +50,11 @@ export function withPretty(from: Representation): Representation {
   return representation(from.mediaType, from.as, from.metaVersion, true);
 }
 
-/** The same for an answer that is no object of the resource, which has neither columns nor metadata to show. */
+/** Removes the Table or metadata transform, for a response that is not an object of the resource. */
 export const untransformed = (from: Representation): Representation =>
   from.as === '' ? from : representation(from.mediaType, '', 'v1', from.pretty);
 
-/** Clients send the same few Accept headers again and again; the bound keeps strange ones from piling up. */
+/** Bounded cache of parsed Accept headers, since clients repeat the same few. */
 const parsed = new Map<string, readonly Clause[]>();
 const REMEMBERED = 256;
 const MAX_REMEMBERED_LENGTH = 1024;
@@ -87,17 +87,17 @@ function parseAccept(accept: string): readonly Clause[] {
 }
 
 export interface Offer {
-  /** The endpoint can answer as a table. */
+  /** The endpoint supports Table responses. */
   readonly table: boolean;
-  /** The endpoint can answer with metadata alone. */
+  /** The endpoint supports metadata-only responses. */
   readonly metadata: boolean;
-  /** Whole objects have a protobuf form; metadata alone always has. */
+  /** Whole objects support protobuf. Metadata always does. */
   readonly protobuf: boolean;
-  /** A watch: YAML has no way to frame its events. */
+  /** A watch, which YAML cannot frame. */
   readonly stream: boolean;
 }
 
-/** Chooses the form of an answer from the Accept header; throws 406 where none of what is asked for can be had. */
+/** Chooses the response format from the Accept header. Throws 406 if none is supported. */
 export function negotiate(accept: string | undefined, offer: Offer): Representation {
   if (accept === undefined || accept === '' || accept === 'application/json' || accept === '*/*') return plainJson;
   for (const clause of parseAccept(accept)) {
@@ -111,11 +111,11 @@ export function negotiate(accept: string | undefined, offer: Offer): Representat
       return found;
     }
   }
-  // Of custom resources too, which have no protobuf, but whose metadata has.
+  // Protobuf is listed even for custom resources, since their metadata supports it.
   throw notAcceptable(mediaTypes);
 }
 
-/** The first of `offered` that the Accept header likes best; undefined where it takes none of them. */
+/** The entry of `offered` that the Accept header prefers; undefined if it accepts none. */
 export function chooseMediaType(accept: string | undefined, offered: readonly string[]): string | undefined {
   for (const { type, subtype } of parseAccept(accept || '*/*')) {
     for (const mediaType of offered) {
@@ -135,7 +135,7 @@ function accepts(clause: Clause, mediaType: MediaType, offer: Offer): Representa
   const { parameters } = clause;
   const stream = parameters.get('stream');
   if (stream && (stream !== 'watch' || mediaType === 'application/yaml')) return undefined;
-  // The version of the API machinery's own types.
+  // The `sv` parameter is the version of the meta types.
   if ((parameters.get('sv') || 'v1') !== 'v1') return undefined;
   const pretty = parameters.get('pretty') === '1';
   const [kind, group, version] = [parameters.get('as'), parameters.get('g'), parameters.get('v')];
@@ -155,7 +155,7 @@ function accepts(clause: Clause, mediaType: MediaType, offer: Offer): Representa
   }
 }
 
-/** An answer that is a list has no metadata of one object, and the other way round. Throws NotAcceptable. */
+/** Throws NotAcceptable for PartialObjectMetadata of a list, or PartialObjectMetadataList of one object. */
 export function checkTransform(rep: Representation, resource: ServedResource, list: boolean): void {
   if (rep.as === '' || rep.as === 'Table' || list === (rep.as === 'PartialObjectMetadataList')) return;
   const group = resource.group === '' ? 'core' : (resource.group.split('.')[0] ?? '');
@@ -168,7 +168,7 @@ export function checkTransform(rep: Representation, resource: ServedResource, li
 /** "1", "t", "T", "TRUE", "true", "True": Go's strconv.ParseBool. */
 const goTrue = /^(?:1|[tT]|TRUE|true|True)$/;
 
-/** Whether the answer is for a human: ?pretty says so, or the client is one that humans type into. */
+/** Whether to pretty-print: by ?pretty, or else for interactive user agents. */
 export function wantsPretty(query: URLSearchParams | undefined, userAgent: string): boolean {
   const asked = query?.get('pretty');
   if (asked) return goTrue.test(asked);
@@ -186,7 +186,7 @@ export function bodyMediaType(contentType: string | undefined, protobuf: boolean
   throw errors.unsupportedMediaType(mediaTypes);
 }
 
-/** The router's answer to a content type that no route of the path takes. */
+/** The 415 for a content type that no route of the path accepts. */
 export const unsupportedByRoute = (): ApiError => ofRoute('415: Unsupported Media Type', 'UnsupportedMediaType', 415);
 
 function ofRoute(message: string, reason: string, code: number): ApiError {
@@ -203,8 +203,8 @@ function ofRoute(message: string, reason: string, code: number): ApiError {
 }
 
 /**
- * Built-in resources have a router before them, which knows media types by their bare names, in lower case and without
- * partial wildcards, and refuses an Accept header that has none of its route's. Throws NotAcceptable in its words.
+ * Kubernetes' router for built-in resources matches only exact lower-case media types, without partial wildcards.
+ * Throws its NotAcceptable error if the Accept header matches none of the route's.
  */
 export function checkRouteAccepts(
   accept: string | undefined,

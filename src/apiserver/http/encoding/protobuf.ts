@@ -21,8 +21,8 @@ import { shownMetadata } from './encode.ts';
 import { mediaTypes, type Representation } from './negotiate.ts';
 
 /**
- * Answers in protobuf. The message of an object that was listed, or of a large one, is kept as long as the object. Most
- * versions are only sent when they are written, and those are not kept.
+ * Encoded messages of listed or large objects, cached as long as the object lives. Other versions are usually sent only
+ * once, when they are written.
  */
 const messages = new WeakMap<Stored, Buffer>();
 const LARGE_MESSAGE_BYTES = 32 * 1024;
@@ -33,7 +33,7 @@ interface Kind {
   readonly kind: string;
 }
 
-/** The object itself, or what a subresource answered in its place (a Scale, a Status). */
+/** Encodes the object, or a subresource's response such as a Scale or Status. */
 function message(resource: ServedResource, stored: Stored): Buffer {
   let bytes = messages.get(stored);
   if (!bytes) {
@@ -66,7 +66,7 @@ function metadataMessage(resource: ServedResource, stored: Stored): Buffer {
   return bytes;
 }
 
-/** Envelopes that were sent to watchers in this event loop iteration: the writer's response has the same. */
+/** Envelopes sent to watchers in this event loop turn, reused for the writer's response. */
 const justSent = new Map<Stored, Buffer>();
 
 function writeObject(resource: ServedResource, stored: Stored, rep: Representation, writer: ProtoWriter): void {
@@ -77,7 +77,7 @@ function writeObject(resource: ServedResource, stored: Stored, rep: Representati
   }
   const kept = messages.get(stored);
   const own = { apiVersion: apiVersionOf(resource), kind: resource.data.kind };
-  // A kept message spares parsing the object for its kind.
+  // With a cached message, avoid parsing the object just for its kind.
   const gvk = kept && stored instanceof Entry ? own : stored.object;
   writeProtoEnvelope(gvk, writer, () => {
     if (kept) return writer.raw(kept);
@@ -94,10 +94,7 @@ export const encodeObject = (resource: ServedResource, stored: Stored, rep: Repr
 const LIST_META = 1;
 const LIST_ITEMS = 2;
 
-/**
- * A list's message is its objects' messages in a row, each behind its tag and length, and its own length comes before
- * them: all messages are made first, in turns, and then sent piece by piece.
- */
+/** A list starts with its total length, so all items are encoded first, in time slices, and then streamed. */
 export async function protobufListParts(list: StoredList, rep: Representation): Promise<Generator<Buffer, void>> {
   const messageOf = rep.as === '' ? message : metadataMessage;
   const items: Buffer[] = [];
@@ -122,7 +119,7 @@ function* listParts([head, tail]: readonly [Buffer, Buffer], items: readonly Buf
   yield tail;
 }
 
-/** Some items as they stand in a list's message. */
+/** Encodes items as fields of a list message. */
 export function* protobufItems(resource: ServedResource, items: readonly Stored[]): Generator<Buffer, void> {
   for (const stored of items) {
     const item = message(resource, stored);
@@ -131,7 +128,7 @@ export function* protobufItems(resource: ServedResource, items: readonly Stored[
   }
 }
 
-/** What stands before and after the items of a list, which take `itemBytes`. */
+/** The bytes before and after a list's items, which take `itemBytes`. */
 export function protobufListEnds(
   { resource, resourceVersion, remainingItemCount, continue: next }: StoredList,
   itemBytes: number,
@@ -143,7 +140,7 @@ export function protobufListEnds(
     ...(next && remainingItemCount !== undefined && { remainingItemCount }),
   });
   const metaField = field(LIST_META, meta.length);
-  // The envelope of nothing is that of something but for the length, and what follows.
+  // Reuse the start of an empty envelope, up to the length field.
   const empty = encodeProtoEnvelope(gvk, Buffer.alloc(0));
   const start = empty.subarray(0, empty.length - AFTER_RAW.length - field(ENVELOPE_RAW, 0).length);
   const length = field(ENVELOPE_RAW, metaField.length + meta.length + itemBytes);
@@ -151,10 +148,10 @@ export function protobufListEnds(
 }
 
 const ENVELOPE_RAW = 2;
-/** Of the envelope: no content encoding and no content type. */
+/** The envelope's empty contentEncoding and contentType fields. */
 const AFTER_RAW = Buffer.from([0x1a, 0, 0x22, 0]);
 
-/** A watch event. `listed`: it is one of a watch's initial events, which every new watch asks for again. */
+/** Encodes a watch event. `listed` marks an initial event, which every new watch requests again. */
 export function protobufFrame(
   resource: ServedResource,
   rep: Representation,
@@ -188,7 +185,7 @@ const RAW_BYTES = 1;
 
 const LENGTH_PREFIX = Buffer.alloc(4);
 
-/** A WatchEvent message behind its length; the object in it has an envelope of its own. */
+/** A length-prefixed WatchEvent, whose object has its own envelope. */
 function frame(type: string, writeEnvelope: (writer: ProtoWriter) => void): Buffer {
   const bytes = encoded((writer) => {
     writeEnvelope(writer);
@@ -213,7 +210,7 @@ function field(tag: number, length: number): Buffer {
   return Buffer.from(bytes);
 }
 
-/** A body in protobuf as the JSON value it stands for; its envelope says its kind. Throws ProtobufError. */
+/** Decodes a protobuf body to JSON, by the kind in its envelope. Throws ProtobufError. */
 export function decodeProtobuf(bytes: Buffer, limited = true): object {
   const { apiVersion, kind, raw } = openProto(bytes);
   const schema = schemaOfKind(apiVersion, kind);

@@ -20,7 +20,7 @@ function served(group: string, version: string, resource: string): ServedResourc
 
 function stored(resource: ServedResource, fields: object, metadata: object = {}): Stored {
   const gvk = { kind: resource.data.kind, apiVersion: apiVersionOf(resource) };
-  // A test's objects have what the test looks at.
+  // Only the fields that the test reads.
   return Entry.unstored('', 7, { ...gvk, ...fields, metadata: { name: 'x', ...metadata } } as unknown as KubeObject);
 }
 
@@ -31,7 +31,7 @@ const rowsOf = (resource: ServedResource, ...items: Stored[]) => {
 const rowOf = (resource: ServedResource, item: Stored, include = options.include) =>
   JSON.parse(objectTable(resource, item, { ...options, include }).toString()).rows[0];
 
-test('kinds that Kubernetes has no table for show when they were made', () => {
+test('kinds without their own columns show the creation time', () => {
   const limits = served('', 'v1', 'limitranges');
   const time = '2026-01-01T00:00:00Z';
   expect(rowsOf(limits, stored(limits, {}, { creationTimestamp: time }))).toEqual([
@@ -44,7 +44,7 @@ test('kinds that Kubernetes has no table for show when they were made', () => {
   });
 });
 
-test('rows of pods that are done say so', () => {
+test('rows of finished pods have a condition', () => {
   const pods = served('', 'v1', 'pods');
   const condition = ({ phase }: { phase: string }) =>
     rowOf(pods, stored(pods, { spec: {}, status: { phase } })).conditions?.[0].reason;
@@ -55,7 +55,7 @@ test('rows of pods that are done say so', () => {
   ]);
 });
 
-test('flow schemas come in the order in which they are tried', () => {
+test('FlowSchemas are sorted by matching precedence', () => {
   const schemas = served('flowcontrol.apiserver.k8s.io', 'v1', 'flowschemas');
   const schema = (name: string, matchingPrecedence: number) =>
     stored(schemas, { spec: { matchingPrecedence }, status: {} }, { name });
@@ -63,7 +63,7 @@ test('flow schemas come in the order in which they are tried', () => {
   expect(rows.map(({ cells }) => cells[0])).toEqual(['b', 'a', 'c']);
 });
 
-test('an autoscaler in its older version has the row of what is stored', () => {
+test('a v1 autoscaler has the row of its stored version', () => {
   const [v1, v2] = ['v1', 'v2'].map((version) => served('autoscaling', version, 'horizontalpodautoscalers'));
   if (!v1 || !v2) throw new Error('autoscalers are not served');
   const metric = (name: string, averageUtilization: number) => ({
@@ -75,12 +75,12 @@ test('an autoscaler in its older version has the row of what is stored', () => {
   const view = versionsOf(v1, v2).view(scaler);
   expect(rowOf(v1, view).cells[2]).toBe('cpu: 49%/50%, memory: 69%/70%');
   expect(rowOf(v1, view, 'Object').object).toMatchObject({ apiVersion: 'autoscaling/v1' });
-  // What that version says in annotations is none of the metadata.
+  // v1's round-trip annotations are not part of the partial metadata.
   expect(view.object.metadata.annotations).toBeDefined();
   expect(JSON.parse(partialMetadata(v1, view, 'v1').join('')).metadata).toEqual({ name: 'x' });
 });
 
-test('annotations that stand for fields are not shown', () => {
+test('hides annotations that represent legacy fields', () => {
   const sets = served('apps', 'v1', 'daemonsets');
   const template = { 'deprecated.daemonset.template.generation': '1' };
   const shown = (annotations: object) =>

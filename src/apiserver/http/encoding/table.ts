@@ -8,7 +8,7 @@ import { joinParts, type Part } from '../transport/chunks.ts';
 import { listMeta, partialMetadata } from './encode.ts';
 import type { LongDocument } from './list-document.ts';
 
-/** What each row of a table carries of its object. */
+/** How much of its object each table row includes. */
 export type IncludeObject = 'None' | 'Metadata' | 'Object';
 
 export function includeObject(query: URLSearchParams | undefined): IncludeObject {
@@ -63,17 +63,17 @@ export function rowStart(resource: ServedResource, stored: Stored, now: number):
   const { strategy } = resource;
   const { object: shown } = storedForm(stored);
   const filled = strategy.tableCells?.(shown, now) ?? plainCells(shown);
-  // Bookmarks are shown as well, and lack what every other object has.
+  // Bookmarks also become rows, but lack required fields.
   const cells = filled.map((cell) => (cell === undefined ? '' : cell));
   const conditions = strategy.rowConditions?.(shown);
   const before = conditions ? `"conditions":${JSON.stringify(conditions)},` : '';
   return `{"cells":${JSON.stringify(cells)},${before}"object":`;
 }
 
-/** Go's time that is none. */
+/** Go's zero time. */
 const ZERO_TIME = '0001-01-01T00:00:00Z';
 
-/** Of kinds that Kubernetes has no table for. */
+/** For kinds without their own columns. */
 const plainCells = ({ metadata }: KubeObject): readonly unknown[] => [
   metadata.name,
   metadata.creationTimestamp ?? ZERO_TIME,
@@ -106,9 +106,9 @@ export function tableDocument(list: StoredList, options: TableOptions): LongDocu
   };
 }
 
-/** One object as a table of one row; watches leave the columns out after their first event. */
+/** A table with one row. Watches omit the columns after their first event. */
 export function objectTable(resource: ServedResource, stored: Stored, options: TableOptions, columns = true): Buffer {
-  // What a dry run would create has no version but the one it was sent with.
+  // A dry-run create has only the resourceVersion that the client sent.
   const resourceVersion = stored.revision === 0 ? stored.object.metadata.resourceVersion : String(stored.revision);
   const meta = JSON.stringify({ resourceVersion });
   const definitions = columns ? columnDefinitions(resource.data.columns) : 'null';

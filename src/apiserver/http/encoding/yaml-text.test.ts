@@ -7,17 +7,14 @@ import { yamlText } from './yaml-text.ts';
 const directory = '../shared/api-testdata';
 const present = existsSync(directory);
 
-test.skipIf(!present)(
-  'objects of every kind are, byte by byte, what Kubernetes writes (skipped without ../shared)',
-  () => {
-    const names = readdirSync(directory).filter((name) => name.endsWith('.json'));
-    expect(names.length).toBeGreaterThan(85);
-    for (const name of names) {
-      const read = (file: string) => readFileSync(`${directory}/${file}`, 'utf8');
-      expect(yamlText(JSON.parse(read(name)))).toBe(read(name.replace(/json$/, 'yaml')));
-    }
-  },
-);
+test.skipIf(!present)("objects of every kind match Kubernetes' YAML byte for byte (skipped without ../shared)", () => {
+  const names = readdirSync(directory).filter((name) => name.endsWith('.json'));
+  expect(names.length).toBeGreaterThan(85);
+  for (const name of names) {
+    const read = (file: string) => readFileSync(`${directory}/${file}`, 'utf8');
+    expect(yamlText(JSON.parse(read(name)))).toBe(read(name.replace(/json$/, 'yaml')));
+  }
+});
 
 /** As a v1.36 API server wrote them, in the data of a ConfigMap. */
 test.each<readonly [string, string]>([
@@ -72,14 +69,14 @@ test('keys are ordered as Kubernetes orders them', () => {
   expect(yamlText(value)).toBe(lines.map((line) => `${line}: 0\n`).join(''));
 });
 
-/** Every scalar as its text: which of them are no strings is what the examples above are about. */
+/** Compares scalars as text; the cases above cover their types. */
 function texts(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(texts);
   if (typeof value !== 'object' || value === null) return String(value);
   return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, texts(item)]));
 }
 
-test('any value is read back as it was written', () => {
+test('any value round-trips', () => {
   const strings = fc.oneof(
     fc.string({ maxLength: 12 }),
     fc.constantFrom(

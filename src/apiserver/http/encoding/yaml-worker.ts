@@ -1,7 +1,7 @@
 import { isMainThread, parentPort, workerData } from 'node:worker_threads';
 import { parseYaml, YamlError } from '../../../schema/yaml/parse.ts';
 
-/** What the worker answers: JSON, or why the text is none. */
+/** The worker's result: JSON, or a parse error. */
 export type YamlResult = { readonly json: string; readonly repeated: readonly string[] } | { readonly error: string };
 
 function answer(text: string): YamlResult {
@@ -9,7 +9,7 @@ function answer(text: string): YamlResult {
     const { value, repeated } = parseYaml(text);
     return { json: JSON.stringify(value) ?? 'null', repeated };
   } catch (error) {
-    // Whatever else goes wrong goes wrong in recursion: the parser's, or JSON's.
+    // Any other error is a stack overflow in the parser or in JSON.stringify.
     return {
       error: error instanceof YamlError ? error.message : 'error converting YAML to JSON: yaml: exceeded max depth',
     };

@@ -21,7 +21,7 @@ interface Frame {
   readonly payload: Buffer;
 }
 
-/** A client that can say what no library would. */
+/** A client that can send invalid frames. */
 class RawClient {
   readonly #socket: TLSSocket;
   #bytes = Buffer.alloc(0);
@@ -103,7 +103,7 @@ const uint32 = (value: number) => {
   return bytes;
 };
 
-test('a request and its answer, frame by frame', async () => {
+test('a request and its response, frame by frame', async () => {
   const client = await RawClient.open();
   client.get(1);
   await expect.poll(() => client.of(1).at(-1)?.flags).toBe(flag.endStream);
@@ -112,11 +112,11 @@ test('a request and its answer, frame by frame', async () => {
   expect(client.of(0).some(({ type, flags }) => type === frameType.settings && flags === flag.ack)).toBe(true);
 });
 
-describe('mistakes end the connection with the right code', () => {
+describe('protocol errors close the connection with the right code', () => {
   test.each<[string, number, (client: RawClient) => void]>([
     ['an even stream', errorCode.protocol, (c) => c.get(2)],
     ['DATA on an idle stream', errorCode.protocol, (c) => c.send(frameType.data, 0, 5, Buffer.from('x'))],
-    ['WINDOW_UPDATE of nothing', errorCode.protocol, (c) => c.send(frameType.windowUpdate, 0, 0, uint32(0))],
+    ['a WINDOW_UPDATE of zero', errorCode.protocol, (c) => c.send(frameType.windowUpdate, 0, 0, uint32(0))],
     ['a window too large', errorCode.flowControl, (c) => c.send(frameType.windowUpdate, 0, 0, uint32(0x7fffffff))],
     ['a PING of seven bytes', errorCode.frameSize, (c) => c.send(frameType.ping, 0, 0, Buffer.alloc(7))],
     ['a frame too large', errorCode.frameSize, (c) => c.send(frameType.ping, 0, 0, Buffer.alloc(16_385))],
@@ -134,7 +134,7 @@ describe('mistakes end the connection with the right code', () => {
       (c) => c.send(frameType.continuation, flag.endHeaders, 1, Buffer.alloc(0)),
     ],
     [
-      'a header block cut off',
+      'an interrupted header block',
       errorCode.protocol,
       (c) => {
         c.get(1, '/version', flag.endStream);
@@ -152,7 +152,7 @@ describe('mistakes end the connection with the right code', () => {
       (c) => c.send(frameType.headers, flag.endHeaders | flag.padded, 1, Buffer.from([9, 0x82])),
     ],
     [
-      'a header block without end',
+      'an endless header block',
       errorCode.enhanceYourCalm,
       (c) => {
         c.get(1, '/version', 0);
@@ -166,7 +166,7 @@ describe('mistakes end the connection with the right code', () => {
     await expect.poll(() => client.closed).toBe(true);
   });
 
-  test('streams opened and reset in a hurry', async () => {
+  test('closes the connection on rapid reset', async () => {
     const client = await RawClient.open();
     for (let i = 0; i < 1500; i++) {
       client.get(2 * i + 1);
@@ -176,7 +176,7 @@ describe('mistakes end the connection with the right code', () => {
   });
 });
 
-test('malformed requests cost the stream, not the connection', async () => {
+test('a malformed request resets only its stream', async () => {
   const client = await RawClient.open();
   const block = (...bytes: (number | string)[]) =>
     Buffer.concat(bytes.map((b) => (typeof b === 'number' ? Buffer.from([b]) : Buffer.from(b, 'latin1'))));
@@ -223,7 +223,7 @@ test('windows are honoured to the byte', async () => {
 
 test('a body past the stream’s window is cut off', async () => {
   const client = await RawClient.open();
-  // Nobody reads the body of a GET.
+  // The body of a GET is never read.
   server.core.get = () => new Promise(() => {});
   client.get(1, '/api/v1/namespaces/ns/configmaps/a', flag.endHeaders);
   for (let i = 0; i < 17; i++) client.send(frameType.data, 0, 1, Buffer.alloc(16_384));
@@ -240,7 +240,7 @@ test('a PING is answered with its own payload', async () => {
     .toBe('12345678');
 });
 
-test('Node’s own client, with every byte that a header may hold', async () => {
+test("Node's client can send every valid header byte", async () => {
   const { cert } = testCertificate();
   const session = connectHttp2(`https://127.0.0.1:${server.port}`, { ca: cert });
   try {
@@ -270,7 +270,7 @@ test('Node’s own client, with every byte that a header may hold', async () => 
   }
 });
 
-test('who does not read the answers is not asked for more requests', { timeout: 150_000 }, async () => {
+test('stops reading requests from a client that does not read responses', { timeout: 150_000 }, async () => {
   let asked = 0;
   await server.stop();
   server = await TestServer.start({
@@ -282,7 +282,7 @@ test('who does not read the answers is not asked for more requests', { timeout: 
   });
   const client = await RawClient.open();
   client.pause();
-  // HEAD: its answer has no body, so that no window holds it back.
+  // HEAD responses have no body, so flow control does not hold them back.
   const literal = (text: string) => Buffer.concat([Buffer.from([text.length]), Buffer.from(text)]);
   const block = Buffer.concat([
     Buffer.from([0x02]),
@@ -311,7 +311,7 @@ test('who does not read the answers is not asked for more requests', { timeout: 
   await expect.poll(() => asked, { timeout: 60_000 }).toBe(total);
 });
 
-test('a large upload to nobody does not hold up the connection', async () => {
+test('an unread upload does not block the connection', async () => {
   const session = server.session();
   const upload = session.request({ ':method': 'POST', ':path': '/nope' });
   upload.on('error', () => {});
@@ -321,7 +321,7 @@ test('a large upload to nobody does not hold up the connection', async () => {
   upload.close(constants.NGHTTP2_CANCEL);
 });
 
-test('who is answered before all of the body is sent can read the answer before the stream is reset', async () => {
+test('an early response can be read before the stream is reset', async () => {
   const client = await RawClient.open();
   // POST /nope
   const post = Buffer.concat([Buffer.from([0x83, 0x87, 0x04, 5]), Buffer.from('/nope')]);
@@ -330,7 +330,7 @@ test('who is answered before all of the body is sent can read the answer before 
   await expect.poll(() => client.of(1).at(-1)?.flags).toBe(flag.endStream);
   for (let i = 0; i < 3; i++) client.send(frameType.data, 0, 1, Buffer.alloc(16_000));
   client.send(frameType.data, flag.endStream, 1, Buffer.alloc(16_000));
-  // The third stream stays open until the server has waited long enough.
+  // Stream 3 stays open until the linger time has passed.
   await expect.poll(() => client.of(3).at(-1)?.type, { timeout: 10_000 }).toBe(frameType.rstStream);
   expect(client.of(3).map(({ type }) => type)).toEqual([frameType.headers, frameType.data, frameType.rstStream]);
   expect(client.of(3).at(-1)?.payload).toEqual(uint32(errorCode.none));

@@ -27,19 +27,19 @@ import { HeaderBlock } from './request-headers.ts';
 import { ResetRateLimiter } from './reset-rate-limiter.ts';
 import { Http2Stream } from './stream.ts';
 
-/** The same for all streams of a connection together. */
+/** The receive window shared by all streams of a connection. */
 const CONNECTION_WINDOW = 4 * 1024 * 1024;
-/** With so much waiting nothing more is read: answers without a body need no window of the client. */
+/** Reading pauses above this many unsent bytes, since flow control does not limit bodyless responses. */
 const MAX_WAITING = 512 * 1024;
-/** Acknowledgements that may wait for a client that does not read. */
+/** Maximum number of control frames queued for a client that does not read. */
 const MAX_CONTROL = 1000;
 const MAX_CONTINUATIONS = 32;
 const LINGER_MS = 500;
 
 /**
- * The server's side of one HTTP/2 connection (RFC 9113). Written for what an API server does: many small answers on
- * few connections, which leave in one write a turn of the event loop, and endless answers that share their bytes.
- * docs/design.md says why it is not node:http2.
+ * The server side of one HTTP/2 connection (RFC 9113). Optimized for many small responses on few connections, batched
+ * into one write per event loop turn, and for watch streams that share their bytes. docs/design.md explains why it does
+ * not use node:http2.
  */
 export class Http2Connection {
   readonly #socket: TLSSocket;
@@ -62,7 +62,7 @@ export class Http2Connection {
   #dead = false;
   #controls = 0;
 
-  /** A header block of which CONTINUATION frames are still to come. */
+  /** A header block that awaits CONTINUATION frames. */
   #block: { stream: number; parts: Buffer[]; bytes: number; endStream: boolean; valid: boolean } | undefined;
 
   #peerFrame = FRAME_LIMIT;
@@ -72,7 +72,7 @@ export class Http2Connection {
   #consumed = 0;
 
   #flushing = false;
-  /** Streams with bytes that wait for a window or the socket, in the order of their turns. */
+  /** Streams blocked on flow control or the socket, in round-robin order. */
   readonly #waiting = new Set<Http2Stream>();
 
   constructor(connection: Connection, limits: Limits, handle: (exchange: Exchange) => void) {
@@ -91,9 +91,9 @@ export class Http2Connection {
     this.#settings();
   }
 
-  /* ---- life ---- */
+  /* ---- lifecycle ---- */
 
-  /** No new streams; the connection ends when those it has are done. */
+  /** Sends GOAWAY, and closes the connection when its open streams finish. */
   shutdown(): void {
     if (this.#closing || this.#dead) return;
     this.#goaway(errorCode.none, '');
@@ -129,7 +129,7 @@ export class Http2Connection {
   #endIfDone(): void {
     if (!this.#closing || this.#lingering || this.#streams.size > 0 || this.#dead) return;
     this.#output.end();
-    // A client that does not hang up is not waited for.
+    // Close the socket if the client does not.
     this.#socket.setTimeout(this.#limits.shutdownMs, () => this.#socket.destroy());
   }
 
@@ -278,7 +278,7 @@ export class Http2Connection {
   #open(id: number, block: Buffer, endStream: boolean, valid: boolean): void {
     if (id % 2 === 0) throw new ConnectionError(errorCode.protocol, 'client stream IDs must be odd');
     const headers = new HeaderBlock(this.#limits.headerBytes, this.connection);
-    // Decoded even when it is to be refused: the table must stay in step.
+    // Decode even a refused block, to keep the HPACK table in sync.
     this.#decoder.decode(block, headers.field);
     const known = this.#streams.get(id);
     if (known) {
@@ -385,7 +385,7 @@ export class Http2Connection {
     else this.pump(stream);
   }
 
-  /** Bytes of a body have been read (or thrown away): the client may send as many again. */
+  /** Returns consumed or discarded body bytes to the connection's receive window. */
   consumed(bytes: number): void {
     this.#consumed += bytes;
     if (this.#consumed < CONNECTION_WINDOW / 2) return;
@@ -409,7 +409,7 @@ export class Http2Connection {
     this.#flushSoon();
   }
 
-  /** Answers to a client's control frames pile up when it does not read. */
+  /** Bounded, because replies to control frames pile up if the client does not read. */
   #control(type: number, flags: number, id: number, payload: Buffer): void {
     if (++this.#controls > MAX_CONTROL) throw new ConnectionError(errorCode.enhanceYourCalm, 'too many control frames');
     this.#frame(type, flags, id, payload);
@@ -441,7 +441,7 @@ export class Http2Connection {
     this.forget(stream);
   }
 
-  /** HEADERS; `write` lays the fields out and returns their end, `bound` is the most it needs. */
+  /** Sends HEADERS. `write` encodes the fields and returns their end offset; it needs at most `bound` bytes. */
   sendHeaders(stream: Http2Stream, bound: number, write: (room: Buffer, at: number) => number, ends: boolean): void {
     const output = this.#output;
     output.reserve(HEADER_BYTES + bound);
@@ -454,7 +454,7 @@ export class Http2Connection {
     this.#flushSoon();
   }
 
-  /** Sends what the windows and the socket allow of what a stream has to say. */
+  /** Sends as much of a stream's data as flow control and the socket allow. */
   pump(stream: Http2Stream): void {
     const output = this.#output;
     while (stream.pending) {
@@ -481,7 +481,7 @@ export class Http2Connection {
     stream.drained();
   }
 
-  /** Sends a block as it is: the headers of its frames are all that is written. */
+  /** Sends a pre-framed block without copying. Only its frame headers are written. */
   #lend(stream: Http2Stream, block: FramedBlock): void {
     block.busy = true;
     const ends = stream.endsWith(block.payload);
@@ -499,13 +499,13 @@ export class Http2Connection {
   #pumpAll(): void {
     for (const stream of [...this.#waiting]) {
       if (this.#sendWindow <= 0 || this.#output.crowded) return;
-      // To the end of the queue, so that long answers take turns.
+      // Move to the end of the queue, so that long responses take turns.
       this.#waiting.delete(stream);
       this.pump(stream);
     }
   }
 
-  /** A stream is over on both sides. */
+  /** Removes a stream that is closed in both directions. */
   forget(stream: Http2Stream): void {
     this.#waiting.delete(stream);
     if (!this.#streams.delete(stream.id)) return;
@@ -532,7 +532,7 @@ export class Http2Connection {
     else if (this.#streams.size === 0) this.#endIfDone();
   }
 
-  /** After the callbacks of this turn, so that all its answers share a write. */
+  /** Flushes at the end of the event loop turn, so that its responses share one write. */
   #flushSoon(): void {
     if (this.#flushing) return;
     this.#flushing = true;

@@ -1,9 +1,8 @@
 import { ConnectionError, errorCode, FRAME_LIMIT, HEADER_BYTES, PREFACE } from './frames.ts';
 
-/** What is done with a frame. */
 export type FrameHandler = (type: number, flags: number, stream: number, payload: Buffer) => void;
 
-/** Finds the frames in what a client sends, after the preface that makes it HTTP/2. */
+/** Splits a client's bytes into frames, after the connection preface. */
 export class FrameReader {
   readonly #greeted: () => void;
   readonly #handle: FrameHandler;
@@ -11,7 +10,7 @@ export class FrameReader {
   #seenPreface = false;
   #stopped = false;
 
-  /** `greeted` is called after the preface; payloads are only good until `handle` returns. */
+  /** `greeted` is called after the preface. Payloads are valid only until `handle` returns. */
   constructor(greeted: () => void, handle: FrameHandler) {
     this.#greeted = greeted;
     this.#handle = handle;
@@ -46,7 +45,7 @@ export class FrameReader {
     if (at < bytes.length) this.#rest = at === 0 ? bytes : bytes.subarray(at);
   }
 
-  /** Hands over no more frames. */
+  /** Stops delivering frames. */
   stop(): void {
     this.#stopped = true;
   }

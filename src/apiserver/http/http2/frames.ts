@@ -41,12 +41,12 @@ export const setting = {
 
 export const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 export const HEADER_BYTES = 9;
-/** SETTINGS_MAX_FRAME_SIZE's default, which is ours. */
+/** The default SETTINGS_MAX_FRAME_SIZE, which this server keeps. */
 export const FRAME_LIMIT = 16_384;
 export const DEFAULT_WINDOW = 65_535;
 export const MAX_WINDOW = 2 ** 31 - 1;
 
-/** The connection cannot go on: it ends with GOAWAY and this code. */
+/** A connection error, which is sent as GOAWAY with this code. */
 export class ConnectionError extends Error {
   override name = 'ConnectionError';
   readonly code: ErrorCode;
@@ -86,5 +86,5 @@ export function unpad(flags: number, payload: Buffer): Buffer {
   return payload.subarray(1, payload.length - padding);
 }
 
-/** What a stream may send before anybody reads it. */
+/** The initial receive window of a stream. */
 export const STREAM_WINDOW = 256 * 1024;

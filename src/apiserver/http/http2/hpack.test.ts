@@ -46,7 +46,7 @@ describe('the examples of RFC 7541, appendix C', () => {
   });
 });
 
-test('what it writes it can read', () => {
+test('encoded fields round-trip', () => {
   const fields: [string, string][] = [
     [':status', '418'],
     ['content-type', 'application/json'],
@@ -61,11 +61,11 @@ test('what it writes it can read', () => {
   expect(decode(new HpackDecoder(), room.toString('hex', 0, at))).toEqual(fields);
 });
 
-test('entries leave the table when it is full', () => {
+test('evicts entries when the table is full', () => {
   const decoder = new HpackDecoder();
   const literal = (value: string) =>
     `40 01 61 ${value.length.toString(16).padStart(2, '0')} ${Buffer.from(value).toString('hex')}`;
-  // 33 entries of 126 bytes: the first is pushed out.
+  // 33 entries of 126 bytes evict the first.
   for (let i = 0; i < 33; i++) decode(decoder, literal(String(i).padStart(93, '0')));
   expect(decode(decoder, 'be')).toEqual([['a', '32'.padStart(93, '0')]]);
   expect(() => decode(decoder, (0x80 | (62 + 32)).toString(16))).toThrow(HpackError);
@@ -76,7 +76,7 @@ test('entries leave the table when it is full', () => {
 test.each([
   ['index 0', '80'],
   ['an index past the table', 'ff00'],
-  ['an integer without end', 'ffffffffffffff'],
+  ['an unterminated integer', 'ffffffffffffff'],
   ['a truncated string', '4003616263057879'],
   ['padding of zeros', '4081001c00'],
   ['padding of more than seven bits', '400161 82ffff'],

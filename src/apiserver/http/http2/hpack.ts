@@ -67,7 +67,7 @@ const fixed: readonly (readonly [name: string, value: string])[] = [
   ['www-authenticate', ''],
 ];
 
-/** The block cannot be decoded; the connection's tables are out of step and it must end (COMPRESSION_ERROR). */
+/** A COMPRESSION_ERROR. The tables are out of sync, so the connection must close. */
 export class HpackError extends Error {
   override name = 'HpackError';
 }
@@ -80,9 +80,9 @@ interface Entry {
 
 const staticEntries: readonly Entry[] = fixed.map(([name, value]) => ({ name, value, size: 0 }));
 
-/** What an entry counts beyond its text. */
+/** Size overhead of a table entry. */
 const OVERHEAD = 32;
-/** SETTINGS_HEADER_TABLE_SIZE: the default, so that nothing need be announced. */
+/** The default SETTINGS_HEADER_TABLE_SIZE, so it need not be sent. */
 const TABLE_SIZE = 4096;
 
 export class HpackDecoder {
@@ -93,10 +93,7 @@ export class HpackDecoder {
   #bytes: Buffer = Buffer.alloc(0);
   #at = 0;
 
-  /**
-   * Calls `field` for each field of a block. A field whose name or value no HTTP message may hold is given with
-   * `valid` false; texts are Latin-1.
-   */
+  /** Calls `field` for each field of a block, with Latin-1 strings. */
   decode(block: Buffer, field: (name: string, value: string) => void): void {
     this.#bytes = block;
     this.#at = 0;
@@ -186,7 +183,7 @@ const nameIndex = new Map<string, number>();
 for (const [i, [name]] of fixed.entries()) if (!nameIndex.has(name)) nameIndex.set(name, i + 1);
 const statusIndex: Readonly<Record<number, number>> = { 200: 8, 204: 9, 206: 10, 304: 11, 400: 12, 404: 13, 500: 14 };
 
-/** Fields of which the value is one of a few: their bytes are worth keeping. */
+/** Fields with few distinct values, whose encodings are cached. */
 const repeating: ReadonlySet<string> = new Set([
   'cache-control',
   'content-type',
@@ -198,8 +195,8 @@ const kept = new Map<string, Map<string, Buffer>>();
 const MAX_KEPT = 64;
 
 /**
- * Writes fields as literals without indexing and without Huffman code: no state to keep in step with the client, at
- * the price of some bytes. `room` must hold `headerBound` bytes from `at`; all return the new position.
+ * Fields are written as literals without indexing or Huffman coding, which costs some bytes but needs no state. `room`
+ * must have `headerBound` bytes from `at`. All writers return the new position.
  */
 export function writeStatus(room: Buffer, at: number, status: number): number {
   const index = statusIndex[status];
@@ -227,7 +224,7 @@ export function writeField(room: Buffer, at: number, name: string, value: string
   return at + bytes.length;
 }
 
-/** Never less than the bytes that a field takes. */
+/** An upper bound on a field's encoded size. */
 export function fieldBound(name: string, value: string): number {
   return name.length + value.length + 12;
 }

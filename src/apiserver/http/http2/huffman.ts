@@ -1,6 +1,6 @@
 /**
- * The static Huffman code of RFC 7541, appendix B. It is canonical: within a length, codes ascend with the symbols, so
- * that the lengths say everything. Written as runs of [how many symbols, bits].
+ * The static Huffman code of RFC 7541, appendix B. It is canonical, so the code lengths determine it. Written as runs
+ * of [symbol count, bits].
  */
 const runs: readonly (readonly [number, number])[] = [
   [1, 13],
@@ -155,7 +155,7 @@ const runs: readonly (readonly [number, number])[] = [
 ];
 const EOS = 256;
 
-/** A binary tree: node n has its children at 2n and 2n+1; negative values are symbols (-1 - symbol), 0 is nothing. */
+/** A binary tree: node n has its children at 2n and 2n+1. Negative values are symbols (-1 - symbol), and 0 is empty. */
 const tree = new Int16Array(1026);
 
 {
@@ -180,11 +180,11 @@ const tree = new Int16Array(1026);
   }
 }
 
-/** The text (Latin-1) that `bytes` encode; undefined when they break the code's rules. */
+/** Decodes to Latin-1 text; undefined for an invalid encoding. */
 export function huffmanDecode(bytes: Buffer, start: number, end: number): string | undefined {
   let text = '';
   let node = 0;
-  /** Bits since the last symbol, and whether all were ones: the only padding there may be. */
+  /** Bits since the last symbol, and whether all were ones, the only valid padding. */
   let pending = 0;
   let ones = true;
   for (let i = start; i < end; i++) {

@@ -4,22 +4,21 @@ import { ConnectionBudget, writeBufferBudget } from '../transport/write-buffer-b
 const SMALLEST = 4 * 1024;
 const LARGEST = 256 * 1024;
 
-/** Large blocks whose bytes have left, of all connections: a fresh one costs a page fault for every 4 KiB. */
+/** Pool of large blocks shared by all connections. A new block costs a page fault per 4 KiB. */
 const spare: Buffer[] = [];
 const MAX_SPARE = 16;
 
 interface Part {
   readonly bytes: Buffer;
-  /** To be used again when the bytes have left. */
+  /** Recycled after the bytes are written. */
   readonly block: Buffer | undefined;
-  /** Called when the bytes have left, or never will. */
+  /** Called when the bytes are written or dropped. */
   readonly done?: () => void;
 }
 
 /**
- * Frames on their way to the socket, laid end to end, so that whatever is said in one turn of the event loop goes out
- * in one write: the cost of a write (a TLS record, a system call) is shared by all the answers in it. One write is
- * under way at a time; more would be gathered, and copied, by the stream below.
+ * Buffers frames so that the output of one event loop turn goes out in one write, sharing the cost of a TLS record and
+ * a system call. Only one write is in flight, since the socket would buffer and copy further ones.
  */
 export class Output {
   readonly #socket: Writable;
@@ -33,27 +32,27 @@ export class Output {
   #writing: Part | undefined;
   readonly #share = new ConnectionBudget();
 
-  /** `written` is called when all that was flushed has left. */
+  /** `written` is called when all flushed bytes have been written. */
   constructor(socket: Writable, written: () => void) {
     this.#socket = socket;
     this.#written = written;
   }
 
-  /** Bytes that wait, whether for `flush` or for the socket. */
+  /** Bytes that await `flush` or the socket. */
   get pending(): number {
     return this.#fullBytes + this.#used - this.#start;
   }
 
-  /** The connection has its share of what may be under way: more would only wait in memory. */
+  /** The connection has used its share of the write buffer budget. */
   get crowded(): boolean {
     return this.#share.fullWith(this.pending);
   }
 
-  /** Makes room for `bytes` in a row; write them into `room` from `at` and tell `commit` where they end. */
+  /** Reserves `bytes` contiguous bytes. Write them into `room` at `at`, then pass the end offset to `commit`. */
   reserve(bytes: number): void {
     if (this.#used + bytes <= this.#block.length) return;
     this.#retire(true);
-    // Connections that say much get larger blocks; thousands of quiet ones must not hold much memory each.
+    // Blocks grow for busy connections, so that thousands of quiet ones stay small.
     this.#size = Math.min(this.#size * 2, writeBufferBudget.share);
     const size = Math.max(this.#size, bytes);
     this.#block = (size === LARGEST ? spare.pop() : undefined) ?? Buffer.allocUnsafeSlow(size);
@@ -82,14 +81,14 @@ export class Output {
     this.#start = this.#used;
   }
 
-  /** Takes bytes that need no copy; they must not change until `done` is called. */
+  /** Queues bytes without copying. They must not change until `done` is called. */
   lend(bytes: Buffer, done: () => void): void {
     this.#retire(false);
     this.#full.push({ bytes, block: undefined, done });
     this.#fullBytes += bytes.length;
   }
 
-  /** Sends what there is, as soon as the write before it is done. */
+  /** Writes the buffered bytes once the previous write has finished. */
   flush(): void {
     if (this.#writing) return;
     if (this.#full.length === 0) this.#retire(false);
@@ -101,7 +100,7 @@ export class Output {
     this.#socket.write(part.bytes, this.#done);
   }
 
-  /** Hands everything over at once and ends the socket. */
+  /** Writes everything at once and ends the socket. */
   end(): void {
     this.#retire(false);
     for (const { bytes, done } of this.#full) this.#socket.write(bytes, done);
@@ -122,13 +121,13 @@ export class Output {
     this.#written();
   };
 
-  /** All bytes of the block have left: it has room again. */
+  /** Reuses the block after all its bytes are written. */
   #rewind(): void {
     this.#start = 0;
     this.#used = 0;
   }
 
-  /** The socket is gone. */
+  /** Discards pending output after the socket has closed. */
   drop(): void {
     this.#share.end();
     for (const { done } of this.#full) done?.();
@@ -136,7 +135,7 @@ export class Output {
     this.#fullBytes = 0;
   }
 
-  /** Gives the memory back until there is something to say again. */
+  /** Frees the buffer while the connection is idle. */
   rest(): void {
     if (this.pending > 0) return;
     this.#block = Buffer.alloc(0);

@@ -11,7 +11,7 @@ export interface RequestHead {
   readonly tooLarge: boolean;
 }
 
-/** Of these one value counts, and repeating them is asking for trouble. */
+/** Single-valued headers: the first occurrence wins. */
 const single: ReadonlySet<string> = new Set([
   'authorization',
   'content-length',

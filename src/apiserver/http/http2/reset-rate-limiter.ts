@@ -5,14 +5,14 @@ const MAX_BURST = 1000;
 const REFILL_PER_MS = 0.033;
 
 /**
- * A budget for what costs the server more than the client: streams reset as soon as they are opened (CVE-2023-44487),
- * empty frames, settings. Refilled with time, as nghttp2 does it.
+ * A token bucket, as in nghttp2, for frames that cost the server more than the client: rapid resets (CVE-2023-44487),
+ * empty frames and SETTINGS.
  */
 export class ResetRateLimiter {
   #left = MAX_BURST;
   #since = performance.now();
 
-  /** Throws ConnectionError when there is none left. */
+  /** Throws ConnectionError if no token is left. */
   spend(): void {
     if (--this.#left >= 0) return;
     const now = performance.now();

@@ -26,14 +26,14 @@ export interface StreamOwner {
 }
 
 /**
- * How long a client that is answered before it has sent all of its body may go on. A reset that comes together with the
- * answer makes some clients (curl) forget the answer; most stop by themselves when they have read it.
+ * How long a client may keep sending its body after an early response. Some clients (curl) discard a response that
+ * arrives together with RST_STREAM; most stop sending once they have read it.
  */
 const LINGER_MS = 1000;
 
 const NOTHING = Buffer.alloc(0);
 
-/** One request and its answer. */
+/** One request and its response. */
 export class Http2Stream implements Exchange, ResponseStream {
   readonly id: number;
   readonly method: string;
@@ -53,11 +53,11 @@ export class Http2Stream implements Exchange, ResponseStream {
   #listeners: (() => void)[] | undefined;
   #more: ResponseHeaders | undefined;
 
-  // What the client sends.
+  // Request body state.
   #receiving: boolean;
   #chunks: Buffer[] = [];
   #buffered = 0;
-  /** What content-length still promises. */
+  /** Bytes that content-length still requires. */
   #expected: number | undefined;
   #receiveWindow = STREAM_WINDOW;
   /** Bytes, padding included, that count against the connection's window until they are read. */
@@ -65,11 +65,11 @@ export class Http2Stream implements Exchange, ResponseStream {
   #reader: { limit: number; resolve: (body: Buffer) => void; reject: (error: Error) => void } | undefined;
   #timer: NodeJS.Timeout | undefined;
 
-  // What waits to be sent to it.
+  // Response bytes not yet sent.
   #queue: Uint8Array[] = [];
-  /** A whole answer, in place of the queue: not changed, so that what many ask for is held once. */
+  /** A complete response, used instead of the queue. Never mutated, so that many streams can share it. */
   #body: readonly Uint8Array[] | undefined;
-  /** The answer is in blocks: no frame spans two of their parts. */
+  /** The response is in pre-framed blocks, so no frame may span two parts. */
   #aligned = false;
   #head = 0;
   queued = 0;
@@ -129,7 +129,7 @@ export class Http2Stream implements Exchange, ResponseStream {
     for (const listener of this.#listeners ?? []) listener();
   }
 
-  /** The client took the stream back, or the connection is gone. */
+  /** The client reset the stream, or the connection closed. */
   lost(): void {
     if (this.#closed) {
       clearTimeout(this.#timer);
@@ -157,14 +157,14 @@ export class Http2Stream implements Exchange, ResponseStream {
       if (this.#expected < 0 || (ends && this.#expected > 0)) return errorCode.protocol;
     }
     if (this.#closed) {
-      // The answer is complete: what still comes is thrown away, and the connection's other streams keep their window.
+      // The response is complete. Discard the data, but restore the connection's window for other streams.
       this.#connection.consumed(weight);
       if (ends) this.#over();
       return undefined;
     }
     this.unread += weight;
     if (body.length > 0) {
-      // A copy: the body would keep the whole of what the socket read alive.
+      // Copy, or the slice would keep the whole socket read buffer alive.
       this.#chunks.push(this.#reader || ends ? body : Buffer.from(body));
       this.#buffered += body.length;
     }
@@ -187,7 +187,7 @@ export class Http2Stream implements Exchange, ResponseStream {
       const reader = { limit, resolve, reject };
       this.#reader = reader;
       this.#progress();
-      // Most bodies are in what the socket has just read, and need no timer.
+      // Most bodies arrive in the current read and need no timer.
       queueMicrotask(() => {
         if (this.#reader !== reader) return;
         this.#timer = setTimeout(() => this.#connection.resetStream(this, errorCode.cancel), this.#bodyTimeoutMs);
@@ -210,7 +210,7 @@ export class Http2Stream implements Exchange, ResponseStream {
       reader.resolve(this.#takeBody());
       return;
     }
-    // The window is opened again by as much as was taken, in steps worth a frame.
+    // Send WINDOW_UPDATE only once half of the window is used.
     const grow = STREAM_WINDOW - this.#receiveWindow;
     if (grow < STREAM_WINDOW / 2) return;
     this.#receiveWindow += grow;
@@ -227,7 +227,7 @@ export class Http2Stream implements Exchange, ResponseStream {
     return body;
   }
 
-  /* ---- the answer ---- */
+  /* ---- the response ---- */
 
   addHeaders(headers: ResponseHeaders): void {
     this.#more = headers;
@@ -298,7 +298,7 @@ export class Http2Stream implements Exchange, ResponseStream {
     );
   }
 
-  /** Something is left to say: bytes, or that there are no more. */
+  /** Whether data or END_STREAM is still to be sent. */
   get pending(): boolean {
     return this.queued > 0 || (this.#ended && !this.#endSent && !this.#closed);
   }
@@ -308,20 +308,20 @@ export class Http2Stream implements Exchange, ResponseStream {
     return this.#ended && size === this.queued;
   }
 
-  /** How many bytes the next frame may have, whatever the windows say. */
+  /** Maximum size of the next frame, regardless of flow control. */
   get together(): number {
     if (!this.#aligned) return this.queued;
     return (this.#body?.[this.#head]?.length ?? 0) - this.#offset;
   }
 
-  /** The block that comes next, where it can be sent as it is. */
+  /** The next block, if it can be sent without copying. */
   get block(): FramedBlock | undefined {
     if (!this.#aligned || this.#offset > 0) return undefined;
     const block = blockOf(this.#body?.[this.#head] ?? NOTHING);
     return block?.busy ? undefined : block;
   }
 
-  /** The block that comes next is on its way. */
+  /** Advances past a block that was sent without copying. */
   skip(block: FramedBlock): void {
     this.sendWindow -= block.payload;
     this.queued -= block.payload;
@@ -354,7 +354,7 @@ export class Http2Stream implements Exchange, ResponseStream {
   #taken(): void {
     if (this.queued > 0) {
       if (this.#body) return;
-      // A reader that always lags a little never empties the queue.
+      // Compact the queue, which a reader that always lags never empties.
       this.#queue.splice(0, this.#head);
       this.#head = 0;
       return;
@@ -365,7 +365,7 @@ export class Http2Stream implements Exchange, ResponseStream {
     if (this.#ended) this.#endSent = true;
   }
 
-  /** Nothing is left to send for now. */
+  /** Called when the send queue is empty. */
   drained(): void {
     if (this.#closed) return;
     if (this.#ended) {
@@ -378,7 +378,7 @@ export class Http2Stream implements Exchange, ResponseStream {
     }
   }
 
-  /** The answer is complete; what the client still sends is of no use (RFC 9113, 8.1). */
+  /** The response is complete, so the rest of the request is discarded (RFC 9113, 8.1). */
   #linger(): void {
     this.#connection.consumed(this.unread);
     this.unread = 0;

@@ -2,7 +2,7 @@ import { authorizationError } from '../../authorization/forbidden.ts';
 import type { RequestObserver } from '../../interfaces/audit-annotations.ts';
 import type { Authorizer, AuthorizerAttributes } from '../../interfaces/authorizer.ts';
 
-/** Throws 403 unless the authorizer says yes, and a 500 where it could not tell. */
+/** Throws 403 if the request is not allowed, or 500 if the authorizer failed. */
 export async function authorize(
   authorizer: Authorizer,
   attributes: AuthorizerAttributes,

@@ -1,13 +1,13 @@
 import { errors } from '../../../api/errors.ts';
 import type { Request } from './request.ts';
 
-/** Behind the router, which knows methods; the others take any. */
+/** Kubernetes checks the method on these paths; others accept any. */
 const readOnly =
   /^\/(?:api|api\/v1|apis\/[^/]+\/[^/]+|version|openid\/v1\/jwks|\.well-known\/openid-configuration)\/?$/;
-/** Others are not the same with a slash after them. */
+/** Paths that may have a trailing slash. */
 const sameWithSlash = /^\/(?:api|apis|version|openid\/v1\/jwks|\.well-known\/openid-configuration)\/$/;
 
-/** Serves a path that is no resource; has been authorized. */
+/** Serves an authorized non-resource request. */
 export type PathHandler = (request: Request) => void | Promise<void>;
 
 /** Handlers by path, and by prefix for those that end in a slash. */
@@ -16,7 +16,7 @@ export class PathRouter {
   readonly #prefixes: { readonly prefix: string; readonly handler: PathHandler }[] = [];
   readonly #listed = new Set<string>();
 
-  /** `path` with a trailing slash takes everything below it. Listed ones show up in the answer to `/`. */
+  /** A `path` with a trailing slash matches everything below it. Listed paths appear in the response to `/`. */
   add(path: string, handler: PathHandler, listed = true): void {
     if (path.endsWith('/') && path !== '/') {
       this.#prefixes.push({ prefix: path, handler });

@@ -9,18 +9,18 @@ import type { RequestInfo } from '../transport/request-info.ts';
 import { respondNoSuchPath } from './response.ts';
 import { Warnings } from './warnings.ts';
 
-/** A request on its way to a handler: who asks for what. Also the core's context, so that nothing is copied. */
+/** An authenticated request. It doubles as the core's RequestContext, so that nothing is copied. */
 export class Request implements RequestContext {
   readonly exchange: Exchange;
   readonly info: RequestInfo;
   readonly query: URLSearchParams | undefined;
   readonly user: UserInfo;
   readonly userAgent: string;
-  /** Of a request that the audit policy wants recorded. */
+  /** Set if the audit policy records the request. */
   readonly observer: AuditRecord | undefined;
-  /** The resource, and its subresource, are ones that the server has. */
+  /** The resource and subresource are served. */
   known = false;
-  /** The path is one below a group that the server has. */
+  /** The path is below a served group. */
   inGroup = false;
   #warnings: Warnings | undefined;
   #collected: DeferredAnnotations | undefined;
@@ -53,19 +53,19 @@ export class Request implements RequestContext {
     this.#warnings.add(message);
   }
 
-  /** Where nothing is recorded, what is noted is for the log of refused requests. */
+  /** For an unaudited request, annotations are kept for the denial log. */
   get audit(): AuditAnnotations {
     if (this.observer) return this.observer;
     this.#collected ??= new DeferredAnnotations();
     return this.#collected;
   }
 
-  /** What policies and webhooks noted, of a request that is not recorded. */
+  /** The annotations from policies and webhooks, for an unaudited request. */
   get noted(): Readonly<Record<string, string>> {
     return this.#collected?.at('Metadata') ?? {};
   }
 
-  /** 404: below a group in the router's words, elsewhere in the mux'. */
+  /** As in Kubernetes, a 404 is a Status below a served group, and plain text elsewhere. */
   notFound(): void {
     if (this.inGroup) throw errors.notFoundPath();
     respondNoSuchPath(this.exchange);
@@ -87,6 +87,6 @@ export class Request implements RequestContext {
   }
 }
 
-/** Headers come as one character a byte. */
+/** Node decodes header bytes as Latin-1. */
 const utf8 = (header: string): string =>
   /[\x80-\xff]/.test(header) ? Buffer.from(header, 'latin1').toString() : header;

@@ -10,7 +10,7 @@ import type { Exchange, ResponseHeaders } from '../transport/exchange.ts';
 
 const compress = promisify(gzip);
 
-/** Headers of every answer: nothing may be cached between server and client. */
+/** Headers of every response. Intermediaries must not cache it. */
 export function commonHeaders(exchange: Exchange, contentType: string): Record<string, string | readonly string[]> {
   return {
     'audit-id': auditIdOf(exchange),
@@ -19,16 +19,16 @@ export function commonHeaders(exchange: Exchange, contentType: string): Record<s
   };
 }
 
-/** Printable ASCII but for quotes and backslashes: nothing to be escaped. */
+/** Printable ASCII that needs no escaping. */
 const plain = /^[\x20\x21\x23-\x5b\x5d-\x7e]*$/;
 
-/** Warning headers as RFC 7234 has them, code 299 and no agent. */
+/** RFC 7234 Warning headers with code 299 and no agent. */
 export function warningHeader(messages: readonly string[]): readonly string[] {
   return messages.map((message) => {
     if (plain.test(message)) return `299 - "${message}"`;
     // Control characters would end the header; quotes would end the text.
     const text = message.replace(/\p{Cc}/gu, ' ').replace(/["\\]/g, '\\$&');
-    // Headers are bytes: UTF-8 in the guise of Latin-1.
+    // Encode UTF-8 as Latin-1, since headers are bytes.
     return `299 - "${Buffer.from(text).toString('latin1')}"`;
   });
 }
@@ -42,7 +42,7 @@ export function acceptsGzip(exchange: Exchange): boolean {
   });
 }
 
-/** Sends a JSON document (made already, without its final newline) in the form that was negotiated. */
+/** Sends serialized JSON, given without a final newline, in the negotiated format. */
 export function respondJson(
   exchange: Exchange,
   status: number,
@@ -69,7 +69,7 @@ export async function respondGzip(
   exchange.respond(status, packedHeaders(headers), [packed]);
 }
 
-/** Headers of an answer in gzip. */
+/** Adds the headers of a gzip response. */
 export function packedHeaders(headers: ResponseHeaders): ResponseHeaders {
   const vary = headers.vary === undefined ? 'Accept-Encoding' : `${headers.vary}, Accept-Encoding`;
   return { ...headers, 'content-encoding': 'gzip', vary };
@@ -80,21 +80,21 @@ export function respondText(exchange: Exchange, status: number, text: string, mo
   exchange.respond(status, { ...headers, 'x-content-type-options': 'nosniff', ...more }, [Buffer.from(text)]);
 }
 
-/** The answer of a Go server's mux to a path that nobody serves. */
+/** The plain text 404 of Go's HTTP mux. */
 export function respondNoSuchPath(exchange: Exchange): void {
   respondText(exchange, 404, '404 page not found\n');
 }
 
 const anything = { table: false, metadata: false, protobuf: true, stream: false };
 
-/** An error as a metav1.Status; what went wrong inside stays inside. */
+/** Sends an error as a metav1.Status, without internal details. */
 export function respondError(exchange: Exchange, error: ApiError, warnings: readonly string[] = []): void {
   let rep = plainJson;
   try {
     rep = negotiate(exchange.headers.accept, anything);
     if (isForHumans(exchange)) rep = withPretty(rep);
   } catch {
-    // Someone who cannot read any form of the error gets it as JSON, indented.
+    // If no accepted type is supported, fall back to indented JSON.
     rep = withPretty(rep);
   }
   if (rep.mediaType === 'application/vnd.kubernetes.protobuf') {
@@ -110,7 +110,7 @@ export function respondError(exchange: Exchange, error: ApiError, warnings: read
   );
 }
 
-/** The same question as `wantsPretty`, of a request that may not have been understood. */
+/** `wantsPretty` for a request that may not have been parsed. */
 function isForHumans({ url, headers }: Exchange): boolean {
   const mark = url.indexOf('?');
   const query = mark < 0 ? undefined : new URLSearchParams(url.slice(mark + 1));

@@ -7,9 +7,9 @@ import { acceptsGzip, packedHeaders } from './response.ts';
 const plainChunker = new Chunker(CHUNK_BYTES);
 
 /**
- * Sends an answer of any length: a piece is made when the client has room for it and it is this answer's turn, so that
- * neither memory nor the event loop is taken by what nobody reads yet. Short answers are sent as they are, with their
- * length. Where making a piece fails the answer is broken off, so that the client can tell.
+ * Streams a response with backpressure and time slicing, so that a slow client costs neither memory nor event loop
+ * time. Short responses are sent whole, with a Content-Length. If producing a chunk fails, the response is aborted so
+ * that the client notices.
  */
 export async function streamResponse(
   exchange: Exchange,
@@ -85,7 +85,7 @@ async function send(
   stream.end();
 }
 
-/** Waits until there is room, or nobody left to send to. */
+/** Waits until the stream drains or the client disconnects. */
 export class Backpressure {
   #wake: (() => void) | undefined;
   readonly #exchange: Exchange;

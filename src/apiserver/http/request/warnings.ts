@@ -1,13 +1,13 @@
 import { MAX_SHOWN_VALUE } from '../../../schema/message-limits.ts';
 
-/** Total letters of warnings from which on each is cut, and to how many. Kubernetes' numbers. */
+/** Once warnings exceed MAX_LETTERS characters in total, each is truncated to CUT_TO, as in Kubernetes. */
 const MAX_LETTERS = 4096;
 const CUT_TO = 256;
 
-/** As most messages are: a letter a character, and none that a header cannot hold. */
+/** Fast path: printable ASCII. */
 const plain = /^[\x20-\x7e]*$/;
 
-/** No header can hold one. */
+/** Headers cannot contain control characters. */
 const hasControlCharacter = (text: string): boolean => !plain.test(text) && /\p{Cc}/u.test(text);
 
 const lettersOf = (text: string): number => {
@@ -18,8 +18,8 @@ const lettersOf = (text: string): number => {
 };
 
 /**
- * What a request's client is warned of: each message once, and no more than headers have room for. Where all messages
- * are too long together each is cut short, and there comes an end.
+ * A request's warnings, deduplicated and limited to fit into headers. Above the total limit each is truncated, and
+ * further ones are eventually dropped.
  */
 export class Warnings {
   readonly #all: string[] = [];

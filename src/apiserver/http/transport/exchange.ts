@@ -7,37 +7,37 @@ import type { Connection } from '../../../component-base/http/connection.ts';
 export type ResponseHeaders = Readonly<Record<string, string | readonly string[]>>;
 
 /**
- * A request and the way to answer it, over HTTP/1.1 or HTTP/2: what handlers see. Exactly one of `respond` and
- * `stream` is called, once; after the client has gone both do nothing.
+ * A request and its response, over HTTP/1.1 or HTTP/2. Call exactly one of `respond` and `stream`, once. Both do
+ * nothing after the client has disconnected.
  */
 export interface Exchange {
   readonly method: string;
-  /** As it was sent: path and query. */
+  /** The raw path and query. */
   readonly url: string;
   readonly headers: IncomingHttpHeaders;
   readonly connection: Connection;
   readonly version: '1.1' | '2';
-  /** What its audit events and its answer are called, once anybody has asked: see `auditIdOf`. */
+  /** Set on first use by `auditIdOf`. */
   auditID: string | undefined;
-  /** The client went away, or the answer is complete. */
+  /** The client disconnected, or the response is complete. */
   readonly closed: boolean;
-  /** Aborts when the client goes away before its answer is complete. Made on first use. */
+  /** Aborts if the client disconnects before the response is complete. Created on first use. */
   readonly signal: AbortSignal;
-  /** Status of the answer, 0 before there is one. */
+  /** The response status, or 0 before there is one. */
   readonly status: number;
-  /** Bytes of the answer's body so far. */
+  /** Response body bytes so far. */
   readonly sent: number;
   /** Rejects with a BodyTooLargeError past the limit (bytes) and with ClientGoneError when the body ends early. */
   readBody(limit: number): Promise<Buffer>;
-  /** Headers that go with the answer, whatever it will be. Once, and before it. */
+  /** Adds headers to whatever response follows. Call at most once, before responding. */
   addHeaders(headers: ResponseHeaders): void;
   respond(status: number, headers: ResponseHeaders, body: readonly Uint8Array[]): void;
   stream(status: number, headers: ResponseHeaders): ResponseStream;
-  /** Breaks an answer off so that the client can tell that it is incomplete. */
+  /** Aborts the response so that the client can tell that it is incomplete. */
   abort(): void;
-  /** Calls `listener` once when the exchange is over, however it ended; at once when it is. */
+  /** Calls `listener` once when the exchange ends for any reason; at once if it has ended. */
   onClose(listener: () => void): void;
-  /** Present when the client asks to leave HTTP, which is possible in HTTP/1.1 only. */
+  /** Present if the client requests a protocol upgrade (HTTP/1.1 only). */
   readonly upgrade?: Upgrade;
 }
 
@@ -46,22 +46,22 @@ export interface Upgrade {
   readonly socket: Duplex;
   /** What was read past the request. */
   readonly head: Buffer;
-  /** From here on the connection is the caller's. */
+  /** Transfers ownership of the connection to the caller. */
   take(): void;
-  /** Takes the connection as a WebSocket, the handshake done. `protocol` is one of those that the client named. */
+  /** Completes the WebSocket handshake and takes the connection. `protocol` must be one that the client offered. */
   webSocket(protocol: string | undefined, maxMessageBytes?: number): Promise<WebSocket>;
 }
 
-/** An answer of which the length is not known, or too long to hold in memory. */
+/** A response body of unknown length, or too long to hold in memory. */
 export interface ResponseStream {
-  /** Written bytes that the stream still refers to. Absent where it cannot tell, so that they must never change. */
+  /** Written bytes that the stream still references. If absent, written chunks must never be modified. */
   readonly queued?: number;
   /**
-   * False when the reader is behind: write no more until `onDrain` (what was written is kept). `partial`: the next chunk
-   * belongs to the same WebSocket message.
+   * Returns false on backpressure: the chunk is kept, but write no more until `onDrain`. `partial` means that the next
+   * chunk belongs to the same WebSocket message.
    */
   write(chunk: Uint8Array, partial?: boolean): boolean;
-  /** Set by the writer; called when there is room again. */
+  /** Set by the writer, and called when it may write again. */
   onDrain: (() => void) | undefined;
   end(): void;
 }
@@ -74,7 +74,7 @@ export class ClientGoneError extends Error {
   override name = 'ClientGoneError';
 }
 
-/** Connection-specific headers have no place in HTTP/2 and are the server's own business in HTTP/1.1. */
+/** Hop-by-hop headers, which HTTP/2 forbids and the server manages itself in HTTP/1.1. */
 export const hopByHop: ReadonlySet<string> = new Set([
   'connection',
   'keep-alive',

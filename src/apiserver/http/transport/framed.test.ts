@@ -4,7 +4,7 @@ import type { StoredList } from '../../interfaces/core.ts';
 import { ask, type TestResponse, TestServer } from '../test-server.ts';
 import { blockOf, frame } from './framed.ts';
 
-test('bytes in frames are the same bytes', async () => {
+test('framing preserves the bytes', async () => {
   const parts = [0, 1, 16_384, 300_000, 2, 40_000].map((length, i) => Buffer.alloc(length, i + 1));
   const framed = await frame(parts);
   expect(Buffer.concat(framed).equals(Buffer.concat(parts))).toBe(true);
@@ -13,7 +13,7 @@ test('bytes in frames are the same bytes', async () => {
   expect(blocks.map(({ frames }) => frames)).toEqual([16, 6]);
 });
 
-test('a list asked for again and again arrives whole, whatever windows its readers have', {
+test('a repeated list arrives whole with any flow control window', {
   timeout: 30_000,
 }, async () => {
   const server = await TestServer.start();
@@ -27,7 +27,7 @@ test('a list asked for again and again arrives whole, whatever windows its reade
       };
       await server.http1('POST', '/api/v1/namespaces/ns/configmaps', {}, JSON.stringify(body));
     }
-    // As a cache answers while nothing changes.
+    // Return the same list, as the cache does while nothing changes.
     const { list } = server.core;
     let same: StoredList | undefined;
     server.core.list = async (...rest) => {

@@ -1,13 +1,13 @@
 import { turns } from '../../../utils/turns.ts';
 
-/** Payload of a frame that every HTTP/2 client takes, and the frame's header. */
+/** The frame payload size that every HTTP/2 client accepts, and the frame header size. */
 const PAYLOAD = 16_384;
 const HEADER = 9;
 const FRAMES = 16;
 
 /**
- * Bytes laid out as frames of HTTP/2 whose headers are still to be filled in: they go to the socket as they are, where
- * other bytes are copied into a frame first. One writer has a block at a time; whoever finds it busy copies.
+ * Bytes laid out as HTTP/2 frames with blank headers, so that they can go to the socket without a copy. One writer uses
+ * a block at a time; others copy while it is busy.
  */
 export class FramedBlock {
   readonly bytes: Buffer;
@@ -23,7 +23,7 @@ export class FramedBlock {
     return Math.ceil(this.payload / PAYLOAD);
   }
 
-  /** Calls `write` for every frame with where its header belongs and how long its payload is. */
+  /** Calls `write` with each frame's header offset and payload length. */
   eachFrame(write: (at: number, length: number, last: boolean) => void): void {
     const { frames } = this;
     for (let i = 0; i < frames; i++) {
@@ -37,10 +37,7 @@ const blocks = new WeakMap<Uint8Array, FramedBlock>();
 /** The block that begins with this part of a body. */
 export const blockOf = (part: Uint8Array): FramedBlock | undefined => blocks.get(part);
 
-/**
- * The same bytes as `parts`, in framed blocks: views of the payloads of their frames, so that whoever knows nothing of
- * frames sends them like any parts.
- */
+/** Copies `parts` into framed blocks. Returns views of the frame payloads, which can also be sent as ordinary parts. */
 export async function frame(parts: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
   const out: Uint8Array[] = [];
   let left = 0;
@@ -74,27 +71,27 @@ export async function frame(parts: readonly Uint8Array[]): Promise<readonly Uint
   return out;
 }
 
-/** Framed bodies kept at a time, in bytes, and for how long after they were last asked for (ms). */
+/** Limits of the framed body cache: total size, minimum body size and idle time. */
 const MAX_KEPT = 64 * 1024 * 1024;
 const MIN_BYTES = 1024 * 1024;
 const KEPT_MS = 10_000;
 
 interface Kept {
   readonly bytes: number;
-  /** Holds on to what the body was made of, so that it is found again. */
+  /** Keeps the body's source alive, so that later lookups find it. */
   readonly source: object;
   parts: readonly Uint8Array[] | undefined;
   used: number;
 }
 
-/** Long bodies that were asked for more than once while nothing changed. */
+/** Caches large unchanged bodies that are requested more than once. */
 class FramedBodies {
   readonly #asked = new WeakSet<object>();
   readonly #kept = new Map<object, Kept>();
   #bytes = 0;
   #timer: NodeJS.Timeout | undefined;
 
-  /** The body of `source` in blocks, where it has been asked for before and there is room; else `parts`. */
+  /** The framed body of `source` if it was requested before and fits the cache, otherwise `parts`. */
   of(source: object, parts: readonly Uint8Array[]): readonly Uint8Array[] {
     const known = this.#kept.get(source);
     if (known) {

@@ -37,7 +37,7 @@ const head = (method: string, path: string, ...more: string[]) =>
 const json = 'content-type: application/json';
 const configMaps = '/api/v1/namespaces/default/configmaps';
 
-test('an upgrade that does not wait for the answers before it comes after them', async () => {
+test('a pipelined upgrade is answered after the earlier requests', async () => {
   const { socket, until } = await open();
   const upgrade = ['connection: upgrade', 'upgrade: websocket', 'sec-websocket-key: AAAAAAAAAAAAAAAAAAAAAA=='];
   const watch = head('GET', `${configMaps}?watch=1`, ...upgrade, 'sec-websocket-version: 13');
@@ -49,9 +49,9 @@ test('an upgrade that does not wait for the answers before it comes after them',
 });
 
 test.each([
-  ['sends a body that nobody reads', 60_000, false],
+  ['sends a body that is never read', 60_000, false],
   ['does not hang up', 0, true],
-])('an upgrade that is refused frees its connection, though its client %s', async (_, length, staysOpen) => {
+])('a rejected upgrade frees its connection, even if the client %s', async (_, length, staysOpen) => {
   const narrow = await TestServer.start({ clock: new FakeClock(), limits: { connections: 1 } });
   onTestFinished(() => narrow.stop());
   const { socket, until } = await open(narrow);
@@ -63,10 +63,10 @@ test.each([
   socket.destroy();
 });
 
-test('who is answered before the body is sent may send all of it, and reads the answer', async () => {
+test('after an early response, the client can finish its body and read the response', async () => {
   const { socket, until } = await open();
   socket.write(head('POST', '/nope', json, 'transfer-encoding: chunked'));
-  // Nothing is read before all is written: more than the kernel keeps for either side.
+  // Write more than the kernel buffers hold before reading anything.
   socket.pause();
   const chunk = `${(256 * 1024).toString(16)}\r\n${'x'.repeat(256 * 1024)}\r\n`;
   for (let n = 0; n < 64; n++) await new Promise<void>((resolve) => socket.write(chunk, () => resolve()));
@@ -76,7 +76,7 @@ test('who is answered before the body is sent may send all of it, and reads the 
   socket.destroy();
 });
 
-test('a short body that nobody wants costs no connection', async () => {
+test('a short unread body does not close the connection', async () => {
   const { socket, until } = await open();
   socket.write(head('POST', '/nope', json, 'content-length: 4'));
   await until('404 page not found');
@@ -85,7 +85,7 @@ test('a short body that nobody wants costs no connection', async () => {
   socket.destroy();
 });
 
-test('leave to send a body is given when the body is wanted', async () => {
+test('sends 100 Continue only when the body is read', async () => {
   const wanted = await open();
   wanted.socket.write(head('POST', configMaps, json, 'expect: 100-continue', 'content-length: 2'));
   expect(await wanted.until('\r\n\r\n')).toMatch(/^HTTP\/1.1 100 Continue/);
@@ -96,14 +96,14 @@ test('leave to send a body is given when the body is wanted', async () => {
   tooLarge.socket.destroy();
 });
 
-test('a target may be in absolute form; one that is no path is a bad request', async () => {
+test('accepts an absolute-form target and rejects one that is not a path', async () => {
   const { socket, until } = await open();
   socket.write(head('GET', 'https://host/version') + head('GET', '/a'));
   expect(await until('"major"')).toMatch(/^HTTP\/1.1 200/);
   socket.destroy();
 });
 
-test('who does not say what it wants is not answered', async () => {
+test('an incomplete request gets no response', async () => {
   const { socket } = await open();
   let heard = '';
   socket.on('data', (text: string) => {

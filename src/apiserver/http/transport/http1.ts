@@ -15,11 +15,14 @@ import { originForm } from './origin-form.ts';
 import { ConnectionBudget, writeBufferBudget } from './write-buffer-budget.ts';
 
 /**
- * How long a client that is answered before it has sent all of its body may go on: closing a connection on which there
- * are unread bytes resets it, and the answer is lost on the way.
+ * How long a client may keep sending its body after an early response. Closing a connection with unread bytes resets
+ * it, which can lose the response.
  */
 const LINGER_MS = 1000;
-/** A body that is no longer is handed over at once; so much of a request's may still come where it is answered early. */
+/**
+ * Response bodies up to this size are written at once. After an early response, a request body up to this size is
+ * drained.
+ */
 const SHORT = 256 * 1024;
 
 /** A buffer costs far more than a byte, so a body sent in tiny chunks is merged as it arrives. */
@@ -27,10 +30,10 @@ const MAX_LOOSE_CHUNKS = 1024;
 
 const NOTHING = Buffer.alloc(0);
 
-/** Longest message that a client may send on a WebSocket, on which it has nothing to say. */
+/** Maximum size of a client's message on a WebSocket that expects none. */
 const MESSAGE_BYTES = 4096;
 
-/** HTTP/1.1 by Node's own server, which is handed sockets whose TLS handshake is done. */
+/** HTTP/1.1 on Node's server, which is given sockets after their TLS handshake. */
 export function createHttp1Server(limits: Limits, handle: (exchange: Exchange) => void): Server {
   const answering = new WeakMap<object, Set<ServerResponse>>();
   const serve = (request: IncomingMessage, response: ServerResponse, continues: boolean) => {
@@ -45,7 +48,7 @@ export function createHttp1Server(limits: Limits, handle: (exchange: Exchange) =
       maxHeaderSize: limits.headerBytes,
       headersTimeout: limits.headersTimeoutMs,
       connectionsCheckingInterval: limits.headersTimeoutMs / 2,
-      // A body that does not come is answered by what bounds every request (flights.ts), in Kubernetes' words.
+      // A stalled body is handled by the request timeout (../in-flight-limiter.ts), with Kubernetes' response.
       requestTimeout: 0,
       keepAliveTimeout: limits.idleTimeoutMs,
       noDelay: true,
@@ -53,40 +56,40 @@ export function createHttp1Server(limits: Limits, handle: (exchange: Exchange) =
     (request, response) => serve(request, response, false),
   );
   server.on('connection', parseThroughStream);
-  // Who asks before sending a body is told to go on when the body is wanted.
+  // Send 100 Continue only when a handler reads the body.
   server.on('checkContinue', (request, response) => serve(request, response, true));
   server.on('upgrade', (request, socket, head) => {
     const others = answering.get(socket);
     socket.on('error', () => socket.destroy());
     const upgrade = () => {
       if (!socket.writable) return;
-      // Another answer has left the time of a quiet connection running.
+      // Clear the idle timeout that an earlier response started.
       request.socket.setTimeout(0);
       const response = new ServerResponse(request);
-      // Never reused: what follows the request is no longer HTTP to this server.
+      // Never reused: the bytes after an upgrade request are not HTTP.
       response.shouldKeepAlive = false;
       response.assignSocket(request.socket);
       response.once('finish', () => hangUp(socket));
       handle(new Http1Exchange(request, response, { upgrade: { socket, head } }));
     };
-    // The client may have the last answer before this side knows that it has left, or not wait for it at all.
+    // Earlier responses may still be pending: the client may have pipelined, or read the last before Node finished it.
     const last = [...(others ?? [])].at(-1);
     if (!others || !last) {
       upgrade();
       return;
     }
     last.once('close', upgrade);
-    // Node no longer tells them.
+    // After an upgrade, Node no longer closes them with the socket.
     socket.once('close', () => {
       for (const response of others) response.destroy();
     });
   });
-  // It never listens itself, and only listening servers bound the time for headers.
+  // This server never listens itself, and Node enforces the headers timeout only on listening servers.
   server.emit('listening');
   server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
-    // What follows a mistake is full of mistakes; the first has been answered.
+    // Only the first parse error gets a response.
     if (socket.writableEnded) return;
-    // A client that is slow to say what it wants gets no answer, which it might take for that of another request.
+    // A client that times out gets no response, which it could mistake for that of another request.
     if (!socket.writable || error.code === 'ECONNRESET' || error.code === 'ERR_HTTP_REQUEST_TIMEOUT') {
       socket.destroy();
       return;
@@ -107,7 +110,10 @@ function parseThroughStream(socket: Duplex): void {
   socket.once('data', () => undefined);
 }
 
-/** A client that is still sending gets the time to read its answer, and no more. Its own end comes behind what it sent. */
+/**
+ * Gives a client that is still sending a limited time to read its response. Its data is drained so that its FIN
+ * arrives.
+ */
 function hangUp(socket: Duplex): void {
   // A paused parser throws when it is given data.
   socket.removeAllListeners('data').end().resume();
@@ -126,7 +132,7 @@ class Http1Exchange implements Exchange {
   sent = 0;
   readonly #request: IncomingMessage;
   readonly #response: ServerResponse;
-  /** The client waits for leave to send its body. */
+  /** The client waits for 100 Continue. */
   #continues: boolean;
   #abort: AbortController | undefined;
   #closed = false;
@@ -143,7 +149,7 @@ class Http1Exchange implements Exchange {
     this.#continues = continues;
     this.method = request.method ?? 'GET';
     const target = request.url ?? '/';
-    // What is no path is answered like a path that cannot be decoded.
+    // An invalid target is treated like an undecodable path.
     this.url = target.startsWith('/') ? target : (originForm(target) ?? '%');
     this.headers = request.headers;
     // The server is only ever handed TLS sockets.
@@ -160,7 +166,7 @@ class Http1Exchange implements Exchange {
         webSocket: async (protocol, maxPayload = MESSAGE_BYTES) => {
           this.#take(upgrade.socket);
           this.status = 101;
-          // Few servers are ever asked for one.
+          // Loaded lazily, since WebSockets are rare.
           const { WebSocketServer } = await import('ws');
           const handleProtocols = () => protocol ?? false;
           const server = new WebSocketServer({ noServer: true, maxPayload, handleProtocols });
@@ -258,7 +264,7 @@ class Http1Exchange implements Exchange {
     }
   }
 
-  /** Sends a long body in pieces, no faster than the client reads it: each is in the memory of the one before. */
+  /** Sends a long body in chunks with backpressure, reusing one buffer. */
   #writeBody(body: readonly Uint8Array[]): void {
     const response = this.#response;
     const own = new ConnectionBudget();
@@ -293,13 +299,13 @@ class Http1Exchange implements Exchange {
     writeMore();
   }
 
-  /** What is still to come of the request is so little that the connection can be used again, as for Go. */
+  /** Whether the unread request body is small enough to drain and keep the connection, as in Go. */
   #skippable(): boolean {
     const { complete, headers } = this.#request;
     return complete || (headers['transfer-encoding'] === undefined && Number(headers['content-length'] ?? 0) <= SHORT);
   }
 
-  /** All is said. What a client still sends is read and thrown away, for a while. */
+  /** Ends the response. The rest of the request is discarded for a limited time. */
   #end(): void {
     const [request, response] = [this.#request, this.#response];
     if (request.complete || this.upgrade) {
@@ -344,7 +350,7 @@ class Http1Exchange implements Exchange {
 /** Node wants mutable arrays in its type; it does not change them. */
 type NodeHeaders = Record<string, string | string[]>;
 
-/** Node joins repeated headers by commas; values of these may hold commas of their own. */
+/** Node joins repeated headers with commas, but identity headers may contain commas. */
 function keepDistinct(request: IncomingMessage, connection: Connection): void {
   for (const [name, values] of Object.entries(request.headersDistinct)) {
     if (values && values.length > 1 && connection.identifies(name)) request.headers[name] = values;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { originForm } from './origin-form.ts';
 
-test('targets in absolute form mean the path in them', () => {
+test('an absolute-form target is reduced to its path', () => {
   const cases: Readonly<Record<string, string | undefined>> = {
     '/api?x=1': '/api?x=1',
     '*': '*',

@@ -64,21 +64,21 @@ test.each([
   '/healthz',
   '/version',
   '/openapi/v3/apis/apps/v1',
-])('%s is no resource', (path) => {
+])('%s is a non-resource path', (path) => {
   expect(parse('GET', path)).toMatchObject({ isResource: false, verb: 'get', path });
 });
 
-test('what cannot be understood is told apart, not guessed', () => {
+test('distinguishes undecodable and incomplete paths', () => {
   expect(parse('GET', '/api/v1/namespaces/%zz/pods')).toBe('undecodable');
   expect(parse('GET', '/api/v1/watch')).toBe('nothing named');
 });
 
-test('a method that is a name of JavaScript has no verb', () => {
+test('a method named after an Object.prototype member has no verb', () => {
   for (const method of ['constructor', '__proto__', 'toString'])
     expect(parse(method, '/api/v1/namespaces/a/pods/b')).toMatchObject({ verb: '' });
 });
 
-test('only a selector that pins the name gives one', () => {
+test('takes the name only from an exact metadata.name selector', () => {
   const name = (selector: string) => {
     const info = parse('GET', `/api/v1/pods?fieldSelector=${encodeURIComponent(selector)}`);
     return typeof info === 'object' ? info.name : info;
@@ -89,7 +89,7 @@ test('only a selector that pins the name gives one', () => {
   expect(name('metadata.name=a/b')).toBe('');
 });
 
-test('booleans are read as Go reads them', () => {
+test('parses booleans as Kubernetes does', () => {
   const value = (text: string) => booleanParameter(new URLSearchParams(text), 'b');
   expect([value(''), value('b'), value('b=true'), value('b=yes'), value('b=0'), value('b=FALSE')]).toEqual([
     undefined,

@@ -2,11 +2,11 @@ import { parseFieldSelector } from '../../../api/fields.ts';
 import { SelectorError } from '../../../api/labels.ts';
 
 /**
- * What a request is about, read from its method and path alone (k8s.io/apiserver's RequestInfo):
+ * A request's attributes from its method and URL (k8s.io/apiserver's RequestInfo):
  * https://kubernetes.io/docs/reference/access-authn-authz/authorization/#determine-the-request-verb
  */
 export interface RequestInfo {
-  /** For resources the verb of the API (get, list, watch, ...), for other paths the method in lower case. */
+  /** The API verb (get, list, watch, ...) for resources, otherwise the method in lower case. */
   verb: string;
   /** Decoded, without the query. */
   readonly path: string;
@@ -19,9 +19,9 @@ export interface RequestInfo {
   readonly namespace: string;
   /** "" for collections; may come from a field selector on metadata.name. */
   name: string;
-  /** The name stood in the path. */
+  /** The name came from the path. */
   readonly named: boolean;
-  /** What follows the subresource, with its leading slash: the path that pods/proxy and its like pass on. */
+  /** The path after the subresource, with its leading slash, which proxies forward. */
   readonly rest: string;
   /** The deprecated form /api/v1/watch/... */
   readonly watchPath: boolean;
@@ -51,7 +51,7 @@ const other = (verb: string, path: string): RequestInfo => ({
   watchPath: false,
 });
 
-/** In place of it: the path cannot be decoded, or names a verb without saying on what. */
+/** Returns a string if the path cannot be decoded, or has a verb without a resource. */
 export function parseRequestInfo(
   method: string,
   rawPath: string,
@@ -110,7 +110,7 @@ export function parseRequestInfo(
   };
 }
 
-/** Go's reading of a boolean query parameter: present means true, but for "false" and "0". */
+/** As in Kubernetes, any value except "false" and "0" is true. */
 export function booleanParameter(query: URLSearchParams, name: string): boolean | undefined {
   const value = query.get(name);
   if (value === null) return undefined;
@@ -118,7 +118,7 @@ export function booleanParameter(query: URLSearchParams, name: string): boolean 
   return lower !== 'false' && lower !== '0';
 }
 
-/** The rest of a path after `count` segments, keeping doubled and trailing slashes, which may mean something behind a proxy. */
+/** The path after `count` segments. Keeps double and trailing slashes, which may matter behind a proxy. */
 function after(path: string, count: number): string {
   let at = 0;
   for (let seen = 0; seen < count; seen++) {
@@ -128,11 +128,11 @@ function after(path: string, count: number): string {
   return path.slice(at);
 }
 
-/** A selector that pins metadata.name makes a list or watch one of a single object, for authorization too. */
+/** An exact metadata.name selector makes a list or watch a request for that name, also for authorization. */
 export function nameInSelector(selector: string | null): string {
   if (!selector?.includes('metadata.name')) return '';
   try {
-    // Read as it will be when it selects: what is authorized must be what is shown.
+    // Use the same parser as selection, so that what is authorized is what is returned.
     const name = parseFieldSelector(selector).exact('metadata.name') ?? '';
     return name === '.' || name === '..' || /[/%]/.test(name) ? '' : name;
   } catch (error) {
@@ -152,6 +152,6 @@ function decode(path: string): string | undefined {
 const longVerbs: ReadonlySet<string> = new Set(['watch', 'proxy']);
 const longSubresources: ReadonlySet<string> = new Set(['attach', 'exec', 'proxy', 'log', 'portforward', 'tunnel']);
 
-/** Requests that may go on as long as they like: kube-apiserver's list, and node tunnels. */
+/** Requests without a timeout: kube-apiserver's long-running requests, and node tunnels. */
 export const isLongRunning = ({ verb, isResource, subresource }: RequestInfo): boolean =>
   longVerbs.has(verb) || (isResource && longSubresources.has(subresource));

@@ -3,16 +3,16 @@ import { errors } from '../../../api/errors.ts';
 import { CHUNK_BYTES } from './chunks.ts';
 import type { Exchange, ResponseHeaders, ResponseStream } from './exchange.ts';
 
-/** What a message holds: text, bytes, or bytes in base64 for readers that know text only. */
+/** The message encoding. base64 is for clients that support only text. */
 type Encoding = 'text' | 'binary' | 'base64';
 
-/** Encodings by the subprotocol that a client may name; "" where it names none. */
+/** Encodings by subprotocol; "" if the client requests none. */
 export type Subprotocols = ReadonlyMap<string, Encoding>;
 
-/** Watches in JSON; what a client calls its protocol does not matter. */
+/** For JSON watches, which ignore the subprotocol. */
 export const watchProtocols: Subprotocols = new Map([['', 'text']]);
 
-/** Logs. https://kubernetes.io/docs/reference/using-api/api-concepts/ names the two protocols of its readers. */
+/** For logs. */
 export const byteProtocols: Subprotocols = new Map([
   ['', 'binary'],
   ['binary.k8s.io', 'binary'],
@@ -20,8 +20,8 @@ export const byteProtocols: Subprotocols = new Map([
 ]);
 
 /**
- * The way to answer piece by piece: a message a piece to those who come by WebSocket (browsers), a plain body to all
- * others. Rejects with ApiError where none of the client's subprotocols is known.
+ * Opens a streaming response: one message per chunk over a WebSocket, otherwise a plain body. Rejects with ApiError if
+ * none of the client's subprotocols is supported.
  */
 export async function openStream(
   exchange: Exchange,
@@ -37,7 +37,7 @@ export async function openStream(
   }
   const encoding = protocols.get(chosen) ?? 'binary';
   const socket = await upgrade.webSocket(chosen || undefined);
-  // Readers of bytes are greeted by an empty message, by which they know that the other side is there.
+  // Binary protocols start with an empty message, which signals that the stream is open.
   if (encoding !== 'text') socket.send(Buffer.alloc(0));
   return new WebSocketStream(socket, encoding);
 }
@@ -51,7 +51,7 @@ class WebSocketStream implements ResponseStream {
   constructor(socket: WebSocket, encoding: Encoding) {
     this.#socket = socket;
     this.#encoding = encoding;
-    // A connection that breaks ends the exchange by itself.
+    // Closing the socket also ends the exchange.
     socket.on('error', () => socket.terminate());
   }
 

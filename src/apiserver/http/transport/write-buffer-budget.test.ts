@@ -3,13 +3,13 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { TestServer, testCertificate } from '../test-server.ts';
 import { WriteBufferBudget, writeBufferBudget } from './write-buffer-budget.ts';
 
-test('where much waits for clients, each has little under way', () => {
+test("each connection's share shrinks when many bytes are unsent", () => {
   const some = new WriteBufferBudget();
   const alone = some.share;
   let clients = 0;
   for (; some.share === alone; clients++) some.begin(alone);
   expect(some.share).toBeLessThan(alone / 10);
-  // A thousand more that do not read keep less than the first of them did.
+  // A thousand more stalled clients hold less than the first ones did.
   expect(1000 * some.share).toBeLessThanOrEqual(clients * alone);
   some.end(alone);
   expect(some.share).toBe(alone);
@@ -19,7 +19,7 @@ let server: TestServer;
 beforeAll(async () => {
   server = await TestServer.start();
   const metadata = { namespace: 'ns' };
-  // More than what the system keeps for a connection.
+  // More than the kernel buffers of a connection.
   for (let i = 0; i < 24; i++) {
     const data = { text: 'x'.repeat(1024 * 1024) };
     server.core.put('configmaps', {
@@ -34,7 +34,7 @@ afterAll(() => server.stop());
 
 const path = '/api/v1/namespaces/ns/configmaps';
 
-test('a long list that nobody reads is under way until the client hangs up', async () => {
+test('an unread list counts against the budget until the client disconnects', async () => {
   const socket = connect({ port: server.port, host: '127.0.0.1', ca: testCertificate().cert });
   socket.once('data', () => socket.pause());
   socket.write(`GET ${path} HTTP/1.1\r\nhost: x\r\n\r\n`);
@@ -44,7 +44,7 @@ test('a long list that nobody reads is under way until the client hangs up', asy
   await expect.poll(() => writeBufferBudget.bytes, { timeout: 20_000 }).toBe(0);
 });
 
-test.each(['http1', 'http2'] as const)('nothing is under way when a list has been read over %s', async (version) => {
+test.each(['http1', 'http2'] as const)('the budget is released after a list is read over %s', async (version) => {
   const { body } = await server[version]('GET', path);
   expect(JSON.parse(body.toString()).items).toHaveLength(24);
   await expect.poll(() => writeBufferBudget.bytes, { timeout: 20_000 }).toBe(0);

@@ -1,12 +1,11 @@
 const MUCH = 256 * 1024;
 const LITTLE = 16 * 1024;
-/** With so many bytes written that no client has taken yet, more go out in small portions. */
+/** Above this many unsent bytes in total, writes become small. */
 const PLENTY = 16 * 1024 * 1024;
 
 /**
- * Bytes that were handed to sockets and have not left, of all connections together. Long answers go out in large writes,
- * which cost least; but of a client that does not read one write stays in memory, so that where many such are waited for
- * the next ones are given less.
+ * Counts the unsent bytes of all connections. Large writes are cheapest, but each stalled client keeps one write in
+ * memory, so writes shrink when many are pending.
  */
 export class WriteBufferBudget {
   #bytes = 0;
@@ -15,7 +14,7 @@ export class WriteBufferBudget {
     return this.#bytes;
   }
 
-  /** How much one connection may have under way now. */
+  /** The number of bytes that one connection may have in flight. */
   get share(): number {
     return this.#bytes < PLENTY ? MUCH : LITTLE;
   }
@@ -31,7 +30,7 @@ export class WriteBufferBudget {
 
 export const writeBufferBudget = new WriteBufferBudget();
 
-/** What one connection has under way: one write at a time, of which Node does not always tell the end when it breaks. */
+/** One connection's write in flight. Tracked here because Node does not always call back when a connection breaks. */
 export class ConnectionBudget {
   #bytes = 0;
 
@@ -40,13 +39,13 @@ export class ConnectionBudget {
     writeBufferBudget.begin(bytes);
   }
 
-  /** The write is over, or the connection; the second time nothing happens. */
+  /** Call when the write finishes or the connection closes. Idempotent. */
   end(): void {
     writeBufferBudget.end(this.#bytes);
     this.#bytes = 0;
   }
 
-  /** There is as much as the connection may have, with so many bytes more. */
+  /** Whether `more` bytes would fill the connection's share. */
   fullWith(more: number): boolean {
     return this.#bytes + more >= writeBufferBudget.share;
   }

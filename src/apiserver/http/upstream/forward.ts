@@ -7,10 +7,10 @@ import { readBody } from '../encoding/bodies.ts';
 import { type Exchange, hopByHop, type ResponseHeaders, type ResponseStream } from '../transport/exchange.ts';
 import { forwardedHeaders, type Upstream } from './upstream.ts';
 
-/** How long a backend may take to begin its answer; what follows may take as long as it likes. */
+/** Timeout for a backend's response headers. The body has none. */
 const ANSWER_MS = 30_000;
 
-/** Asks a backend and hands over its answer, not yet read. Rejects with ApiError where it cannot be asked. */
+/** Sends a request to a backend and returns its unread response. Rejects with ApiError if that fails. */
 export async function sendUpstream(
   exchange: Exchange,
   upstream: Upstream,
@@ -50,7 +50,7 @@ export async function sendUpstream(
   });
 }
 
-/** Passes an answer on, no faster than the client reads it. */
+/** Relays a response body with backpressure. */
 export function relay(exchange: Exchange, response: Readable, stream: ResponseStream): Promise<void> {
   return new Promise((resolve) => {
     stream.onDrain = () => response.resume();
@@ -67,7 +67,7 @@ export function relay(exchange: Exchange, response: Readable, stream: ResponseSt
   });
 }
 
-/** A backend's headers that are the client's to see. */
+/** The backend headers that are forwarded to the client. */
 export function relayedHeaders(response: IncomingMessage): ResponseHeaders {
   const headers: Record<string, string | readonly string[]> = {};
   for (const [name, value] of Object.entries(response.headers)) {
@@ -76,10 +76,10 @@ export function relayedHeaders(response: IncomingMessage): ResponseHeaders {
   return headers;
 }
 
-/** Text of an error that a backend answered; more than this nobody reads. */
+/** Maximum length read of a backend's error body. */
 const ERROR_BYTES = 2048;
 
-/** A backend's refusal as a Status, in the words of a client that got an answer it had not expected. */
+/** Converts a backend's error response to a Status, worded like client-go's unexpected-response errors. */
 export async function upstreamError(response: IncomingMessage, resource: string, name: string): Promise<ApiError> {
   let text = '';
   for await (const chunk of response) {

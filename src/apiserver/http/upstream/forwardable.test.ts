@@ -5,7 +5,7 @@ import { Connection } from '../../../component-base/http/connection.ts';
 import type { Exchange } from '../transport/exchange.ts';
 import { forwardableHeaders, forwardablePath } from './forwardable.ts';
 
-test('servers behind this one see neither credentials nor what clients say of themselves', () => {
+test('strips credentials and identity headers before forwarding', () => {
   const connection = new Connection(new TLSSocket(new PassThrough()), (header) => header === 'x-my-user');
   const token = `base64url.bearer.authorization.k8s.io.${Buffer.from('secret').toString('base64url')}`;
   const forwarded = (headers: Record<string, string>) => forwardableHeaders({ headers, connection } as Exchange);
@@ -25,7 +25,7 @@ test('servers behind this one see neither credentials nor what clients say of th
   expect(forwarded({ 'sec-websocket-protocol': token })).toEqual({});
 });
 
-test('a path is handed on as it was understood', () => {
+test('re-encodes the decoded path', () => {
   const forwarded = (path: string, url: string) => forwardablePath(path, { url } as Exchange);
   expect(forwarded('/a/b c/d?e#f/%2f', '/a?x=%2f')).toBe('/a/b%20c/d%3Fe%23f/%252f?x=%2f');
   expect(forwarded("/v1:a@b,c;d=e$f&g+h!*'()", '/')).toBe('/v1:a@b,c;d=e$f&g+h%21%2A%27%28%29');

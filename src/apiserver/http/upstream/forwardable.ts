@@ -1,10 +1,7 @@
 import { tokenProtocol } from '../../authentication/authenticator.ts';
 import type { Exchange } from '../transport/exchange.ts';
 
-/**
- * The client's headers as servers behind this one may see them. Who the client is was found out here: neither its
- * credentials nor what it says of itself go any further.
- */
+/** The client's headers for a backend, without its credentials and identity headers. */
 export function forwardableHeaders({ headers, connection }: Exchange): Record<string, string | string[]> {
   const forwarded: Record<string, string | string[]> = {};
   for (const [name, value] of Object.entries(headers)) {
@@ -28,8 +25,8 @@ const withoutToken = (protocols: string): string =>
     .join(', ');
 
 /**
- * A path that has been decoded and authorized, with the query of the request, for a server behind this one: encoded anew,
- * as Go does, so that it can be read in no other way there.
+ * Re-encodes the decoded, authorized path as Go does, so that a backend cannot read it differently, and appends the
+ * query.
  */
 export function forwardablePath(path: string, { url }: Exchange): string {
   const mark = url.indexOf('?');

@@ -45,7 +45,7 @@ async function requestUpgrade(
   path: string,
 ): Promise<UpgradeAnswer> {
   const { method, signal } = exchange;
-  // Without a length, Node would send an empty chunked body, which the backend reads as the new protocol.
+  // Without a length, Node would send an empty chunked body, which the backend would read as the new protocol.
   const headers = { ...forwardedHeaders(exchange, upstream), ...(method !== 'GET' && { 'content-length': '0' }) };
   const sent = httpRequest({ method, path, headers, createConnection: () => backend });
   const gone = () => sent.destroy(new Error('the client disconnected'));

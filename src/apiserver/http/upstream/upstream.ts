@@ -3,14 +3,13 @@ import type { Destination } from '../../../component-base/node-tunnel.ts';
 import type { Exchange } from '../transport/exchange.ts';
 import { forwardableHeaders } from './forwardable.ts';
 
-/** Where a request is passed on to; without `tls` in the clear. */
+/** A backend to forward to. Without `tls`, the connection is plaintext. */
 export interface Upstream extends Destination {
   readonly tls?: KubeletAddress['tls'];
 }
 
 export const authorityOf = ({ host, port }: Upstream): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;
 
-/** The client's headers as a backend gets them. */
 export function forwardedHeaders(exchange: Exchange, upstream: Upstream): Record<string, string | string[]> {
   const headers = forwardableHeaders(exchange);
   headers.host = authorityOf(upstream);
