@@ -1,4 +1,4 @@
-/** The lists and maps that comprehensions fold into: grown in place, since nobody else can see them, and finished at the end. */
+/** Accumulators of comprehensions. They grow in place, since nothing else references them until they are finished. */
 import { ArrayList, CelError, CelList, CelMap, display, EntryMap, mapKey, type Value } from './values.ts';
 
 export class MutableList extends CelList {

@@ -1,6 +1,5 @@
 /**
- * What expressions of admission may speak of: the object and the one before, the request, its namespace, a policy's
- * parameters and variables, and questions to the authorizer.
+ * The CEL environment for admission: object, oldObject, request, namespaceObject, params, variables and authorizer.
  * https://kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/
  */
 import type { Steps } from '../utils/turns.ts';
@@ -73,14 +72,14 @@ const objects: readonly ObjectType[] = [
 export interface AdmissionScope {
   readonly params?: boolean;
   readonly authorizer?: boolean;
-  /** The types that patches are written in: Object, Object.spec ..., JSONPatch. */
+  /** Declares the patch types: Object, Object.spec ..., JSONPatch. */
   readonly patchTypes?: boolean;
 }
 
 const VARIABLES = 'kubernetes.variables';
 const environments = new Map<string, Environment>();
 
-/** The environment of a scope; there are eight. */
+/** Cached for each of the eight scopes. */
 function environmentOf(scope: AdmissionScope): Environment {
   const key = [scope.params, scope.authorizer, scope.patchTypes].map(Boolean).join();
   const known = environments.get(key);
@@ -102,7 +101,7 @@ function environmentOf(scope: AdmissionScope): Environment {
   return made;
 }
 
-/** Types that an object is put together from without a schema: any field of any type. */
+/** Schemaless types for object literals, whose fields are all dyn. */
 function patchType(name: string): ObjectType | undefined {
   if (name === 'JSONPatch') return jsonPatch;
   return name === 'Object' || name.startsWith('Object.') ? { name, field: () => DYN } : undefined;
@@ -117,10 +116,10 @@ const patchFunctions = [
   }),
 ];
 
-/** An expression compiled for what it is to answer, or why not: the detail of a complaint. */
+/** A compiled expression, or the detail of its field error. */
 export type Condition = { readonly program: Program } | { readonly problem: string };
 
-/** Compiles the expressions of one policy: each of its variables may use those before. */
+/** Compiles the expressions of one policy. Each variable may use earlier ones. */
 export class AdmissionCompiler {
   readonly #variables = new Map<string, CelType>();
   readonly #composed: boolean;
@@ -129,7 +128,7 @@ export class AdmissionCompiler {
     this.#composed = composed;
   }
 
-  /** `types`: what it may evaluate to; none for anything. */
+  /** `types` are the allowed result types; empty allows any. */
   *condition(expression: string, scope: AdmissionScope, types: readonly CelType[]): Steps<Condition> {
     yield;
     const compiled = yield* compiling(expression, this.#environment(scope));
@@ -141,7 +140,7 @@ export class AdmissionCompiler {
     return { problem: `must evaluate to ${wanted} but got ${declaredTypeName(type)}` };
   }
 
-  /** Compiles a variable, and makes it known to what follows, as dyn where it does not compile. */
+  /** Compiles a variable and declares it for later expressions, as dyn if it does not compile. */
   *variable(name: string, expression: string, scope: AdmissionScope): Steps<Condition> {
     const condition = yield* this.condition(expression, scope, []);
     const type = 'program' in condition ? condition.program.ast.type : DYN;
@@ -155,17 +154,17 @@ export class AdmissionCompiler {
   }
 }
 
-/** The types of what a policy sees, where schemas say them. */
+/** The schema-derived types of a policy's inputs. */
 export interface TypedScope {
-  /** Of the object and the one before. */
+  /** The type of object and oldObject. */
   readonly object: CelType;
-  /** Of the parameters, where the policy has some. */
+  /** Absent if the policy has no parameters. */
   readonly params?: CelType;
-  /** The object types that these name. */
+  /** Resolves the object types that these reference. */
   readonly resolve: (name: string) => ObjectType | undefined;
 }
 
-/** Checks expressions of one policy against the types of what it will see; they are not to run. */
+/** Type-checks a policy's expressions against schema types, without evaluating them. */
 export class TypeChecker {
   readonly #env: Environment;
   readonly #variables = new Map<string, CelType>();
@@ -185,13 +184,13 @@ export class TypeChecker {
     });
   }
 
-  /** Makes a variable known to what follows, as dyn where it is not well typed. */
+  /** Declares a variable for later expressions, as dyn if it has a type error. */
   variable(name: string, expression: string): void {
     const compiled = this.#compile(expression);
     this.#variables.set(name, 'program' in compiled ? variableType(compiled.program.ast.type) : DYN);
   }
 
-  /** What is wrong with an expression, as compilers say it. */
+  /** The expression's compile errors, if any. */
   issues(expression: string): string | undefined {
     const compiled = this.#compile(expression);
     return 'issues' in compiled ? compiled.issues : undefined;
@@ -207,7 +206,7 @@ const withVariables = (env: Environment, variables: ReadonlyMap<string, CelType>
 
 const plain = new Set(['bool', 'bytes', 'double', 'duration', 'int', 'null', 'string', 'timestamp', 'uint']);
 
-/** Objects and optionals lose their types when they are put into a variable. */
+/** In a variable, objects and optionals become dyn. */
 function variableType(type: CelType): CelType {
   if (type.kind === 'list' || type.kind === 'map') return { ...type, params: type.params.map(variableType) };
   return plain.has(type.kind) ? type : DYN;

@@ -1,4 +1,4 @@
-/** Arithmetic within 64 bits, by the types the operands turn out to have. */
+/** 64-bit arithmetic, dispatched on the operands' runtime types. */
 import { newDuration, newTimestamp } from './time.ts';
 import {
   CelDouble,
@@ -57,7 +57,7 @@ export function subtract(a: Value, b: Value): Value {
 export function multiply(a: Value, b: Value): Value {
   if (typeof a === 'number' && typeof b === 'number') {
     const product = a * b;
-    // Adding zero makes a negative zero, which ints do not have, a plain one.
+    // Adding zero turns -0, which ints do not have, into 0.
     return Number.isSafeInteger(product) ? product + 0 : int(BigInt(a) * BigInt(b));
   }
   if (isInt(a) && isInt(b)) return int(BigInt(a) * BigInt(b));

@@ -1,8 +1,8 @@
-/** The syntax tree of an expression, after macros: what the parser makes and the checker, the coster and the planner read. */
+/** The syntax tree after macro expansion, read by the checker, the cost estimator and the planner. */
 import type { Value } from './values.ts';
 
 interface Node {
-  /** Unique in its tree. Where it stands in the source is in `Ast.offsets`. */
+  /** Unique in its tree, and the index into `Ast.offsets`. */
   readonly id: number;
 }
 
@@ -20,7 +20,7 @@ export interface SelectExpr extends Node {
   readonly kind: 'select';
   readonly operand: Expr;
   readonly field: string;
-  /** has(operand.field): is there such a field? */
+  /** A presence test: has(operand.field). */
   readonly testOnly: boolean;
 }
 
@@ -35,7 +35,7 @@ export interface CallExpr extends Node {
 export interface ListExpr extends Node {
   readonly kind: 'list';
   readonly elements: readonly Expr[];
-  /** Indices of elements that are left out when their optional is empty: `[?x]`. */
+  /** Indices of optional elements (`[?x]`), which are omitted if empty. */
   readonly optionals: readonly number[];
 }
 
@@ -62,12 +62,12 @@ export interface StructExpr extends Node {
   readonly fields: readonly StructField[];
 }
 
-/** What every macro with a variable becomes: a fold over a range, or (with an empty range) a binding. */
+/** The expansion of every macro with a variable: a fold over a range, or a binding if the range is empty. */
 export interface ComprehensionExpr extends Node {
   readonly kind: 'comprehension';
   readonly range: Expr;
   readonly iterVar: string;
-  /** Of the two-variable macros: the value beside the key or index. */
+  /** In two-variable macros, the value that goes with the key or index. */
   readonly iterVar2?: string;
   readonly accuVar: string;
   readonly init: Expr;
@@ -89,16 +89,16 @@ export type Expr =
 export interface Ast {
   readonly expr: Expr;
   readonly source: string;
-  /** Where each node begins, in UTF-16 units of the source; the index is the node's id. */
+  /** The start offset of each node by id, in UTF-16 code units. */
   readonly offsets: readonly number[];
 }
 
-/** The variable that comprehensions fold into; no source can name it. */
+/** The accumulator of comprehensions. It is not a valid identifier, so no source can reference it. */
 export const ACCUMULATOR = '@result';
 /** The iteration variable of a comprehension that only binds a name. */
 export const UNUSED_ITERATION = '#unused';
 
-/** The nodes directly below one, in the order of evaluation. */
+/** A node's children in evaluation order. */
 export function children(expr: Expr): readonly Expr[] {
   switch (expr.kind) {
     case 'literal':
@@ -119,7 +119,7 @@ export function children(expr: Expr): readonly Expr[] {
   }
 }
 
-/** "a.b.c" of such selections, and undefined of anything else. */
+/** "a.b.c" for a chain of selections, otherwise undefined. */
 export function qualifiedName(expr: Expr): string | undefined {
   if (expr.kind === 'ident') return expr.name;
   if (expr.kind !== 'select' || expr.testOnly) return undefined;

@@ -1,9 +1,9 @@
 /**
- * Questions to the authorizer from within an expression: authorizer.group('apps').resource('deployments').check('get').
+ * The authorizer library: authorizer.group('apps').resource('deployments').check('get').
  * https://kubernetes.io/docs/reference/using-api/cel/#kubernetes-authorizer-library
  *
- * Expressions evaluate without waiting, authorizers may have to: a check that is not yet answered ends the evaluation with
- * `PendingCheck`; who began it asks, and begins again with the answer (src/apiserver/policies/activation.ts).
+ * Evaluation is synchronous but authorizers may not be. An unresolved check aborts the evaluation with `PendingCheck`;
+ * the caller resolves it and evaluates again (src/apiserver/policies/activation.ts).
  */
 import { quote } from '../schema/quote.ts';
 import { declare } from './declare.ts';
@@ -12,7 +12,7 @@ import { type CelType, structType } from './types.ts';
 import { CelError, CelObject, type Value } from './values.ts';
 
 export interface AuthorizationQuestion {
-  /** Of a service account asked about instead of the user: "system:serviceaccount:NAMESPACE:NAME". */
+  /** A service account to check instead of the user: "system:serviceaccount:NAMESPACE:NAME". */
   readonly user?: string;
   readonly verb: string;
   readonly path?: string;
@@ -31,10 +31,10 @@ export interface AuthorizationAnswer {
   readonly error?: string;
 }
 
-/** Answers, where the answer is known. */
+/** Returns the decision if it is known. */
 export type AuthorizationLookup = (question: AuthorizationQuestion) => AuthorizationAnswer | undefined;
 
-/** Thrown out of an evaluation that needs an answer first. */
+/** Aborts an evaluation that needs an authorization decision. */
 export class PendingCheck extends Error {
   readonly question: AuthorizationQuestion;
   constructor(question: AuthorizationQuestion) {
@@ -50,7 +50,7 @@ export const authorizerTypes: readonly CelType[] = [
   ...['PathCheck', 'GroupCheck', 'ResourceCheck', 'Decision'].map(typeNamed),
 ];
 
-/** A question being put together, in one of the library's types. */
+/** A partly built check, as one of the library's types. */
 class Question extends CelObject {
   readonly type: CelType;
   readonly lookup: AuthorizationLookup;
@@ -86,7 +86,7 @@ class Decision extends CelObject {
 /** The value of the variable `authorizer`. */
 export const newAuthorizer = (lookup: AuthorizationLookup): Value => new Question(AUTHORIZER_TYPE, lookup, {});
 
-/** The value of the variable `authorizer.requestResource`: what a request is for, with only the verb to come. */
+/** The value of `authorizer.requestResource`: a check of the request's resource that lacks only the verb. */
 export const newResourceCheck = (lookup: AuthorizationLookup, asked: Partial<AuthorizationQuestion>): Value =>
   new Question(typeNamed('ResourceCheck'), lookup, asked);
 
@@ -148,7 +148,7 @@ export const authorizerFunctions: readonly FunctionDeclaration[] = [
   declare('error', { [`decision_error ${DECISION}.() string`]: ({ answer }: Decision) => answer.error ?? '' }),
 ];
 
-/** A question in one line, to know it again. */
+/** A cache key for a check. */
 export const questionKey = (question: AuthorizationQuestion): string =>
   Object.entries(question)
     .sort(([a], [b]) => (a < b ? -1 : 1))

@@ -2,11 +2,11 @@ import type { Ast } from './ast.ts';
 import type { FunctionDeclaration } from './environment.ts';
 import type { CelType } from './types.ts';
 
-/** What a name or a call turned out to mean. */
+/** What a name or call resolved to. */
 export type Reference =
   | { readonly kind: 'variable'; readonly name: string }
   | { readonly kind: 'type'; readonly type: CelType }
-  /** The function's full name, whether the call's target is an argument, and the overloads that may be meant. */
+  /** The declaration, the candidate overloads, and whether the call's target is an argument. */
   | {
       readonly kind: 'function';
       readonly declaration: FunctionDeclaration;
@@ -18,6 +18,6 @@ export interface CheckedAst extends Ast {
   /** By node id. */
   readonly types: ReadonlyMap<number, CelType>;
   readonly references: ReadonlyMap<number, Reference>;
-  /** Of the whole. */
+  /** The type of the whole expression. */
   readonly type: CelType;
 }

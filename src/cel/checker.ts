@@ -130,7 +130,7 @@ function composedType(expr: Expr, scope: Scope): CelType {
 
 const unknownKinds: ReadonlySet<TypeKind> = new Set(['dyn', 'error', 'param']);
 
-/** The type of a value that is looked into. One that is still unknown is `dyn` from here on. */
+/** The type of a value that is selected from or indexed. An unknown type becomes `dyn`. */
 function containerType(type: CelType, { inference }: Scope): CelType {
   if (!unknownKinds.has(type.kind)) return type;
   inference.unify(DYN, type);

@@ -86,7 +86,7 @@ function toBool(value: Value): Value {
   return failed(value, 'bool');
 }
 
-/** string(value), of the types the language knows. */
+/** string(value) for CEL's standard types. */
 export function toText(value: Value): Value {
   switch (typeof value) {
     case 'string':

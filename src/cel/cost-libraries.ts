@@ -1,4 +1,4 @@
-/** Estimates of calls of the libraries: Kubernetes' own, and cel-go's of lists and sets. */
+/** Cost estimates for Kubernetes' libraries and cel-go's list and set extensions. */
 import { add, type CostNode, type Estimate, fixed, MAX_ESTIMATE, multiply, scale, union } from './estimate.ts';
 
 const TRAVERSAL = 0.1;
@@ -10,7 +10,7 @@ const MAX_FORMAT = 64;
 
 interface CallEstimate {
   readonly cost: Estimate;
-  /** Of the result. */
+  /** The size of the result. */
   readonly size?: Estimate;
 }
 type SizeOf = (node: CostNode) => Estimate;
@@ -23,7 +23,7 @@ const scanned = (sz: Estimate): CallEstimate => ({ cost: scale(sz, TRAVERSAL), s
 const scanArgument: Rule = ({ args: [text], size }) => text && { cost: scale(size(text), TRAVERSAL) };
 const scanTarget: Rule = ({ target, size }) => target && scanned(size(target));
 
-/** The elements of a list as a thing of their own. */
+/** A cost node for a list's elements. */
 function elementOf(list: CostNode): CostNode | undefined {
   const [type] = list.type.params;
   if (!type) return undefined;
@@ -149,13 +149,13 @@ const allocating = (factor: number, size: Estimate): CallEstimate => ({
   size,
 });
 
-/** The int an argument is written as. */
+/** The value of an int literal argument, or `otherwise`. */
 function written(node: CostNode | undefined, otherwise: number): number {
   const { expr } = node ?? {};
   return expr?.kind === 'literal' && typeof expr.value === 'number' ? Math.max(0, expr.value) : otherwise;
 }
 
-/** Of unsigned numbers: less than nothing is the most there is. */
+/** Unsigned subtraction: an underflow gives the maximum. */
 const difference = (a: number, b: number): number => (a < b ? MAX_ESTIMATE : a - b);
 
 const sets =
@@ -183,7 +183,7 @@ const byOverload = new Map<string, Rule>([
   ['list_distinct', ({ target, size }) => target && allocating(2, multiply(size(target), size(target)))],
 ]);
 
-/** The estimate of a library's call, its arguments' own cost left out; undefined of the language's own functions. */
+/** The estimate of a library call without its arguments' cost; undefined for standard functions. */
 export function estimateLibraryCall(
   name: string,
   overload: string,

@@ -1,5 +1,5 @@
 /**
- * The types that expressions see of a schema, and how large their values may be: the cost of a rule is estimated from it.
+ * Derives CEL types and size bounds from a schema, for type checking and cost estimation.
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#validation-rules
  */
 
@@ -22,20 +22,20 @@ import {
   TIMESTAMP,
 } from './types.ts';
 
-/** What a request may hold at most, in bytes; all sizes that no schema limits come from it. */
+/** Maximum request size in bytes, which bounds values that the schema does not. */
 export const MAX_REQUEST = 3 * 1024 * 1024;
 
 export interface Declaration {
   readonly kind: 'simple' | 'list' | 'map' | 'object';
-  /** Of simple types. */
+  /** For scalar types. */
   readonly type: CelType;
-  /** Elements of lists and maps, bytes of texts. */
+  /** Maximum elements of a list or map, or bytes of a string. */
   readonly maxElements: number;
   /** The shortest JSON of a value, in bytes. */
   readonly minSize: number;
-  /** Of lists and maps. */
+  /** For lists and maps. */
   readonly element?: Declaration;
-  /** Of objects, by the names that expressions use. */
+  /** For objects, by escaped name. */
   readonly fields?: ReadonlyMap<string, Declaration>;
 }
 
@@ -59,14 +59,14 @@ const NUMBER = simple(DOUBLE, 1);
 const INTEGER = simple(INT, 1);
 const KEY = simple(STRING, MIN_STRING);
 
-/** What expressions see of a schema; undefined where they see nothing. `isRoot`: of an object of a kind. */
+/** A schema's CEL declaration; undefined if expressions cannot access it. `isRoot` is true for a whole resource. */
 export function declarationOf(given: Structural, isRoot: boolean): Declaration | undefined {
   const cache = isRoot ? declaredRoots : declaredParts;
   if (!cache.has(given)) cache.set(given, declare(given, isRoot));
   return cache.get(given);
 }
 
-/** Each node is asked for by all nodes with rules above it. */
+/** Cached, because every ancestor with rules needs each node. */
 const declaredRoots = new WeakMap<Structural, Declaration | undefined>();
 const declaredParts = new WeakMap<Structural, Declaration | undefined>();
 
@@ -128,7 +128,7 @@ function objectOf(node: Structural): Declaration {
   return { kind: 'object', type: DYN, maxElements: 0, minSize, fields };
 }
 
-/** Limits are in characters, of up to four bytes. */
+/** maxLength counts characters, which take up to four bytes. */
 const textLength = ({ schema: { maxLength } }: Structural): number | undefined =>
   maxLength === undefined ? undefined : Math.max(0, maxLength) * 4;
 
@@ -149,7 +149,7 @@ function stringOf(node: Structural): Declaration {
   return simple(STRING, MIN_STRING, textLength(node) ?? longest);
 }
 
-/** The size of what a path reads, where the declaration of `self` knows it. */
+/** The size bound of the value at a path below `self`, if known. */
 export function sizeAt(root: Declaration, path: readonly string[]): Estimate | undefined {
   if (path.length === 0) return undefined;
   let at: Declaration | undefined = root;
@@ -162,7 +162,7 @@ export function sizeAt(root: Declaration, path: readonly string[]): Estimate | u
   return { min: 0, max: at.maxElements };
 }
 
-/** The types of the expressions at one place of a schema: objects are named by their paths from there. */
+/** The types for the rules at one schema node. Object types are named by their path from it. */
 export class ScopeTypes {
   readonly self: CelType;
   readonly #objects = new Map<string, Declaration>();
@@ -171,7 +171,7 @@ export class ScopeTypes {
     this.self = this.#typeOf(root, 'selfType');
   }
 
-  /** For environments: an object type by its name. */
+  /** Resolves an object type by name, for environments. */
   readonly resolve = (name: string): ObjectType | undefined => {
     const declared = this.#objects.get(name);
     if (!declared) return undefined;

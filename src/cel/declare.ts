@@ -1,4 +1,4 @@
-/** Functions written down as tables: an overload's id and signature beside what computes it. */
+/** Declares functions as tables that map an overload's id and signature to its implementation. */
 import type { FunctionDeclaration, Implementation, Overload } from './environment.ts';
 import {
   BOOL,
@@ -22,12 +22,12 @@ import {
 } from './types.ts';
 import type { Value } from './values.ts';
 
-/** Any computation; its parameters are of the types its signature declares, which the planner sees to. */
+/** An implementation. The planner guarantees that its arguments have the declared types. */
 type Computation = (...args: never[]) => Value;
 
 /**
- * A function. The keys of `overloads` are an id and a signature: 'contains_string string.(string) bool' is called on its
- * first argument, 'size_string (string) int' is not. `all` computes every overload that has nothing of its own.
+ * Declares a function. Each key of `overloads` is an id and a signature: 'contains_string string.(string) bool' is a
+ * method, and 'size_string (string) int' a global function. `all` implements the overloads without their own.
  */
 export function declare(
   name: string,
@@ -46,7 +46,7 @@ export function declare(
   return { name, overloads: made, ...(all && { implementation: guarded(all) }) };
 }
 
-// The arguments were held against the declared types (or, by operators, are looked at) before a computation sees them.
+// Safe cast: arguments are checked against the declared types, or by the operator itself.
 const guarded = (computation: Computation): Implementation => computation as Implementation;
 
 const simple: Readonly<Record<string, CelType>> = {
@@ -62,7 +62,7 @@ const simple: Readonly<Record<string, CelType>> = {
   uint: UINT,
 };
 
-/** A type as signatures write it: `map(K, list(V))`. Single capitals are parameters. */
+/** Parses a signature's type, such as `map(K, list(V))`. Single capitals are type parameters. */
 export function readType(text: string): CelType {
   const known = simple[text];
   if (known) return known;
@@ -85,7 +85,7 @@ export function readType(text: string): CelType {
   }
 }
 
-/** Splits at the commas that are in no parentheses. */
+/** Splits at commas outside parentheses. */
 function splitTypes(text: string): string[] {
   const parts: string[] = [];
   let depth = 0;

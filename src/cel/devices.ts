@@ -1,4 +1,7 @@
-/** Selectors of devices. https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/ */
+/**
+ * CEL device selectors for DRA.
+ * https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/
+ */
 import { LruMap } from '../utils/lru-map.ts';
 import { estimateCost } from './cost.ts';
 import type { Estimate } from './estimate.ts';
@@ -10,7 +13,7 @@ import { cachedBytes, compileNow, type Program } from './program.ts';
 import { withRegExpBudget } from './regexp.ts';
 import { BOOL, type CelType, DYN, declaredTypeName, mapOf, STRING, structType } from './types.ts';
 
-/** What one selector may cost, estimated at its worst. */
+/** Limit on a selector's estimated worst-case cost. */
 const MAX_COST = 1_000_000;
 /** Namespace users write selectors, and CEL's cost does not count compiling a pattern. */
 export const MAX_REGEXP_ELEMENTS = 10_000;
@@ -20,7 +23,7 @@ const MAX_ID = 32;
 const MAX_ENTRIES = 32;
 const MAX_ATTRIBUTE = 64;
 
-/** An attribute: of any of the types that attributes have. */
+/** The type of an attribute value. */
 const ANY: CelType = { ...DYN, name: 'any' };
 const attributes = mapOf(STRING, mapOf(STRING, ANY));
 const capacity = mapOf(STRING, mapOf(STRING, QUANTITY_TYPE));
@@ -36,7 +39,7 @@ const environment = kubernetesEnvironment.extend({
   macros: bindingMacros,
 });
 
-/** How large what a path reads may be. */
+/** Maximum sizes by path. */
 const sizes = new Map<string, number>([
   ['device', 0],
   ['device.driver', MAX_DOMAIN],
@@ -54,7 +57,7 @@ type CompiledSelector = { readonly program: Program } | { readonly problem: stri
 
 const cache = new LruMap<string, CompiledSelector>(1024);
 
-/** A selector compiled, or what is wrong with it; too much cost is a complaint of its own kind. Results are cached. */
+/** Compiles a selector, with caching. Exceeding the cost limit is reported as a separate kind of error. */
 export function compileDeviceSelector(expression: string): CompiledSelector {
   const known = cache.get(expression);
   if (known) return known;

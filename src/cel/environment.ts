@@ -1,14 +1,14 @@
-/** What an expression may speak of: variables, functions, types of objects, macros. */
+/** The declarations available to an expression: variables, functions, object types and macros. */
 import type { MacroNames } from './macros.ts';
 import type { CelType } from './types.ts';
 import type { Value } from './values.ts';
 
-/** Computes a call. The arguments are never errors; the answer may be one (a CelError). */
+/** The arguments are never errors, but the result may be a CelError. */
 export type Implementation = (...args: Value[]) => Value;
 
 /** One signature of a function. */
 export interface Overload {
-  /** Names it in the rules of cost. */
+  /** The overload ID, which cost rules refer to. */
   readonly id: string;
   /** Whether it is called on its first argument: `text.contains(part)`. */
   readonly member: boolean;
@@ -21,7 +21,7 @@ export interface Overload {
 export interface FunctionDeclaration {
   readonly name: string;
   readonly overloads: readonly Overload[];
-  /** One for all overloads: it looks at its arguments' types by itself. Operators the planner knows have none at all. */
+  /** Shared by all overloads, and checks its arguments' types itself. Operators that the planner handles have none. */
   readonly implementation?: Implementation;
 }
 
@@ -35,9 +35,9 @@ export interface EnvironmentOptions {
   readonly functions?: readonly FunctionDeclaration[];
   readonly variables?: Readonly<Record<string, CelType>>;
   readonly objects?: readonly ObjectType[];
-  /** Object types made up by their names, such as `Object.spec`. */
+  /** Resolves object types on demand by name, such as `Object.spec`. */
   readonly resolve?: (name: string) => ObjectType | undefined;
-  /** Types by the names that stand for them: `kubernetes.URL`, `null_type`. */
+  /** Type identifiers, such as `kubernetes.URL` and `null_type`. */
   readonly types?: Readonly<Record<string, CelType>>;
   readonly macros?: readonly string[];
 }

@@ -1,4 +1,4 @@
-/** Ranges of sizes and costs, with arithmetic that ends at the largest number of 64 bits. */
+/** Ranges of sizes and costs, with arithmetic that saturates at the uint64 maximum. */
 import type { Expr } from './ast.ts';
 import type { CelType } from './types.ts';
 
@@ -19,21 +19,21 @@ export interface Bounds {
 
 /** An operand of a call. */
 export interface CostNode {
-  /** From a variable to it; empty where it is no such thing. */
+  /** Its path from a variable; empty if it has none. */
   readonly path: readonly string[];
   readonly type: CelType;
   readonly expr: Expr;
   readonly size?: Estimate | undefined;
 }
 
-/** What is known of the elements of a list, or the keys and values of a map. */
+/** The sizes of a list's elements, or of a map's keys and values. */
 export interface EntrySize {
   readonly container: 'list' | 'map';
   readonly key: Estimate;
   readonly value: Estimate;
 }
 
-/** More cannot be counted; it also stands for what nobody knows. */
+/** The saturation limit, which also means unknown. */
 export const MAX_ESTIMATE = 2 ** 64;
 export const UNKNOWN: Estimate = { min: 0, max: MAX_ESTIMATE };
 export const fixed = (value: number): Estimate => ({ min: value, max: value });
@@ -52,7 +52,7 @@ export const multiply = (a: Estimate, b: Estimate): Estimate => ({
   min: product(a.min, b.min),
   max: product(a.max, b.max),
 });
-/** By a factor, rounded up. */
+/** Multiplies by a factor, rounding up. */
 export const scale = (a: Estimate, factor: number): Estimate => ({
   min: Math.ceil(product(a.min, factor)),
   max: Math.ceil(product(a.max, factor)),

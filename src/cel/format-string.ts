@@ -1,4 +1,4 @@
-/** "%s has %d".format([name, count]): at run time, and the check of what is known before. */
+/** "%s has %d".format([name, count]): evaluation and compile-time checks. */
 import { quoteWhole } from '../schema/quote.ts';
 import type { CallExpr, Expr } from './ast.ts';
 import { toText } from './conversions.ts';
@@ -21,7 +21,7 @@ const DEFAULT_PRECISION = 6;
 
 type Clause = 's' | 'd' | 'f' | 'e' | 'b' | 'x' | 'X' | 'o';
 
-/** What each clause takes, by kinds of types, and what it says of anything else. */
+/** The type kinds that each clause accepts, and its error for others. */
 const accepted: Readonly<Record<Clause, { kinds: string; wrong: string }>> = {
   s: {
     kinds: 'list map int uint double bool string timestamp bytes duration type null',
@@ -40,7 +40,7 @@ const accepted: Readonly<Record<Clause, { kinds: string; wrong: string }>> = {
 const accepts = (clause: Clause, type: CelType) => accepted[clause].kinds.split(' ').includes(type.kind);
 const refused = (clause: Clause, type: CelType) => `${accepted[clause].wrong}, was given ${runtimeTypeName(type)}`;
 
-/** A wrong format, with the node it is about where that is not the call. */
+/** An invalid format. `id` is the offending node if it is not the call itself. */
 class FormatError extends Error {
   readonly id: number | undefined;
   constructor(message: string, id?: number) {
@@ -129,7 +129,7 @@ const infinite = (value: number): string | undefined => {
   return Number.isFinite(value) ? undefined : value > 0 ? '∞' : '-∞';
 };
 
-/** As English writes numbers: thousands apart. */
+/** With English thousands separators. */
 function fixed(value: number, precision: number): string {
   const digits = Math.min(precision, 100);
   const options = { minimumFractionDigits: digits, maximumFractionDigits: digits };
@@ -139,7 +139,7 @@ function fixed(value: number, precision: number): string {
 function scientific(value: number, precision: number): string {
   const special = infinite(value);
   if (special) return special;
-  // The precision is a width here: what Kubernetes makes of %.3e.
+  // As in Kubernetes, the precision of %.3e acts as a width.
   const [mantissa = '', exponent = '0'] = value.toExponential(DEFAULT_PRECISION).split('e');
   const power = Number(exponent);
   const digits = Array.from(String(Math.abs(power)).padStart(2, '0'), (d) => '⁰¹²³⁴⁵⁶⁷⁸⁹'[Number(d)]).join('');
@@ -159,7 +159,7 @@ function plain(value: Value): string {
   return text;
 }
 
-/** Within lists and maps values look like literals. */
+/** Values inside lists and maps are formatted as literals. */
 function nested(value: Value): string {
   if (value instanceof CelTimestamp) return `timestamp(${quoteWhole(plain(value))})`;
   if (value instanceof CelDuration) return `duration(${quoteWhole(plain(value))})`;
@@ -175,7 +175,7 @@ function nested(value: Value): string {
   return value instanceof CelTypeValue ? value.name : plain(value);
 }
 
-/** What is wrong with a call of format whose format and count of arguments are written out; the id says where. */
+/** Checks a format call with a literal format and argument list. `id` is the offending node. */
 export function checkFormatCall(
   call: CallExpr,
   types: ReadonlyMap<number, CelType>,

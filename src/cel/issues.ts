@@ -1,15 +1,15 @@
-/** What is wrong with an expression before it ever runs, and where; in cel-go's words and drawing. */
+/** Compile errors with their positions, in cel-go's format. */
 
 export interface Issue {
   readonly message: string;
-  /** In UTF-16 units from the start of the source; undefined where the whole is meant. */
+  /** Offset in UTF-16 code units; undefined if it concerns the whole expression. */
   readonly offset?: number;
 }
 
 const MAX_REPORTED = 100;
 const MAX_SNIPPET = 16384;
 
-/** The issues of one expression, as a user sees them: a line, the source, and an arrow each. */
+/** Formats each issue as a message, the source line and a caret. */
 export function displayIssues(source: string, issues: readonly Issue[]): string {
   const placed = issues.slice(0, MAX_REPORTED).map((issue) => ({ issue, ...locate(source, issue.offset) }));
   placed.sort((a, b) => a.line - b.line || a.column - b.column);
@@ -31,7 +31,7 @@ const wide = (c: string) => (c.codePointAt(0) ?? 0) > 0x7f;
 /** Lines count from 1, columns (in code points) from 0. */
 function locate(source: string, offset: number | undefined): { line: number; column: number } {
   if (offset === undefined) return { line: -1, column: -1 };
-  // What is wrong with nothing is before its first character.
+  // An issue in an empty source is placed before its first column.
   if (source === '') return { line: 1, column: -1 };
   const before = source.slice(0, offset);
   const start = before.lastIndexOf('\n') + 1;

@@ -1,8 +1,8 @@
-/** Objects of the API as values, without a schema: nothing is converted before an expression asks for it. */
+/** Lazily converts API objects to CEL values without a schema. */
 import { LargeInt } from '../schema/int64.ts';
 import { CelDouble, CelList, CelMap, type Value } from './values.ts';
 
-/** The value of anything JSON can say: whole numbers are ints, all others doubles. */
+/** Converts any JSON value. Whole numbers become ints, and others doubles. */
 export function fromJson(json: unknown): Value {
   switch (typeof json) {
     case 'string':
@@ -14,14 +14,14 @@ export function fromJson(json: unknown): Value {
     case 'object':
       if (json === null) return null;
       if (json instanceof LargeInt) return json.exact;
-      // typeof has said that it is an object, and of JSON there is no other.
+      // Safe cast: any other JSON object is a record.
       return Array.isArray(json) ? new JsonList(json) : new JsonMap(json as Readonly<Record<string, unknown>>);
     default:
       return null;
   }
 }
 
-/** The JSON that a list or map of `fromJson` reads; undefined of anything else. */
+/** The JSON behind a list or map from `fromJson`; otherwise undefined. */
 export function asJson(value: Value): unknown {
   return value instanceof JsonList || value instanceof JsonMap ? value.json : undefined;
 }
@@ -63,7 +63,7 @@ class JsonMap extends CelMap {
     const found = this.#json[key];
     return found === undefined ? undefined : fromJson(found);
   }
-  // An object on its way to the store may have members that are set to undefined: they are not there.
+  // An object that is being written may have undefined fields, which count as absent.
   override keys(): readonly string[] {
     return Object.keys(this.#json).filter((key) => this.#json[key] !== undefined);
   }

@@ -1,4 +1,7 @@
-/** The environment all expressions of Kubernetes v1.36 begin with. https://kubernetes.io/docs/reference/using-api/cel/#cel-options-language-features-and-libraries */
+/**
+ * The base environment of Kubernetes v1.36.
+ * https://kubernetes.io/docs/reference/using-api/cel/#cel-options-language-features-and-libraries
+ */
 import { authorizerFunctions, authorizerTypes } from './authorizer.ts';
 import { Environment } from './environment.ts';
 import { listFunctions, optionalFunctions } from './lists.ts';

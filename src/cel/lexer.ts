@@ -1,4 +1,4 @@
-/** Source text to tokens, by the longest match, as https://github.com/google/cel-spec/blob/master/doc/langdef.md#syntax has it. */
+/** A longest-match lexer for https://github.com/google/cel-spec/blob/master/doc/langdef.md#syntax. */
 import type { Issue } from './issues.ts';
 
 export type TokenType =
@@ -45,7 +45,7 @@ const string = new RegExp(
   ].join('|'),
   'y',
 );
-/** How far a string gets that does not end: the characters it could have, and the start of a wrong escape. */
+/** Matches the valid prefix of an unterminated string, including the start of an invalid escape. */
 const partialEscape = String.raw`(?:\\(?:[xX][0-9a-fA-F]?|u[0-9a-fA-F]{0,3}|U[0-9a-fA-F]{0,7}|[0-3][0-7]?)?)?`;
 const partial: readonly RegExp[] = [
   new RegExp(`"(?:${escapeForm}|[^\\\\"\\n\\r])*${partialEscape}`, 'y'),
@@ -59,7 +59,7 @@ function matchAt(pattern: RegExp, source: string, at: number): string | undefine
   return pattern.exec(source)?.[0];
 }
 
-/** All tokens, the last one EOF. What is no token is told in `issues` and left out. */
+/** Returns all tokens, ending with EOF. Invalid text is reported in `issues` and skipped. */
 export function tokenize(source: string, issues: Issue[]): Token[] {
   const tokens: Token[] = [];
   let at = 0;
@@ -72,7 +72,7 @@ export function tokenize(source: string, issues: Issue[]): Token[] {
       at += token.text.length;
       continue;
     }
-    // The text that could still have become a token, and the character that says it will not.
+    // Show the longest token prefix and the character that ended it.
     const tried = Math.max(0, ...partial.map((pattern) => matchAt(pattern, source, at)?.length ?? 0));
     const stop = at + tried;
     const width = stop < source.length ? ((source.codePointAt(stop) ?? 0) > 0xffff ? 2 : 1) : 0;

@@ -106,7 +106,7 @@ function sortBy(list: CelList, keys: CelList): Value {
   return new ArrayList(indices.map((i) => list.at(i)));
 }
 
-/** What lists.range may make: more would only be made to break the server. */
+/** Maximum length for lists.range, to prevent memory exhaustion. */
 const MAX_RANGE = 10_000_000;
 
 function range(count: Int): Value {

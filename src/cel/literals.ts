@@ -1,8 +1,8 @@
-/** String and bytes literals: quotes off, escapes resolved. */
+/** Unquotes and unescapes string and bytes literals. */
 
 const named: Readonly<Record<string, number>> = { a: 7, b: 8, f: 12, n: 10, r: 13, t: 9, v: 11 };
 
-/** The text of a string literal with its quotes (and `r`, not `b`). Throws an Error in cel-go's words. */
+/** Decodes a string literal, including its quotes and any `r` prefix. Throws an Error with cel-go's message. */
 export function unescapeString(literal: string): string {
   const { text, raw } = unquote(literal);
   if (raw || !text.includes('\\')) return text;
@@ -15,7 +15,10 @@ export function unescapeString(literal: string): string {
   });
 }
 
-/** The bytes of a bytes literal, its `b` taken off: escapes of two hex or three octal digits are bytes, not characters. */
+/**
+ * Decodes a bytes literal without its `b` prefix. Two-digit hex and three-digit octal escapes are bytes, not
+ * characters.
+ */
 export function unescapeBytes(literal: string): Uint8Array {
   const { text, raw } = unquote(literal);
   if (raw || !text.includes('\\')) return Buffer.from(text);

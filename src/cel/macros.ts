@@ -6,16 +6,16 @@
 import { ACCUMULATOR, type Expr, UNUSED_ITERATION } from './ast.ts';
 import type { Value } from './values.ts';
 
-/** What of the parser a macro uses. */
+/** The parser operations that macros use. */
 export interface NodeMaker {
-  /** A new node's id, at a place in the source. */
+  /** Allocates a node id at a source offset. */
   id(offset: number): number;
   offsetOf(expr: Expr): number;
-  /** Notes what is wrong, and gives a node to go on with. */
+  /** Records an error and returns a placeholder node. */
   fail(offset: number, message: string): Expr;
 }
 
-/** The macros of an environment: "name" of a global one, ".name" of one with a receiver, and the count of arguments. */
+/** An environment's macros as "name/arity", with a leading dot for those with a receiver. */
 export type MacroNames = ReadonlySet<string>;
 
 export const standardMacros: readonly string[] = [
@@ -31,7 +31,7 @@ export const listMacros: readonly string[] = ['.sortBy/2'];
 /** cel.bind(name, value, expression). */
 export const bindingMacros: readonly string[] = ['.bind/3'];
 
-/** The expansion, or undefined where the call is none of the macros. */
+/** Returns undefined if the call is not a macro. */
 export function expandMacro(
   maker: NodeMaker,
   names: MacroNames,
@@ -136,7 +136,7 @@ class Macro {
     }
   }
 
-  /** target.optMap(name, expression): the optional's value by that name, if there is one. */
+  /** target.optMap(name, expression): binds the optional's value to `name`, if it has one. */
   optMap(target: Expr, args: readonly Expr[], name: string): Expr {
     const [variable, body] = args as [Expr, Expr];
     if (variable.kind !== 'ident') return this.#fail(variable, `${name}() variable name must be a simple identifier`);

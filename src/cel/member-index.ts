@@ -12,8 +12,8 @@ import {
 } from './values.ts';
 
 /**
- * Values by what makes them equal, so that looking for one does not walk all: who looks for each element of a list in
- * another one would hold the server for as long as their product takes.
+ * A hash index of a list. Without it, searching one list for each element of another would block the server for
+ * quadratic time.
  */
 export class MemberIndex {
   readonly #list: CelList;
@@ -41,12 +41,12 @@ export class MemberIndex {
   }
 }
 
-/** One thing for all values that are equal; undefined of what has none: NaN, and numbers that doubles do not tell apart. */
+/** A key shared by equal values; undefined for NaN and for numbers that a double cannot distinguish. */
 function keyOf(value: Value): unknown {
   if (value === null || typeof value === 'string' || typeof value === 'boolean') return value;
   if (isNumber(value)) return numberOf(value);
   const text = textOf(value);
-  // No text of an object begins so.
+  // MARK keeps these keys distinct from plain strings.
   return text === undefined ? undefined : MARK + text;
 }
 

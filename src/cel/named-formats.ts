@@ -17,7 +17,7 @@ export const FORMAT_TYPE = structType('kubernetes.NamedFormat');
 class NamedFormat extends CelObject {
   readonly name: string;
   readonly problems: (text: string) => readonly string[];
-  /** What the cost of validation counts with. */
+  /** The pattern size used in cost calculations. */
   readonly regexSize: number;
   constructor(name: string, regexSize: number, problems: (text: string) => readonly string[]) {
     super();
@@ -35,7 +35,7 @@ class NamedFormat extends CelObject {
 
 export const maxFormatRegexSize = (value: CelObject): number => (value instanceof NamedFormat ? value.regexSize : 0);
 
-/** A generated name gets letters after its last dash. */
+/** A generateName prefix may end in a dash. */
 const prefix = (problems: (text: string) => readonly string[]) => (text: string) =>
   problems(text.length > 1 && text.endsWith('-') ? `${text.slice(0, -1)}a` : text);
 

@@ -1,4 +1,7 @@
-/** IP addresses, networks and URLs: Kubernetes' libraries of these names. https://kubernetes.io/docs/reference/using-api/cel/#kubernetes-ip-address-library */
+/**
+ * Kubernetes' IP, CIDR and URL libraries.
+ * https://kubernetes.io/docs/reference/using-api/cel/#kubernetes-ip-address-library
+ */
 import { quote } from '../schema/quote.ts';
 import { addressBytes, addressNumber, addressText, familyOf, familyOfRange, type IPFamily } from '../utils/ip.ts';
 import { declare } from './declare.ts';
@@ -81,7 +84,7 @@ function parseIp(text: string): Ip | CelError {
   return new Ip(value, family);
 }
 
-/** As Go's net/netip tells it, of what people write. */
+/** The error of Go's net/netip, for common mistakes. */
 function whyNoAddress(text: string): string {
   const separator = /[.:%]/.exec(text)?.[0];
   if (separator === undefined) return 'unable to parse IP';
@@ -149,7 +152,7 @@ const globalUnicast = (ip: Ip) =>
   !multicast(ip) &&
   !linkLocalUnicast(ip);
 
-/** An absolute URI or path, in the parts the library reads; decoding is left to them. */
+/** The undecoded parts of an absolute URI or path. */
 class ParsedUrl extends CelObject {
   readonly source: string;
   readonly scheme: string;
@@ -173,16 +176,16 @@ class ParsedUrl extends CelObject {
   }
 }
 
-/** A request's URI has no fragment: "#" is a character like others. */
+/** A request URI has no fragment, so "#" is an ordinary character. */
 const urlParts = /^(?:([a-zA-Z][a-zA-Z0-9+.-]*):)?(?:\/\/([^/?]*))?([^?]*)(?:\?(.*))?/;
 
-/** Why a text is no absolute URI, as Go's url.ParseRequestURI tells it; undefined of one that is. */
+/** The error of Go's url.ParseRequestURI, or undefined. */
 export function uriProblem(text: string): string | undefined {
   const problem = uriDefect(text);
   return problem === undefined ? undefined : `parse ${quote(text)}: ${problem}`;
 }
 
-/** Why a text is no URL at all, absolute or not, as Go's url.Parse tells it; undefined of one that is. */
+/** The error of Go's url.Parse, which also accepts relative URLs, or undefined. */
 export function urlProblem(text: string): string | undefined {
   const [whole = ''] = text.split('#', 1);
   if (whole === '') return undefined;
@@ -244,7 +247,7 @@ function query({ query: text }: ParsedUrl): Value {
   return EntryMap.of(Array.from(found, ([key, values]) => [key, new ArrayList(values)] as const));
 }
 
-/** Keeps the escapes that are there, and escapes what a path cannot have. */
+/** Keeps existing escapes, and escapes characters that a path cannot contain. */
 const escapedPath = ({ path }: ParsedUrl) =>
   path.replace(/[^A-Za-z0-9\-._~!$&'()*+,;=:@/%[\]]/gu, (c) => encodeURIComponent(c));
 

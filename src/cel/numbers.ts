@@ -41,7 +41,7 @@ function toQuantity(text: string): CelQuantity | CelError {
   }
 }
 
-/** The whole number a quantity is; undefined of fractions and of what an int cannot hold. */
+/** The quantity as an integer; undefined for a fraction or an overflow. */
 function integer({ quantity }: CelQuantity): bigint | undefined {
   const value = quantityValue(quantity);
   const whole = compareQuantities(quantity, newQuantity(value)) === 0;
@@ -125,7 +125,7 @@ function compareVersions(a: Semver, b: Semver): number {
 
 const numeric = (text: string) => /^[0-9]+$/.test(text);
 
-/** The words of the Go library that Kubernetes parses versions with. */
+/** Errors match those of Kubernetes' semver library. */
 export function parseSemver(text: string): Semver | CelError {
   if (text === '') return new CelError('Version string empty');
   const [major, minor, ...more] = text.split('.');
@@ -170,7 +170,7 @@ export function parseSemver(text: string): Semver | CelError {
   return new Semver([x, y, z], prerelease);
 }
 
-/** With a "v" before it, zeroes at the front, or minor and patch missing. */
+/** Removes a "v" prefix and leading zeros, and fills in a missing minor and patch. */
 function normalized(text: string): string | CelError {
   const parts = splitFirst(text.replace(/^v/, ''));
   const trimmed = parts.map((part) => {

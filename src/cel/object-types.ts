@@ -1,15 +1,15 @@
-/** Types of objects written down as tables of fields, and names of properties as expressions spell them. */
+/** Declares object types from field tables, and escapes property names. */
 import { readType } from './declare.ts';
 import type { ObjectType } from './environment.ts';
 import type { CelType } from './types.ts';
 
-/** An object type of fields by name, their types as signatures write them. */
+/** An object type whose field types are in signature syntax. */
 export function objectType(name: string, fields: Readonly<Record<string, string>>): ObjectType {
   const types = new Map(Object.entries(fields).map(([field, type]) => [field, readType(type)] as const));
   return { name, field: (field) => types.get(field) };
 }
 
-/** An object type of fields already known. */
+/** An object type from resolved field types. */
 export function objectOfTypes(name: string, fields: ReadonlyMap<string, CelType>): ObjectType {
   return { name, field: (field) => fields.get(field) };
 }
@@ -26,14 +26,15 @@ const replaced: Readonly<Record<string, string>> = {
   '/': '__slash__',
 };
 
-/** A field by its escaped name, or, since Kubernetes 1.31, by a reserved word as it stands: `self.namespace`. */
+/** Finds a field by its escaped name or, since Kubernetes 1.31, by an unescaped reserved word: `self.namespace`. */
 export function fieldCalled<T>(fields: ReadonlyMap<string, T>, name: string): T | undefined {
   return fields.get(name) ?? (reserved.has(name) ? fields.get(`__${name}__`) : undefined);
 }
 
 /**
- * The identifier a property is read by: `a-b` is `a__dash__b`, a reserved word stands between underscores. Undefined of
- * a property that no expression can name. https://kubernetes.io/docs/reference/using-api/cel/#escaping
+ * Escapes a property name: `a-b` becomes `a__dash__b`, and a reserved word is wrapped in double underscores. Returns
+ * undefined if the name cannot be escaped.
+ * https://kubernetes.io/docs/reference/using-api/cel/#escaping
  */
 export function escapeProperty(name: string): string | undefined {
   if (!/^[A-Za-z_.\-/][A-Za-z0-9_.\-/]*$/.test(name)) return undefined;

@@ -1,4 +1,4 @@
-/** Objects of a schema: values read out of plain JSON as the expression asks for them, and values an expression makes. */
+/** Objects that expressions construct. */
 import type { CelType } from './types.ts';
 import { CelStruct, type Value } from './values.ts';
 
@@ -21,7 +21,7 @@ class MadeObject extends CelStruct {
   }
 }
 
-/** An object that an expression wrote down: `Object{spec: ...}`. */
+/** The value of an object literal such as `Object{spec: ...}`. */
 export function objectOf(type: CelType, fields: ReadonlyMap<string, Value>): Value {
   return new MadeObject(type, fields);
 }

@@ -37,7 +37,7 @@ const pieces = [
   'ö',
 ];
 
-test('whatever the text, there is a tree or a reason', () => {
+test('any text gives a tree or issues', () => {
   fc.assert(
     fc.property(
       fc.oneof(

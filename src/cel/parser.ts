@@ -1,8 +1,8 @@
 /**
- * Text to syntax tree: precedence climbing over the tokens, macros expanded on the way.
+ * A precedence-climbing parser that expands macros as it goes.
  * https://github.com/google/cel-spec/blob/master/doc/langdef.md#syntax
  *
- * Expressions come from users: their length and depth are bounded.
+ * Expressions are user input, so their length and depth are limited.
  */
 
 import { messageOf } from '../utils/message-of.ts';
@@ -13,7 +13,7 @@ import { unescapeBytes, unescapeString } from './literals.ts';
 import { expandMacro, type MacroNames, type NodeMaker } from './macros.ts';
 import { CelDouble, CelUint, intFromBigInt, MAX_INT, MAX_UINT, type Value } from './values.ts';
 
-/** Kubernetes allows expressions of this many characters. */
+/** Kubernetes' limit on expression length. */
 const MAX_CODE_POINTS = 100_000;
 const MAX_DEPTH = 250;
 
@@ -25,7 +25,7 @@ const reserved = new Set(
   ),
 );
 
-/** Parses an expression. Never throws: what is wrong is in `issues`. */
+/** Never throws: errors are returned in `issues`. */
 export function parse(source: string, macros: MacroNames): Parsed {
   const size = source.length > MAX_CODE_POINTS ? Array.from(source).length : source.length;
   if (size > MAX_CODE_POINTS) {
@@ -118,7 +118,7 @@ class Parser implements NodeMaker {
   }
 
   get #next(): Token {
-    return this.#tokens[this.#at] as Token; // The last token is EOF, and nobody moves past it.
+    return this.#tokens[this.#at] as Token; // The parser never moves past the final EOF token.
   }
 
   #peek(ahead: number): TokenType {
@@ -158,7 +158,7 @@ class Parser implements NodeMaker {
     return this.#logical('&&', '_&&_', () => this.#binary(RELATION));
   }
 
-  /** A chain of one logical operator becomes a balanced tree: deep chains stay shallow. */
+  /** Builds a balanced tree, so that long chains of one logical operator stay shallow. */
   #logical(op: '&&' | '||', name: string, term: () => Expr): Expr {
     const first = term();
     if (this.#next.type !== op) return first;
@@ -330,7 +330,7 @@ class Parser implements NodeMaker {
     return { kind: 'struct', id: this.id(offset), typeName, fields };
   }
 
-  /** Entries between braces: separated by commas, one more at the end allowed, alone too. */
+  /** Comma-separated entries in braces. A trailing comma is allowed, even without entries. */
   #entries(entry: () => void): void {
     if (this.#next.type === ',' && this.#peek(1) === '}') this.#take();
     while (this.#next.type !== '}') {

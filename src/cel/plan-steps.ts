@@ -25,9 +25,9 @@ export type Step = (run: Run) => Value;
 
 export interface Plan {
   readonly eval: Step;
-  /** Of variables and what is read out of them: the same without the price of one for the whole. */
+  /** For variables and selections from them: evaluates without the base cost of one. */
   readonly resolve?: Step;
-  /** A choice between two: nothing to pay for the whole. */
+  /** A ternary, which has no base cost. */
   readonly conditional?: boolean;
   readonly constant?: Value;
 }
@@ -66,7 +66,7 @@ export function attribute(resolve: Step): Plan {
   };
 }
 
-/** A step into a value: a field or an index. */
+/** A field selection or index. */
 export function step(base: Step, operand: Plan, key: Step, access: (value: Value, key: Value) => Value): Plan {
   const resolve: Step = (run) => {
     const value = base(run);
@@ -74,7 +74,7 @@ export function step(base: Step, operand: Plan, key: Step, access: (value: Value
     const k = key(run);
     if (k instanceof CelError) return k;
     const result = access(value, k);
-    // Asking for what may be missing is free where it is.
+    // An optional selection is free if the value is absent.
     if (!(result instanceof CelOptional && result.value === undefined)) run.charge(1);
     return result;
   };
@@ -89,7 +89,7 @@ export function optionalQualify(value: Value, key: Value): Value {
   return found === undefined ? CelOptional.none : new CelOptional(found);
 }
 
-/** && and ||: the value that decides wins over errors, whichever side it is on. */
+/** && and ||: a short-circuiting value on either side wins over errors. */
 export function logical(args: readonly Plan[], decides: boolean): Plan {
   const terms = args.map((arg) => arg.eval);
   return {
@@ -128,7 +128,7 @@ export function orElse([left, right]: readonly [Plan, Plan], name: string): Plan
   };
 }
 
-/** `x in [constants]`: a look into a set, made once, and free. */
+/** `x in [constants]`: a free lookup in a precomputed set. */
 export function membership([item, list]: readonly [Plan, Plan], overloads: readonly string[]): Plan | undefined {
   const { constant: value } = list;
   if (overloads.length !== 1 || overloads[0] !== 'in_list' || !(value instanceof CelList)) return undefined;
@@ -149,7 +149,7 @@ export function membership([item, list]: readonly [Plan, Plan], overloads: reado
   };
 }
 
-/** `x in list` and `x in map`: who looks into a list time and again does so with an index. */
+/** `x in list` and `x in map`. A list that is searched repeatedly gets an index. */
 export function lookUp(item: Plan, container: Plan, overloads: readonly string[]): Step {
   const overload = overloads.length === 1 ? (overloads[0] ?? '') : '';
   return (run) => {
@@ -176,7 +176,7 @@ export function caller(name: string, overload: string, args: readonly Plan[], co
   const steps = args.map((arg) => arg.eval);
   const strict = name !== '@not_strictly_false';
   const [one, two] = steps;
-  // What is too costly is not done first.
+  // Charge before the call if possible, so that one over the limit is not made.
   const early = !costsByResult(name, overload);
   if (steps.length === 1 && one) {
     return (run) => {

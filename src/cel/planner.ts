@@ -1,9 +1,9 @@
 /**
- * A checked expression to closures, once; then it evaluates in microseconds. Literals are folded, calls bound to their
- * overloads, variables of comprehensions to slots.
+ * Compiles a checked expression to closures, which evaluate in microseconds. Literals are folded, calls are bound to
+ * overloads, and comprehension variables to slots.
  *
- * Cost is counted on the way and in the units that are part of Kubernetes' API: one for reading a variable and for each
- * step into it, runtime-cost.ts for calls; constants and logic are free. `b ? x : y` does not pay for reading x itself.
+ * The closures count cost in the units of Kubernetes' API: one for a variable read and for each selection, and
+ * runtime-cost.ts for calls. Constants and logic are free. `b ? x : y` does not pay for reading x itself.
  */
 
 import { MutableList, MutableMap } from './accumulators.ts';
@@ -48,7 +48,7 @@ import {
   type Value,
 } from './values.ts';
 
-/** Throws an Error where the plan itself fails, such as a constant conversion of a wrong text. */
+/** Throws an Error if planning fails, as when folding a conversion of an invalid constant. */
 export function plan(ast: CheckedAst): Step {
   return new Planner(ast).plan(ast.expr).eval;
 }
@@ -65,14 +65,14 @@ const conversions = new Set([
   'type',
   'uint',
 ]);
-/** Functions whose patterns are looked at before they run, and where the patterns are. */
+/** The pattern argument's index, for functions whose patterns are checked at plan time. */
 const patternIndex: Readonly<Record<string, number>> = { find: 1, findAll: 1, matches: 1 };
 
 class Planner {
   readonly #ast: CheckedAst;
   #scope: ReadonlyMap<string, Step> = new Map();
   #slots = 0;
-  /** Comprehensions planned at the level that is being planned. */
+  /** The comprehensions at the nesting level being planned. */
   #siblings: number[] = [];
 
   constructor(ast: CheckedAst) {
@@ -248,7 +248,7 @@ class Planner {
     const init = this.plan(expr.init).eval;
     const outer = this.#scope;
     const collects = expr.accuVar === ACCUMULATOR;
-    // The accumulator's first value is made when somebody asks for it: a name bound and not used costs nothing.
+    // The accumulator is initialized lazily, so an unused binding costs nothing.
     const accumulated: Step = (run) => {
       const known = run.slots[accu];
       if (known !== undefined) return known;

@@ -74,29 +74,29 @@ describe('evaluation', () => {
     ['0u - 1u', 'error: unsigned integer overflow', 1],
     ['false && d.zz', 'false', 0],
     ['"%s: %.2f".format([s, 2.5])', 'hello: 2.50', 12],
-  ])('%s is %s, for %d', (text, value, cost) => {
+  ])('%s is %s and costs %d', (text, value, cost) => {
     const result = run(text);
     expect(shown(result.value)).toBe(value);
     if (!value.startsWith('error')) expect(result.cost).toBe(cost);
   });
 
-  test('an error on one side does not hide what decides', () => {
+  test('a short-circuiting operand wins over an error', () => {
     expect(run('d.zz || true').value).toBe(true);
     expect(shown(run('d.zz || false').value)).toBe('error: no such key: zz');
   });
 
-  test('ends at the limit of cost', () => {
+  test('stops at the cost limit', () => {
     const { value } = program('l.map(e, l.map(f, f))').evaluate((name) => inputs[name], { costLimit: 20 });
     expect(shown(value)).toBe('error: operation cancelled: actual cost limit exceeded');
   });
 
-  test('ends when it is no longer wanted', () => {
+  test('stops on an abort signal', () => {
     const text = 'lists.range(1000).all(i, i >= 0)';
     const { value } = program(text).evaluate((name) => inputs[name], { signal: AbortSignal.abort() });
     expect(shown(value)).toBe('error: operation interrupted');
   });
 
-  test('asks the authorizer, once for each question', () => {
+  test('calls the authorizer once per distinct check', () => {
     const asked: string[] = [];
     const check = "authorizer.group('apps').resource('deployments').check('get')";
     const answers = new Map<string, AuthorizationAnswer>();
@@ -119,7 +119,7 @@ describe('evaluation', () => {
   });
 });
 
-describe('what does not compile', () => {
+describe('compile errors', () => {
   test.each([
     [
       'x + "a"',
@@ -141,7 +141,7 @@ describe('what does not compile', () => {
   });
 });
 
-test('estimates grow with what is known of sizes', () => {
+test('size bounds lower the estimate', () => {
   const ast = program('ls.exists(e, e == s)').ast;
   const size = (path: readonly string[]) => (path.join('.') === 'ls' ? { min: 0, max: 10 } : undefined);
   const unbounded = estimateCost(ast, { size: () => undefined });

@@ -1,4 +1,4 @@
-/** Expressions from text to answer: compile once, evaluate often. */
+/** Compiles and evaluates expressions. */
 
 import { getOrCreate } from '../utils/get-or-create.ts';
 import { LruMap } from '../utils/lru-map.ts';
@@ -15,23 +15,23 @@ import { Cancelled, Paused, Run } from './run.ts';
 import type { CelType } from './types.ts';
 import { CelError, type Value } from './values.ts';
 
-/** What Kubernetes lets one expression cost at run time. */
+/** Kubernetes' runtime cost limit per expression. */
 const COST_LIMIT = 1_000_000;
 
 export interface EvaluateOptions {
-  /** In units of cost; COST_LIMIT without one. */
+  /** Default: COST_LIMIT. */
   readonly costLimit?: number;
-  /** Ends the evaluation between two iterations. */
+  /** Aborts the evaluation between iterations. */
   readonly signal?: AbortSignal;
 }
 
 export interface Evaluation {
-  /** A CelError where the expression failed. */
+  /** A CelError if evaluation failed. */
   readonly value: Value;
   readonly cost: number;
 }
 
-/** An expression ready to run. */
+/** A compiled expression. */
 export class Program {
   readonly ast: CheckedAst;
   readonly #step: Step;
@@ -41,18 +41,18 @@ export class Program {
     this.#step = step;
   }
 
-  /** Evaluates against variables by name, read when the expression asks for them. */
+  /** Evaluates the expression. Variables are read lazily by name. */
   evaluate(variables: (name: string) => Value | undefined, options: EvaluateOptions = {}): Evaluation {
     return this.begin(variables, options).finish();
   }
 
-  /** The same, in as many steps as it takes. */
+  /** Starts an evaluation that can be paused. */
   begin(variables: (name: string) => Value | undefined, options: EvaluateOptions = {}): Execution {
     return new Execution(this.#step, new Run(variables, options.costLimit ?? COST_LIMIT, options.signal));
   }
 }
 
-/** An evaluation that others need not wait for. */
+/** A resumable evaluation. */
 export class Execution {
   readonly #step: Step;
   readonly #run: Run;
@@ -62,7 +62,7 @@ export class Execution {
     this.#run = run;
   }
 
-  /** Goes on until it is done, or a little after `until` on performance.now()'s clock: then it throws Paused. */
+  /** Runs to completion, or throws Paused shortly after `until` (performance.now()). */
   finish(until = Number.POSITIVE_INFINITY): Evaluation {
     const run = this.#run;
     run.goOn(until);
@@ -74,7 +74,7 @@ export class Execution {
     }
   }
 
-  /** Undefined where it is not done by then: to be called again. */
+  /** Like `finish`, but returns undefined if it paused. */
   advance(until: number): Evaluation | undefined {
     try {
       return this.finish(until);
@@ -85,7 +85,7 @@ export class Execution {
   }
 }
 
-/** Compiled, or why not: as a user sees it, a line and a drawing an issue. */
+/** A program, or its formatted compile errors. */
 export type Compiled = { readonly program: Program } | { readonly issues: string };
 
 const caches = new WeakMap<Environment, LruMap<string, Compiled>>();
@@ -115,7 +115,7 @@ export function compile(source: string, env: Environment): Compiled {
   return compiled;
 }
 
-/** The same without the cache. */
+/** `compile` without the cache. */
 export const compileNow = (source: string, env: Environment): Compiled => atOnce(compiling(source, env));
 
 /** The same with a pause between passes: the longest expression takes over 100 ms. */

@@ -9,13 +9,13 @@ function compiled(pattern: string): LinearRegExp {
   return made;
 }
 
-test('patterns that backtracking engines never finish with', () => {
+test('handles patterns that cause catastrophic backtracking', () => {
   const text = `${'a'.repeat(20_000)}!`;
   expect(compiled('^(a+)+$').test(text)).toBe(false);
   expect(compiled('^(a|aa)*$').test(text)).toBe(false);
 });
 
-test('finds what JavaScript finds, where both know the pattern', () => {
+test('agrees with JavaScript on patterns that both support', () => {
   const atom = fc.constantFrom(
     'a',
     'b',
@@ -45,7 +45,7 @@ test('finds what JavaScript finds, where both know the pattern', () => {
   );
 });
 
-describe('what is no pattern', () => {
+describe('invalid patterns', () => {
   test.each([
     ['(', 'missing closing ): `(`'],
     ['a**', 'invalid nested repetition operator: `**`'],
@@ -106,7 +106,7 @@ test.each([
   ['a repeated group', `(${'[)]'.repeat(60)}){1,1000}`],
   ['a repeat after flags', `(${'a'.repeat(60)})(?i){1000,}`],
   ['Unicode classes', '\\pL'.repeat(1001)],
-])('refuses a pattern that is too large: %s', (_, pattern) => {
+])('rejects a pattern that is too large: %s', (_, pattern) => {
   expect(compileRegExp(pattern)).toHaveProperty('message', 'error parsing regexp: expression too large');
 });
 

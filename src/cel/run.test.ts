@@ -25,7 +25,7 @@ function programOf(source: string): Program {
   return compiled.program;
 }
 
-describe('an evaluation that stops whenever it can', () => {
+describe('an evaluation that pauses as often as possible', () => {
   test.each([
     'self.ints.all(x, self.ints.exists(y, y == x))',
     'self.ints.all(x, self.ints.exists_one(y, y == x)) && self.words.all(w, w.startsWith("word"))',
@@ -51,7 +51,7 @@ describe('an evaluation that stops whenever it can', () => {
     expect(steps).toBeGreaterThan(2);
   });
 
-  test('goes over its limit where it would have without', () => {
+  test('exceeds the cost limit at the same point as without pauses', () => {
     const program = programOf('ints.all(x, ints.all(y, ints.all(z, x + y + z >= 0)))');
     const whole = program.evaluate(read, { costLimit: 5_000 });
     const execution = program.begin(read, { costLimit: 5_000 });
@@ -62,7 +62,7 @@ describe('an evaluation that stops whenever it can', () => {
   });
 });
 
-describe('looking for elements', () => {
+describe('membership tests', () => {
   test.each([
     ['self.words.all(w, w in self.words)', true],
     ['self.words.exists(w, (w + "!") in self.words)', false],
@@ -81,12 +81,12 @@ describe('looking for elements', () => {
     expect(programOf(source).evaluate(read).value).toBe(expected);
   });
 
-  test('costs what the list has even if it is not walked', () => {
+  test("cost the list's size even when indexed", () => {
     const { cost } = programOf('words.all(w, w in words)').evaluate(read);
     expect(cost).toBeGreaterThan(40 * 40);
   });
 
-  test('of two large lists takes no product', () => {
+  test('over two large lists are not quadratic', () => {
     const many = fromJson(Array.from({ length: 20_000 }, (_, i) => `n${i}`));
     const program = programOf('self.all(w, w in self)');
     const began = process.cpuUsage();
@@ -95,7 +95,7 @@ describe('looking for elements', () => {
     expect(process.cpuUsage(began).user).toBeLessThan(5_000_000);
   });
 
-  test('what would be too costly is refused before it is done', () => {
+  test('reject a call over the cost limit before making it', () => {
     const many = fromJson(Array.from({ length: 100_000 }, (_, i) => ({ i })));
     const began = process.cpuUsage();
     for (const source of ['sets.contains(self, self)', 'sets.equivalent(self, self)', 'self.distinct().size() > 0']) {

@@ -1,36 +1,36 @@
 /**
- * One evaluation under way. Expressions come from users, and what they loop over does, too: an evaluation that takes long
- * stops between two iterations and goes on in a later turn of the event loop.
+ * The state of one evaluation. Expressions and their inputs come from users, so a long evaluation pauses between
+ * iterations and resumes in a later event loop turn.
  *
- * A closure cannot be left in its middle. So an evaluation that goes on starts again at the top; every comprehension that
- * was in its loop goes on from the iteration it had begun, and those that were finished answer what they had found. What
- * is between them is evaluated again: it is without loops, and expressions have no side effects.
+ * A closure cannot be suspended, so resuming restarts from the root: each unfinished comprehension continues at its
+ * current iteration, and finished ones return their saved result. The code between them runs again, which is safe
+ * because it has no loops or side effects.
  */
 import { MemberIndex } from './member-index.ts';
 import { CelError, type CelList, type CelMap, type Value } from './values.ts';
 
-/** Iterations between two looks at the clock. */
+/** Iterations between clock checks. */
 const TICKS = 8;
-/** Looking through a list the second time makes an index, if it has as many elements. */
+/** A list with at least this many elements is indexed on its second search. */
 const INDEXED_FROM = 16;
 
-/** Ends an evaluation whatever the expression would make of errors. */
+/** Aborts an evaluation. Unlike a CelError, the expression cannot absorb it. */
 export class Cancelled extends Error {}
 
-/** The evaluation's time is over, for now. */
+/** The evaluation's time slice is over. */
 export class Paused extends Error {}
 
-/** How far a comprehension has come. */
+/** The progress of a comprehension. */
 export class Frame {
-  /** Cost of the evaluation when this comprehension began, and when its present iteration or its result did. */
+  /** The total cost when the comprehension began, and when its current iteration or result began. */
   readonly began: number;
   cost: number;
   over: CelList | CelMap | undefined = undefined;
-  /** Of a map. */
+  /** When iterating over a map. */
   keys: readonly Value[] | undefined = undefined;
   at = 0;
   looped = false;
-  /** The iteration had begun before the pause: what is done of it stays so, and it has had its tick. */
+  /** The iteration began before the pause, so its inner results are kept and it has had its tick. */
   resumed = false;
 
   constructor(cost: number) {
@@ -43,20 +43,20 @@ export class Run {
   readonly #resolve: (name: string) => Value | undefined;
   readonly #limit: number;
   readonly #signal: AbortSignal | undefined;
-  /** By comprehension: three each, the first of them its accumulator and its name here. */
+  /** Three slots per comprehension. The first holds its accumulator and identifies it. */
   readonly slots: (Value | undefined)[] = [];
   cost = 0;
   /** On performance.now()'s clock. */
   #until = Number.POSITIVE_INFINITY;
   #iterations = 0;
-  /** What accumulators' first values were made at. */
+  /** The cost at which each accumulator was initialized. */
   readonly #begun: number[] = [];
   readonly #values: (Value | undefined)[] = [];
   readonly #costs: number[] = [];
   readonly #frames = new Map<number, Frame>();
-  /** What the innermost comprehension had cost when its iteration began. */
+  /** The cost at which the innermost comprehension's current iteration began. */
   #reached: number | undefined;
-  /** Lists that were looked through, and how often. */
+  /** Lists that were searched, with their index from the second search on. */
   #indices: Map<unknown, MemberIndex | undefined> | undefined;
 
   constructor(resolve: (name: string) => Value | undefined, limit: number, signal?: AbortSignal) {
@@ -65,14 +65,14 @@ export class Run {
     this.#signal = signal;
   }
 
-  /** To be called before the evaluation begins, and before it goes on. */
+  /** Call before starting or resuming the evaluation. */
   goOn(until: number): void {
     this.#until = until;
     this.cost = 0;
     const reached = this.#reached;
     this.#reached = undefined;
     if (reached === undefined) return;
-    // What was made after the iteration began is made, and paid for, again.
+    // Values initialized after the iteration began are evaluated and charged again.
     for (const [slot, cost] of this.#begun.entries()) {
       if (cost !== undefined && cost >= reached) this.slots[slot] = undefined;
     }
@@ -88,7 +88,7 @@ export class Run {
     return value === undefined ? new CelError(`no such attribute(s): ${name}`) : value;
   }
 
-  /** Called once an iteration. Throws Paused: the iteration is begun again later. */
+  /** Called once per iteration. If it throws Paused, the iteration restarts later. */
   tick(): void {
     if (++this.#iterations % TICKS !== 0) return;
     if (this.#signal?.aborted) throw new Cancelled('operation interrupted');
@@ -100,7 +100,7 @@ export class Run {
     this.#begun[slot] = cost;
   }
 
-  /** What the comprehension has found already in the present iteration of the one around it. */
+  /** A comprehension's saved result in the current iteration of its enclosing one. */
   finished(slot: number): Value | undefined {
     const value = this.#values[slot];
     if (value !== undefined) this.charge(this.#costs[slot] ?? 0);
@@ -112,7 +112,7 @@ export class Run {
     this.#costs[slot] = this.cost - began;
   }
 
-  /** The comprehensions are to be evaluated anew. */
+  /** Discards the saved results of these comprehensions. */
   forget(slots: readonly number[]): void {
     for (const slot of slots) this.#values[slot] = undefined;
   }
@@ -132,7 +132,7 @@ export class Run {
     return frame;
   }
 
-  /** An index of the list's elements, if it is worth one. */
+  /** An index of the list, if it is large and was searched before. */
   index(list: CelList): MemberIndex | undefined {
     if (list.size < INDEXED_FROM) return undefined;
     this.#indices ??= new Map();

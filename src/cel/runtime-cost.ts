@@ -1,5 +1,5 @@
 /**
- * What a call costs when it is made: part of Kubernetes' API, since limits are in these units.
+ * The runtime cost of calls. It is part of Kubernetes' API, because limits use these units.
  * https://kubernetes.io/docs/reference/using-api/cel/#runtime-cost-budget
  */
 
@@ -51,7 +51,7 @@ const sets =
 
 const each = (names: string, cost: Cost): [string, Cost][] => names.split(' ').map((name) => [name, cost]);
 
-/** By function: Kubernetes' libraries and what it counts in ways of its own. */
+/** By function name: Kubernetes' libraries, and functions whose cost it overrides. */
 const byFunction = new Map<string, Cost>([
   ['check', () => 350_000],
   ...each('serviceAccount path group resource subresource namespace name allowed reason error errored', unit),
@@ -77,7 +77,7 @@ const byFunction = new Map<string, Cost>([
 const shorter: Cost = ([a, b]) => traversal(Math.min(size(a), size(b)));
 const both: Cost = ([a, b]) => traversal(size(a) + size(b));
 
-/** By overload: the language's own, and its libraries of lists and sets. */
+/** By overload: standard functions, and cel-go's list and set extensions. */
 const byOverload = new Map<string, Cost>([
   ...each('list_sets_contains_list list_sets_intersects_list', sets(1)),
   ['list_sets_equivalent_list', sets(2)],
@@ -94,7 +94,7 @@ const byOverload = new Map<string, Cost>([
   ['contains_string', ([text, part]) => traversal(size(text)) * traversal(size(part))],
 ]);
 
-/** Of a call made. The overload is '' where the types leave it open. */
+/** The cost of a completed call. `overload` is '' if it was not resolved statically. */
 export function callCost(name: string, overload: string, args: readonly Value[], result: Value): number {
   if (overload.startsWith('list_') && overload.endsWith('_sort')) return selfCompare(0)(args, result, overload);
   if (overload.endsWith('_sortByAssociatedKeys')) return selfCompare(1)(args, result, overload);
@@ -108,7 +108,7 @@ export function callCost(name: string, overload: string, args: readonly Value[],
 
 const byResult: ReadonlySet<string> = new Set(['join', 'list_slice', 'lists_range', 'list_reverse']);
 
-/** Whether what a call costs is known only when it was made. */
+/** Whether a call's cost depends on its result. */
 export const costsByResult = (name: string, overload: string): boolean => byResult.has(name) || byResult.has(overload);
 
 const libraryLists = new Set([
@@ -120,7 +120,7 @@ const libraryLists = new Set([
   'list_distinct',
 ]);
 
-/** Looking at everything in a value once. */
+/** The cost of traversing a value once. */
 function walkCost(value: Value): number {
   if (typeof value === 'string') return Math.trunc(Buffer.byteLength(value) * TRAVERSAL);
   if (value instanceof Uint8Array) return Math.trunc(value.length * TRAVERSAL);

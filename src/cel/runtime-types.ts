@@ -1,8 +1,8 @@
-/** Whether values have the types a signature wants; of lists and maps the first elements are looked at. */
+/** Checks values against a signature's types. Only the first element of a list or map is checked. */
 import type { CelType } from './types.ts';
 import { CelList, CelMap, CelOptional, type Value, valueType } from './values.ts';
 
-/** What cel-go calls a value's implementation, in the one message that shows it. */
+/** cel-go's Go type name for a value, which one error message shows. */
 export function goTypeName(value: Value): string {
   const { kind } = valueType(value);
   return `types.${kind[0]?.toUpperCase()}${kind.slice(1)}`;

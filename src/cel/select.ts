@@ -1,4 +1,4 @@
-/** Reading a field or an element out of a value. */
+/** Field selection and indexing. */
 import { formatType } from './types.ts';
 import {
   CelDouble,
@@ -12,7 +12,7 @@ import {
   valueType,
 } from './values.ts';
 
-/** The value at a key; an error where there is none. Out of an optional comes an optional. */
+/** The value at a key, or an error if it is absent. Selecting from an optional gives an optional. */
 export function qualify(value: Value, key: Value): Value {
   if (value instanceof CelMap) {
     const found = value.get(key);
@@ -32,7 +32,7 @@ export function qualify(value: Value, key: Value): Value {
   return new CelError(typeof key === 'string' ? `no such key: ${key}` : 'no such overload');
 }
 
-/** The value at a key; undefined where there is none; an error where there cannot be any. */
+/** The value at a key; undefined if it is absent; an error if the selection is invalid. */
 export function present(value: Value, key: Value): Value | undefined {
   if (value instanceof CelMap) return value.get(key);
   if (value instanceof CelList) {

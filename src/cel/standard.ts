@@ -1,4 +1,7 @@
-/** The language's own functions: operators, conversions, text, time. https://github.com/google/cel-spec/blob/master/doc/langdef.md#list-of-standard-definitions */
+/**
+ * CEL's standard functions: operators, conversions, strings and time.
+ * https://github.com/google/cel-spec/blob/master/doc/langdef.md#list-of-standard-definitions
+ */
 import { concatenate, insert } from './accumulators.ts';
 import { add, divide, modulo, multiply, negate, subtract } from './arithmetic.ts';
 import { conversions } from './conversions.ts';
@@ -21,7 +24,7 @@ import {
 
 const noOverload = () => new CelError('no such overload');
 
-/** Signatures of all pairs that may be ordered. */
+/** Signatures for all pairs of comparable types. */
 function comparisons(name: string): Record<string, undefined> {
   const found: Record<string, undefined> = {};
   const same = ['bool', 'int64:int', 'uint64:uint', 'double', 'string', 'bytes', 'timestamp', 'duration'];
@@ -143,7 +146,7 @@ const sized = (value: Value): Value =>
     ? valueSize(value)
     : new CelError('no such overload: size');
 
-/** Of two texts, as which values of unknown types may turn out not to be. */
+/** Checks that both operands are strings, which dyn values may not be. */
 const ofTexts =
   (compute: (a: string, b: string) => Value) =>
   (a: Value, b: Value): Value =>

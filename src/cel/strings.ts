@@ -8,7 +8,7 @@ import { ArrayList, CelError, type CelList, display, stringSize, type Value } fr
 type Int = number | bigint;
 const outOfRange = (index: Int) => new CelError(`index out of range: ${index}`);
 
-/** Strings are counted in characters, as Unicode has them. */
+/** Strings are indexed by code point. */
 const characters = (text: string): string[] => Array.from(text);
 
 function charAt(text: string, index: Int): Value {
@@ -59,7 +59,7 @@ function replace(text: string, old: string, by: string, count: Int = -1): Value 
   return [kept, ...parts.slice(Number(count) + 1)].join(old);
 }
 
-/** Replacing nothing puts the replacement before each character and at the end. */
+/** Replacing the empty string inserts before each character and at the end. */
 function between(text: string, by: string, count: number): string {
   let out = '';
   let left = count;
@@ -102,7 +102,7 @@ const escapes: Readonly<Record<string, string>> = {
 // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what is escaped.
 const quoted = (text: string) => `"${text.replace(/[\x07-\r"\\]/g, (c) => escapes[c] ?? c)}"`;
 
-/** White space as Go's unicode.IsSpace has it. */
+/** Whitespace as defined by Go's unicode.IsSpace. */
 const space =
   /^[\t-\r \u0085\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000]+|(?<![\t-\r \u0085\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000])[\t-\r \u0085\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000]+$/g;
 
@@ -122,7 +122,7 @@ function findAll(text: string, pattern: string, limit: Int = -1): Value {
   while (from <= text.length && (limit < 0 || found.length < limit)) {
     const match = compiled.exec(text, from);
     if (!match) break;
-    // An empty match right after the last one is none.
+    // Skip an empty match directly after the previous match.
     if (match.end > match.start || match.start !== lastEnd) found.push(text.slice(match.start, match.end));
     lastEnd = match.end;
     const wide = (text.codePointAt(match.end) ?? 0) > 0xffff;

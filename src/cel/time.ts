@@ -1,4 +1,4 @@
-/** Timestamps and durations: their text, their range, their parts in a time zone. */
+/** Parsing, formatting, ranges and accessors of timestamps and durations. */
 import { parseDuration } from '../schema/duration.ts';
 import { parseTime } from '../schema/time.ts';
 import { messageOf } from '../utils/message-of.ts';
@@ -19,7 +19,7 @@ export function newDuration(nanoseconds: bigint): CelDuration | CelError {
   return new CelDuration(nanoseconds);
 }
 
-/** timestamp(value): of RFC 3339 text, or of seconds since the epoch. */
+/** timestamp(value), from RFC 3339 text or seconds since the epoch. */
 export function toTimestamp(value: Value): Value {
   if (value instanceof CelTimestamp) return value;
   if (typeof value === 'number' || typeof value === 'bigint') return newTimestamp(BigInt(value) * SECOND);
@@ -36,7 +36,7 @@ export function toTimestamp(value: Value): Value {
   }
 }
 
-/** duration(value): of Go's text ("1h30m"), or of nanoseconds. */
+/** duration(value), from Go's syntax ("1h30m") or nanoseconds. */
 export function toDuration(value: Value): Value {
   if (value instanceof CelDuration) return value;
   if (typeof value === 'number' || typeof value === 'bigint') return new CelDuration(BigInt(value));
@@ -48,7 +48,7 @@ export function toDuration(value: Value): Value {
   }
 }
 
-/** "2023-08-26T12:39:00.5Z": no more decimals than it has. */
+/** "2023-08-26T12:39:00.5Z", without trailing zeros. */
 export function formatTimestamp({ nanoseconds, zone }: CelTimestamp): string {
   const { ms, within } = split(nanoseconds);
   const date = new Date(ms + zone * 60_000);
@@ -68,7 +68,7 @@ function zoneText(minutes: number): string {
   return `${minutes < 0 ? '-' : '+'}${two(Math.trunc(ahead / 60))}:${two(ahead % 60)}`;
 }
 
-/** As string(duration) has it: seconds. */
+/** string(duration), in seconds. */
 export function durationText({ nanoseconds }: CelDuration): string {
   const sign = nanoseconds < 0n ? '-' : '';
   const magnitude = nanoseconds < 0n ? -nanoseconds : nanoseconds;
@@ -87,7 +87,7 @@ function split(nanoseconds: bigint): { ms: number; within: bigint } {
 type Part = (date: Date, nanoseconds: bigint) => number;
 const DAY_MS = 86_400_000;
 
-/** What the getters of timestamps answer, of a date whose UTC fields are those of the zone. */
+/** Timestamp accessors, given a date whose UTC fields show the zone's local time. */
 export const timestampParts: Readonly<Record<string, Part>> = {
   getFullYear: (d) => d.getUTCFullYear(),
   getMonth: (d) => d.getUTCMonth(),
@@ -109,7 +109,7 @@ export function timestampPart({ nanoseconds }: CelTimestamp, part: Part, zone: s
   return part(new Date(ms + offset), within);
 }
 
-/** How far a zone is ahead of UTC at a moment, in milliseconds. */
+/** A zone's UTC offset at an instant, in milliseconds. */
 function zoneOffset(ms: number, zone: string): number | undefined {
   if (zone === '' || zone === 'UTC') return 0;
   const fixed = /^([+-]?)([0-9]{2}):([0-9]{2})$/.exec(zone);
@@ -148,7 +148,7 @@ const durationUnits: Readonly<Record<string, bigint>> = {
   getMilliseconds: 1_000_000n,
 };
 
-/** A duration in whole units; its milliseconds are those of the whole too. */
+/** The whole duration in one unit. getMilliseconds is also a total, not a component. */
 export function durationPart({ nanoseconds }: CelDuration, getter: string): Value {
   return intFromBigInt(nanoseconds / (durationUnits[getter] ?? 1n));
 }

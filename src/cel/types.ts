@@ -1,4 +1,7 @@
-/** The types of expressions, and when one may stand for another. https://github.com/google/cel-spec/blob/master/doc/langdef.md#gradual-type-checking */
+/**
+ * CEL types and assignability.
+ * https://github.com/google/cel-spec/blob/master/doc/langdef.md#gradual-type-checking
+ */
 
 export type TypeKind =
   | 'dyn'
@@ -14,9 +17,9 @@ export type TypeKind =
   | 'duration'
   | 'list'
   | 'map'
-  /** An object with named fields: of a schema, or one of Kubernetes' own values (quantity, URL). */
+  /** An object with named fields: from a schema, or a Kubernetes type such as quantity or URL. */
   | 'struct'
-  /** A type with parameters of its own: optional_type, net.IP. */
+  /** An abstract type with optional parameters: optional_type, net.IP. */
   | 'opaque'
   /** The type of a type. */
   | 'type'
@@ -25,9 +28,9 @@ export type TypeKind =
 
 export interface CelType {
   readonly kind: TypeKind;
-  /** As messages have it, without parameters. */
+  /** The name in messages, without parameters. */
   readonly name: string;
-  /** Of a list its element; of a map key and value; of an opaque type or a type its own. */
+  /** A list's element type, a map's key and value types, or the parameters of an opaque type or type value. */
   readonly params: readonly CelType[];
 }
 
@@ -66,7 +69,7 @@ export function runtimeTypeName(type: CelType): string {
   return type.kind === 'null' ? 'null_type' : type.name;
 }
 
-/** As Kubernetes' own messages name a type: by its names at run time. */
+/** The type as Kubernetes' messages show it, with runtime names. */
 export function declaredTypeName(type: CelType): string {
   const name = runtimeTypeName(type);
   return type.params.length === 0 ? name : `${name}(${type.params.map(declaredTypeName).join(', ')})`;

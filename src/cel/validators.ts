@@ -1,4 +1,4 @@
-/** What is checked of an expression after its types: literals that could only fail, and literals of mixed types. */
+/** Checks after type checking: invalid literal arguments, and list or map literals of mixed types. */
 import { type CallExpr, children, type Expr } from './ast.ts';
 import type { CheckedAst } from './checked-ast.ts';
 import { checkFormatCall } from './format-string.ts';

@@ -1,7 +1,7 @@
 /**
- * Values of expressions at run time. What JavaScript has is used as it is: a string is a string, an int a number (or a
- * bigint, past 2^53), so that objects of the API need no conversion. Doubles and uints are wrapped, to be told from ints.
- * Errors are values too: `false && error` is false.
+ * Runtime values. Strings and ints use JavaScript's own types (an int is a bigint above 2^53), so API objects need no
+ * conversion. Doubles and uints are wrapped to distinguish them from ints. Errors are values too, because `false &&
+ * error` is false.
  */
 import { formatDuration } from '../schema/duration.ts';
 import { BOOL, BYTES, type CelType, DOUBLE, DURATION, INT, NULL, STRING, TIMESTAMP, TYPE, UINT } from './types.ts';
@@ -28,7 +28,7 @@ export const MAX_INT = 2n ** 63n - 1n;
 export const MIN_INT = -(2n ** 63n);
 export const MAX_UINT = 2n ** 64n - 1n;
 
-/** The int of a bigint within 64 bits. */
+/** Normalizes a 64-bit bigint to an int value. */
 export function intFromBigInt(value: bigint): number | bigint {
   const narrow = Number(value);
   return Number.isSafeInteger(narrow) ? narrow : value;
@@ -55,7 +55,7 @@ export class CelDuration {
   }
 }
 
-/** A moment: nanoseconds since the epoch, and the zone it was written in: string() writes it so again. */
+/** Nanoseconds since the epoch, and the original UTC offset, which string() preserves. */
 export class CelTimestamp {
   readonly nanoseconds: bigint;
   /** Minutes ahead of UTC. */
@@ -76,14 +76,14 @@ export class CelTypeValue {
 
 export class CelOptional {
   static readonly none = new CelOptional(undefined);
-  /** Undefined of the empty one. */
+  /** Undefined if the optional is empty. */
   readonly value: Value | undefined;
   constructor(value: Value | undefined) {
     this.value = value;
   }
 }
 
-/** What went wrong while evaluating, in cel-go's words. */
+/** An evaluation error, with cel-go's message. */
 export class CelError {
   readonly message: string;
   constructor(message: string) {
@@ -93,12 +93,12 @@ export class CelError {
 
 export abstract class CelList {
   abstract readonly size: number;
-  /** An element; the index is within the list. */
+  /** `index` must be in range. */
   abstract at(index: number): Value;
-  /** Of lists that are sets or maps: they are equal in any order, and joined without repeating anything. */
+  /** For set and map lists, whose equality ignores order and whose concatenation merges. */
   equals?(other: CelList): boolean;
   joined?(other: CelList): CelList;
-  /** What it is read out of: lists of one source have the same elements. */
+  /** The underlying data. Lists with the same source have the same elements. */
   get source(): unknown {
     return this;
   }
@@ -125,16 +125,16 @@ export class ArrayList extends CelList {
 /** A map, or an object of fields. Keys are ints, uints, bools and strings. */
 export abstract class CelMap {
   abstract readonly size: number;
-  /** Undefined where there is no such key. */
+  /** Undefined if the key is absent. */
   abstract get(key: Value): Value | undefined;
   abstract keys(): Iterable<Value>;
-  /** What `key in map` says. */
+  /** The result of `key in map`. */
   has(key: Value): boolean {
     return this.get(key) !== undefined;
   }
 }
 
-/** One thing for all keys that are equal: 1, 1u and 1.0 find each other. */
+/** Normalizes keys, so that 1, 1u and 1.0 are equal. */
 export function mapKey(key: Value): unknown {
   switch (typeof key) {
     case 'string':
@@ -168,17 +168,17 @@ export class EntryMap extends CelMap {
   }
 }
 
-/** A value of a type of Kubernetes' own (a quantity, an IP address): only functions look into it. */
+/** A value of a Kubernetes library type, such as a quantity or IP address, opaque except to its functions. */
 export abstract class CelObject {
   abstract readonly type: CelType;
   abstract equals(other: CelObject): boolean;
-  /** What the value costs to look at; most count as one. */
+  /** The size for cost calculations. */
   get size(): number {
     return 1;
   }
 }
 
-/** The type a value has at run time; parameters are not known then. */
+/** A value's runtime type, without parameters. */
 export function valueType(value: Value): CelType {
   switch (typeof value) {
     case 'boolean':
@@ -208,20 +208,20 @@ const MAP: CelType = { kind: 'map', name: 'map', params: [] };
 const OPTIONAL: CelType = { kind: 'opaque', name: 'optional_type', params: [] };
 const ERROR_VALUE: CelType = { kind: 'error', name: 'error', params: [] };
 
-/** A map that is an object of a schema. */
+/** An object with a schema type. */
 export abstract class CelStruct extends CelMap {
   abstract readonly type: CelType;
 }
 
 const objectType = (value: CelMap): CelType | undefined => (value instanceof CelStruct ? value.type : undefined);
 
-/** Numbers of all three types by value; undefined of anything else. */
+/** The value of an int, uint or double; otherwise undefined. */
 function numeric(value: Value): number | bigint | undefined {
   if (typeof value === 'number' || typeof value === 'bigint') return value;
   return value instanceof CelUint || value instanceof CelDouble ? value.value : undefined;
 }
 
-/** Deep equality, numbers across their types. */
+/** Deep equality. Numbers compare across types. */
 export function equal(a: Value, b: Value): boolean {
   if (a === b) return true;
   const number = numeric(a);
@@ -261,7 +261,7 @@ function equalMaps(a: CelMap, b: CelMap): boolean {
   return true;
 }
 
-/** -1, 0 or 1 where the two can be ordered; NaN of a NaN; undefined of types that cannot. */
+/** -1, 0 or 1; NaN if either is NaN; undefined if the types are not comparable. */
 export function compare(a: Value, b: Value): number | undefined {
   const left = numeric(a);
   if (left !== undefined) {
@@ -279,7 +279,7 @@ export function compare(a: Value, b: Value): number | undefined {
   return a.nanoseconds < b.nanoseconds ? -1 : a.nanoseconds > b.nanoseconds ? 1 : 0;
 }
 
-/** NaN where one of them is none. */
+/** NaN if either is NaN. */
 function compareNumbers(a: number | bigint, b: number | bigint): number {
   if (a < b) return -1;
   if (a > b) return 1;
@@ -289,14 +289,14 @@ function compareNumbers(a: number | bigint, b: number | bigint): number {
 
 const surrogate = /[\ud800-\udfff]/;
 
-/** By code points, as bytes of UTF-8 are ordered. */
+/** By code point, which is also UTF-8 byte order. */
 export function compareStrings(a: string, b: string): number {
   if (a === b) return 0;
   if (surrogate.test(a) || surrogate.test(b)) return Buffer.compare(Buffer.from(a), Buffer.from(b));
   return a < b ? -1 : 1;
 }
 
-/** Characters, as Unicode counts them. */
+/** Length in code points. */
 export function stringSize(text: string): number {
   if (!surrogate.test(text)) return text.length;
   let size = 0;
@@ -304,7 +304,7 @@ export function stringSize(text: string): number {
   return size;
 }
 
-/** What size(value) gives; 1 of what has no size: the unit of costs. */
+/** size(value) for cost calculations; 1 for values without a size. */
 export function valueSize(value: Value): number {
   if (typeof value === 'string') return stringSize(value);
   if (value instanceof CelList || value instanceof CelMap || value instanceof CelObject) return value.size;
@@ -313,7 +313,7 @@ export function valueSize(value: Value): number {
   return 1;
 }
 
-/** A number as Go writes doubles: with an exponent below 10^-4 and from a power of ten on (21 in messages). */
+/** Formats a double as Go does, with an exponent below 10^-4 and from 10^exponentFrom. */
 export function formatDouble(value: number, exponentFrom = 21): string {
   if (Number.isNaN(value)) return 'NaN';
   if (!Number.isFinite(value)) return value > 0 ? '+Inf' : '-Inf';

@@ -25,20 +25,20 @@ export interface BinderOptions {
   readonly podGroups: PodGroups;
   readonly waitingPods: WaitingPods;
   readonly failures: FailureHandler;
-  /** Takes bindings, which the scheduler waits for when it stops. */
+  /** Registers a binding for shutdown to wait for. */
   readonly track: (work: Promise<void>) => void;
-  /** A pod gave up the node that it was assumed to be on, or nominated for. */
+  /** Called when a pod releases its assumed or nominated node. */
   readonly onFreed: (pod: Pod) => void;
-  /** One more binding may be started. */
+  /** Called when another binding may start. */
   readonly onCapacity: () => void;
 }
 
-/** Bindings on their way at a time; more would only wait for each other. */
+/** Maximum number of concurrent bindings. More would only queue. */
 const MAX_BINDINGS = 128;
-/** Until a server that did not say what became of a binding is asked again. */
+/** Delay between reads of a pod whose binding has an unknown outcome. */
 const askAgainMs = 500;
 
-/** Runs binding cycles: assumes a pod on its node, binds it beside other work, and undoes all where that fails. */
+/** Runs binding cycles: assumes a pod on its node, binds it in the background, and rolls back on failure. */
 export class Binder {
   readonly #options: BinderOptions;
   /** Pods that wait at Permit or PreBind, by uid. */
@@ -54,7 +54,7 @@ export class Binder {
     return this.#bindings < MAX_BINDINGS;
   }
 
-  /** The pod is gone, so nothing has to be prepared for it. */
+  /** Cancels Permit and PreBind for a deleted pod. */
   abort(uid: string): void {
     this.#preparing.get(uid)?.abort();
   }
@@ -64,7 +64,7 @@ export class Binder {
     for (const gone of this.#preparing.values()) gone.abort();
   }
 
-  /** The pod has a node, if the plugins that are asked now agree; its binding goes on beside the choices for others. */
+  /** Runs Reserve and Permit, then binds the pod in the background while scheduling continues. */
   begin(attempt: Attempt, cycle: BindingCycle): void {
     const refusal = this.take(cycle);
     if (refusal) this.#options.failures.refuse(attempt, singleNodeFailure(refusal));
@@ -76,7 +76,7 @@ export class Binder {
     this.#options.track(this.#bind(attempt, cycle));
   }
 
-  /** Nothing is left of it where it is refused, or something breaks. */
+  /** Assumes the pod and runs Reserve and Permit. Rolls back on rejection or error. */
   take(cycle: BindingCycle): Status | undefined {
     const { pod, node } = cycle;
     const nominated = this.#options.cache.nominatedNode(pod.pod.metadata.uid);
@@ -135,11 +135,11 @@ export class Binder {
     } catch (error) {
       if (this.#stopped.signal.aborted) return;
       this.giveUp(cycle);
-      // Somebody bound or deleted it meanwhile; the informer says so, or will.
+      // It was bound or deleted meanwhile, which the informer reports.
       if (error instanceof PodGoneError) this.#options.queue.done(uid);
       else {
         profile.metrics?.point('Bind', performance.now() - binding, 'Error');
-        // Others of its group are placed already, so its place is kept.
+        // Other pods of its group are placed already, so keep its room by nominating it.
         if (pod.spec.schedulingGroup && this.#options.podGroups.isUnplaced(pod)) {
           this.#options.cache.nominate(cycle.pod, cycle.node.name);
         }
@@ -153,8 +153,8 @@ export class Binder {
   }
 
   /**
-   * The error of a binding does not tell what became of the pod: the answer may be all that was lost, and a webhook may
-   * deny with 404 or 409. So the pod is read, and keeps its room until that succeeds. Throws PodGoneError.
+   * A binding error does not reveal the outcome: only the response may have been lost, and a webhook may deny with 404
+   * or 409. So the pod is read, and stays assumed until that succeeds. Throws PodGoneError.
    */
   async #isBoundAfterAll({ pod, node }: BindingCycle): Promise<boolean> {
     const { client, clock } = this.#options;
@@ -177,7 +177,7 @@ export class Binder {
     return false;
   }
 
-  /** May take long, and keeps no other pod from being bound. */
+  /** May be slow, so it does not count against the binding limit. */
   async #prepare(uid: string, cycle: BindingCycle): Promise<Status | undefined> {
     const gone = new AbortController();
     this.#preparing.set(uid, gone);
@@ -187,7 +187,7 @@ export class Binder {
       pod: { pod },
       node,
     } = cycle;
-    // Autoscalers, and a scheduler that takes over, are to know where it is going (KEP-5278).
+    // Publish the nomination for autoscalers and for a scheduler that takes over (KEP-5278).
     const isNews = cycle.takesTime && pod.status.nominatedNodeName !== node.name;
     const nominating = isNews && writeNomination(this.#options, pod, node.name);
     try {
@@ -203,5 +203,5 @@ export class Binder {
   }
 }
 
-/** There is nothing to bind any more. */
+/** The pod no longer needs binding. */
 class PodGoneError extends Error {}

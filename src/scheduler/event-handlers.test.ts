@@ -24,7 +24,7 @@ test.each([
 });
 
 test.each([null, 'elsewhere'])(
-  'room is kept on a node that is yet to come, until the nomination is %s',
+  'a nomination reserves room on a node that is added later, until it is %s',
   async (next) => {
     await using cluster = await testScheduler({}, {});
     await cluster.addPod('p', gated);

@@ -24,9 +24,9 @@ export interface EventHandlersOptions {
   readonly onGone: (pod: Pod) => void;
 }
 
-/** Keeps the cache and the queue up to date with what informers say of pods, nodes, namespaces and pod groups. */
+/** Updates the cache and the queue from the informers of pods, nodes, namespaces and pod groups. */
 export class EventHandlers {
-  /** Rejects where the informers are stopped before. */
+  /** Rejects if the informers stop first. */
   readonly hasSynced: Promise<unknown>;
   readonly #pods;
   readonly #cache: Cache;
@@ -90,7 +90,7 @@ export class EventHandlers {
     for (const remove of this.#removeHandlers) remove();
   }
 
-  /** The pod as it is now; undefined where it has been bound, has ended, or is gone or going. */
+  /** The current pod; undefined if it is bound, terminal, terminating or deleted. */
   pending({ metadata: { namespace = '', name, uid } }: Pod): Pod | undefined {
     const pod = this.#pods.get(namespace, name);
     return pod?.metadata.uid !== uid || pod.spec.nodeName || pod.metadata.deletionTimestamp || isPodTerminal(pod)
@@ -98,7 +98,7 @@ export class EventHandlers {
       : pod;
   }
 
-  /** Takes a pod's nomination back; others may have been refused for the room that was kept for it. */
+  /** Clears a pod's nomination, and requeues pods that its reserved room may have blocked. */
   withdraw(pod: Pod): void {
     const node = this.#cache.nominatedNode(pod.metadata.uid);
     this.#cache.withdraw(pod.metadata.uid);
@@ -124,7 +124,7 @@ export class EventHandlers {
       this.#cache.setPod(pod);
       this.onPlaced('AssignedPod/Add', undefined, pod);
     } else if (this.#cache.isAssumed(uid)) {
-      // It may yet be rejected for what it was before.
+      // Its in-flight attempt may still be rejected based on the old version.
       if (before && this.#queue.isInFlight(uid)) this.#queue.update(pod, !sameRequest(before, pod));
     } else if (this.#profileOf(pod)) {
       this.#followNomination(before, pod);
@@ -150,11 +150,11 @@ export class EventHandlers {
     }
     const group = this.#podGroups.setPod(pod);
     const { minCount } = group.object?.spec.schedulingPolicy.gang ?? {};
-    // There are enough of them now.
+    // The group has just reached minCount.
     if (!before && group.pods.size === minCount) this.#onGroup('UnscheduledPod/Add', group);
   }
 
-  /** Something came that pods of a group may have waited for. */
+  /** Requeues the group's pods for an event. */
   #onGroup(event: ClusterEvent, { pods }: GroupMembers): void {
     this.#queue.onEvent(event, ({ metadata: { uid } }) => pods.has(uid));
   }
@@ -169,7 +169,7 @@ export class EventHandlers {
     this.onPlaced('AssignedPod/Delete', pod, undefined);
   }
 
-  /** Something became of a pod on its node, which does not help the pod itself. */
+  /** Handles a change of a placed pod, which cannot help that pod itself. */
   onPlaced(event: ClusterEvent, before: Pod | undefined, after: Pod | undefined): void {
     const uid = (after ?? before)?.metadata.uid;
     this.#queue.onHintedEvent(event, (pod, plugin) => {
@@ -179,7 +179,7 @@ export class EventHandlers {
   }
 }
 
-/** Whether an update left alone what scheduling looks at: of the status, which claims were made for the pod. */
+/** Whether the fields that scheduling reads are unchanged. In the status, these are only the generated claims. */
 function sameRequest(a: Pod, b: Pod): boolean {
   return (
     deepEqual(a.spec, b.spec) &&
@@ -204,5 +204,5 @@ function nodeEvents(before: Node, after: Node): ClusterEvent[] {
   return events;
 }
 
-/** Without their times, which every heartbeat changes. */
+/** Ignores timestamps, which every heartbeat changes. */
 const conditionsOf = (node: Node) => node.status.conditions?.map(({ type, status }) => `${type}=${status}`).join();

@@ -11,18 +11,18 @@ import {
   scorersFor,
 } from './runtime/schedule-pod.ts';
 
-/** What one plugin gives a node, with its weight. */
+/** One plugin's weighted score for a node. */
 export interface PluginScore {
   readonly plugin: string;
   readonly score: number;
 }
 
-/** Either all that speaks against a node, or how good it is. */
+/** A node's rejections, or its scores. */
 export type NodeResult =
   | { readonly node: string; readonly refusals: readonly Status[] }
   | { readonly node: string; readonly scores: readonly PluginScore[]; readonly total: number };
 
-/** What every plugin says of every node: those that would do first, the best of them at the top. */
+/** Runs every plugin on every node. Feasible nodes come first, best first. */
 export function explainPlacement(profile: CompiledProfile, pod: PodInfo, nodes: readonly NodeInfo[]): NodeResult[] {
   const tooLarge = limitRefusal(pod);
   if (tooLarge) return nodes.map(({ name }) => ({ node: name, refusals: [tooLarge] }));
@@ -70,7 +70,7 @@ const refusal = (plugin: string, reason: string): Status => ({
   reasons: [reason],
 });
 
-/** Of a plugin that something goes wrong in, what goes wrong. */
+/** Turns a plugin's exception into a Status. */
 function orFailure<T>(plugin: string, ask: () => T): T | Status {
   try {
     return ask();

@@ -14,7 +14,7 @@ const without =
   });
 
 describe('extenders', () => {
-  it('filter what the plugins left, one after the other, and any event brings a refused pod back', async () => {
+  it('filter the feasible nodes in sequence, and any event requeues a rejected pod', async () => {
     using first = await startExtender({ filter: without('a') });
     using second = await startExtender({ filter: without('b') });
     const extenders = [{ ...second.config, ignorable: true }, first.config];
@@ -52,7 +52,7 @@ describe('extenders', () => {
     expect(server.requests).toHaveLength(1);
   });
 
-  it('bind in place of the scheduler, and the node is free again where they refuse', async () => {
+  it('bind in place of the scheduler, and a rejected binding frees the node', async () => {
     let refusal = 'not yet';
     using server = await startExtender({
       async bind({ PodName: name, Node }): Promise<object> {
@@ -74,7 +74,7 @@ describe('extenders', () => {
   });
 });
 
-describe('while an extender is asked', () => {
+describe('during an extender call', () => {
   /** The pod "p" waits for an extender that takes the first node it is offered, once `answer` is called. */
   async function held(cpus: Readonly<Record<string, number>>) {
     const { promise, resolve: answer } = Promise.withResolvers<void>();
@@ -88,7 +88,7 @@ describe('while an extender is asked', () => {
     return { ...cluster, answer, asked, [Symbol.asyncDispose]: () => cluster.stop().then(server[Symbol.dispose]) };
   }
 
-  it('pods that it is not interested in are placed, and their node is not overcommitted', async () => {
+  it('pods that it does not manage are placed, without overcommitting their node', async () => {
     await using cluster = await held({ a: 1 });
     await cluster.addPod('plain');
     expect(await cluster.outcome('plain')).toBe('a');
@@ -97,7 +97,7 @@ describe('while an extender is asked', () => {
     expect(cluster.asked()).toEqual(['p']);
   });
 
-  it('its node may go, and it is asked again at once', async () => {
+  it('deleting its node causes an immediate retry', async () => {
     await using cluster = await held({ a: 1, b: 1 });
     await cluster.client.resource(nodes).delete('', 'a');
     await cluster.quiet();
@@ -105,7 +105,7 @@ describe('while an extender is asked', () => {
     await expect.poll(() => cluster.outcome('p')).toBe('b');
   });
 
-  it('the pod may go, and the others that wait follow by priority', async () => {
+  it('the pod can be deleted, and waiting pods follow by priority', async () => {
     await using cluster = await held({ a: 2 });
     await cluster.addPod('low', {}, gpu);
     await cluster.addPod('high', { priority: 1 }, gpu);
@@ -126,10 +126,10 @@ describe('while an extender is asked', () => {
 
 describe('preemption', () => {
   it.each([
-    ['goes where the extender agrees', 1, 'dear', ['dear']],
-    ['takes the victims of an extender that alone refused the nodes', 2, 'dear', ['dear']],
-    ['does not happen where it agrees to nothing', 1, undefined, []],
-    ['does not happen where it names no victims', 2, undefined, []],
+    ['uses a node that the extender accepts', 1, 'dear', ['dear']],
+    ["uses the extender's victims if only it rejected the nodes", 2, 'dear', ['dear']],
+    ['does not happen if it accepts no node', 1, undefined, []],
+    ['does not happen if it names no victims', 2, undefined, []],
   ])('%s', async (_, cpu, agreed, leaving) => {
     let victims = {};
     using server = await startExtender({

@@ -4,7 +4,7 @@ import { testScheduler } from '../../test/support/test-scheduler.ts';
 import { nodes, pods } from '../api/core/v1.gen.ts';
 import { events } from '../api/events/v1.gen.ts';
 
-test('the condition names the generation that it is about', async () => {
+test('the condition has observedGeneration', async () => {
   await using cluster = await testScheduler({}, { a: 0.5 });
   await cluster.addPod('p');
   await cluster.update(pods, 'p', (pod) => ({
@@ -17,7 +17,7 @@ test('the condition names the generation that it is about', async () => {
   ]);
 });
 
-test('events are those of events.k8s.io', async () => {
+test('records events.k8s.io Events', async () => {
   await using cluster = await testScheduler({}, { a: 1 });
   await cluster.addPod('low');
   await cluster.addPod('high', { priority: 1 });
@@ -33,25 +33,22 @@ test('events are those of events.k8s.io', async () => {
     expect(event).toMatchObject({ reportingController: 'default-scheduler', eventTime: '2026-01-01T00:00:00.000000Z' });
 });
 
-test.each(['is deleted', 'cannot use it any more'])(
-  'room that was kept for a pod is free for others once it %s',
-  async (what) => {
-    await using cluster = await testScheduler({}, { a: 2 });
-    await cluster.addPod('victim');
-    await cluster.addPod('high', { priority: 2 }, { cpu: '2', memory: '8Gi' });
-    await cluster.addPod('small');
-    expect(await cluster.outcome('small')).toMatch('Insufficient cpu');
-    if (what === 'is deleted') await cluster.client.resource(pods).delete(NAMESPACE, 'high');
-    else {
-      const body = { status: { allocatable: { memory: '1Gi' } } };
-      await cluster.client.resource(nodes).patch('', 'a', { type: 'merge', body }, { subresource: 'status' });
-    }
-    await cluster.quiet();
-    await cluster.advance(1000);
-    expect(await cluster.outcome('small')).toBe('a');
-    expect((await cluster.list(pods)).filter(({ status }) => status.nominatedNodeName)).toEqual([]);
-  },
-);
+test.each(['is deleted', 'cannot use it any more'])("a nominated pod's room is released once it %s", async (what) => {
+  await using cluster = await testScheduler({}, { a: 2 });
+  await cluster.addPod('victim');
+  await cluster.addPod('high', { priority: 2 }, { cpu: '2', memory: '8Gi' });
+  await cluster.addPod('small');
+  expect(await cluster.outcome('small')).toMatch('Insufficient cpu');
+  if (what === 'is deleted') await cluster.client.resource(pods).delete(NAMESPACE, 'high');
+  else {
+    const body = { status: { allocatable: { memory: '1Gi' } } };
+    await cluster.client.resource(nodes).patch('', 'a', { type: 'merge', body }, { subresource: 'status' });
+  }
+  await cluster.quiet();
+  await cluster.advance(1000);
+  expect(await cluster.outcome('small')).toBe('a');
+  expect((await cluster.list(pods)).filter(({ status }) => status.nominatedNodeName)).toEqual([]);
+});
 
 test('a pod whose victims could not be deleted is tried again after its backoff', async () => {
   await using cluster = await testScheduler({}, { a: 1 });

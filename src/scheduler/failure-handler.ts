@@ -18,15 +18,15 @@ export interface FailureHandlerOptions {
   readonly log: Logger;
   readonly cache: Cache;
   readonly queue: SchedulingQueue;
-  /** The pod as it is now; undefined where it needs no node any more. */
+  /** The current pod; undefined if it no longer needs a node. */
   readonly pending: (pod: Pod) => Pod | undefined;
-  /** Frees the room that was kept for a pod. */
+  /** Clears the pod's nomination. */
   readonly withdraw: (pod: Pod) => void;
-  /** Takes writes that the scheduler waits for when it stops. */
+  /** Registers a write for shutdown to wait for. */
   readonly track: (work: Promise<void>) => void;
 }
 
-/** What follows a failed attempt: the pod goes back into the queue, and an event and its condition PodScheduled say why. */
+/** Handles a failed attempt: requeues the pod, records an Event and sets the PodScheduled condition. */
 export class FailureHandler {
   readonly #options: FailureHandlerOptions;
 
@@ -34,7 +34,7 @@ export class FailureHandler {
     this.#options = options;
   }
 
-  /** No node would do: room is made where PostFilter found some, and kept for the pod while it waits. */
+  /** Applies a PostFilter result: starts preemption if it found a node, and nominates the pod for it. */
   makeRoom(attempt: Attempt, failure: Failure, { message, room, clearsNomination }: PostFilterResult): void {
     const { cache, withdraw } = this.#options;
     const { pod, info } = attempt.item;
@@ -44,7 +44,7 @@ export class FailureHandler {
     this.refuse(attempt, failure, message);
   }
 
-  /** The pod waits for an event that the plugins wait for that refused it. */
+  /** Requeues the pod as unschedulable, until an event that a rejecting plugin registered for. */
   refuse(attempt: Attempt, failure: Failure, message = failureMessage(failure)): void {
     const { item, profile, began } = attempt;
     profile.metrics?.attempt('unschedulable', performance.now() - began);
@@ -52,11 +52,11 @@ export class FailureHandler {
     this.#reportFailure(attempt, 'Unschedulable', message);
   }
 
-  /** Something went wrong that has nothing to do with the cluster's state. */
+  /** Requeues the pod after an error unrelated to the cluster's state. */
   retry(attempt: Attempt, error: unknown): void {
     const { item, profile, began } = attempt;
     const { name, namespace } = item.pod.metadata;
-    // Nothing to wonder at where the namespace goes: the pod is about to be deleted.
+    // Expected in a terminating namespace, where the pod is about to be deleted.
     const level = error instanceof Error && isNamespaceTerminating(error.cause) ? 'debug' : 'warn';
     this.#options.log[level]({ err: error, pod: `${namespace}/${name}` }, 'a pod could not be scheduled, retrying');
     profile.metrics?.attempt('error', performance.now() - began);
@@ -76,7 +76,7 @@ export class FailureHandler {
     if (pod) this.#options.track(this.#writeCondition(pod, reason, message));
   }
 
-  /** With the nomination that the cache has. */
+  /** Also writes the cache's nomination. */
   async #writeCondition(pod: Pod, reason: string, message: string): Promise<void> {
     const nominatedNodeName = this.#options.cache.nominatedNode(pod.metadata.uid)?.name;
     const old = pod.status.conditions?.find((c) => c.type === 'PodScheduled');

@@ -9,12 +9,12 @@ type OfAllProfiles = Omit<Handle, 'schedulerName' | 'recorder'>;
 
 export interface SharedHandle {
   readonly handle: OfAllProfiles;
-  /** Of all that plugins read: ask once they are made. Rejects where the informers are stopped before. */
+  /** Waits for all informers that plugins use, so call it after creating them. Rejects if the informers stop first. */
   hasSynced(): Promise<unknown>;
   stop(): void;
 }
 
-/** What the plugins of all profiles are given, with the caches that only they read. */
+/** Creates the handle shared by all profiles, with the caches that only plugins read. */
 export function createHandle(
   given: Omit<OfAllProfiles, 'informers' | 'counts' | 'volumes' | 'devices' | 'selectors'>,
   informers: InformerFactory,

@@ -1,4 +1,4 @@
-/** `skiff/scheduler`: what a plugin of your own is written with. See docs/scheduler-plugins.md. */
+/** `skiff/scheduler`: the API for writing plugins. See docs/scheduler-plugins.md. */
 
 import type { Pod } from '../api/core/v1.gen.ts';
 import type { NodeInfo } from './cache/node-info.ts';
@@ -13,7 +13,7 @@ export type { CycleState } from './model/cycle-state.ts';
 export type { ClusterEvent } from './model/events.ts';
 export type { NodeInfo, PodInfo };
 
-/** Why a pod cannot go somewhere. Undefined in its place means that it can. */
+/** Why a pod is rejected. Return undefined to accept it. */
 export type Status = Omit<framework.Status, 'plugin'>;
 
 /** What the scheduler offers a plugin. */
@@ -22,13 +22,13 @@ export interface Handle
     framework.Handle,
     'schedulerName' | 'client' | 'informers' | 'clock' | 'log' | 'recorder' | 'random' | 'waitingPods' | 'activate'
   > {
-  /** All nodes with their pods, those that are being bound too. Not to be changed. */
+  /** All nodes with their pods, including assumed ones. Read-only. */
   readonly cache: Pick<framework.Handle['cache'], 'nodes' | 'node'>;
 }
 
 type OnNode<Answer> = (state: CycleState, pod: PodInfo, node: NodeInfo) => Answer;
 
-/** A plugin has a method for each extension point that it has something to say at. */
+/** A plugin has a method for each extension point that it implements. */
 export interface Plugin
   extends Pick<
     framework.AnyPlugin,
@@ -46,14 +46,17 @@ export interface Plugin
   > {
   /** A status keeps the pod out of the queue until it changes, or until one of `events`. */
   preEnqueue?(pod: Pod): Status | undefined;
-  /** Skip leaves out this plugin's `filter`, `reserve`, `permit` and `preBind` for the pod. A status refuses all nodes. */
+  /** Skip omits this plugin's `filter`, `reserve`, `permit` and `preBind` for the pod. A status rejects all nodes. */
   preFilter?(
     state: CycleState,
     pod: PodInfo,
     nodes: readonly NodeInfo[],
   ): Status | framework.NamedNodes | 'Skip' | undefined;
   filter?: OnNode<Status | undefined>;
-  /** No node would do: nominates one on which `make` makes room, or adds a message to the pod's condition. */
+  /**
+   * Called if no node is feasible. Nominates a node on which `make` frees room, or adds a message to the pod's
+   * condition.
+   */
   postFilter?(
     pod: PodInfo,
     unplaced: Pick<framework.UnschedulablePod, 'nodes' | 'resolvable' | 'refusal' | 'state'>,
@@ -63,7 +66,7 @@ export interface Plugin
 }
 
 /**
- * The default export of a plugin's module, called for each profile that has the plugin whenever the scheduler starts. `args`
- * are those of its `pluginConfig`, unchecked: throw where they are wrong, and the scheduler does not start.
+ * The default export of a plugin module, called at scheduler start for each profile that enables the plugin. `args`
+ * come unvalidated from its `pluginConfig`; throw if they are invalid, and the scheduler does not start.
  */
 export type PluginFactory<Args = unknown> = (args: Args | undefined, handle: Handle) => Plugin;

@@ -10,9 +10,9 @@ let cluster: TestCluster;
 afterEach(() => cluster.stop());
 
 /**
- * Gangs of the same size of pods on nodes that take so many of them, while nodes vanish, bindings fail, and the scheduler
- * dies again and again. A gang that loses a pod starts afresh, as a Job of workers that need each other does; and so does
- * one that loses a node while some of its pods are not bound yet, since their places may have been there.
+ * Runs gangs of equal-sized pods while nodes vanish, bindings fail and the scheduler restarts. A gang that loses a pod
+ * is recreated, like a Job of interdependent workers. So is one that loses a node while some of its pods are unbound,
+ * since they may have been assumed there.
  */
 class Storm {
   readonly #random: () => number;
@@ -54,7 +54,7 @@ class Storm {
     }
   }
 
-  /** What a gang's own controller does: all of its pods are there, or none; those of lost nodes are lost. */
+  /** Acts as the gangs' controller: a gang has all its pods or none, and pods on lost nodes count as lost. */
   async tend(): Promise<void> {
     const there = new Set((await cluster.list(nodes)).map(({ metadata }) => metadata.name));
     const all = await cluster.list(pods);
@@ -67,7 +67,7 @@ class Storm {
     }
   }
 
-  /** What is wrong at rest. */
+  /** Invariant violations once the cluster has settled. */
   async complaints(): Promise<readonly string[]> {
     const found: string[] = [];
     const all = await cluster.list(pods);
@@ -107,7 +107,7 @@ class Storm {
   }
 }
 
-test.each(Array.from({ length: 40 }, (_, i) => i + 1))('no gang is placed in part (storm %i)', async (seed) => {
+test.each(Array.from({ length: 40 }, (_, i) => i + 1))('no gang is partly placed (seed %i)', async (seed) => {
   cluster = await testCluster((context) => startScheduler({ ...context, gates: allGates, random: seededRandom(seed) }));
   const storm = new Storm(seed);
   await storm.begin();
@@ -118,7 +118,7 @@ test.each(Array.from({ length: 40 }, (_, i) => i + 1))('no gang is placed in par
     await cluster.advance(1000);
     if (round % 4 !== 3) continue;
     cluster.failures = 0;
-    // Pods whose node is gone are seen, and their gangs start afresh, until nothing is lost any more.
+    // Recreate gangs with pods on lost nodes until the cluster settles.
     for (let i = 0; i < 3; i++) {
       await cluster.advance(60_000);
       await storm.tend();

@@ -3,7 +3,7 @@ import { expand, scoreWeight } from './config/plugin-sets.ts';
 import type { ProfileConfiguration } from './config/read.ts';
 import { type AnyPlugin, byExtensionPoint, type Handle, hasPoint, type Profile } from './framework/types.ts';
 
-/** Makes the plugins of a profile and puts them in order. Throws a ConfigurationError, in kube-scheduler's words. */
+/** Instantiates and orders a profile's plugins. Throws a ConfigurationError with kube-scheduler's message. */
 export function createProfile(configuration: ProfileConfiguration, handle: Handle): Profile {
   const { schedulerName, percentageOfNodesToScore, plugins, factories } = configuration;
   const made = new Map<string, AnyPlugin>();

@@ -31,7 +31,7 @@ afterAll(async () => {
   await cluster.stop();
 });
 
-/** On how many nodes four pods of a scheduler land. */
+/** The number of nodes that four pods of a scheduler land on. */
 async function spread(schedulerName: string): Promise<number> {
   const nodes = new Set<string>();
   const resources = { requests: { cpu: '200m', memory: '400Mi' } };
@@ -48,7 +48,7 @@ async function spread(schedulerName: string): Promise<number> {
   return nodes.size;
 }
 
-test('pods choose a profile by the name of their scheduler, and each places them its way', async () => {
+test('schedulerName selects the profile that places a pod', async () => {
   expect(await spread('default-scheduler')).toBe(4);
   expect(await spread('packing')).toBe(1);
   const told = await cluster.waitFor(async () => {
@@ -61,7 +61,7 @@ test('pods choose a profile by the name of their scheduler, and each places them
   );
 });
 
-test('pods of another scheduler are left to it', async () => {
+test('pods of another scheduler are ignored', async () => {
   const create = (name: string, schedulerName: string) =>
     cluster.client.resource(pods).create(namespace, {
       metadata: { name },

@@ -12,15 +12,15 @@ const zone = 'topology.kubernetes.io/zone';
 
 type Chooser = PreFilterPlugin & FilterPlugin & PreScorePlugin & ScorePlugin;
 
-/** Adds to the nodes and pods that a RandomCluster makes. */
+/** Customizes the nodes and pods of a RandomCluster. */
 export interface Details {
   node(cluster: RandomCluster, node: Node): Node;
   spec(cluster: RandomCluster, spec: Pod['spec']): Pod['spec'];
 }
 
 /**
- * Nodes, namespaces and pods that come, change and go at random, for tests that hold a plugin against its rules written
- * plainly. The same seed makes the same cluster.
+ * A seeded cluster whose nodes, namespaces and pods change at random, for comparing plugins with reference
+ * implementations.
  */
 export class RandomCluster {
   readonly cache = new Cache();
@@ -48,10 +48,10 @@ export class RandomCluster {
   }
 
   one<T>(list: readonly T[]): T {
-    return list[this.upTo(list.length)] as T; // of lists that are not empty
+    return list[this.upTo(list.length)] as T; // the list is not empty
   }
 
-  /** Something happens; where a pod was placed, removed or relabelled, tells what it was and what it is. */
+  /** Makes one random change. If it placed, removed or relabelled a pod, returns the old and new versions. */
   step(): [Pod | undefined, Pod | undefined] | undefined {
     const roll = this.random();
     const pod = this.pods.size > 0 ? this.one([...this.pods.values()]) : undefined;
@@ -81,7 +81,7 @@ export class RandomCluster {
     return undefined;
   }
 
-  /** On a node that may have gone. */
+  /** The node may no longer exist. */
   place(pod: Pod, nodeName = `n${this.upTo(9)}`): void {
     const placed = { ...pod, spec: { ...pod.spec, nodeName } };
     this.pods.set(pod.metadata.uid, placed);
@@ -124,7 +124,7 @@ export class RandomCluster {
     return this.#details ? { ...pod, spec: this.#details.spec(this, pod.spec) } : pod;
   }
 
-  /** What a plugin says of each node there is: why not, and its score among those that will do. */
+  /** A plugin's result for each node: why it is rejected, or its score among the feasible nodes. */
   evaluate(plugin: Chooser, pod: Pod): Map<string, string | number> {
     const info = podInfo(pod);
     const state = new CycleState();
@@ -162,9 +162,9 @@ export class RandomCluster {
     const plain = makeNode({
       name,
       labels: {
-        // Now and then two nodes have the same name there.
+        // Occasionally two nodes share a hostname label.
         'kubernetes.io/hostname': this.maybe(0.05, () => 'n0') ?? name,
-        // The cache keeps more where the zone stays.
+        // Usually keep the zone, because the cache then keeps more state.
         ...(old?.[zone] && this.random() < 0.7
           ? { [zone]: old[zone] }
           : this.maybe(0.9, () => ({ [zone]: `z${this.upTo(3)}` }))),

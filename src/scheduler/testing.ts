@@ -83,11 +83,14 @@ const metadata = (name: string) => ({ name, uid: `uid-${name}-${++serial}`, reso
 function decoded<T extends Pod | Node>(kind: string, value: object): T {
   const schema = model.kind('', 'v1', kind);
   if (!schema) throw new Error(`the model has no ${kind}`);
-  // Decoding by the kind's schema makes it of that kind.
+  // Safe cast: decoded with the kind's schema.
   return decodeKind(schema, { apiVersion: 'v1', kind }, value, { defaults: true }).object as unknown as T;
 }
 
-/** The default profile's plugins that know nothing but pods and nodes, and these after them or in their place. */
+/**
+ * A profile of the default plugins that read only pods and nodes. `more` are appended, or replace those of the same
+ * name.
+ */
 export function nodeProfile(...more: readonly AnyPlugin[]): Profile {
   const usual: readonly AnyPlugin[] = [
     prioritySort,
@@ -108,7 +111,7 @@ export function nodeProfile(...more: readonly AnyPlugin[]): Profile {
   };
 }
 
-/** The default configuration with plugins made for a test, which come after the others unless `more` says otherwise. */
+/** The default configuration plus test plugins, which come last unless `more` orders them. */
 export function withPlugins(
   plugins: Readonly<Record<string, PluginFactory>>,
   more: Plugins = {},

@@ -18,7 +18,7 @@ const names = present
 
 const read = (name: string) => readFileSync(`${directory}/${name}`);
 
-/** The event of a watch is no kind: its JSON has neither apiVersion nor kind. */
+/** A WatchEvent has no apiVersion or kind in JSON. */
 function schemaOf(value: JsonObject, name: string) {
   if (name.endsWith('.WatchEvent')) return { schema: model.type('meta/v1.WatchEvent'), gvk: undefined };
   const gvk = { apiVersion: String(value.apiVersion), kind: String(value.kind) };
@@ -29,7 +29,7 @@ function schemaOf(value: JsonObject, name: string) {
 }
 
 describe.skipIf(!present)('objects of every kind, from Kubernetes (skipped without ../shared)', () => {
-  it('are there', () => expect(names.length).toBeGreaterThan(85));
+  it('are present', () => expect(names.length).toBeGreaterThan(85));
 
   it.each(names)('%s', (name) => {
     const json: unknown = JSON.parse(read(`${name}.json`).toString());
@@ -38,7 +38,7 @@ describe.skipIf(!present)('objects of every kind, from Kubernetes (skipped witho
     if (!gvk) return;
 
     const fromJson = decodeKind(schema, gvk, json, { defaults: false });
-    // What a later version made of the object may have fields that this one does not know, and must drop.
+    // A later version's round trip may have fields that this one does not know and must drop.
     const later = name.includes('after_roundtrip');
     if (!later) {
       expect(fromJson.unknown).toEqual([]);

@@ -1,4 +1,7 @@
-/** Where the text stops being standard base64 with padding, as Go counts; undefined when it does not. Line ends are skipped. */
+/**
+ * The offset at which Go's decoder finds the text invalid as padded standard base64, or undefined. Line breaks are
+ * skipped.
+ */
 export function badBase64(text: string): number | undefined {
   if (text.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(text)) return undefined;
   let digits = 0;

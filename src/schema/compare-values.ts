@@ -18,14 +18,14 @@ import { wholeSet } from './whole-set.ts';
 const none = FieldSet.none;
 
 export interface Comparison {
-  /** What was added or has another value: whoever writes comes to own both alike. */
+  /** Added or modified fields, which the writer comes to own. */
   readonly changed: FieldSet;
   readonly removed: FieldSet;
 }
 
 const same: Comparison = { changed: none, removed: none };
 
-/** What changed from one value to another; undefined is a value that is not there. */
+/** Compares two values. Undefined means absent. */
 export function compareValues(shape: Shape, before: unknown, after: unknown): Comparison {
   if (before === after) return same;
   if (before === undefined && shape.kind === 'leaf') return leafChanged;
@@ -44,10 +44,10 @@ export function compareValues(shape: Shape, before: unknown, after: unknown): Co
 
 const leafChanged: Comparison = { changed: FieldSet.leaf, removed: none };
 
-/** Two values as a whole. */
+/** Compares atomically. */
 const compareLeaves = (before: unknown, after: unknown): Comparison => (deepEqual(before, after) ? same : leafChanged);
 
-/** Gathers what was found below a value. */
+/** Collects the changes of a value's children. */
 class Gathered {
   #changed: Children | undefined;
   #removed: Children | undefined;
@@ -106,9 +106,9 @@ function compareObjects(shape: Shape, before: unknown, after: unknown): Comparis
 }
 
 function compareLists(shape: ListShape, before: unknown, after: unknown): Comparison {
-  // Most lists stay as they are, and finding that out is cheaper than taking them apart.
+  // Most lists are unchanged, and checking that is cheaper than splitting them.
   if (deepEqual(before, after)) return same;
-  // As in most new objects.
+  // The common case for new objects.
   if (isBareList(before) && !isBareList(after)) {
     return { changed: wholeSet(shape, after, false), removed: none };
   }
@@ -123,7 +123,7 @@ function compareLists(shape: ListShape, before: unknown, after: unknown): Compar
   return found.result;
 }
 
-/** Mostly one element each. */
+/** Groups elements by step, usually one each. */
 function byStep(shape: ListShape, value: unknown) {
   const out = new Map<string, { readonly step: Step; readonly items: unknown[] }>();
   for (const item of listOf(value)) {
@@ -135,7 +135,7 @@ function byStep(shape: ListShape, value: unknown) {
   return out;
 }
 
-/** The elements at a step; several are owned as one leaf. */
+/** Compares the elements at one step. Duplicates are owned as one leaf. */
 function compareItems(shape: ListShape, before: readonly unknown[], after: readonly unknown[]): Comparison {
   const items = itemsOf(shape);
   if (before.length < 2 && after.length < 2) return compareValues(items, before[0], after[0]);

@@ -6,7 +6,7 @@ const problems = (spec: unknown) => configurationProblems(model.type('apps/v1.De
 const pod = (spec: unknown) => problems({ template: { spec } });
 const at = '.spec.template.spec';
 
-// As a v1.36 API server says them.
+// The messages of a v1.36 API server.
 test.each([
   [problems({ replicas: 'x' }), '.spec.replicas: expected numeric (int or float), got string'],
   [problems({ paused: 1 }), '.spec.paused: expected boolean, got &{1}'],
@@ -29,7 +29,7 @@ test.each([
   expect(found).toEqual([expected]);
 });
 
-test('what is null, of a free form or of several types is no problem', () => {
+test('accepts null, free-form and multi-type values', () => {
   const resources = { limits: { cpu: 1, memory: '1Gi' } };
   const container = { name: 'a', resources, livenessProbe: { httpGet: { port: 'http' } } };
   expect(problems({ replicas: null, template: { spec: { containers: [container] } } })).toEqual([]);

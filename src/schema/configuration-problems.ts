@@ -1,7 +1,7 @@
 /**
- * What makes a configuration unfit for server-side apply: fields that the schema does not have, values of another
- * type, elements of associative lists that are there twice. The rules and words are those of
- * sigs.k8s.io/structured-merge-diff, which looks at the types that JSON tells apart, not at formats and ranges.
+ * Validates a configuration for server-side apply: unknown fields, wrong types and duplicate elements of associative
+ * lists. The rules and messages match sigs.k8s.io/structured-merge-diff, which checks JSON types but not formats or
+ * ranges.
  */
 
 import { LargeInt } from './int64.ts';
@@ -20,10 +20,10 @@ const kinds: Readonly<Partial<Record<ScalarType, 'string' | 'number' | 'boolean'
   int64: 'number',
   double: 'number',
 };
-/** Any scalar will do for these; the rest may be anything. */
+/** These accept any scalar. The remaining types accept any value. */
 const untyped: ReadonlySet<ScalarType> = new Set(['Quantity', 'Time', 'MicroTime', 'IntOrString']);
 
-/** A value of a type that JSON does not have, which fits nowhere: as Go's %v and %#v print it. */
+/** A non-JSON value that matches no type, with its Go %v and %#v forms. */
 export class GoValue {
   readonly text: string;
   readonly syntax: string;
@@ -80,7 +80,7 @@ function visit(
         if (member) visit(member.schema, member, value[key], `${path}.${key}`, depth + 1, found);
         else if (!node.preserveUnknown) {
           found.push(`${path}.${key}: field not declared in schema`);
-          // Nothing more of the object is looked at.
+          // Skip the rest of the object.
           return;
         }
       }
@@ -127,7 +127,7 @@ function setProblem(item: unknown): string | undefined {
   return isJsonObject(item) ? "associative list without keys has an element that's a map type" : undefined;
 }
 
-/** '[name="a"]': keys that an element lacks have their defaults, or null. */
+/** '[name="a"]'. Missing keys take their default, or null. */
 function keyedStep(items: Schema, keys: readonly string[], item: unknown): string {
   const parts = [...keys].sort().map((key) => {
     const given = isJsonObject(item) ? getOwn(item, key) : undefined;
@@ -161,7 +161,7 @@ function goType(value: unknown): string {
   return typeof value === 'boolean' ? 'bool' : typeof value;
 }
 
-/** As Go's %#v has it. */
+/** Formats like Go's %#v. */
 function goSyntax(value: unknown): string {
   if (value instanceof GoValue) return value.syntax;
   if (Array.isArray(value)) return `[]interface {}{${value.map(goSyntax).join(', ')}}`;
@@ -172,7 +172,7 @@ function goSyntax(value: unknown): string {
   return value === null ? 'interface {}(nil)' : scalarText(value);
 }
 
-/** As Go's %v has it. */
+/** Formats like Go's %v. */
 function goText(value: unknown): string {
   if (value instanceof GoValue) return value.text;
   if (Array.isArray(value)) return `[${value.map(goText).join(' ')}]`;

@@ -60,7 +60,7 @@ describe('the canonical form', () => {
     expect(JSON.stringify(object)).toContain('"overhead":{"cpu":"2","memory":"1"}');
   });
 
-  it('leaves empty lists and maps out, and knows that they were given', () => {
+  it('omits empty lists and maps, but remembers that they were given', () => {
     const { object } = core(pod, { metadata: { labels: {} }, spec: { tolerations: [], volumes: null } });
     const { metadata, spec } = object as { metadata: object; spec: object };
     expect([metadata, spec]).toEqual([{}, { containers: null }]);
@@ -69,7 +69,7 @@ describe('the canonical form', () => {
     expect(asGiven(spec, 'volumes')).toBeNull();
   });
 
-  it('takes null for absent', () => {
+  it('treats null as absent', () => {
     const { object } = core(pod, { metadata: null, spec: { containers: [null], volumes: null }, status: null });
     expect(object).toEqual({
       kind: 'Pod',
@@ -120,12 +120,12 @@ describe('the canonical form', () => {
   });
 });
 
-describe('keys that mean something to JavaScript', () => {
+describe('keys such as __proto__', () => {
   const hostile: unknown = JSON.parse(
     '{"data":{"__proto__":"a","constructor":"b"},"__proto__":{"data":{"x":"y"}},"toString":1}',
   );
 
-  it('are keys like any other', () => {
+  it('are ordinary keys', () => {
     const { object, unknown } = core(configMap, hostile);
     expect(JSON.stringify(object)).toBe(
       '{"kind":"ConfigMap","apiVersion":"v1","metadata":{},"data":{"__proto__":"a","constructor":"b"}}',
@@ -135,7 +135,7 @@ describe('keys that mean something to JavaScript', () => {
   });
 });
 
-describe('values that do not fit are refused in the words of Go', () => {
+describe("mismatched values are rejected with Go's messages", () => {
   it.each([
     [
       deployment,
@@ -190,7 +190,7 @@ describe('values that do not fit are refused in the words of Go', () => {
     ],
   ])('%# %s', (schema, value, message) => expect(() => core(schema, value)).toThrow(message));
 
-  it('names the first mismatch, unless something later ends the decoding', () => {
+  it('reports the first mismatch, unless a later error aborts decoding', () => {
     expect(() => core(pod, { metadata: { name: 1, creationTimestamp: 'x' } })).toThrow('parsing time');
     expect(() => core(pod, { metadata: { name: 1, namespace: true } })).toThrow('metadata.name');
   });
@@ -205,7 +205,7 @@ describe('values that do not fit are refused in the words of Go', () => {
   });
 });
 
-describe('what does not fit', () => {
+describe('type mismatches', () => {
   it.each([
     [
       { spec: { template: { spec: { containers: 'x' } }, replicas: 'y' } },
@@ -223,7 +223,7 @@ describe('what does not fit', () => {
       { spec: { template: { spec: { volumes: [{ emptyDir: 'x' }] } } } },
       'string into Go struct field Volume.spec.template.spec.volumes.VolumeSource.emptyDir of type v1.EmptyDirVolumeSource',
     ],
-  ])('%j: the first in the text, with the structs that it is in', (value, message) => {
+  ])('%j: the first in the text is reported, with its struct path', (value, message) => {
     expect(() => decode(deployment, value, { defaults: false })).toThrow(`json: cannot unmarshal ${message}`);
   });
 });
@@ -251,7 +251,7 @@ describe('strict problems', () => {
     ]);
   });
 
-  it('sees escaped names', () =>
+  it('detects duplicates with escaped names', () =>
     expect(strictProblems('{"a":1,"\\u0061":2}', undefined, false)).toEqual(['duplicate field "a"']));
 
   it('finds no duplicates in what JSON.stringify writes', () => {
@@ -265,7 +265,7 @@ describe('strict problems', () => {
     );
   });
 
-  it('finds every name that is there twice', () => {
+  it('finds every duplicate name', () => {
     fc.assert(
       fc.property(fc.dictionary(fc.string(), fc.jsonValue(), { minKeys: 1, noNullPrototype: true }), (value) => {
         const [name = ''] = Object.keys(value);
@@ -278,7 +278,7 @@ describe('strict problems', () => {
 });
 
 describe('deepEqual', () => {
-  it('takes undefined for absent and ignores the order of keys', () => {
+  it('treats undefined as absent and ignores key order', () => {
     expect(deepEqual({ a: 1, b: [{ c: null }] }, { b: [{ c: null }], a: 1, d: undefined })).toBe(true);
     expect(deepEqual({ a: undefined }, { b: undefined })).toBe(true);
     expect(deepEqual({ a: 1 }, { a: 1, b: null })).toBe(false);

@@ -1,10 +1,10 @@
 /**
- * Takes a value from a client (parsed JSON, or a caller's object) to the form that everything behind relies on: a new
- * plain value, its fields in the model's order, unknown fields left out, zero values present or absent as Kubernetes
- * has them after reading JSON into its Go types and writing it again, quantities and times in canonical form.
+ * Decodes a client's value (parsed JSON or a caller's object) to canonical form: a new plain value with fields in the
+ * model's order, no unknown fields, canonical quantities and times, and the zero values that a round trip through
+ * Kubernetes' Go types would give.
  *
- * It is on the way of every write. Types are compiled into plans once; a decode then visits the keys that are there
- * and the few fields that must be written anyway.
+ * This runs on every write. Each type is compiled to a plan once, so a decode visits only the keys that are present and
+ * the few fields that are always written.
  */
 
 import { messageOf } from '../utils/message-of.ts';
@@ -24,7 +24,7 @@ import { canonicalQuantity } from './quantity.ts';
 import { isTypeMeta, unknownFields } from './strict.ts';
 import { canonicalMicroTime, canonicalTime } from './time.ts';
 
-/** The value does not fit its type. The message is Kubernetes' own; callers put "... cannot be handled as a Pod: " before it. */
+/** The value does not match its type. The message is Kubernetes'; callers prefix "... cannot be handled as a Pod: ". */
 export class DecodeError extends Error {
   constructor(message: string) {
     super(message);
@@ -40,7 +40,7 @@ export interface DecodeOptions {
 export interface Decoded {
   /** A private copy; the caller may change it. */
   readonly object: JsonObject;
-  /** Paths of fields that the schema does not have, in the input's order: "spec.containers[0].foo". At most 100. */
+  /** Paths of at most 100 unknown fields, in input order: "spec.containers[0].foo". */
   readonly unknown: readonly string[];
 }
 
@@ -54,7 +54,7 @@ export function decode(schema: ObjectSchema, value: unknown, options: DecodeOpti
   return run(schema, value, options, undefined);
 }
 
-/** Decodes an object of a kind; `kind` and `apiVersion` are written as the caller names them, whatever the value says. */
+/** Decodes an object of a kind. `kind` and `apiVersion` come from `gvk`, regardless of the value. */
 export function decodeKind<T extends object = JsonObject>(
   schema: ObjectSchema,
   gvk: TypeMeta,
@@ -62,7 +62,7 @@ export function decodeKind<T extends object = JsonObject>(
   options: DecodeOptions,
 ): { object: T; unknown: readonly string[] } {
   const { object, unknown } = run(schema, value, options, gvk);
-  // The schema is T's description: this is where a described value becomes a typed one.
+  // Safe cast: the schema describes T.
   return { object: object as T, unknown };
 }
 
@@ -83,7 +83,7 @@ function run(schema: ObjectSchema, value: unknown, options: DecodeOptions, gvk: 
   }
 }
 
-/** What Go, which reads from the beginning to the end, complains of: decoding goes by the model's order otherwise. */
+/** Decodes again in input order to find the error that Go would report. Normal decoding uses the model's order. */
 function firstError(
   plan: Plan,
   input: JsonObject,
@@ -96,25 +96,25 @@ function firstError(
   return context.error === undefined ? undefined : new DecodeError(context.error);
 }
 
-/** What one decode carries along. */
+/** The state of one decode. */
 class Context {
   readonly defaults: boolean;
-  /** Names of the fields on the way to the value at hand: Go's messages have these, not indices or keys. */
+  /** The field names leading to the current value. Go's messages omit indices and keys. */
   readonly path: string[] = [];
   depth = 0;
   unknown = false;
-  /** Fields are read in the order of the input, to find what is wrong; what comes of it is of no use. */
+  /** Read fields in input order, only to find the first error. */
   inOrder = false;
-  /** The first mismatch that does not stop decoding (Go goes on, and what stops it later is reported instead). */
+  /** The first non-fatal mismatch. As in Go, a later fatal error is reported instead. */
   error: string | undefined;
-  /** Inside types that read their own JSON, nothing is reported as unknown. */
+  /** Unknown fields are not reported inside types with a custom unmarshaler. */
   lenient = 0;
 
   constructor(defaults: boolean) {
     this.defaults = defaults;
   }
 
-  /** A value of the wrong type: reported unless something was before. */
+  /** Records a type mismatch unless there is an earlier one. */
   mismatch(owner: Plan | undefined, name: string, value: unknown, type: string): void {
     this.error ??= this.mismatchText(owner, name, describe(value, type), type);
   }
@@ -193,7 +193,7 @@ function zeroOf(node: Node, context: Context): unknown {
 class Node {
   readonly op: number;
   readonly schema: Schema;
-  /** Element of a list, value of a map. */
+  /** The element of a list or value of a map. */
   readonly items: Node | undefined;
   #plan: Plan | undefined;
 
@@ -222,7 +222,7 @@ class Node {
 
 class FieldPlan {
   readonly name: string;
-  /** As messages name it. */
+  /** The name in error messages. */
   readonly goName: string;
   readonly node: Node;
   readonly pointer: boolean;
@@ -237,7 +237,7 @@ class FieldPlan {
     this.node = new Node(field.schema);
     this.pointer = field.pointer;
     this.always = field.always;
-    // A default that is the zero value changes nothing where zero values are not written.
+    // A zero-value default has no effect on a field that omits zero values.
     this.fallback =
       field.default === undefined || (!field.pointer && isZero(field.default)) ? undefined : field.default;
     this.visit = this.always || this.fallback !== undefined;
@@ -275,7 +275,7 @@ class Plan {
     const fields = this.#fields;
     if (context.inOrder) return this.#inspect(input, context);
     const slots: unknown[] = new Array(fields.length);
-    // Of plain objects these are their own keys, and no array is made of them.
+    // On plain objects, for-in gives the own keys without allocating an array.
     for (const key in input) {
       const i = this.#index.get(key);
       if (i !== undefined) slots[i] = input[key];
@@ -318,7 +318,7 @@ class Plan {
 
 const structuredDefault = (value: Field['default']) => (typeof value === 'object' ? { ...value } : value);
 
-/** What stands for a field that is always written and was not given. */
+/** The value of an absent field that is always written. */
 function absent(field: FieldPlan, context: Context): unknown {
   if (field.pointer) return null;
   if (field.node.op !== OBJECT) return zeroOf(field.node, context);
@@ -355,8 +355,8 @@ function hasKeys(value: JsonObject): boolean {
 }
 
 /**
- * The canonical form of a value that is neither null nor undefined; undefined when it stands for "not set" or did not
- * fit. `owner` and `name` say for messages which field it is of.
+ * The canonical form of a non-null value; undefined if it means unset or does not match. `owner` and `name` identify
+ * its field in messages.
  */
 function decodeNode(node: Node, value: unknown, context: Context, owner: Plan | undefined, name: string): unknown {
   switch (node.op) {
@@ -428,7 +428,7 @@ function decodeMap(node: Node, value: JsonObject, context: Context, owner: Plan 
   if (!items) return out;
   if (name !== '') context.path.push(name);
   const keys = Object.keys(value);
-  // Go writes keys in order, and complains of the first that it reads; types that read their own JSON do so at once.
+  // Go writes keys sorted but reports the first error in input order, and custom unmarshalers fail at once.
   const isSorted = items.op === STRING && !context.inOrder;
   for (const key of isSorted ? sortStrings(keys) : keys) {
     const item = value[key];
@@ -439,7 +439,7 @@ function decodeMap(node: Node, value: JsonObject, context: Context, owner: Plan 
   return isSorted ? out : inKeyOrder(out);
 }
 
-/** Types that read their own JSON: what they refuse ends the decoding. */
+/** Types with a custom unmarshaler, whose errors abort decoding. */
 function decodeSpecial(node: Node, value: unknown, context: Context, owner: Plan | undefined, name: string): unknown {
   const refuse = (type: string) => new DecodeError(context.mismatchText(owner, name, describe(value, type), type));
   switch (node.op) {

@@ -1,4 +1,7 @@
-/** Durations: in Go's syntax ("1h30m", "250ms"), as metav1.Duration and configuration files have it, and for people. */
+/**
+ * Durations in Go's syntax ("1h30m", "250ms"), as in metav1.Duration and configuration files, and in human-readable
+ * form.
+ */
 import { quote } from './quote.ts';
 
 const units: Readonly<Record<string, bigint>> = {
@@ -14,11 +17,11 @@ const units: Readonly<Record<string, bigint>> = {
 
 /** A number and its unit. Any part may be empty, so the matches cover the whole text. */
 const TERM = /(?!$)([0-9]*)(?:\.([0-9]*))?([^0-9.]*)/g;
-/** Digits of a fraction that count. */
+/** Significant digits of a fraction. */
 const PRECISION = 18;
 const MAX_LENGTH = 1024;
 
-/** Nanoseconds. Throws in the words of Go's time.ParseDuration. */
+/** Returns nanoseconds. Throws the messages of Go's time.ParseDuration. */
 export function parseDuration(text: string): bigint {
   const fail = (problem: string) => new Error(`time: ${problem} ${quote(text)}`);
   if (text.length > MAX_LENGTH) throw fail(`more than ${MAX_LENGTH} characters in duration`);

@@ -1,6 +1,6 @@
 /**
- * Go's types embed some structs in others, whose fields JSON does not tell apart; messages about a field that does not
- * fit do, and name the struct on the way: `livenessProbe.ProbeHandler.httpGet.port`.
+ * Go's embedded structs. JSON flattens them, but type errors name them in the path:
+ * `livenessProbe.ProbeHandler.httpGet.port`.
  */
 const embedded: Readonly<Record<string, Readonly<Record<string, readonly string[] | { readonly except: string }>>>> = {
   'core/v1.Volume': { VolumeSource: { except: 'name' } },
@@ -46,7 +46,7 @@ const embedded: Readonly<Record<string, Readonly<Record<string, readonly string[
   'admissionregistration/v1.RuleWithOperations': { Rule: ['apiGroups', 'apiVersions', 'resources', 'scope'] },
 };
 
-/** The field of a type with the embedded struct that it is of. */
+/** The field's name, prefixed with its embedded struct if it has one. */
 export function embeddedName(type: string, field: string): string {
   for (const [struct, of] of Object.entries(embedded[type] ?? {})) {
     if (Array.isArray(of) ? of.includes(field) : 'except' in of && of.except !== field) return `${struct}.${field}`;

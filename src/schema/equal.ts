@@ -2,8 +2,8 @@ import { sourceOf } from './fields-v1.ts';
 import { isJsonNumber, LargeInt } from './int64.ts';
 
 /**
- * Whether two plain JSON values are the same: objects by their keys in any order, a property that is undefined being
- * absent. Values in canonical form (as `decode` makes them) are equal exactly when Kubernetes holds them equal.
+ * Deep equality of JSON values. Key order is ignored, and undefined properties count as absent. Canonical values (from
+ * `decode`) are equal exactly when Kubernetes considers them equal.
  */
 export function deepEqual(a: unknown, b: unknown): boolean {
   if (a === b) return true;

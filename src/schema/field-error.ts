@@ -5,10 +5,10 @@ import { jsonHead } from './json-head.ts';
 import { MAX_MESSAGE, MAX_SHOWN_VALUE, truncate } from './message-limits.ts';
 import { quote } from './quote.ts';
 
-/** Where in an object a complaint points: `spec.containers[0].image`. Extended step by step, rendered only on demand. */
+/** A field path such as `spec.containers[0].image`. Built step by step and rendered on demand. */
 export class Path {
   readonly #parent: Path | undefined;
-  /** A name; the number of an element, or the key of one. */
+  /** A field name, list index or map key. */
   readonly #step: string | number;
   readonly #isKey: boolean;
 
@@ -47,7 +47,7 @@ export class Path {
   }
 }
 
-/** field.ErrorType of apimachinery: the reason that a Status cause carries, and the words that start its message. */
+/** apimachinery's field.ErrorType: the reason in a Status cause, and the start of its message. */
 const words = {
   FieldValueNotFound: 'Not found',
   FieldValueRequired: 'Required value',
@@ -72,10 +72,9 @@ const valueless: ReadonlySet<FieldErrorType> = new Set([
   'InternalError',
 ]);
 
-/** One complaint about one field. */
 export interface FieldError {
   readonly type: FieldErrorType;
-  /** Path as text; "" or "<nil>" where the complaint is about the whole object. */
+  /** The path; "" or "<nil>" for the whole object. */
   readonly field: string;
   /** What follows the field in messages: `Invalid value: "x": must be ...`. */
   readonly body: string;
@@ -90,10 +89,10 @@ function make(type: FieldErrorType, path: Path, value: unknown, detail: string):
 
 /** Kubernetes' own test objects, with every field wrong, have about 200 errors. */
 export const MAX_ERRORS = 500;
-/** A truncated value was dear to show, so few of them end a list. */
+/** Truncated values are expensive to render, so they count more towards the limit. */
 const TRUNCATED_WEIGHT = 4;
 
-/** How much of a list of errors has been weighed, since `isFull` is asked once per item of a client's list. */
+/** Caches how much of a list is already weighed, since `isFull` is called once per item of a client's list. */
 const weighed = new WeakMap<readonly FieldError[], { count: number; weight: number }>();
 
 /** Whether validation may stop, because the last error is one too many to report. The list must only grow. */
@@ -128,8 +127,8 @@ function render(value: unknown): string {
 }
 
 /**
- * Text that is one of a fixed set, or that may be absent: field errors write it as JSON, where `<` is `\u003c`,
- * and other text as Go quotes it.
+ * Marks an enum or optional string. Field errors show those as JSON, where `<` is `\u003c`, and other strings with Go's
+ * quoting.
  */
 export const asJson = (text: string): object => ({ toJSON: () => text });
 
@@ -148,9 +147,9 @@ export const fieldErrors = {
     return make('FieldValueNotSupported', path, shown, detail);
   },
   forbidden: (path: Path, detail: string) => make('FieldValueForbidden', path, omitValue, detail),
-  /** Forbidden for the object as such. Kubernetes gives these a path of one empty step. */
+  /** Forbidden for the whole object. Kubernetes gives these a path of one empty key. */
   forbiddenWhole: (detail: string) => make('FieldValueForbidden', Path.root.key(''), omitValue, detail),
-  /** `max` < 0: no number is named. Lengths are in bytes. */
+  /** `max` is in bytes, and is omitted from the message if negative. */
   tooLong: (path: Path, max: number) =>
     make(
       'FieldValueTooLong',
@@ -165,7 +164,7 @@ export const fieldErrors = {
   internal: (path: Path, detail: string) => make('InternalError', path, omitValue, detail),
 };
 
-/** The message of several field errors, as aggregated errors print: one bare, several in brackets, each once. */
+/** Formats errors like a Kubernetes aggregate error: deduplicated, in brackets if there are several. */
 export function aggregate(errors: readonly FieldError[]): string {
   const shown = reported(errors);
   const texts = [...new Set(shown.map((e) => `${e.field}: ${e.body}`))];

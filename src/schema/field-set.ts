@@ -63,7 +63,7 @@ export class FieldSet {
     return FieldSet.of(member, [...kept.keys()], [...kept.values()]);
   }
 
-  /** Takes the arrays over. The steps must differ, and no set may be empty. */
+  /** Takes ownership of the arrays. The steps must be distinct, and no set may be empty. */
   static of(member: boolean, steps: readonly string[], sets: readonly FieldSet[]): FieldSet {
     if (steps.length === 0) return member ? FieldSet.leaf : FieldSet.none;
     return new FieldSet(member, { steps, sets }, undefined);
@@ -96,7 +96,7 @@ export class FieldSet {
     return this === other || (this.#text !== undefined && this.#text === other.#text);
   }
 
-  /** Known to share no path with the other, without taking the text apart: a status update and the owner of the spec. */
+  /** Known to be disjoint without splitting the text, as for a status update and the spec's manager. */
   #isDisjoint(other: FieldSet): boolean {
     const json = this.#below || this.member ? undefined : this.#json;
     return (
@@ -123,12 +123,12 @@ export class FieldSet {
     return i < 0 ? undefined : this.sets[i];
   }
 
-  /** The set at a step that another set has at position `i`: sets of like objects have their steps in the same order. */
+  /** The child at `step`, trying position `i` first, since similar objects have their steps in the same order. */
   #near(step: string, i: number): FieldSet | undefined {
     return this.steps[i] === step ? this.sets[i] : this.#child(step);
   }
 
-  /** With the path to this node itself. */
+  /** Adds this node's own path to the set. */
   asMember(): FieldSet {
     return this.member ? this : FieldSet.of(true, this.steps, this.sets);
   }
@@ -187,7 +187,7 @@ export class FieldSet {
     return FieldSet.of(this.member && other.member, steps, sets);
   }
 
-  /** Members of this set that are not members of the other; what is below a member of the other stays. */
+  /** Removes the other's members, but keeps what is below them. */
   difference(other: FieldSet): FieldSet {
     if (this.#same(other)) return FieldSet.none;
     if (other.empty || this.empty || this.#isDisjoint(other)) return this;
@@ -227,7 +227,7 @@ export class FieldSet {
     return this.member === other.member && this.text === other.text;
   }
 
-  /** Every member's path as text, '.spec.containers[name="a"].image'; those of one object before what is below them. */
+  /** Each member's path, such as '.spec.containers[name="a"].image'. An object's members come before their children. */
   *paths(prefix = ''): Generator<string> {
     const sorted = this.#sortedSteps();
     for (const step of sorted) if (this.at(step).member) yield prefix + stepText(step);
@@ -260,7 +260,7 @@ export class FieldSet {
     return sortBy([...steps], (step) => (step.startsWith('i:') ? `z${step}` : step));
   }
 
-  /** Reads the JSON form; undefined where it is not one. */
+  /** Parses FieldsV1; undefined if it is invalid. */
   static fromFieldsV1(value: unknown): FieldSet | undefined {
     if (!isJsonObject(value)) return undefined;
     const source = sourceOf(value);
@@ -271,7 +271,7 @@ export class FieldSet {
       return set;
     }
     const root = readNode(source ? jsonParse(source.text) : value, 0);
-    // The root is no path; what has no members below it is empty.
+    // The root itself is never a member.
     return root && FieldSet.node(false, root.children);
   }
 }
@@ -289,7 +289,7 @@ function nodeText(member: boolean, members: readonly string[]): string {
   return `${text}}`;
 }
 
-/** Of a node whose steps are canonical. */
+/** The node's steps must be canonical. */
 function childrenOf(node: JsonObject): Children {
   const steps = Object.keys(node).filter((step) => step !== '.');
   const sets = steps.map((step) => {
@@ -321,7 +321,7 @@ function readNode(value: JsonObject, depth: number): FieldSet | undefined {
   return FieldSet.node(member || keys.length === 0, children);
 }
 
-/** A step as this program writes it, whoever wrote it. */
+/** Normalizes a step from any writer. */
 function canonicalStep(step: string): string | undefined {
   const rest = step.slice(2);
   switch (step.slice(0, 2)) {

@@ -29,7 +29,7 @@ const set = fc
 const fromText = (of: FieldSet) => FieldSet.fromFieldsV1(of.toFieldsV1()) ?? FieldSet.none;
 const paths = (of: FieldSet) => [...of.paths()];
 
-test('sets that are read from text behave like the trees they were written from', () => {
+test('sets parsed from text behave like their original trees', () => {
   fc.assert(
     fc.property(set, set, (a, b) => {
       for (const operation of ['union', 'intersection', 'difference', 'excluding'] as const) {
@@ -58,7 +58,7 @@ test('a lazy value is indistinguishable from the parsed text', () => {
   );
 });
 
-test('a value that is parsed again is trusted only if all its neighbours were', () => {
+test('a restored value is trusted only if all values of its object were', () => {
   const shape = {};
   const parsed = { 'f:restored': {} };
   const trusted = restoredFields(JSON.stringify(parsed), shape);

@@ -1,6 +1,6 @@
 /**
- * FieldsV1 values kept as JSON text. managedFields are a third of a typical object and hardly anyone reads them, so the
- * value is a frozen object whose properties parse the text on first access. Encoders copy the text.
+ * FieldsV1 values kept as JSON text. managedFields are a third of a typical object and are rarely read, so the value is
+ * a frozen object whose properties parse the text on first access. Encoders copy the text.
  */
 
 import { jsonParse } from '../utils/json-parse.ts';
@@ -13,7 +13,7 @@ export interface FieldsSource {
   readonly text: string;
   /** The text is exactly what FieldSet writes. */
   readonly canonical: boolean;
-  /** Of a canonical text: the shape that the set is known to fit; see `reconcileWithSchema`. */
+  /** For a canonical text: the shape that the set is known to fit. See `reconcileWithSchema`. */
   fits: object | undefined;
   parsed: JsonObject | undefined;
 }

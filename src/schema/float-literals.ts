@@ -1,18 +1,18 @@
 /**
- * Go refuses `1.0` and `1e3` for an integer field, and JSON.parse makes the same of them as of `1` and `1000`. The few
- * texts that have such numbers are parsed a second time, with a symbol in place of each: a scalar to patches, and
- * nothing that JSON could hold. `decode` refuses these symbols where Go refuses the numbers.
+ * Go rejects `1.0` and `1e3` for an integer field, but JSON.parse cannot distinguish them from `1` and `1000`. The few
+ * texts with such numbers are parsed again with a symbol in place of each, which patches treat as a scalar and JSON
+ * cannot contain. `decode` rejects these symbols where Go rejects the numbers.
  */
 
 import { endOfString } from '../utils/json-parse.ts';
 import { exactNumber, MAX_DEPTH, nestsDeeper, parseLiterals } from './json.ts';
 
-/** The end of such a number, within strings too: rules out nearly all texts at the speed of a search. */
+/** A fast pre-check for such a number. It also matches inside strings. */
 const floatEnd = /\d[.eE][+-]?\d+\s*[,}\]]/;
 
 /**
- * The value of a valid JSON text, each number with a fraction or exponent as a symbol whose description is its source;
- * undefined where there is none. Only good for finding out whether decoding fails.
+ * Parses valid JSON with each float literal as a symbol whose description is its source; undefined if there is none.
+ * Useful only to check whether decoding fails.
  */
 export function withFloatLiterals(text: string): unknown {
   if (!floatEnd.test(text) || !hasFloatLiteral(text) || nestsDeeper(text, MAX_DEPTH)) return undefined;

@@ -1,4 +1,4 @@
-/** Freezes a plain value all the way down and returns it. Parts that are frozen already are taken as deeply frozen. */
+/** Freezes a plain value recursively and returns it. Frozen parts are assumed to be deeply frozen. */
 export function deepFreeze<T>(value: T): T {
   if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return value;
   if (Array.isArray(value)) for (let i = 0; i < value.length; i++) deepFreeze(value[i]);

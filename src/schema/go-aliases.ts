@@ -1,7 +1,7 @@
 /**
- * The types of their own that Kubernetes gives to texts, numbers and maps, and the fields that have them (or lists of them):
- * "cannot unmarshal number into Go struct field PodSpec.spec.restartPolicy of type v1.RestartPolicy". The schema of the API
- * does not know them. `map[...]` is what a map's keys are.
+ * Kubernetes' named Go types for strings, numbers and maps, and the fields that have them or lists of them. The API
+ * schema lacks them, but errors show them: "cannot unmarshal number into Go struct field PodSpec.spec.restartPolicy of
+ * type v1.RestartPolicy". `map[...]` gives a map's key type.
  */
 const aliases: Readonly<Record<string, string>> = {
   'map[v1.QualifiedName]':
@@ -170,7 +170,7 @@ const aliases: Readonly<Record<string, string>> = {
 
 let byField: ReadonlyMap<string, string> | undefined;
 
-/** `type` as Go names it in a field of a structure, by the structure's name and the field's in JSON. */
+/** The Go name of `type` in a struct's field, given the field's JSON name. */
 export function typeOfField(structure: string, field: string, type: string): string {
   byField ??= new Map(
     Object.entries(aliases).flatMap(([alias, fields]) => fields.split(' ').map((name) => [name, alias] as const)),

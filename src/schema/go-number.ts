@@ -1,4 +1,4 @@
-/** Numbers as Go sees them: JSON's whole numbers are of 64 bits, all others floating. */
+/** Go's view of JSON numbers: whole numbers are int64, and others float64. */
 import { int64, type JsonNumber, LargeInt } from './int64.ts';
 import { quote } from './quote.ts';
 
@@ -8,7 +8,7 @@ const TWO_63 = 2 ** 63;
 export const isInt64 = (value: JsonNumber): boolean =>
   value instanceof LargeInt || (Number.isInteger(value) && value >= -TWO_63 && value < TWO_63);
 
-/** Go's strconv.ParseInt of a decimal number, or its Atoi; throws an Error with its words. */
+/** Go's strconv.ParseInt in base 10, or Atoi. Throws an Error with Go's message. */
 export function parseInt64(text: string, name: 'ParseInt' | 'Atoi' = 'ParseInt'): number {
   const wrong = (why: string) => new Error(`strconv.${name}: parsing ${quote(text)}: ${why}`);
   if (!/^[+-]?[0-9]+$/.test(text)) throw wrong('invalid syntax');
@@ -20,7 +20,7 @@ export function parseInt64(text: string, name: 'ParseInt' | 'Atoi' = 'ParseInt')
 const MAX_JSON_INTEGER = 2 ** 53 - 1;
 const EPSILON = 1e-9;
 
-/** Whether a number is whole, or near enough. */
+/** Whether a number is whole, within a tolerance. */
 export function isWhole(value: number): boolean {
   if (Math.abs(value) > MAX_JSON_INTEGER || Number.isNaN(value)) return false;
   const whole = Math.trunc(value);
@@ -29,12 +29,12 @@ export function isWhole(value: number): boolean {
   return whole !== 0 && difference / (Math.abs(value) + Math.abs(whole)) < EPSILON;
 }
 
-/** As Go's %v writes a number: whole ones in full, others with an exponent from a million on. */
+/** Formats like Go's %v: whole numbers in full, and others with an exponent from a million. */
 export function formatNumber(value: number): string {
   return isInt64(value) ? String(BigInt(value)) : formatFloat(value);
 }
 
-/** As Go's %v writes a float64. */
+/** Formats a float64 like Go's %v. */
 export function formatFloat(value: number): string {
   const [mantissa = '', exponent = '0'] = value.toExponential().split('e');
   const power = Number(exponent);

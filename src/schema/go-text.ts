@@ -23,7 +23,7 @@ const escapes = Object.entries({
   '\u2029': '\\u2029',
 });
 
-/** As encoding/json writes a value: what HTML or JavaScript would take for its own is escaped. */
+/** Serializes like encoding/json, which escapes characters that are special in HTML and JavaScript. */
 export function goJson(value: unknown, indent?: number): string {
   let text = JSON.stringify(value, null, indent) ?? 'null';
   for (const [character, escaped] of escapes) if (text.includes(character)) text = text.split(character).join(escaped);

@@ -1,8 +1,8 @@
-// How Go's decoders name what they got and what they wanted.
+// Type names in Go's decoding errors.
 import { LargeInt } from './int64.ts';
 import type { ScalarType, Schema } from './model.ts';
 
-/** JSON's word for a value, as Go's errors say it. */
+/** The JSON type name in Go's errors. */
 export function kindOf(value: unknown): string {
   if (Array.isArray(value)) return 'array';
   if (typeof value === 'boolean') return 'bool';
@@ -10,7 +10,7 @@ export function kindOf(value: unknown): string {
   return typeof value === 'symbol' || value instanceof LargeInt ? 'number' : typeof value;
 }
 
-/** The same with the number where it does not fit an integer's `type`. */
+/** Like `kindOf`, but includes a number that does not fit the integer `type`. */
 export function describe(value: unknown, type: string): string {
   if (typeof value === 'symbol' && /^int(32|64)$/.test(type)) return `number ${value.description}`;
   if (value instanceof LargeInt && type === 'int32') return `number ${value}`;
@@ -50,7 +50,7 @@ const goScalars: Readonly<Partial<Record<ScalarType, string>>> = {
   JSON: 'v1.JSON',
 };
 
-/** Text for a boolean, as flags have it; undefined for what is neither. */
+/** Parses a boolean flag value; undefined if it is invalid. */
 export function parseBool(text: string): boolean | undefined {
   if (/^(1|t|T|TRUE|true|True)$/.test(text)) return true;
   return /^(0|f|F|FALSE|false|False)$/.test(text) ? false : undefined;

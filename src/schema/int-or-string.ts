@@ -1,11 +1,8 @@
-/** intstr.IntOrString: a port by number or name, a count or a percentage of another. */
+/** intstr.IntOrString: a port number or name, or a count or percentage. */
 
 export type IntOrString = number | string;
 
-/**
- * Resolves against a total: a number stays, "25%" is that part of `total`, rounded up or down.
- * Throws for text that is not a percentage.
- */
+/** Returns a number unchanged, and scales a percentage such as "25%" by `total`. Throws for other strings. */
 export function scaledValue(value: IntOrString, total: number, roundUp: boolean): number {
   if (typeof value === 'number') return value;
   const percent = /^(-?[0-9]+)%$/.exec(value);

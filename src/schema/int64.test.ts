@@ -17,7 +17,7 @@ test('every int64 survives JSON and YAML, at any offset', () => {
   fc.assert(property, { seed: 1, numRuns: 1000 });
 });
 
-test('tells apart neighbours that round to the same number', () => {
+test('distinguishes neighbours that round to the same number', () => {
   const [low, high] = [int64(2n ** 62n + 1n), int64(2n ** 62n + 2n)];
   expect([deepEqual(low, high), deepEqual(low, {}), deepEqual(low, `${low}`)]).toEqual([false, false, false]);
   expect(maxInt64(low, high)).toBe(high);
@@ -29,6 +29,6 @@ test('floats and integers beyond int64 stay numbers', () => {
   expect(() => int64(2n ** 63n)).toThrow('out of range');
 });
 
-test('refuses excessive nesting around a large integer', () => {
+test('rejects excessive nesting around a large integer', () => {
   expect(() => cloneJson(parseJson(`${'['.repeat(9999)}9007199254740993${']'.repeat(9999)}`))).toThrow(DepthError);
 });

@@ -38,7 +38,7 @@ describe('limits on values', () => {
     expect(excessOfText(JSON.stringify(value))).toBe(excess);
   });
 
-  test('whitespace in an empty list is no value', () => {
+  test('whitespace in an empty list is not a value', () => {
     expect(excessOfText(`[${'[ ], '.repeat(MAX_VALUES - 2)}[ ]]`)).toBeUndefined();
   });
 

@@ -59,7 +59,7 @@ function excessOfText(text: string): string | undefined {
     }
     opened = code === 0x5b || code === 0x7b;
     if (opened) {
-      // The parser refuses this at once, in Kubernetes' words.
+      // The parser rejects this at once, with Kubernetes' message.
       if (open.push(keys) > MAX_DEEP_VALUES) return undefined;
       keys = 0;
     } else if (closes) keys = open.pop() ?? 0;
@@ -100,7 +100,7 @@ export class ValueCounter {
     }
     if (value === skipped || this.excess) return this;
     let count = 0;
-    // Decoding refuses what is deeper.
+    // Decoding rejects anything deeper.
     if (depth > MAX_DEPTH) return this;
     if (Array.isArray(value)) {
       count = value.length;

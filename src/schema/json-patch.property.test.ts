@@ -4,7 +4,7 @@ import { deepFreeze } from './freeze.ts';
 import { applyJsonPatch } from './json-patch.ts';
 import { PatchError } from './patch-error.ts';
 
-/** The model: what is at a path is found by walking, and every change rebuilds all that is above it. */
+/** The reference model: paths are resolved by walking, and every change rebuilds all ancestors. */
 type Json = null | number | string | readonly Json[] | { readonly [key: string]: Json };
 
 class Refused extends Error {}
@@ -110,7 +110,7 @@ const document: fc.Arbitrary<Json> = fc.oneof(
 const pointer = (steps: readonly string[]): string =>
   steps.map((step) => `/${step.replaceAll('~', '~0').replaceAll('/', '~1')}`).join('');
 
-/** The one liberty that the paths here can meet: a member that is missing is the same as null, where one can be. */
+/** The only deviation from the RFC that these paths can reach: a missing member equals null. */
 const tolerant = (document: Json, { op, from, path }: Operation): boolean => {
   const missing = (at: readonly string[]) => {
     try {
@@ -123,7 +123,7 @@ const tolerant = (document: Json, { op, from, path }: Operation): boolean => {
   return (op === 'copy' && missing(from)) || (op === 'test' && missing(path));
 };
 
-test('JSON patches do what a plain reading of RFC 6902 does', () => {
+test('JSON patches agree with a naive model of RFC 6902', () => {
   let applied = 0;
   fc.assert(
     fc.property(document, fc.array(operation, { minLength: 1, maxLength: 4 }), (original, operations) => {

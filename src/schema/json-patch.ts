@@ -1,6 +1,6 @@
 /**
- * JSON patch, RFC 6902, with the liberties that kube-apiserver's library takes: negative indices count from the end,
- * `replace` adds a missing member, `test` holds for a missing member and null, and `copy` of one makes null.
+ * JSON patch (RFC 6902) with the deviations of kube-apiserver's library: negative indices count from the end, `replace`
+ * adds a missing member, and a missing member is null for `test` and `copy`.
  */
 
 import { atOnce, type Steps } from '../utils/turns.ts';
@@ -11,7 +11,7 @@ import { locate, PointerError, type Slot } from './json-pointer.ts';
 import { goJsonKind, PatchError } from './patch-error.ts';
 
 const MAX_OPERATIONS = 10_000;
-/** Copies may not add more than this many bytes of JSON together, lest a short patch make a huge object. */
+/** Limit on the JSON bytes that all copies add, so that a short patch cannot build a huge object. */
 const MAX_COPIED = 3 * 1024 * 1024;
 /** Enough to empty a list of 10,000 elements from its front. */
 const MAX_SHIFTED = 50_000_000;
@@ -25,8 +25,8 @@ interface Document {
 }
 
 /**
- * The patched value; inputs stay as they are. `lenient`: only what operations need is looked at, as Kubernetes does where
- * nobody wants fields validated. Throws PatchError.
+ * Returns the patched value without mutating the inputs. `lenient` checks only the members that each operation needs,
+ * as Kubernetes does without field validation. Throws PatchError.
  */
 export const applyJsonPatch = (original: unknown, operations: unknown, lenient = false): unknown =>
   atOnce(applyingJsonPatch(original, operations, lenient));

@@ -20,15 +20,15 @@ test.each([
   ['{"a":"\\u12"}', "invalid character '\"' in \\u hexadecimal character escape"],
   ['{} {}', "invalid character '{' after top-level value"],
   ['é', "invalid character 'Ã' looking for beginning of value"],
-])('%j: what v1.36 says of it', (text, why) => {
+])("%j gives v1.36's message", (text, why) => {
   expect(jsonSyntaxError(text)).toBe(why);
 });
 
-test('nesting has a bound, and no stack to overflow', () => {
+test('limits nesting without overflowing the stack', () => {
   expect(jsonSyntaxError('['.repeat(1_000_000))).toBe('exceeded max depth');
 });
 
-test('it finds something wrong with exactly the texts that JSON.parse refuses', () => {
+test('reports an error for exactly the texts that JSON.parse rejects', () => {
   const pieces = fc.constantFrom(
     '{',
     '}',
@@ -64,7 +64,7 @@ test('it finds something wrong with exactly the texts that JSON.parse refuses', 
   );
 });
 
-test('any JSON document is in order', () => {
+test('accepts any JSON document', () => {
   fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       expect(jsonSyntaxError(JSON.stringify(value))).toBeUndefined();

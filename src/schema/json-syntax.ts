@@ -1,8 +1,8 @@
 import { quote } from './quote.ts';
 
 /**
- * What is wrong with a JSON text, in the words of Go's decoder, which clients of Kubernetes know; undefined where
- * nothing is. JSON.parse decides what is taken and what is not, this only explains; so it may be slow.
+ * The syntax error of a JSON text as Go's decoder words it, or undefined. JSON.parse decides what is accepted; this
+ * only explains, so it may be slow.
  */
 export function jsonSyntaxError(text: Uint8Array | string): string | undefined {
   const bytes = typeof text === 'string' ? Buffer.from(text) : text;
@@ -15,7 +15,7 @@ export function jsonSyntaxError(text: Uint8Array | string): string | undefined {
   }
 }
 
-/** Go's bound on nesting. */
+/** Go's nesting limit. */
 const MAX_DEPTH = 10_000;
 
 class JsonSyntaxError extends Error {}
@@ -37,7 +37,7 @@ class Scanner {
     this.#bytes = bytes;
   }
 
-  /** The containers stand on a stack of their own: a hostile text nests deeper than calls may. */
+  /** Uses an explicit stack, because hostile input can nest deeper than the call stack. */
   document(): void {
     const closing: number[] = [];
     let value = true;

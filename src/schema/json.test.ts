@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { LargeInt } from './int64.ts';
 import { DepthError, parseJson } from './json.ts';
 
-test('texts that nest without end are refused before they are parsed', () => {
+test('rejects excessive nesting before parsing', () => {
   const nested = (depth: number) => `{"a":"[[\\"[","b":${'['.repeat(depth - 1)}${']'.repeat(depth - 1)}}`;
   expect(parseJson(nested(10_000))).toHaveProperty('a', '[["[');
   expect(() => parseJson(nested(10_001))).toThrow(DepthError);
@@ -11,7 +11,7 @@ test('texts that nest without end are refused before they are parsed', () => {
   expect(parseJson(JSON.stringify(Array.from({ length: 20_000 }, () => [[]])))).toHaveLength(20_000);
 });
 
-test('half letters are none', () => {
+test('replaces lone surrogates', () => {
   expect(parseJson('{"a":"\\ud83d\\ude00 \\ud83dx","b":"\\\\ud83d"}')).toEqual({ a: '😀 \ufffdx', b: '\\ud83d' });
 });
 

@@ -1,11 +1,11 @@
-/** Plain JSON objects and what keeps them safe to copy: own keys only, `__proto__` as data, bounded depth. */
+/** Safe helpers for plain JSON objects: own keys only, `__proto__` as data, bounded depth. */
 
 import { endOfString, jsonParse } from '../utils/json-parse.ts';
 import { fromBigInt, type JsonNumber, LargeInt } from './int64.ts';
 
 export type JsonObject = { [key: string]: unknown };
 
-/** How deep a value from a client may nest; deeper ones are refused rather than walked. */
+/** Maximum nesting of a client's value. */
 export const MAX_DEPTH = 1000;
 
 export class DepthError extends Error {
@@ -15,15 +15,15 @@ export class DepthError extends Error {
   }
 }
 
-/** How deep a text may nest: Go's bound. JSON.parse has none, and takes a second and gigabytes for a megabyte of brackets. */
+/** Go's nesting limit for text. JSON.parse has none, and takes a second and gigabytes for a megabyte of brackets. */
 export const MAX_TEXT_DEPTH = 10_000;
 /** Texts up to this length cannot nest deeper. */
 const SHALLOW_TEXT = 2 * MAX_TEXT_DEPTH;
 
-/** An escaped half of a letter, mostly next to its other half. */
+/** An escaped surrogate, usually part of a pair. */
 const half = /\\u[dD][89a-fA-F]/;
 
-/** JSON.parse for texts of strangers. Throws SyntaxError or DepthError. */
+/** JSON.parse for untrusted text. Throws SyntaxError or DepthError. */
 export function parseJson(text: string): unknown {
   if (text.length > SHALLOW_TEXT && nestsDeeper(text, MAX_TEXT_DEPTH)) throw new DepthError();
   const value = parseExactJson(text);
@@ -95,7 +95,9 @@ function mayHaveLargeInt(text: string): boolean {
   return false;
 }
 
-/** Nearly all texts have too few brackets, wherever they stand, to be deep: finding those takes a tenth of the time. */
+/**
+ * Fast pre-check: nearly all texts have too few brackets in total to be deep, which takes a tenth of the time to find.
+ */
 const mayNestDeeper = (text: string, most: number): boolean =>
   countOf(text, '{', most) + countOf(text, '[', most) > most;
 
@@ -105,7 +107,7 @@ function countOf(text: string, c: string, most: number): number {
   return count;
 }
 
-/** Whether a JSON text has more than so many lists and objects within each other. */
+/** Whether a JSON text nests deeper than `most`. */
 export function nestsDeeper(text: string, most: number): boolean {
   if (!mayNestDeeper(text, most)) return false;
   let depth = 0;
@@ -126,7 +128,7 @@ export const isJsonContainer = (value: unknown): value is object =>
 
 export const isJsonObject = (value: unknown): value is JsonObject => isJsonContainer(value) && !Array.isArray(value);
 
-/** Sets a property that may have any name a client chose: `__proto__` becomes a key like any other. */
+/** Sets a property with a client-chosen name, treating `__proto__` as an ordinary key. */
 export function setOwn(target: JsonObject, key: string, value: unknown): void {
   if (key === '__proto__') {
     Object.defineProperty(target, key, { value, writable: true, enumerable: true, configurable: true });
@@ -152,7 +154,7 @@ export function cloneJson(value: unknown, depth = 0): unknown {
   return out;
 }
 
-/** A map as Go writes it: itself where its keys are in order, a copy otherwise. */
+/** Sorts a map's keys as Go does. Returns the map itself if they are sorted already. */
 export function inKeyOrder<T>(map: Record<string, T>): Record<string, T> {
   let last = '';
   for (const key in map) {

@@ -3,8 +3,8 @@ import { DepthError, isJsonObject, type JsonObject, MAX_DEPTH, setOwn } from './
 import { notAnObject, PatchError } from './patch-error.ts';
 
 /**
- * The patched value; parts that the patch does not touch are shared with `original`. `lenient`: a list takes the place of
- * the object, as in Kubernetes where nobody wants fields validated. Throws PatchError.
+ * Returns the patched value, which shares untouched parts with `original`. With `lenient`, a list replaces the object,
+ * as in Kubernetes without field validation. Throws PatchError.
  */
 export function applyMergePatch(original: unknown, patch: unknown, lenient = false): unknown {
   if (lenient && Array.isArray(patch)) return withoutNulls(patch, 0);
@@ -34,7 +34,7 @@ function merge(original: unknown, patch: unknown, depth: number): unknown {
   return out;
 }
 
-/** A list is taken whole; in its objects, as everywhere in a patch, null means that there is no such field. */
+/** A list replaces the old one, but null fields in its objects are still dropped. */
 function withoutNulls(list: readonly unknown[], depth: number): unknown[] {
   if (depth > MAX_DEPTH) throw new DepthError();
   return list.map((item) => (item === null ? null : merge(undefined, item, depth + 1)));

@@ -1,4 +1,4 @@
-/** Limits on errors and warnings, so that a response is never much larger or dearer than its request. */
+/** Limits on errors and warnings, so that a response is never much larger or more expensive than its request. */
 
 /** Warnings, unknown fields or conflicts that one response lists. */
 export const MAX_REPORTED = 100;

@@ -1,14 +1,14 @@
 /**
- * The type model: one description of a type drives everything generic (decoding, defaulting, pruning, validation,
- * protobuf, patches, apply, OpenAPI). Built-in kinds are written down in this form in src/api; a
- * CustomResourceDefinition's schema is turned into the same `Schema` nodes.
+ * The type model: one description of a type drives all generic code (decoding, defaulting, pruning, validation,
+ * protobuf, patches, apply, OpenAPI). Built-in kinds are described in src/api, and a CRD's schema is converted to the
+ * same `Schema` nodes.
  *
  * There are two layers:
- *  - `GroupVersionData` is what people write: a compact table, one line a field, types named by strings.
- *  - `Schema` is what machines walk: nodes with every reference resolved, made by `resolve.ts`.
+ * - `GroupVersionData` is the source form: a compact table with one line per field and types named by strings.
+ * - `Schema` is the resolved form that code walks, built by `resolve.ts`.
  */
 
-/** Types that JSON knows or that Kubernetes gives a form of its own. */
+/** JSON's scalar types, and Kubernetes types with a custom JSON form. */
 export type ScalarType =
   | 'string'
   | 'bool'
@@ -33,7 +33,7 @@ export type ScalarType =
   | 'FieldsV1'
   /** apiextensions JSON: any JSON value. */
   | 'JSON'
-  /** Parts of an OpenAPI schema whose JSON is a schema or something simpler; protobuf has a message with both. */
+  /** JSONSchemaProps unions: a schema or a simpler value in JSON, and a message with both in protobuf. */
   | 'JSONSchemaPropsOrArray'
   | 'JSONSchemaPropsOrBool'
   | 'JSONSchemaPropsOrStringArray';
@@ -45,17 +45,17 @@ export type PatchStrategy = 'merge' | 'replace' | 'retainKeys' | 'merge,retainKe
 export interface FieldData {
   /** Protobuf tag (field number). */
   readonly tag: number;
-  /** Exactly one of type, list and map says what the field holds: a scalar, "Name" of this package or "core/v1.Name". */
+  /** Exactly one of type, list and map is set. A type is a scalar, "Name" in this package, or "core/v1.Name". */
   readonly type?: string;
   /** Element type of a repeated field. */
   readonly list?: string;
   /** Value type of a string-keyed map. */
   readonly map?: string;
-  /** OpenAPI says clients must give it. */
+  /** Required in OpenAPI. */
   readonly required?: true;
   /**
-   * Go declares a pointer (or, for lists and maps, nothing of note): zero values that were given are kept. Without
-   * it a zero value ("", 0, false) is not written to JSON, as `omitempty` does, and is always written to protobuf.
+   * A pointer in Go, so explicit zero values are kept; irrelevant for lists and maps. Without it, a zero value ("", 0,
+   * false) is omitted from JSON, as by `omitempty`, and always written to protobuf.
    */
   readonly pointer?: true;
   /** Written to JSON even when absent from the input (Go has no `omitempty`, or a struct by value): "", 0, {}, null. */
@@ -90,12 +90,12 @@ export type Verb = 'create' | 'delete' | 'deletecollection' | 'get' | 'list' | '
 
 export interface SubresourceData {
   readonly kind: string;
-  /** Where the kind is not of the parent's group-version: ["autoscaling", "v1"]. */
+  /** Set if the kind is not in the parent's group-version: ["autoscaling", "v1"]. */
   readonly of?: readonly [group: string, version: string];
   readonly verbs: readonly Verb[];
 }
 
-/** A column of the server-side table: name, type, format, priority (0 is always shown), and what it says where that is told. */
+/** A column of the server-side table. Priority 0 is always shown. */
 export type ColumnData = readonly [name: string, type: string, format: string, priority: number, description?: string];
 
 export interface ResourceData {
@@ -103,7 +103,7 @@ export interface ResourceData {
   readonly resource: string;
   readonly singular: string;
   readonly kind: string;
-  /** Where it is not the kind with "List". */
+  /** Default: the kind plus "List". */
   readonly listKind?: string;
   readonly namespaced: boolean;
   readonly verbs: readonly Verb[];
@@ -113,7 +113,7 @@ export interface ResourceData {
   readonly columns?: readonly ColumnData[];
 }
 
-/** A package of types; where it serves resources, a group-version. */
+/** A package of types, which is a group-version if it has resources. */
 export interface GroupVersionData {
   readonly group: string;
   readonly version: string;
@@ -121,7 +121,7 @@ export interface GroupVersionData {
   readonly package: string;
   readonly types: Readonly<Record<string, TypeData>>;
   readonly resources: readonly ResourceData[];
-  /** The resources are there only where an add-on brings them. */
+  /** The resources are served only by an add-on. */
   readonly addOn?: true;
 }
 
@@ -180,6 +180,6 @@ export interface Field {
 export interface ProtoField {
   readonly tag: number;
   readonly field: Field;
-  /** Set where the message is nested in protobuf but inline in JSON: `field` is then synthetic and unnamed in JSON. */
+  /** Set if the message is nested in protobuf but inline in JSON. `field` is then synthetic. */
   readonly inline: boolean;
 }

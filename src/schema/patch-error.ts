@@ -1,9 +1,9 @@
 /**
- * A patch that cannot be applied. What the client is told depends on whose fault it is:
- *  - 'bad': the patch is not well formed (400, with the message);
- *  - 'too large': the patch has more operations than a server takes (413, with the message);
- *  - 'unprocessable': it does not apply to this object (422; Kubernetes keeps the message to itself);
- *  - 'internal': Kubernetes answers these with 500, the message and no reason.
+ * A patch that cannot be applied. `fault` selects the response:
+ * - 'bad': the patch is malformed (400, with the message);
+ * - 'too large': it has too many operations (413, with the message);
+ * - 'unprocessable': it does not apply to this object (422; Kubernetes withholds the message);
+ * - 'internal': 500 with the message and no reason, as in Kubernetes.
  */
 export class PatchError extends Error {
   readonly fault: 'bad' | 'too large' | 'unprocessable' | 'internal';
@@ -15,7 +15,7 @@ export class PatchError extends Error {
   }
 }
 
-/** What Go calls a JSON value that is no object. */
+/** Go's name for a non-object JSON value. */
 export const goJsonKind = (value: unknown): string =>
   Array.isArray(value)
     ? 'array'

@@ -74,9 +74,9 @@ describe('JSON patch', () => {
     [{ op: 'test', path: '/a/b/0', value: 2 }, 'testing value /a/b/0 failed: test failed'],
     [{ op: 'frob', path: '/a' }, 'Unexpected kind: frob'],
     [{ op: 'add', value: 1 }, 'add operation failed to decode path: missing value'],
-  ])('refuses %j', (operation, message) => expect(() => applyJsonPatch(document, [operation])).toThrow(message));
+  ])('rejects %j', (operation, message) => expect(() => applyJsonPatch(document, [operation])).toThrow(message));
 
-  it('refuses more than ten thousand operations', () => {
+  it('rejects more than 10,000 operations', () => {
     const test = { op: 'test', path: '/c~1d~0e', value: 'x' };
     const operations = (count: number) => applyJsonPatch(document, new Array(count).fill(test));
     expect(operations(10_000)).toEqual(document);
@@ -84,19 +84,19 @@ describe('JSON patch', () => {
     expect(() => operations(10_001)).toThrow(message);
   });
 
-  it('bounds what copies add up to', () => {
+  it('limits the total size of copies', () => {
     const operations = Array.from({ length: 40 }, () => ({ op: 'copy', from: '/a', path: '/a/-' }));
     expect(() => applyJsonPatch({ a: ['x'.repeat(100)] }, operations)).toThrow('Unable to complete the copy');
   });
 
-  it('does not reach prototypes', () => {
+  it('does not pollute prototypes', () => {
     const out = applyJsonPatch({}, [{ op: 'add', path: '/__proto__', value: { polluted: true } }]);
     expect(JSON.stringify(out)).toBe('{"__proto__":{"polluted":true}}');
     expect(() => applyJsonPatch({}, [{ op: 'add', path: '/__proto__/polluted', value: true }])).toThrow('missing path');
     expect({}).not.toHaveProperty('polluted');
   });
 
-  it('adds and removes without a trace', () => {
+  it('add followed by remove restores the original', () => {
     fc.assert(
       fc.property(
         fc.dictionary(fc.string(), fc.jsonValue(), { noNullPrototype: true }),
@@ -127,14 +127,14 @@ describe('merge patch', () => {
     expect(applyMergePatch(deepFreeze(original), deepFreeze(patch))).toEqual(expected);
   });
 
-  it('refuses what is no object', () => {
+  it('rejects a patch that is not an object', () => {
     expect(() => applyMergePatch({}, null)).toThrow('Invalid JSON Patch');
     expect(() => applyMergePatch({}, [])).toThrow(
       'error decoding patch: json: cannot unmarshal array into Go value of type map[string]interface {}',
     );
   });
 
-  it('applied twice is applied once', () => {
+  it('is idempotent', () => {
     const object = fc.dictionary(fc.string(), fc.jsonValue({ maxDepth: 3 }), { noNullPrototype: true });
     fc.assert(
       fc.property(object, object, (original, patch) => {
@@ -144,7 +144,7 @@ describe('merge patch', () => {
     );
   });
 
-  it('does not reach prototypes', () => {
+  it('does not pollute prototypes', () => {
     applyMergePatch({}, JSON.parse('{"__proto__":{"polluted":1}}'));
     expect({}).not.toHaveProperty('polluted');
   });
@@ -238,19 +238,19 @@ describe('strategic merge patch', () => {
     ],
     [{ '$setElementOrder/containers': 'a' }, 'expected a []interface {}, but received a string'],
     [{ '$setElementOrder/hostAliases': [], hostAliases: [] }, 'no elements in any of the given slices'],
-  ])('refuses %j', (patch, message) => expect(() => applyStrategicMerge(podSpec, spec, patch)).toThrow(message));
+  ])('rejects %j', (patch, message) => expect(() => applyStrategicMerge(podSpec, spec, patch)).toThrow(message));
 
-  it('takes what a patch adds without its nulls and directives', () => {
+  it('strips nulls and directives from added values', () => {
     const patch = { securityContext: { runAsUser: null, runAsGroup: 1 }, hostAliases: [{ $patch: 'delete', ip: '1' }] };
     expect(applyStrategicMerge(podSpec, {}, patch)).toEqual({ securityContext: { runAsGroup: 1 }, hostAliases: [] });
     const added = { name: 'n', command: null };
-    // An element that joins others is taken as it is.
+    // An element merged into an existing list is added unchanged.
     expect(applyStrategicMerge(podSpec, spec, { containers: [added] })).toMatchObject({
       containers: [added, {}, {}, {}],
     });
   });
 
-  it('merges nothing into what is no struct', () => {
+  it('cannot merge into a RawExtension', () => {
     const revision = model.type('apps/v1.ControllerRevision');
     expect(() => applyStrategicMerge(revision, { data: { spec: {} } }, { data: { spec: {} } })).toThrow(
       'unable to find api field in struct RawExtension for the json field "spec"',

@@ -37,7 +37,7 @@ export interface WireField {
   readonly tag: number;
   readonly name: string;
   readonly type: WireType;
-  /** A message of its own in protobuf, whose fields JSON has in the parent. */
+  /** A nested message in protobuf whose fields are inline in JSON. */
   readonly inline: boolean;
   /** Written with its zero value when it is absent. */
   readonly writesZero: boolean;

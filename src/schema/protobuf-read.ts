@@ -21,7 +21,7 @@ export function readMessage({ byTag }: Layout, reader: ProtoReader, out: JsonObj
     else if (type.kind === 'map') readEntry(type.items, reader, mapIn(out, field.name), depth);
     else {
       const value = readValue(type, reader, depth);
-      // Messages have every scalar; JSON has those that say something.
+      // Protobuf has every scalar, but JSON omits zero values.
       if (value !== null && (field.keepsZero || !isZero(value))) out[field.name] = value;
     }
   }
@@ -108,7 +108,7 @@ function readValue(type: WireType, reader: ProtoReader, depth: number): unknown 
   }
 }
 
-/** Types that are messages of their own. */
+/** Scalar types that are messages in protobuf. */
 function readWrapped(type: WireType, reader: ProtoReader, depth: number): unknown {
   switch (type.kind) {
     case 'Quantity':
@@ -150,7 +150,7 @@ function readWrapped(type: WireType, reader: ProtoReader, depth: number): unknow
   }
 }
 
-/** A message whose first field is all there is. */
+/** Reads a message with one string field. */
 function readText(reader: ProtoReader): string | undefined {
   let text: string | undefined;
   while (reader.next()) {
@@ -184,7 +184,7 @@ function readTime(kind: 'Time' | 'MicroTime', reader: ProtoReader): string | nul
     } else reader.skip();
   }
   if (seconds === undefined) return null;
-  // The years 1 to 9999, which is what the text form can say.
+  // The years 1 to 9999, which RFC 3339 can represent.
   if (!(seconds >= -62135596800 && seconds < 253402300800 && nanos >= 0 && nanos < 1e9)) {
     throw new ProtobufError('time is out of range');
   }

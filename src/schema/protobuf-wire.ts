@@ -147,7 +147,7 @@ export class ProtoWriter {
     this.#key(tag, 2);
   }
 
-  /** Makes what was written since the writer had `end` bytes a message. */
+  /** Wraps everything written since the length was `end` as a message. */
   message(tag: number, end: number): void {
     this.#uint(this.length - end);
     this.#key(tag, 2);
@@ -169,7 +169,7 @@ export class ProtoReader {
   #at = 0;
   /** Where the message that is being read ends. */
   #end: number;
-  /** Of the field that `next` came to. */
+  /** The current field, set by `next`. */
   tag = 0;
   wire = 0;
   #budget: number;
@@ -195,7 +195,7 @@ export class ProtoReader {
     return this.#at >= this.#end;
   }
 
-  /** Goes into the field, a nested message. Read all of it, then pass the result to `leave`. */
+  /** Enters a nested message. Read all of it, then pass the result to `leave`. */
   enter(): number {
     this.spend(1);
     const outer = this.#end;

@@ -1,4 +1,4 @@
-// Messages are written from the end to the beginning, so that the length of each is known when its header is due.
+// Messages are written backwards, so that each length is known before its header.
 
 import { sortStrings } from '../utils/small-sort.ts';
 import { parseDuration } from './duration.ts';
@@ -39,7 +39,7 @@ const zeros: Partial<Record<WireType['kind'], unknown>> = {
   IntOrString: 0,
 };
 
-/** A field that is not behind a pointer and has no value. */
+/** Writes an absent non-pointer field. */
 function writeZero(type: WireType, tag: number, writer: ProtoWriter, depth: number): void {
   const { kind } = type;
   if (kind === 'bytes' || kind === 'list' || kind === 'wrapped list' || kind === 'map') return;
@@ -109,7 +109,7 @@ function writeElement(type: WireType, tag: number, value: unknown, writer: Proto
   else writeValue(type, tag, value, writer, depth);
 }
 
-/** The content of a type that is a message of its own. */
+/** Writes the body of a scalar type that is a message in protobuf. */
 function writeWrapped(type: WireType, value: unknown, writer: ProtoWriter, depth: number): void {
   switch (type.kind) {
     case 'Quantity':

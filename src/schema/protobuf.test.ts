@@ -10,19 +10,19 @@ const gvk = { apiVersion: 'v1', kind: 'Pod' };
 const pod = model.type('core/v1.Pod');
 
 describe('the envelope', () => {
-  it('says what is in it', () => {
+  it('has the magic prefix, apiVersion and kind', () => {
     const bytes = encodeProto(pod, gvk, decodeKind(pod, gvk, {}, { defaults: false }).object);
     expect(bytes.subarray(0, 4).toString('latin1')).toBe('k8s\0');
     expect(openProto(bytes)).toMatchObject(gvk);
     expect(decodeProto(pod, bytes)).toMatchObject(gvk);
   });
 
-  it('must be there', () => expect(() => openProto(Buffer.from('{}'))).toThrow(ProtobufError));
+  it('is required', () => expect(() => openProto(Buffer.from('{}'))).toThrow(ProtobufError));
 });
 
 const canonical = (name: string, value: unknown) => decode(model.type(name), value, { defaults: false }).object;
 
-describe('values survive', () => {
+describe('values round-trip', () => {
   const roundTrip = (name: string, value: unknown) => {
     const object = canonical(name, value);
     const bytes = encodeProtoMessage(model.type(name), object);
@@ -47,7 +47,7 @@ describe('values survive', () => {
     );
   });
 
-  it('any JSON where any is allowed', () => {
+  it('arbitrary JSON in free-form fields', () => {
     // Written and read once: JSON.stringify makes 0 of -0.
     const values = fc.jsonValue().map((value): unknown => parseJson(JSON.stringify(value)));
     fc.assert(
@@ -71,8 +71,8 @@ describe('values survive', () => {
   it('lists within maps', () => roundTrip('authentication/v1.UserInfo', { extra: { a: ['x', 'y'], b: [] } }));
 });
 
-describe('bytes that are not a message', () => {
-  it('are refused or read, and nothing else', () => {
+describe('malformed messages', () => {
+  it('decode or throw ProtobufError', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         try {
@@ -85,7 +85,7 @@ describe('bytes that are not a message', () => {
     );
   });
 
-  it('are refused when cut short', () => {
+  it('are rejected when truncated', () => {
     const bytes = encodeProtoMessage(pod, canonical('core/v1.Pod', { metadata: { name: 'name' } }));
     expect(() => decodeProtoMessage(pod, bytes.subarray(0, -1))).toThrow('unexpected EOF');
   });

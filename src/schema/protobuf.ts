@@ -1,6 +1,6 @@
 /**
- * Kubernetes' protobuf encoding over the type model, byte for byte as Kubernetes writes it: fields by tag, scalars that
- * are not behind a pointer always, map entries by key. Values are in the canonical form that `decode` makes.
+ * Kubernetes' protobuf encoding over the type model, byte for byte: fields in tag order, non-pointer scalars always
+ * present, map entries sorted by key. Values are in the canonical form of `decode`.
  * https://kubernetes.io/docs/reference/using-api/api-concepts/#protobuf-encoding
  */
 
@@ -24,7 +24,6 @@ export interface ProtoEnvelope {
   readonly raw: Buffer;
 }
 
-/** Whether bytes begin as a Kubernetes protobuf body does. */
 const isProto = (bytes: Buffer): boolean => MAGIC.every((byte, i) => bytes[i] === byte);
 
 interface TypeMeta {
@@ -72,11 +71,11 @@ export function writeProtoEnvelope(gvk: TypeMeta, writer: ProtoWriter, write: ()
 export const encodeProtoMessage = (schema: ObjectSchema, object: object): Buffer =>
   encoded((writer) => writeProtoMessage(schema, object, writer));
 
-/** Puts a message into the envelope; `message` may be the concatenation of parts made before. */
+/** Wraps a message in the envelope. `message` may be concatenated from parts encoded earlier. */
 export const encodeProtoEnvelope = (gvk: TypeMeta, message: Buffer): Buffer =>
   encoded((writer) => writeProtoEnvelope(gvk, writer, () => writer.raw(message)));
 
-/** Opens the envelope; what is in it decides which schema to decode `raw` with. Throws ProtobufError. */
+/** Opens the envelope, whose kind selects the schema for `raw`. Throws ProtobufError. */
 export function openProto(bytes: Buffer): ProtoEnvelope {
   if (bytes.length === 0) throw new ProtobufError('empty data');
   if (!isProto(bytes))

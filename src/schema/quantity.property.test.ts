@@ -12,7 +12,7 @@ import {
   subtractQuantities,
 } from './quantity.ts';
 
-/** The model: whole billionths, which every quantity is a number of. */
+/** The reference model: every quantity is a whole number of billionths. */
 const BILLION = 10n ** 9n;
 
 const suffixes: readonly (readonly [string, bigint])[] = [
@@ -30,7 +30,7 @@ const suffixes: readonly (readonly [string, bigint])[] = [
   ['Gi', BILLION << 30n],
 ];
 
-/** A quantity's text and how many billionths it is; what is finer is rounded away from zero. */
+/** A quantity's text and its value in billionths, rounded away from zero. */
 const written = fc
   .tuple(
     fc.constantFrom('', '-', '+'),
@@ -54,7 +54,7 @@ const sign = (n: bigint): number => (n < 0n ? -1 : n > 0n ? 1 : 0);
 const away = (n: bigint, by: bigint): bigint => n / by + (n % by === 0n ? 0n : n < 0n ? -1n : 1n);
 
 describe('quantities', () => {
-  test('are the number that is written', () => {
+  test('parse to their value', () => {
     fc.assert(
       fc.property(written, ({ text, amount }) => {
         expect(billionths(parseQuantity(text))).toBe(amount);
@@ -81,7 +81,7 @@ describe('quantities', () => {
     );
   });
 
-  test('keep their value in the canonical form, which has neither a fraction nor another form', () => {
+  test('keep their value in canonical form, which is an integer with a suffix', () => {
     fc.assert(
       fc.property(written, ({ text, amount }) => {
         const canonical = formatQuantity(parseQuantity(text));
@@ -92,7 +92,7 @@ describe('quantities', () => {
     );
   });
 
-  test('are the same after a second writing', () => {
+  test('have an idempotent canonical form', () => {
     fc.assert(
       fc.property(written, ({ text, amount }) => {
         const once = canonicalQuantity(text);

@@ -5,7 +5,7 @@
 
 export type QuantityFormat = 'DecimalSI' | 'BinarySI' | 'DecimalExponent';
 
-/** The number `value * 10^scale`, and the family of suffixes that it is written with. */
+/** The number `value * 10^scale`, and its suffix format. */
 export interface Quantity {
   readonly value: bigint;
   readonly scale: number;
@@ -42,11 +42,11 @@ const decimalByExponent = new Map([...decimalSuffixes].map(([suffix, exponent]) 
 const MAX_INT64 = 2n ** 63n - 1n;
 /** No finer than a billionth. */
 const FINEST = -9;
-/** Longer texts are no quantity that anybody means; they would only cost time. */
+/** Longer texts are not realistic, and would only cost time. */
 const MAX_LENGTH = 512;
 const MAX_EXPONENT = 512;
 
-/** The same few quantities come again and again: what texts were parsed to, until there are too many. */
+/** Bounded cache of parsed quantities, since the same few recur. */
 const parsed = new Map<string, Quantity>();
 const MAX_PARSED = 2_000;
 const MAX_PARSED_LENGTH = 32;
@@ -74,7 +74,7 @@ function parse(text: string): Quantity {
   let format = base.format;
   if (format === 'BinarySI') value <<= BigInt(base.exponent);
   else scale += base.exponent;
-  // What is finer than can be kept is rounded up: who asks for a little gets a little.
+  // Round up below the finest precision, so that a tiny request does not become zero.
   if (scale < FINEST) {
     value = divideUp(value, 10n ** BigInt(FINEST - scale));
     scale = FINEST;
@@ -100,7 +100,7 @@ function suffixOf(suffix: string): { exponent: number; format: QuantityFormat } 
   throw wrongSuffix();
 }
 
-/** Division of a value by a positive one, away from zero. */
+/** Divides by a positive number, rounding away from zero. */
 function divideUp(value: bigint, by: bigint): bigint {
   const quotient = value / by;
   if (quotient * by === value) return quotient;
@@ -144,7 +144,7 @@ export function formatQuantity(q: Quantity): string {
     exponent--;
   }
   if (q.format === 'DecimalExponent') return exponent === 0 ? `${amount}` : `${amount}e${exponent}`;
-  // Beyond the largest suffix Kubernetes writes the mantissa alone; so that a number stays what it is, grow it instead.
+  // Beyond the largest suffix Kubernetes writes the mantissa alone. Grow the mantissa instead, to keep the value.
   while (exponent > 18) {
     amount *= 1000n;
     exponent -= 3;
@@ -161,7 +161,7 @@ function atScale(q: Quantity, scale: number): { value: bigint; exact: boolean } 
 
 const canonical = new Map<string, string>();
 const CANONICAL_LIMIT = 4096;
-/** Numbers below 1,000 with at most one suffix are canonical already; most quantities are such. */
+/** Most quantities are below 1,000 with at most one suffix, and so already canonical. */
 const plain = /^(?:0|[1-9][0-9]{0,2}(?:m|k|M|G|Mi|Gi|Ki)?)$/;
 
 /** The canonical text of a quantity's text. Throws QuantityError. */
@@ -180,8 +180,8 @@ export function canonicalQuantity(text: string): string {
 }
 
 /**
- * Kubernetes writes a quantity back as it came when a cheap look says that it is canonical. The look is generous
- * ("2.125" and "1E3" pass), and clients see the difference, so it is the same here.
+ * Kubernetes keeps a quantity as written if a quick check finds it canonical. The check is lenient ("2.125" and "1E3"
+ * pass), and clients see the difference, so this matches it.
  */
 function keptAsWritten(text: string): boolean {
   const [, , whole = '', fraction = '', suffix = ''] = pattern.exec(text) ?? [];
@@ -206,7 +206,7 @@ export function compareQuantities(a: Quantity | string, b: Quantity | string): -
   return compareScaled(left.value, left.scale, right.value, right.scale);
 }
 
-/** The sum; it keeps the first one's family of suffixes, unless that is zero. */
+/** The sum, in the format of the first operand unless that is zero. */
 export function addQuantities(a: Quantity | string, b: Quantity | string): Quantity {
   return combine(toQuantity(a), toQuantity(b), 1n);
 }
@@ -231,13 +231,12 @@ export function quantityMilliValue(q: Quantity | string): bigint {
   return atScale(toQuantity(q), -3).value;
 }
 
-/** The value as a number, as near as a double comes. */
+/** The nearest double. */
 export function quantityNumber(q: Quantity | string): number {
   const { value, scale } = toQuantity(q);
   return Number(`${value}e${scale}`);
 }
 
-/** A quantity of so many units, written in the family of `format`. */
 export function newQuantity(value: bigint | number, format: QuantityFormat = 'DecimalSI'): Quantity {
   return { value: BigInt(value), scale: 0, format };
 }

@@ -12,9 +12,9 @@ const named: Readonly<Record<string, string>> = {
   '\v': '\\v',
 };
 
-/** What needs no escape, as nearly all that is ever quoted. */
+/** Fast path for text that needs no escaping. */
 const plain = /^[ !#-[\]-~]*$/;
-/** Quotes, backslashes, what does not print, and spaces other than the plain one. */
+/** Quotes, backslashes, unprintable characters, and spaces other than U+0020. */
 const special = /["\\\p{C}]|(?! )\p{Z}/gu;
 
 /** Quotes text for a message, as Go's %q does. Long text is truncated. A field of an invalid object may be unset. */

@@ -11,14 +11,14 @@ import type {
   TypeData,
 } from './model.ts';
 
-/** Every type of some group-versions, with references resolved. Types are resolved when first asked for. */
+/** The types of some group-versions, with references resolved lazily. */
 export interface Model {
   readonly groups: readonly GroupVersionData[];
   /** By "core/v1.PodSpec". Throws for a name that is not in the model. */
   type(name: string): ObjectSchema;
   /**
-   * A kind as requests name it. Every group-version knows meta.k8s.io's kinds too (DeleteOptions, Status, ...), as
-   * clients name them in the group-version they talk to.
+   * Finds a kind by its name in requests. meta.k8s.io's kinds (DeleteOptions, Status, ...) resolve in every
+   * group-version, because clients send them that way.
    */
   kind(group: string, version: string, kind: string): ObjectSchema | undefined;
 }

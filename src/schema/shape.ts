@@ -28,22 +28,22 @@ export interface Template {
   readonly gaps: readonly { readonly name: string; readonly shape: Shape; readonly after: string }[];
 }
 
-/** What is known of a field of a struct once it was asked for. */
+/** Cached data of a struct field. */
 interface Member extends Step {
   readonly shape: Shape;
   /** Its bit in `memberMask`, or 0. */
   readonly bit: number;
 }
 
-/** A key of an associative list, in the order of steps, with what stands before its value there. */
+/** A key of an associative list. `before` is the text that precedes its value in a step. */
 interface Key {
   readonly name: string;
   readonly before: string;
   /** What precedes a string value in the `stepKey`, if this is the only key. */
   readonly keyStart: string;
-  /** Its value in elements that do not have it. */
+  /** Its default, for elements that lack it. */
   readonly fallback: unknown;
-  /** Steps of lists with this key alone, by its value: the same names come again and again. */
+  /** Cached steps by key value, for single-key lists, since the same names recur. */
   readonly steps: Map<string, Step>;
 }
 
@@ -53,7 +53,7 @@ export interface Step {
   readonly key: string;
 }
 
-/** Steps that are kept of a list. */
+/** Maximum number of cached steps per list. */
 const MAX_STEPS = 2000;
 /** Masks stay small integers. */
 const MASK_BITS = 30;
@@ -62,7 +62,7 @@ export const leaf: Shape = { kind: 'leaf' };
 const deduced: Shape = { kind: 'deduced' };
 const shapes = new WeakMap<Field | ObjectSchema, Shape>();
 
-/** The shape of an object of its own. */
+/** The shape of a top-level object. */
 export const shapeOf = (schema: ObjectSchema): Shape =>
   getOrCreate(shapes, schema, (): Shape => ({ kind: 'struct', schema, members: new Map(), templates: new Map() }));
 
@@ -85,7 +85,7 @@ function nodeShape(node: Schema, field?: Field): Shape {
   }
 }
 
-/** What a key is in elements that do not have it: fields that are always written are empty where they are not given. */
+/** A key's value in elements that lack it. Fields that are always written default to their zero value. */
 export function keyDefault(items: Schema, name: string): unknown {
   const field = items.node === 'object' ? items.fields.get(name) : undefined;
   if (field === undefined || field.default !== undefined) return field?.default;
@@ -113,7 +113,7 @@ function orderedKeys(names: readonly string[], items: Schema): Key[] {
   }));
 }
 
-/** Of a member of a struct or a map; deduced where the schema does not have it. */
+/** The shape of a struct field or map value; deduced if the schema lacks it. */
 export function memberShape(shape: Shape, name: string): Shape {
   if (shape.kind === 'map') return shape.values;
   return (shape.kind === 'struct' && memberOf(shape, name)?.shape) || deduced;
@@ -147,7 +147,7 @@ export function memberMask(shape: StructShape, value: JsonObject): number {
   return mask;
 }
 
-/** Of a struct or a map, whether or not the schema has it. */
+/** A member of a struct or map, even if the schema lacks it. */
 export const anyMember = (shape: Shape, name: string): Member =>
   (shape.kind === 'struct' && memberOf(shape, name)) || newMember(name, memberShape(shape, name));
 
@@ -160,7 +160,7 @@ export const isList = (shape: Shape): shape is ListShape => shape.kind === 'set'
 export const itemsOf = (shape: ListShape): Shape => (shape.kind === 'set' ? leaf : shape.items);
 export const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 
-/** An element of an associative list has none of its keys. What clients apply is refused before it comes to this. */
+/** An element of an associative list has none of its keys. Applied configurations are rejected earlier for this. */
 export class KeylessElement extends Error {}
 
 /** The step to an element of an associative list; keys that it lacks have their defaults, or are left out. */

@@ -1,6 +1,6 @@
 import { isJsonObject } from './json.ts';
 
-/** Maps are written in the order of their keys. */
+/** Sorts keys recursively, as Go does for maps. */
 export function sorted(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(sorted);
   if (!isJsonObject(value)) return value;

@@ -27,12 +27,12 @@ describe('storedForm', () => {
     );
   });
 
-  it('makes empty lists null that are always written', () => {
+  it('turns empty always-written lists into null', () => {
     const range = { metadata: { name: 'l' }, spec: { limits: [] } };
     expect(storedForm(schemaOf('', 'v1', 'LimitRange'), range).spec.limits).toBe(null);
   });
 
-  it('gives back what is in its form already', () => {
+  it('returns the same object if it is already in stored form', () => {
     const map = Object.freeze({ metadata: Object.freeze({ name: 'm' }), data: Object.freeze({ a: '1', b: '2' }) });
     expect(storedForm(schemaOf('', 'v1', 'ConfigMap'), map)).toBe(map);
   });

@@ -1,7 +1,7 @@
 /**
- * What Kubernetes' storage makes of an object: it is written as protobuf and read again, so that the fields of every
- * answer are in the order of its type, keys of maps are sorted, and an empty list that is always written is null. Decoding
- * gives much of this form; defaults, admission and strategies add to it in whatever order they come.
+ * The form that Kubernetes' protobuf round trip through storage gives an object: fields in type order, sorted map keys,
+ * and null for an empty list that is always written. Decoding mostly produces this form, but defaults, admission and
+ * strategies add fields in any order.
  */
 import { sortStrings } from '../utils/small-sort.ts';
 import { sourceOf } from './fields-v1.ts';
@@ -10,18 +10,17 @@ import type { ObjectSchema, Schema } from './model.ts';
 import { objectMaker } from './object-maker.ts';
 
 /**
- * The value in stored form: itself where it is so already, a new one that shares its unchanged parts otherwise. Members
- * that it has from `stored`, an object in stored form, are not looked at.
+ * Returns the value itself if it is in stored form, otherwise a copy that shares unchanged parts. Members shared with
+ * `stored`, an object in stored form, are skipped.
  */
 export function storedForm<T extends object>(schema: ObjectSchema, object: T, stored?: object): T {
-  // API objects are plain JSON objects, and stay what they were.
+  // Safe casts: API objects are plain JSON, and keep their type.
   return structForm(shapeOf(schema), object as JsonObject, stored as JsonObject | undefined) as T;
 }
 
 /**
- * A custom resource as Kubernetes writes it: for want of a type, its fields are in the order of their names at every
- * depth. Only metadata stays before the rest, where readers of the bytes look for it. Members of `stored` are in this
- * form already.
+ * A custom resource as Kubernetes writes it, with keys sorted at every depth. Only metadata stays near the front, where
+ * readers of the bytes expect it. Members shared with `stored` are in this form already.
  */
 export function untypedForm<T extends UntypedObject>({ apiVersion, kind, metadata, ...rest }: T, stored?: object): T {
   const shared = new Set<unknown>(stored && Object.values(stored));
@@ -63,7 +62,7 @@ function shapeOf(schema: ObjectSchema): Shape {
   if (!shape) {
     const members = new Map<string, Member>();
     shape = { members, names: [...schema.fields.keys()], newObject: objectMaker() };
-    // Before its members: types contain themselves.
+    // Registered before its members, because types can be recursive.
     shapes.set(schema, shape);
     for (const field of schema.fields.values()) {
       members.set(field.name, { rank: members.size, always: field.always, form: formOf(field.schema) });
@@ -88,7 +87,7 @@ function formOf(schema: Schema): Member['form'] {
       return (value) => (isJsonObject(value) ? mapForm(values, value) : value);
     }
     default: {
-      // Of bytes there are none or some, and no null.
+      // Null bytes become empty.
       if (schema.type === 'bytes') return (value) => value ?? '';
       if (!schema.of) return undefined;
       const shape = shapeOf(schema.of);

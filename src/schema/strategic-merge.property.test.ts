@@ -10,8 +10,8 @@ const applyStrategicMerge = (...args: Parameters<typeof applyingStrategicMerge>)
   atOnce(applyingStrategicMerge(...args));
 
 /**
- * A pod's spec in small: `containers` is merged by name and has `env`, merged by name too; `nodeSelector` is a map,
- * `tolerations` a list that is replaced.
+ * A small pod spec: `containers` and their `env` are merged by name, `nodeSelector` is a map, and `tolerations` is a
+ * replaced list.
  */
 const schema = model.type('core/v1.PodSpec');
 const meta = model.type('meta/v1.ObjectMeta');
@@ -68,7 +68,7 @@ function modelContainers(before: readonly Container[], patch: readonly Container
   return out;
 }
 
-/** The patch that makes `to` of `from`: as kubectl writes it, with deletions and the order of lists. */
+/** The patch from `from` to `to` as kubectl writes it, with deletions and list order. */
 function diff(from: Spec, to: Spec): JsonObject {
   const gone = <T extends Named>(before: readonly T[] = [], after: readonly T[] = []) =>
     names(before)
@@ -102,7 +102,7 @@ function diff(from: Spec, to: Spec): JsonObject {
 }
 
 describe('strategic merge patches', () => {
-  test('without anything change nothing, as does the object itself', () => {
+  test('that are empty or equal to the object change nothing', () => {
     fc.assert(
       fc.property(spec, (s) => {
         expect(merge(s, {})).toEqual(s);
@@ -112,7 +112,7 @@ describe('strategic merge patches', () => {
     );
   });
 
-  test('made of the difference lead to the target, its order too, and again change nothing', () => {
+  test('built from a diff give the target, including its order, and are idempotent', () => {
     fc.assert(
       fc.property(spec, spec, (from, to) => {
         const patch = diff(from, to);
@@ -123,7 +123,7 @@ describe('strategic merge patches', () => {
     );
   });
 
-  test('merge maps and keyed lists as a plain model does, and replace the others', () => {
+  test('merge maps and keyed lists like the reference model, and replace other lists', () => {
     fc.assert(
       fc.property(spec, spec, (original, patch) => {
         const merged = merge(original, patch) as unknown as Spec;
@@ -157,7 +157,7 @@ describe('strategic merge patches', () => {
     );
   });
 
-  test('order lists: those that are named as they are named, all of them there once', () => {
+  test('order named elements as given and keep every element once', () => {
     fc.assert(
       fc.property(containers, shuffled(fc.uniqueArray(word)), (list, [, order]) => {
         const patch = { '$setElementOrder/containers': order.map((name) => ({ name })) };

@@ -184,9 +184,7 @@ function fieldOf({ parent, name }: Slot): Field {
 
 const isMerged = ({ patch }: Field): boolean => patch === 'merge' || patch === 'merge,retainKeys';
 
-/**
- * What Kubernetes shows of a patch whose outcome it refuses: merging has used up directives and the lists that they order.
- */
+/** The patch as Kubernetes shows it in an error: merging has consumed the directives and the lists that they order. */
 export function restOfPatch(schema: Schema | undefined, original: unknown, patch: unknown): unknown {
   if (!isJsonObject(patch)) return patch;
   if (!isJsonObject(original)) return withoutDirectives(patch, 0) ?? patch;

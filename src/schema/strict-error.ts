@@ -1,4 +1,4 @@
-/** Lines of a YAML text are told as one complaint. */
+/** YAML line errors are grouped into one error. */
 export function strictError(problems: readonly string[]): string {
   const lines = problems.filter((problem) => problem.startsWith('line '));
   const others = problems.filter((problem) => !problem.startsWith('line '));

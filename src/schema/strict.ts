@@ -1,9 +1,9 @@
 /**
- * Strict field validation: which fields of a request the schema does not have, and which names it has twice.
+ * Strict field validation: unknown and duplicate fields.
  * https://kubernetes.io/docs/reference/using-api/api-concepts/#field-validation
  *
- * Decoding drops unknown fields as it goes and only notes that there were some. These walks find out which, in the
- * order of the request and in Kubernetes' words; they run when there is something to tell, or nothing else to spare.
+ * Decoding drops unknown fields and only notes that there were some. These walks find which, in request order and with
+ * Kubernetes' messages, and run only when needed.
  */
 
 import { endOfString, jsonParse } from '../utils/json-parse.ts';
@@ -21,7 +21,7 @@ export function unknownFields(schema: ObjectSchema, value: JsonObject, isKind: b
   return out;
 }
 
-/** The same value with the names of every object in order, as Go writes maps. */
+/** Sorts keys recursively, as Go does for maps. */
 export function withSortedNames(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withSortedNames);
   if (!isJsonObject(value)) return value;
@@ -47,7 +47,7 @@ function walk(schema: Schema, value: unknown, path: string, isKind: boolean, out
   }
 }
 
-/** The schema of a member; null for one that may hold anything, undefined for one that may not be there. */
+/** The schema of a member; null if it may hold anything, and undefined if it is unknown. */
 function childOf(schema: Schema, key: string, isKind: boolean): Schema | null | undefined {
   if (schema.node === 'map') return schema.values;
   if (schema.node !== 'object') return null;
@@ -57,20 +57,19 @@ function childOf(schema: Schema, key: string, isKind: boolean): Schema | null | 
 }
 
 /**
- * Everything that strict decoding has against a JSON text: `unknown field "spec.foo"`, `duplicate field "spec.bar"`,
- * in the text's order. The text must be valid JSON (it has been parsed). Without a schema only duplicates are found.
- * `isKind`: the text is an object of a kind, its apiVersion and kind are known fields.
+ * The strict decoding errors of a valid JSON text, in text order: `unknown field "spec.foo"`, `duplicate field
+ * "spec.bar"`. Without a schema only duplicates are found. With `isKind`, apiVersion and kind are known fields.
  */
 export function strictProblems(text: string, schema: ObjectSchema | undefined, isKind: boolean): string[] {
   return new Scanner(text).problems(schema, isKind);
 }
 
-/** Whether any object of a JSON text may have a name twice: cheap, and right about nearly every text. */
+/** A cheap check for duplicate keys, with few false positives. */
 export function mayHaveDuplicates(text: string, parsed: unknown): boolean {
   return countNames(parsed, 0) !== countColons(text);
 }
 
-/** Members in a parsed value: a text with more of them had duplicates. */
+/** Counts the members of a parsed value. A text with more had duplicates. */
 function countNames(value: unknown, depth: number): number {
   if (typeof value !== 'object' || value === null || depth > MAX_DEPTH) return 0;
   let count = 0;
@@ -86,7 +85,7 @@ function countNames(value: unknown, depth: number): number {
   return count;
 }
 
-/** Members in a text: colons outside strings. */
+/** Counts the members of a text: the colons outside strings. */
 function countColons(text: string): number {
   let count = 0;
   for (let i = 0; i < text.length; i++) {
@@ -97,14 +96,14 @@ function countColons(text: string): number {
   return count;
 }
 
-/** Reads a valid JSON text member by member; it is the only reader that sees a name twice. */
+/** Scans valid JSON text, because parsing loses duplicate keys. */
 class Scanner {
   readonly #text: string;
   #at = 0;
   readonly #out = new Set<string>();
   /** Repeats included. */
   #reports = 0;
-  /** There is no schema: every object is looked at. */
+  /** There is no schema, so every object is checked. */
   #bare = false;
 
   constructor(text: string) {
@@ -159,7 +158,7 @@ class Scanner {
       const where = join(path, key);
       const child = schema && schema.node !== 'scalar' ? childOf(schema, key, isKind) : null;
       if (child === undefined) this.#report(`unknown field ${quote(where)}`);
-      // Inside what the schema does not describe a name twice is nobody's concern, unless there is no schema at all.
+      // Duplicates inside free-form values are ignored, unless there is no schema at all.
       else if (seen.has(key) && (schema !== null || this.#bare)) this.#report(`duplicate field ${quote(where)}`);
       seen.add(key);
       this.#value(child ?? null, where, false, depth + 1);

@@ -10,7 +10,7 @@ const instant = fc.record({
 });
 
 describe('times', () => {
-  test('are read back as they were written', () => {
+  test('round-trip', () => {
     fc.assert(
       fc.property(instant, (t) => {
         expect(parseTime(formatMicroInstant(t))).toEqual(t);
@@ -21,7 +21,7 @@ describe('times', () => {
     );
   });
 
-  test('are as JavaScript has them', () => {
+  test("format like JavaScript's Date", () => {
     fc.assert(
       fc.property(instant, ({ seconds, micros }) => {
         expect(formatInstant({ seconds, micros })).toBe(new Date(seconds * 1000).toISOString().replace('.000Z', 'Z'));
@@ -29,7 +29,7 @@ describe('times', () => {
     );
   });
 
-  test('in other zones are the same moments', () => {
+  test('in other zones denote the same instants', () => {
     const zone = fc.tuple(fc.constantFrom('+', '-'), fc.nat({ max: 23 }), fc.nat({ max: 59 }));
     const later = fc.integer({ min: -2_000_000_000, max: 4_000_000_000 });
     fc.assert(
@@ -47,7 +47,7 @@ describe('durations', () => {
   const any = fc.bigInt({ min: -(2n ** 63n) + 1n, max: 2n ** 63n - 1n });
   const short = fc.bigInt({ min: -4_000_000_000n, max: 4_000_000_000n });
 
-  test('are read back as they were written', () => {
+  test('round-trip', () => {
     fc.assert(
       fc.property(fc.oneof(any, short), (d) => {
         expect(parseDuration(formatDuration(d))).toBe(d);

@@ -21,23 +21,23 @@ describe('Time', () => {
     ['2026-13-01T00:00:00Z', 'parsing time "2026-13-01T00:00:00Z": month out of range'],
     ['2026-01-01T24:00:00Z', 'parsing time "2026-01-01T24:00:00Z": hour out of range'],
     ['2026-01-01T00:00:00Zx', 'parsing time "2026-01-01T00:00:00Zx": extra text: "x"'],
-  ])('refuses %j', (text, message) => expect(() => canonicalTime(text)).toThrow(message));
+  ])('rejects %j', (text, message) => expect(() => canonicalTime(text)).toThrow(message));
 
   it.each([
     ['2026-01-02T03:04:05Z', 'cannot parse "Z" as ".000000"'],
     ['2026-01-02T03:04:05.123Z', 'cannot parse ".123Z" as ".000000"'],
     ['2026-01-02T03:04:05.123456789Z', 'cannot parse "789Z" as "Z07:00"'],
     ['bad', 'cannot parse "bad" as "2006"'],
-  ])('takes six decimals and no other number of them: %j', (text, message) =>
+  ])('a MicroTime needs exactly six decimals: %j', (text, message) =>
     expect(() => canonicalMicroTime(text)).toThrow(message),
   );
 
-  it('has microseconds where they count', () => {
+  it('a MicroTime keeps microseconds', () => {
     expect(canonicalMicroTime('2026-01-02T03:04:05.123456+01:00')).toBe('2026-01-02T02:04:05.123456Z');
     expect(formatMicroTime(1.5)).toBe('1970-01-01T00:00:00.001500Z');
   });
 
-  it('is milliseconds and back', () => {
+  it('round-trips through milliseconds', () => {
     fc.assert(
       fc.property(fc.integer({ min: -62135596799, max: 253402300799 }), (seconds) => {
         expect(timeToMs(formatTime(seconds * 1000))).toBe(seconds * 1000);
@@ -63,9 +63,9 @@ describe('Duration', () => {
     ['3', 'time: missing unit in duration "3"'],
     ['3y', 'time: unknown unit "y" in duration "3y"'],
     ['x', 'time: invalid duration "x"'],
-  ])('refuses %j', (text, message) => expect(() => parseDuration(text)).toThrow(message));
+  ])('rejects %j', (text, message) => expect(() => parseDuration(text)).toThrow(message));
 
-  it('reads back what it writes', () => {
+  it('round-trips', () => {
     fc.assert(fc.property(fc.bigInt(-(2n ** 62n), 2n ** 62n), (ns) => parseDuration(formatDuration(ns)) === ns));
   });
 });

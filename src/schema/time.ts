@@ -4,11 +4,11 @@ import { quote } from './quote.ts';
 const pattern =
   /^([0-9]{4})-([0-9]{2})-([0-9]{2})T([0-9]{2}):([0-9]{2}):([0-9]{2})(?:[.,]([0-9]+))?(Z|[+-][0-9]{2}:[0-9]{2})$/;
 
-/** Times as the server writes them, but for 29 February, which depends on the year. */
+/** Fast path for times in the server's own format, except 29 February, which depends on the year. */
 const usual =
   /^[12][0-9]{3}-(?:0[1-9]|1[0-2])-(?:0[1-9]|1[0-9]|2[0-8]|(?<!02-)(?:29|30)|(?<=(?:0[13578]|1[02])-)31)T(?:[01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]Z$/;
 
-/** A moment: whole seconds since the epoch (may be negative) and microseconds within the second. */
+/** Whole seconds since the epoch (may be negative), and microseconds within the second. */
 export interface Instant {
   readonly seconds: number;
   readonly micros: number;
@@ -21,7 +21,7 @@ class TimeError extends Error {
   }
 }
 
-/** Parses RFC 3339 with any zone and fraction. Throws TimeError in the words of Go's time.Parse. */
+/** Parses RFC 3339 with any zone and fraction. Throws TimeError with the message of Go's time.Parse. */
 export function parseTime(text: string): Instant {
   if (text.length === 20 && usual.test(text)) return { seconds: timeToMs(text) / 1000, micros: 0 };
   const match = pattern.exec(text);
@@ -53,7 +53,7 @@ export function parseTime(text: string): Instant {
   return { seconds, micros: Number(fraction.slice(0, 6).padEnd(6, '0')) };
 }
 
-/** Which part of the layout failed first, as time.Parse tells it. */
+/** The error of time.Parse, which names the first part of the layout that failed. */
 function explain(text: string, micro: boolean): string {
   const layout = micro ? '2006-01-02T15:04:05.000000Z07:00' : '2006-01-02T15:04:05Z07:00';
   const seconds: readonly [RegExp, string][] = micro
@@ -87,11 +87,11 @@ function explain(text: string, micro: boolean): string {
 
 const pad = (n: number, width: number) => String(n).padStart(width, '0');
 
-/** Go's zero time, which Kubernetes takes for "not set". */
+/** Go's zero time, which Kubernetes treats as unset. */
 const ZERO_SECONDS = -62135596800;
 export const isZeroTime = (t: Instant): boolean => t.seconds === ZERO_SECONDS && t.micros === 0;
 
-/** Of what was formatted last: times that are given are mostly the same second's. */
+/** Caches the last formatted time, since most calls are for the same second. */
 let lastSeconds = 0;
 let lastText = '1970-01-01T00:00:00Z';
 
@@ -124,7 +124,7 @@ export function formatMicroTime(ms: number): string {
   return formatMicroInstant({ seconds, micros: Math.floor((ms - seconds * 1000) * 1000) });
 }
 
-/** Of what was read lately: objects that are compared by age mostly come from the same few seconds. */
+/** Caches recently parsed times, since objects compared by age often share a few seconds. */
 const read = new Map<string, number>();
 const MAX_READ = 256;
 
@@ -150,7 +150,7 @@ export function canonicalTime(text: string): string | undefined {
   return isZeroTime(t) ? undefined : formatInstant(t);
 }
 
-/** Six decimals exactly, as Kubernetes' own reader asks for. */
+/** Requires exactly six decimals, as Kubernetes does. */
 export function canonicalMicroTime(text: string): string | undefined {
   if (!/[.,][0-9]{6}(?:Z|[+-][0-9]{2}:[0-9]{2})$/.test(text)) throw new TimeError(explain(text, true));
   if (text.length === 27 && text[19] === '.' && usual.test(`${text.slice(0, 19)}Z`)) return text;

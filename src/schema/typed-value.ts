@@ -1,6 +1,6 @@
 /**
- * What server-side apply does with values of a type: which fields they have, how one is merged into another, and what is
- * left when fields are taken away. The rules are those of sigs.k8s.io/structured-merge-diff.
+ * Server-side apply operations on typed values: field sets, merging and field removal. The rules are those of
+ * sigs.k8s.io/structured-merge-diff.
  */
 
 import { FieldSet, nameStep } from './field-set.ts';
@@ -22,7 +22,7 @@ import {
 
 const none = FieldSet.none;
 
-/** The fields that a value has, for who applies it. */
+/** The fields that the applier of a value owns. */
 export function fieldSetOf(shape: Shape, value: unknown): FieldSet {
   const steps: string[] = [];
   const sets: FieldSet[] = [];
@@ -37,7 +37,7 @@ export function fieldSetOf(shape: Shape, value: unknown): FieldSet {
       return FieldSet.leaf;
     case 'set':
     case 'keyed': {
-      // An empty or absent list or object that is owned part by part has no parts to own.
+      // An empty or absent granular list or object has no parts to own.
       const children = new Map<string, FieldSet>();
       for (const item of listOf(value)) {
         const step = stepIn(shape, item);
@@ -59,19 +59,19 @@ export function fieldSetOf(shape: Shape, value: unknown): FieldSet {
   return FieldSet.of(false, steps, sets);
 }
 
-/** Whether no property is undefined, which stands for one that is not there. */
+/** Whether no property is undefined, which would mean absent. */
 function isWhole(value: JsonObject): boolean {
   for (const name in value) if (value[name] === undefined) return false;
   return true;
 }
 
-/** Whether a map of leaves has all that another has. */
+/** Whether a map of leaves contains all entries of another. */
 function hasAllOf(value: JsonObject, other: JsonObject): boolean {
   for (const name in other) if (getOwn(value, name) !== other[name]) return false;
   return true;
 }
 
-/** `live` with `config` merged into it: `live` itself where that changes nothing, as when the same is applied again. */
+/** Merges `config` into `live`. Returns `live` itself if nothing changes, as on a repeated apply. */
 export function mergeValues(shape: Shape, live: unknown, config: unknown): unknown {
   if (config === undefined || live === config) return live;
   if (live === undefined || shape.kind === 'leaf') return config;
@@ -103,8 +103,8 @@ export function mergeValues(shape: Shape, live: unknown, config: unknown): unkno
 }
 
 /**
- * The configuration's elements in its order, the others where they stood among the ones that both have. The live list may
- * have several at a step; the configuration's takes the place of them all.
+ * The configuration's elements keep its order, and the others their place relative to the shared ones. A configuration
+ * element replaces all live elements at its step.
  */
 function mergeLists(shape: ListShape, live: readonly unknown[], config: readonly unknown[]): readonly unknown[] {
   const mine = live.map((item) => stepIn(shape, item));
@@ -144,7 +144,7 @@ export function removeFields(shape: Shape, value: unknown, set: FieldSet): unkno
     }
     return list;
   }
-  // An atomic value cannot lose a part: it goes whole.
+  // An atomic value cannot lose a part, so it is removed whole.
   if (shape.kind === 'leaf' || !isJsonObject(value)) return isJsonContainer(value) ? null : value;
   const out: JsonObject = {};
   for (const name of Object.keys(value)) {
@@ -161,7 +161,7 @@ function shapeAt(shape: Shape, step: string): Shape {
   return shape.kind === 'keyed' ? shape.items : leaf;
 }
 
-/** With the fields of structs that have members below them: owning `spec.replicas` then is owning `spec` too. */
+/** Adds struct fields that have members below them, so that owning `spec.replicas` also owns `spec`. */
 export function withNamedFields(shape: Shape, set: FieldSet): FieldSet {
   const children = [...set.children].map(([step, child]): [string, FieldSet] => {
     const full = withNamedFields(shapeAt(shape, step), child);
@@ -172,8 +172,8 @@ export function withNamedFields(shape: Shape, set: FieldSet): FieldSet {
 }
 
 /**
- * A set that may be older than the schema: who owned parts of what now is owned as a whole owns the whole. The set itself
- * where that is nowhere so.
+ * Updates a set for a schema change: a manager of parts of a now atomic field owns the whole field. Returns the set
+ * itself if nothing changes.
  */
 export function reconcileWithSchema(shape: Shape, set: FieldSet): FieldSet {
   if (set.steps.length === 0 || shape.kind === 'deduced') return set;

@@ -1,14 +1,14 @@
 import type { NodeInfo } from './node-info.ts';
 
-/** Entries kept at least; who is further behind has to look at every node. */
+/** Minimum number of entries kept. A reader that is further behind must rescan all nodes. */
 const MAX_ENTRIES = 8192;
 
-/** The nodes that changed, or whose pods did, in the order of the changes. Positions count from the first change ever. */
+/** A log of nodes that changed or whose pods did. Positions are absolute and never reused. */
 export class ChangeLog {
   #first = 0;
   #nodes: NodeInfo[] = [];
 
-  /** The position that the next change will have. */
+  /** The position of the next change. */
   get end(): number {
     return this.#first + this.#nodes.length;
   }
@@ -22,7 +22,7 @@ export class ChangeLog {
     this.#nodes = this.#nodes.slice(-MAX_ENTRIES);
   }
 
-  /** Undefined where that is forgotten, or still to come. */
+  /** Undefined if the position was trimmed or is not written yet. */
   at(position: number): NodeInfo | undefined {
     return this.#nodes[position - this.#first];
   }

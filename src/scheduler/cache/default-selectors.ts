@@ -7,7 +7,7 @@ import type { InformerFactory } from '../../client/informer.ts';
 import { indexBySelector } from '../../client/selector-index.ts';
 import { readSelector } from '../model/pod-selector.ts';
 
-/** Which pods are of one kind with a pod that does not say so itself: those that its services and its owner select. */
+/** Default selectors for topology spreading, derived from a pod's Services and controller. */
 export class DefaultSelectors {
   readonly #servicesSelecting: (pod: Pod) => Service[];
   readonly #controllers;

@@ -1,6 +1,6 @@
 import type { NodeInfo } from './node-info.ts';
 
-/** Which nodes have any of an extended resource. */
+/** The nodes that offer each extended resource. */
 export class ExtendedResourceIndex {
   readonly #nodes = new Map<string, Set<NodeInfo>>();
   readonly #lists = new Map<string, readonly NodeInfo[]>();

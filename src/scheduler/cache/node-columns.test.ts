@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { makeNode, makePod } from '../testing.ts';
 import { Cache } from './cache.ts';
 
-it("keeps each node's amounts apart while the columns grow and slots are used again", () => {
+it("keeps each node's amounts separate as columns grow and slots are reused", () => {
   const cache = new Cache();
   const add = (i: number) => {
     cache.setNode(makeNode({ name: `${i}`, cpu: `${i}`, pods: `${i}` }));
@@ -12,7 +12,7 @@ it("keeps each node's amounts apart while the columns grow and slots are used ag
   };
   for (let i = 1; i <= 50; i++) {
     const pod = add(i);
-    // It keeps its slot until its pod is gone, too.
+    // A removed node keeps its slot until its pod is removed too.
     cache.removeNode(`${i}`);
     add(100 + i);
     cache.removePod(pod);

@@ -2,7 +2,7 @@ import type { Resources } from '../../api/resource-amounts.ts';
 
 const INITIAL_CAPACITY = 16;
 
-/** Amounts of the resources that all nodes have, by a node's slot. The arrays are replaced as they grow. */
+/** Amounts of the standard resources, by node slot. The arrays are replaced when they grow. */
 export class ResourceColumns {
   milliCpu = new Float64Array(INITIAL_CAPACITY);
   memory = new Float64Array(INITIAL_CAPACITY);
@@ -16,15 +16,15 @@ export class ResourceColumns {
 }
 
 /**
- * The numbers that are read of hundreds of nodes for each pod, side by side in memory. As fields of objects each would be a
- * pointer or two away, since V8 boxes numbers as large as amounts of memory are.
+ * Columnar storage for the numbers that each pod reads from hundreds of nodes. As object fields they would be behind
+ * pointers, since V8 boxes numbers as large as memory amounts.
  */
 export class NodeColumns {
   readonly allocatable = new ResourceColumns();
   readonly requested = new ResourceColumns();
   /** Requested, with defaults for containers without requests. */
   readonly nonZero = new ResourceColumns();
-  /** How many more pods a node may have. */
+  /** The number of additional pods that a node can take. */
   freePods = new Float64Array(INITIAL_CAPACITY);
   readonly #released: number[] = [];
   #slots = 0;
@@ -49,7 +49,7 @@ export class NodeColumns {
   }
 }
 
-/** One node's amounts, read and written in the columns. */
+/** A view of one node's amounts in the columns. */
 export class NodeResources implements Resources {
   scalar: Map<string, number> | undefined;
   readonly #columns: ResourceColumns;

@@ -1,15 +1,15 @@
 import type { NodeInfo } from './node-info.ts';
 
 export interface NodeClasses {
-  /** The same only where `of` is. */
+  /** Equal keys must imply equal `of` functions. */
   readonly key: string;
-  /** May change only with the node itself and its own pods. */
+  /** May depend only on the node and its own pods. */
   of(node: NodeInfo): string;
 }
 
-/** Finds nodes without a look at each. */
+/** Indexed node lookups. */
 export interface NodeIndex {
   node(name: string): NodeInfo | undefined;
-  /** The nodes that have any of an extended resource. */
+  /** The nodes that offer an extended resource. */
   offering(resource: string): readonly NodeInfo[];
 }

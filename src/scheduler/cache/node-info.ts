@@ -6,46 +6,46 @@ import type { PodInfo } from '../model/pod-info.ts';
 import { NodeColumns, NodeResources } from './node-columns.ts';
 import type { PodCounts } from './pod-counts.ts';
 
-// Most nodes have none: sharing these spares a look at memory of each node's own.
+// Shared by most nodes, which avoids a CPU cache miss per node.
 const noTaints: readonly Taint[] = [];
 const nobody: ReadonlyMap<string, PodInfo> = new Map();
 
-/** A node and the sums over its pods. */
+/** A node and the aggregated state of its pods. */
 export class NodeInfo {
   readonly name: string;
-  /** Where its numbers are. Once the cache has forgotten the node, the slot may be another one's. */
+  /** Its slot in the columns. The slot may be reused once the cache removes the node. */
   readonly columns: NodeColumns;
   readonly slot: number;
-  /** Where it stands in the cache's list of nodes. */
+  /** Its index in the cache's node list. */
   row = -1;
   /** The position of its last change in the cache's log. */
   changed = -1;
-  /** Grows with those changes, and with those of its pods that only preemption looks at. */
+  /** Incremented by those changes, and by pod changes that matter only to preemption. */
   generation = 0;
-  /** Undefined for a node that pods name and that is not there (any more). */
+  /** Undefined if pods reference the node but it does not exist. */
   node: Node | undefined;
   readonly allocatable: Resources;
   allowedPods = 0;
-  /** Taints that keep pods off, and those that only prefer so. */
+  /** Hard taints, and PreferNoSchedule ones. */
   taints = noTaints;
   softTaints = noTaints;
   unschedulable = false;
-  /** Sizes in bytes by every name that an image has; undefined where the node has none. */
+  /** Image sizes in bytes, under each of their names; undefined if the node has none. */
   images: ReadonlyMap<string, number> | undefined;
   readonly requested: Resources;
   /** With defaults for containers without requests. */
   readonly nonZero: Resources;
   readonly pods = new Map<string, PodInfo>();
-  /** How many in-tree volumes that CSI drivers attach its pods name inline; shared ones count for each pod. */
+  /** The number of its pods' inline in-tree volumes that CSI drivers attach. Shared ones count once per pod. */
   inlineVolumeCount = 0;
-  /** Pods for which room is being made here, by uid. */
+  /** Pods nominated to this node, by uid. */
   nominated = nobody;
   readonly #ports = new HostPortSet();
   /** How many of the pods use a volume claim, by "namespace/name". */
   readonly #claims = new Map<string, number>();
   readonly #counts: PodCounts | undefined;
 
-  /** `counts`, if given, is told of its pods. */
+  /** `counts`, if given, is notified of pod changes. */
   constructor(name: string, columns = new NodeColumns(), counts?: PodCounts) {
     this.name = name;
     this.columns = columns;
@@ -98,7 +98,7 @@ export class NodeInfo {
     this.nominated = others.length > 0 ? new Map(others) : nobody;
   }
 
-  /** How many different volume claims its pods use. */
+  /** The number of distinct volume claims that its pods use. */
   get claimCount(): number {
     return this.#claims.size;
   }
@@ -121,7 +121,7 @@ export class NodeInfo {
     }
   }
 
-  /** Whether a port is taken: on the same address, or on all where either side means all. */
+  /** Whether a host port conflicts: on the same address, or if either is a wildcard. */
   portTaken(p: HostPort): boolean {
     return this.#ports.conflicts(p);
   }

@@ -3,22 +3,22 @@ import type { Clock, Timer } from '../../utils/clock.ts';
 interface WaitOptions {
   readonly clock: Clock;
   readonly timeoutMs: number;
-  /** Aborts when the pod is gone for which somebody waits. */
+  /** Aborts when the waiting pod is deleted. */
   readonly signal: AbortSignal;
-  /** What is said after the time. */
+  /** The error message on timeout. */
   readonly late?: string;
 }
 
-/** Those who wait until something has become of objects, by key. */
+/** Waiters for object updates, by key. */
 export class ObjectWaiters {
   readonly #looks = new Map<string, Set<() => void>>();
 
-  /** Something became of the object. */
+  /** Call when the object has changed. */
   wake(key: string): void {
     for (const check of [...(this.#looks.get(key) ?? [])]) check();
   }
 
-  /** Asks now, and whenever something becomes of one of the objects. Rejects with what `isDone` throws, and when it is late. */
+  /** Checks `isDone` now and after each change of one of the objects. Rejects if it throws, or on timeout. */
   async until(
     keys: readonly string[],
     isDone: () => boolean,

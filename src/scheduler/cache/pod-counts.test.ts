@@ -20,7 +20,7 @@ function setUp() {
   return { cache, counts, place, inZone };
 }
 
-it('counts a selector’s pods from the first question on, and again after it was forgotten', () => {
+it("counts a selector's pods from the first query, and again after eviction", () => {
   const { counts, place, inZone } = setUp();
   place('web', 'a');
   expect(inZone('web')).toBe(1);
@@ -34,7 +34,7 @@ it('counts a selector’s pods from the first question on, and again after it wa
   expect(inZone('web')).toBe(3);
 });
 
-it('knows the domain with the fewest pods while they come and go', () => {
+it('tracks the domain with the fewest pods as pods are added and removed', () => {
   const { cache, counts } = setUp();
   const nodes = Array.from({ length: 20 }, (_, i) => `n${i}`);
   for (const name of nodes) cache.setNode(makeNode({ name, labels: { rack: name } }));
@@ -56,7 +56,7 @@ it('knows the domain with the fewest pods while they come and go', () => {
   expect(Math.min(...left)).toBe(0);
 });
 
-it('remembers fewer selectors where each counts many different pods', () => {
+it('caches fewer selectors when each counts many distinct pods', () => {
   const { cache, counts } = setUp();
   for (let i = 0; i < 1000; i++) cache.assume(podInfo(makePod({ labels: { name: `p${i}` } })), 'a');
   const all = (i: number) => podSelector({ namespaces: ['default'], selector: parseLabelSelector(`!k${i}`) });

@@ -1,12 +1,12 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { PodGroup } from '../../api/scheduling/v1alpha2.gen.ts';
 
-/** Pods that name the same group, and the group's object once there is one. */
+/** The pods of a group, and its PodGroup once that exists. */
 export interface GroupMembers {
   readonly object: PodGroup | undefined;
-  /** All that are not over, by uid. */
+  /** Its non-terminal pods, by uid. */
   readonly pods: ReadonlyMap<string, Pod>;
-  /** Of those that have a node, or are about to be bound to one. */
+  /** UIDs of the pods that are bound or assumed. */
   readonly placed: ReadonlySet<string>;
 }
 
@@ -16,7 +16,7 @@ interface Group extends GroupMembers {
   readonly placed: Set<string>;
 }
 
-/** Which pods are of which PodGroup, and which of them have places. Pods without a group are not known here. */
+/** Tracks the pods of each PodGroup and which of them are placed. Pods without a group are not tracked. */
 export class PodGroups {
   readonly #groups = new Map<string, Group>();
 
@@ -43,7 +43,7 @@ export class PodGroups {
     this.#sweep(key, group);
   }
 
-  /** As the API server shows it. A place that was taken and is not shown yet stays taken. */
+  /** Records a pod from the informer. An assumed placement is kept. */
   setPod(pod: Pod): GroupMembers {
     const group = this.#make(keyOf(pod));
     group.pods.set(pod.metadata.uid, pod);
@@ -66,14 +66,14 @@ export class PodGroups {
     if (group?.pods.has(uid)) group.placed.add(uid);
   }
 
-  /** It was not bound, unless the API server shows otherwise: that may come before the binding's own answer. */
+  /** Undoes an assumed placement, unless the informer already shows the pod as bound. */
   unplace(pod: Pod): void {
     const { uid } = pod.metadata;
     const group = this.#groups.get(keyOf(pod));
     if (!group?.pods.get(uid)?.spec.nodeName) group?.placed.delete(uid);
   }
 
-  /** Whether it is one of a group that has no place. */
+  /** Whether the pod is in a group and not placed. */
   isUnplaced(pod: Pod): boolean {
     const { uid } = pod.metadata;
     const group = this.#groups.get(keyOf(pod));

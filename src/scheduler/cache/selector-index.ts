@@ -1,12 +1,12 @@
 import type { PodSelector, Selectable } from '../model/pod-selector.ts';
 
 const EVERYWHERE = '';
-/** Of a selector's namespaces and of its labels, so that the buckets are not their product. */
+/** Limit on a selector's indexed namespaces and labels, whose product is its number of buckets. */
 const MAX_INDEXED = 8;
 
 /**
- * Finds what has a selector that may choose a pod, without asking every selector: most want labels with one value, and are
- * kept under the one that fewest others are, and their namespaces.
+ * Finds the selectors that may match a pod without testing all. Most require an exact label value, and are indexed by
+ * namespace and by their least common such label.
  */
 export class SelectorIndex<T> {
   readonly #buckets = new Map<string, Set<T>>();
@@ -28,7 +28,7 @@ export class SelectorIndex<T> {
     }
   }
 
-  /** All that may choose the pod, and some that do not. */
+  /** A superset of the items that match the pod. */
   *candidates({ namespace, labels }: Selectable): Iterable<T> {
     if (this.#buckets.size === 0) return;
     for (const place of [namespace, EVERYWHERE]) {
@@ -38,7 +38,7 @@ export class SelectorIndex<T> {
   }
 }
 
-/** For each namespace, the buckets of which any would do. */
+/** For each namespace, the alternative buckets for the selector. */
 function bucketsOf({ namespaces, namespaceSelector, selector }: PodSelector): readonly string[][] {
   const wanted = selector.requirements.filter(({ key }) => selector.exact(key) !== undefined).slice(0, MAX_INDEXED);
   const labels = wanted.length > 0 ? wanted.map(({ key }) => `${key}=${selector.exact(key)}`) : [''];

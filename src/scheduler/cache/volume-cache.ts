@@ -25,10 +25,10 @@ import { ObjectWaiters } from './object-waiters.ts';
 
 const BY_NODE = 'node';
 
-/** Told of what may make pods schedulable; with `concerns`, only those for which it is true. */
+/** Reports an event that may make pods schedulable. `concerns` narrows it to some pods. */
 export type OnEvent = (event: ClusterEvent, concerns?: (pod: Pod) => boolean) => void;
 
-/** What the scheduler knows of storage, with what it has just decided itself. */
+/** The scheduler's view of storage objects, including its assumed changes. */
 export class VolumeCache {
   readonly claims: AssumeCache<PersistentVolumeClaim>;
   readonly volumes: AssumeCache<PersistentVolume>;
@@ -38,14 +38,14 @@ export class VolumeCache {
   readonly capacities;
   readonly #attachments;
   readonly #removeHandlers: (() => void)[] = [];
-  /** Who waits for something to become of a claim or its volume, by the claim's key. */
+  /** Waiters for an update of a claim or its volume, by claim key. */
   readonly watchers = new ObjectWaiters();
   readonly hasSynced: Promise<unknown>;
 
   constructor(informers: InformerFactory, onEvent: OnEvent) {
     const claims = informers.informer(persistentvolumeclaims);
     const volumes = indexVolumes(informers.informer(persistentvolumes));
-    // Before the handlers below, so that whoever they wake sees what is new.
+    // Registered before the handlers below, so that woken waiters see the new state.
     this.claims = new AssumeCache(claims);
     this.volumes = new AssumeCache(volumes);
     const observe = <T extends KubeObject>(type: ResourceType<T>, add?: ClusterEvent, update?: ClusterEvent) => {

@@ -26,7 +26,7 @@ export interface KubeSchedulerProfile {
 export interface PluginConfig {
   readonly name?: string;
   readonly args?: unknown;
-  /** Skiff's own field: the module that has the plugin. */
+  /** Skiff's extension: the module that exports the plugin. */
   readonly module?: string;
 }
 
@@ -48,15 +48,15 @@ export interface Extender {
   readonly bindVerb?: string;
   readonly weight?: number;
   readonly enableHTTPS?: boolean;
-  /** Data is PEM in base64, and wins over a file. */
+  /** Data is base64 PEM and takes precedence over a file. */
   readonly tlsConfig?: { readonly insecure?: boolean; readonly serverName?: string } & {
     readonly [part in `${'ca' | 'cert' | 'key'}${'File' | 'Data'}`]?: string;
   };
   readonly httpTimeout?: string;
-  /** It knows the nodes itself, and is sent their names only. */
+  /** The extender caches nodes, so it is sent only their names. */
   readonly nodeCacheCapable?: boolean;
   readonly managedResources?: readonly { readonly name?: string; readonly ignoredByScheduler?: boolean }[];
-  /** Pods are scheduled without it where it fails. */
+  /** If it fails, scheduling continues without it. */
   readonly ignorable?: boolean;
 }
 

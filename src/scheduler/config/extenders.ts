@@ -9,7 +9,7 @@ import { fileProblem, readBounded } from '../../utils/text-file.ts';
 import type { Extender } from './configuration.ts';
 import { readDuration } from './plugin-args.ts';
 
-/** An extender of the configuration, with its defaults filled in and its files read. */
+/** An extender with defaults applied and files read. */
 export interface ExtenderConfiguration extends Omit<Extender, 'httpTimeout' | 'enableHTTPS' | 'tlsConfig'> {
   readonly urlPrefix: string;
   readonly timeoutMs: number;
@@ -19,14 +19,14 @@ export interface ExtenderConfiguration extends Omit<Extender, 'httpTimeout' | 'e
 const verbs = ['filterVerb', 'prioritizeVerb', 'preemptVerb', 'bindVerb'] as const;
 export type Verb = (typeof verbs)[number];
 
-/** One without verbs only names resources to ignore. */
+/** An extender without verbs only declares resources to ignore. */
 export const hasVerbs = (extender: Pick<Extender, Verb>): boolean => verbs.some((verb) => extender[verb]);
 
 const DEFAULT_TIMEOUT_MS = 5000;
 
 /**
- * Adds what is wrong to `found`, in kube-scheduler's words; throws ConfigError for certificates that cannot be used. Files are
- * named from `directory`.
+ * Adds kube-scheduler's validation errors to `found`, and throws ConfigError for unusable certificates. Paths are
+ * relative to `directory`.
  */
 export function readExtenders(
   extenders: readonly Extender[],
@@ -101,7 +101,7 @@ function readTls(
   } catch (error) {
     throw new ConfigError(`${path}: the client certificate and its key cannot be used: ${messageOf(error)}`);
   }
-  // As in kube-scheduler, enableHTTPS without an authority turns verification off.
+  // As in kube-scheduler, enableHTTPS without a CA turns verification off.
   const rejectUnauthorized = !insecure && !(enableHTTPS && !ca);
   return { ca, cert, key, rejectUnauthorized, ...(serverName && { servername: serverName }) };
 }

@@ -12,7 +12,7 @@ export type LeaderElection = Required<
   Pick<LeaderElectionOptions, 'namespace' | 'name' | 'leaseDurationMs' | 'renewDeadlineMs' | 'retryPeriodMs'>
 > & { readonly leaderElect: boolean };
 
-/** Adds what is wrong to `found`, in kube-scheduler's words. */
+/** Adds kube-scheduler's validation errors to `found`. */
 export function readLeaderElection(given: LeaderElectionConfiguration, found: FieldErrorList): LeaderElection {
   const invalid = (field: string, value: unknown, why: string) =>
     found.push(fieldErrors.invalid(Path.of('leaderElection').child(field), value, why));

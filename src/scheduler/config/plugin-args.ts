@@ -18,8 +18,8 @@ import type { VolumeBindingArgs } from '../plugins/volume-binding.ts';
 import { apiVersion } from './configuration.ts';
 
 /**
- * Reads what `pluginConfig` says to a plugin: adds what is wrong to `found`, in kube-scheduler's words, and throws ConfigError
- * for what is not of its kind. Undefined means the defaults.
+ * Reads a plugin's `pluginConfig` args; undefined selects the defaults. Adds kube-scheduler's validation errors to
+ * `found`, and throws ConfigError if they do not decode.
  * https://kubernetes.io/docs/reference/config-api/kube-scheduler-config.v1/
  */
 export type ArgsReader<Args> = (value: unknown, path: Path, found: FieldErrorList) => Args;
@@ -236,7 +236,7 @@ export const volumeBindingArgs = argsOf<
     if (bindTimeoutSeconds < 0)
       found.push(fieldErrors.invalid(path.child('bindTimeoutSeconds'), bindTimeoutSeconds, why));
     if (shape) {
-      // v1.36 has it switched off.
+      // The feature gate is off in v1.36.
       const hint = 'unexpected field `shape`, remove it or turn on the feature gate StorageCapacityScoring';
       found.push(fieldErrors.invalid(path.child('shape'), shape, hint));
     }
@@ -274,7 +274,7 @@ export const dynamicResourcesArgs = argsOf<
       bindingTimeout: { type: 'string', pointer: true },
     },
   },
-  // Kubernetes gives the search ten seconds, on a thread of its own.
+  // Kubernetes allows ten seconds, but its search does not block an event loop.
   ({ filterTimeout = '100ms', bindingTimeout = '10m' }, path, found) => {
     const filterTimeoutMs = readDuration(filterTimeout);
     const bindingTimeoutMs = readDuration(bindingTimeout);

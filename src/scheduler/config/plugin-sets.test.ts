@@ -5,25 +5,25 @@ import { expand, type Plugins, scoreWeight, withDefaults } from './plugin-sets.t
 const names = (...all: readonly string[]) => all.map((name) => ({ name }));
 const defaults = (withDefaults().multiPoint?.enabled ?? []).map(({ name = '' }) => name);
 
-describe('the default plugins as a profile changes them', () => {
+describe('merging a profile with the default plugins', () => {
   const merged = (plugins: Plugins) => withDefaults(plugins).multiPoint?.enabled;
 
-  it('are all there where it says nothing', () => {
+  it('keeps all defaults without a multiPoint section', () => {
     expect(defaults).toHaveLength(new Set(defaults).size);
     expect(merged({ filter: { enabled: names('Mine') } })).toEqual(withDefaults().multiPoint?.enabled);
   });
 
   it.each<[string, Plugins['multiPoint'], readonly string[]]>([
     ['new ones come last', { enabled: names('Mine') }, [...defaults, 'Mine']],
-    ['disabled ones go', { disabled: names('NodeName') }, defaults.filter((name) => name !== 'NodeName')],
-    ['all go', { disabled: names('*') }, []],
+    ['disabled ones are removed', { disabled: names('NodeName') }, defaults.filter((name) => name !== 'NodeName')],
+    ['all are disabled', { disabled: names('*') }, []],
     [
-      'all go but those enabled anew',
+      'all are disabled except those re-enabled',
       { disabled: names('*'), enabled: names('NodeName', 'Mine') },
       ['NodeName', 'Mine'],
     ],
     [
-      'who is enabled and disabled comes last',
+      'one that is both enabled and disabled comes last',
       { disabled: names('NodeName'), enabled: names('NodeName') },
       [...defaults.filter((name) => name !== 'NodeName'), 'NodeName'],
     ],
@@ -31,14 +31,14 @@ describe('the default plugins as a profile changes them', () => {
     expect(merged({ multiPoint })?.map(({ name }) => name)).toEqual(expected);
   });
 
-  it('keep their place with another weight', () => {
+  it('a plugin with a new weight keeps its position', () => {
     const plugins = withDefaults({ multiPoint: { enabled: [{ name: 'NodeAffinity', weight: 7 }] } });
     expect(plugins.multiPoint?.enabled?.map(({ name }) => name)).toEqual(defaults);
     expect(scoreWeight(plugins, 'NodeAffinity')).toBe(7);
   });
 });
 
-/** Cases of kube-scheduler's own tests of multiPoint: A has scores, F filters, AF both. */
+/** Cases of kube-scheduler's own tests of multiPoint. A implements Score, F Filter, and AF both. */
 describe('the plugins at each extension point', () => {
   const points: Readonly<Record<string, readonly ExtensionPoint[]>> = {
     A: ['score'],
@@ -51,7 +51,7 @@ describe('the plugins at each extension point', () => {
 
   it.each<[string, Plugins, { readonly score?: string; readonly filter?: string }]>([
     [
-      'multiPoint is for all that a plugin has',
+      "multiPoint enables all of a plugin's extension points",
       { multiPoint: { enabled: names('A', 'AF', 'F') } },
       {
         score: 'A AF',
@@ -59,22 +59,22 @@ describe('the plugins at each extension point', () => {
       },
     ],
     [
-      'a point can do without one',
+      'a point can disable one plugin',
       { multiPoint: { enabled: names('A', 'AF') }, score: { disabled: names('AF') } },
       { score: 'A', filter: 'AF' },
     ],
     [
-      'a point can do without all',
+      'a point can disable all plugins',
       { multiPoint: { enabled: names('A', 'AF') }, score: { disabled: names('*'), enabled: names('B') } },
       { score: 'B', filter: 'AF' },
     ],
     [
-      'those that a point names again come first, in its order; those it adds come last',
+      'plugins that a point repeats come first, in its order, and those it adds come last',
       { multiPoint: { enabled: names('A', 'AF', 'BF') }, score: { enabled: names('B', 'BF', 'A') } },
       { score: 'BF A AF B', filter: 'AF BF' },
     ],
     [
-      'who is named and disabled comes last',
+      'one that is both enabled and disabled comes last',
       { multiPoint: { enabled: names('A', 'B') }, score: { enabled: names('A'), disabled: names('A') } },
       { score: 'B A' },
     ],
@@ -87,11 +87,11 @@ describe('the plugins at each extension point', () => {
     [{ multiPoint: { enabled: names('A', 'A') } }, 'plugin "A" already registered as "ScorePlugin"'],
     [{ filter: { enabled: names('F', 'F') } }, 'plugin "F" already registered as "FilterPlugin"'],
     [{ filter: { enabled: names('A') } }, 'plugin "A" does not extend FilterPlugin plugin'],
-  ])('refuses what makes no sense: %j', (plugins, message) => {
+  ])('rejects %j', (plugins, message) => {
     expect(() => expanded(plugins)).toThrow(message);
   });
 
-  it('weighs scores as the point says, or else multiPoint, or else once', () => {
+  it('takes a score weight from the score point, then multiPoint, then 1', () => {
     const plugins: Plugins = {
       multiPoint: { enabled: [{ name: 'A', weight: 3 }, { name: 'B', weight: 4 }, { name: 'AF' }] },
       score: { enabled: [{ name: 'A', weight: 9 }] },

@@ -10,11 +10,11 @@ export interface PluginSet {
 
 export interface EnabledPlugin {
   readonly name?: string;
-  /** Of its scores; 1 where absent or 0. */
+  /** Score weight; 1 if absent or 0. */
   readonly weight?: number;
 }
 
-/** Which plugins are asked at which extension point; those of `multiPoint` at all that they have. */
+/** The plugins of each extension point. `multiPoint` enables all points that a plugin implements. */
 export type Plugins = Readonly<Partial<Record<ExtensionPoint | 'multiPoint', PluginSet>>>;
 
 /** In this order. https://kubernetes.io/docs/reference/scheduling/config/#scheduling-plugins */
@@ -33,20 +33,20 @@ const defaults: readonly EnabledPlugin[] = [
   { name: 'VolumeZone' },
   { name: 'PodTopologySpread', weight: 2 },
   { name: 'InterPodAffinity', weight: 2 },
-  // Before preemption: to free a claim that nobody uses costs less than a pod.
+  // Before preemption, because deallocating an unused claim is cheaper than evicting a pod.
   { name: 'DynamicResources', weight: 2 },
   { name: 'DefaultPreemption' },
   { name: 'NodeResourcesBalancedAllocation', weight: 1 },
   { name: 'ImageLocality', weight: 1 },
   { name: 'DefaultBinder' },
   { name: 'NodeDeclaredFeatures' },
-  // Has nothing to say unless its feature gate is on.
+  // A no-op unless its feature gate is on.
   { name: 'GangScheduling' },
 ];
 
 /**
- * The default plugins as a profile changes them: those it disables are left out, those it enables anew keep their place, all
- * others come after them.
+ * Merges a profile's plugins with the defaults. Disabled ones are removed, re-enabled ones keep their position, and the
+ * rest are appended.
  */
 export function withDefaults(plugins: Plugins = {}): Plugins {
   const { enabled = [], disabled = [] } = plugins.multiPoint ?? {};
@@ -54,7 +54,7 @@ export function withDefaults(plugins: Plugins = {}): Plugins {
   const rest = [...enabled];
   const merged = defaults.flatMap((plugin) => {
     if (without.has('*') || without.has(plugin.name)) return [];
-    // The last one of a name replaces the default; if there are more, that is for `expand` to refuse.
+    // The last entry for a name replaces the default. `expand` rejects duplicates.
     const at = rest.findLastIndex(({ name }) => name === plugin.name);
     return at < 0 ? [plugin] : rest.splice(at, 1);
   });
@@ -65,9 +65,9 @@ export const enabledPlugins = (plugins: Plugins): ReadonlySet<string> =>
   new Set(Object.values(plugins).flatMap(({ enabled = [] }) => enabled.map(nameOf)));
 
 /**
- * The names of the plugins at each extension point, in the order in which they are asked: first those of `multiPoint` that
- * the point names itself, then the others of `multiPoint`, then the others of the point. `has` tells whether a plugin has
- * the point. Throws a ConfigurationError in kube-scheduler's words.
+ * The plugin names at each extension point, in call order: `multiPoint` plugins that the point also names, then the
+ * other `multiPoint` plugins, then the rest of the point's. `has` says whether a plugin implements a point. Throws a
+ * ConfigurationError with kube-scheduler's message.
  */
 export function expand(
   plugins: Plugins,
@@ -96,7 +96,7 @@ export function expand(
   });
 }
 
-/** What a plugin's score counts: as the extension point says, or else `multiPoint`. */
+/** A plugin's weight from the score point, or else from `multiPoint`. */
 export function scoreWeight({ score, multiPoint }: Plugins, plugin: string): number {
   const entry = [...(score?.enabled ?? []), ...(multiPoint?.enabled ?? [])].find(({ name }) => name === plugin);
   return entry?.weight || 1;
@@ -110,5 +110,5 @@ function refuseTwice(names: readonly string[], point: ExtensionPoint): void {
 
 const nameOf = ({ name = '' }: EnabledPlugin): string => name;
 
-/** As kube-scheduler calls it: "PreFilterPlugin". */
+/** kube-scheduler's interface name, such as "PreFilterPlugin". */
 const typeOf = (point: ExtensionPoint): string => `${point.charAt(0).toUpperCase()}${point.slice(1)}Plugin`;

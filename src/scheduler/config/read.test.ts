@@ -7,7 +7,7 @@ const args = (plugin: string, text: string) =>
   parse(`profiles: [{pluginConfig: [{name: ${plugin}, args: {${text}}}]}]`);
 
 describe('a KubeSchedulerConfiguration', () => {
-  it('has defaults for all that it does not say', () => {
+  it('defaults all omitted fields', () => {
     const { profiles, ignored, ...rest } = parse('');
     expect(rest).toEqual({
       podInitialBackoffSeconds: 1,
@@ -56,7 +56,7 @@ profiles:
     expect(profiles[1]?.plugins.score?.enabled).toEqual([{ name: 'NodeResourcesFit', weight: 5 }]);
   });
 
-  it('names what means nothing here', () => {
+  it('lists the fields that are ignored', () => {
     const text = 'enableProfiling: true\nclientConnection: {qps: 100}\nparallelism: 4\n';
     expect(parse(text).ignored).toEqual(['enableProfiling', 'clientConnection.qps']);
   });
@@ -86,7 +86,7 @@ profiles:
       'profiles: [{pluginConfig: [{name: NodeName}, {name: NodeName}]}]',
       'profiles[0].pluginConfig[1]: Duplicate value: "NodeName"',
     ],
-  ])('is refused in the words of kube-scheduler: %s', (text, message) => {
+  ])("is rejected with kube-scheduler's message: %s", (text, message) => {
     expect(() => parse(text)).toThrow(message);
   });
 
@@ -159,7 +159,7 @@ profiles:
       'kind: NodeNameArgs',
       'decoding args for plugin NodeAffinity: no kind "NodeNameArgs" is registered',
     ],
-  ])('so are the arguments of %s: %s', (plugin, text, message) => {
+  ])('rejects invalid arguments of %s: %s', (plugin, text, message) => {
     expect(() => args(plugin, text)).toThrow(message);
   });
 });

@@ -21,36 +21,36 @@ import { type LeaderElection, readLeaderElection } from './leader-election.ts';
 import { enabledPlugins, type Plugins, withDefaults } from './plugin-sets.ts';
 import { registry } from './registry.ts';
 
-/** How a scheduler works, with the defaults where nothing else was said. */
+/** The scheduler's configuration, with defaults applied. */
 export interface SchedulerConfiguration {
   readonly profiles: readonly ProfileConfiguration[];
   /** Shared by all profiles. */
   readonly extenders: readonly ExtenderConfiguration[];
-  /** How long a pod waits before it is tried again: at first, and at most after many times. */
+  /** The initial and maximum retry backoff of a pod. */
   readonly podInitialBackoffSeconds: number;
   readonly podMaxBackoffSeconds: number;
 }
 
-/** How pods of one scheduler name are placed. */
+/** The configuration of one scheduler name. */
 export interface ProfileConfiguration {
   readonly schedulerName: string;
-  /** Of the nodes, those that will do are looked for until there are so many percent of all; 0: as many as suits the cluster. */
+  /** Filtering stops once this percentage of all nodes is feasible. 0 adapts to the cluster size. */
   readonly percentageOfNodesToScore: number;
   readonly plugins: Plugins;
-  /** How each plugin is made that `plugins` names. */
+  /** Factories of the plugins in `plugins`. */
   readonly factories: ReadonlyMap<string, PluginFactory>;
 }
 
-/** What `skiff scheduler --config` and `skiff server --scheduler-config` name. */
+/** The file of `skiff scheduler --config` and `skiff server --scheduler-config`. */
 export interface SchedulerConfigurationFile extends SchedulerConfiguration {
   readonly leaderElection: LeaderElection;
   /** Absolute path. */
   readonly kubeconfig?: string;
-  /** Fields of the file that mean nothing here. */
+  /** Fields of the file that have no effect in Skiff. */
   readonly ignored: readonly string[];
 }
 
-/** Of pods that name no scheduler. */
+/** For pods that name no scheduler. */
 export const defaultProfile = readProfile({ schedulerName: 'default-scheduler' }, 0, '.', Path.root, []);
 
 export const defaultConfiguration: SchedulerConfiguration = {
@@ -70,7 +70,10 @@ export function readSchedulerConfiguration(path: string, flag: string): Schedule
   }
 }
 
-/** Throws ConfigError, in kube-scheduler's words. Loads the modules that it names, which like its files are found from `directory`. */
+/**
+ * Throws ConfigError with kube-scheduler's messages. Loads plugin modules; their paths and other files are relative to
+ * `directory`.
+ */
 export function parseSchedulerConfiguration(text: string, directory = '.'): SchedulerConfigurationFile {
   const file = decodeConfig(text, schedulerConfigurationKind).object;
   const { kubeconfig, ...connection } = file.clientConnection ?? {};
@@ -104,7 +107,7 @@ function configure(file: KubeSchedulerConfiguration, directory: string, found: F
   };
   check(parallelism > 0, 'parallelism', parallelism, 'should be an integer value greater than zero');
   const all = profiles.map((profile, i) => {
-    // Where there are several, each has to say its name.
+    // The name is defaulted only for a single profile.
     const named = profiles.length === 1 ? { schedulerName: defaultProfile.schedulerName, ...profile } : profile;
     const complete = ignoring(ignoredResources(extenders), named);
     return readProfile(complete, percentageOfNodesToScore, directory, Path.of('profiles').index(i), found);
@@ -123,7 +126,7 @@ function configure(file: KubeSchedulerConfiguration, directory: string, found: F
   };
 }
 
-/** As in kube-scheduler, these take the place of the `ignoredResources` that a profile gives NodeResourcesFit. */
+/** As in kube-scheduler, these replace the `ignoredResources` of the profile's NodeResourcesFit. */
 function ignoring(resources: readonly string[], profile: KubeSchedulerProfile): KubeSchedulerProfile {
   const { pluginConfig = [] } = profile;
   const name = 'NodeResourcesFit';
@@ -149,7 +152,7 @@ function readProfile(
   return { schedulerName, percentageOfNodesToScore, plugins, factories };
 }
 
-/** Each profile has a name of its own, and all have the same order of pods: there is one queue. */
+/** Profile names must be unique, and all must have the same queueSort, because they share one queue. */
 function checkTogether(profiles: readonly KubeSchedulerProfile[], found: FieldErrorList): void {
   const root = Path.of('profiles');
   const sorts = profiles.map(({ plugins }) => plugins?.queueSort ?? {});
@@ -183,7 +186,7 @@ function readPluginConfig(
       continue;
     }
     try {
-      // Arguments of plugins that nobody knows do no harm.
+      // Arguments of unknown plugins are ignored.
       const factory = registry.get(name)?.(args, at.child('args'), found);
       if (factory) factories.set(name, factory);
     } catch (error) {

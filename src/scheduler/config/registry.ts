@@ -49,7 +49,7 @@ const withArgs =
     return (handle) => make(handle, args);
   };
 
-/** All plugins there are, by name. Those that are asked unless a profile says otherwise: config/plugin-sets.ts. */
+/** All built-in plugins by name. The default set is in config/plugin-sets.ts. */
 export const registry: ReadonlyMap<string, ConfigurePlugin> = new Map(
   Object.entries({
     SchedulingGates: plain(() => schedulingGates),

@@ -1,4 +1,6 @@
-/** The plugins about volumes and devices against their rules written plainly, over facts from which the objects are made. */
+/**
+ * Compares the volume and device plugins with a naive reference, over generated facts from which the objects are built.
+ */
 import { expect, test } from 'vitest';
 import { NAMESPACE, testCluster } from '../../../test/support/controller-cluster.ts';
 import { type Node, type Pod, persistentvolumeclaims, persistentvolumes } from '../../api/core/v1.gen.ts';
@@ -24,7 +26,7 @@ const DRIVER = 'example.com';
 const times = <T>(length: number, make: (i: number) => T) => Array.from({ length }, (_, i) => make(i));
 const zones = ['z0', 'z1', 'z2'];
 
-/** Sizes in Gi. A device is its model's number. */
+/** Sizes are in Gi. A device is represented by its model number. */
 const randomFacts = (c: RandomCluster) => ({
   nodes: times(5, (i) => ({
     name: `n${i}`,
@@ -115,7 +117,7 @@ async function createDevices(client: Client, facts: Facts): Promise<void> {
   }
 }
 
-/** By node: the plugins that refuse it, or else the score of DynamicResources. */
+/** By node: the plugins that reject it, or else the score of DynamicResources. */
 function byThePlainRules(facts: Facts, nodes: readonly Node[], placed: readonly Pod[], pod: Pod) {
   const usedBy =
     (...pods: readonly Pod[]) =>
@@ -205,7 +207,7 @@ async function compare(seed: number, clusters: number, seen: Set<string | number
   }
 }
 
-test('for pods with volumes and devices, feasible nodes and scores are those of the plain rules', async () => {
+test('feasible nodes and scores match the reference for pods with volumes and devices', async () => {
   const seen = new Set<string | number>();
   for (let seed = 0; seed < 20; seed++) await compare(seed, 100, seen);
   const each = ['DynamicResources', 'NodeVolumeLimits', 'VolumeBinding', 'VolumeRestrictions', 'VolumeZone'];

@@ -1,4 +1,4 @@
-/** Random values for all that plugins look at of one node and its pods; `RandomCluster` has what is between pods. */
+/** Random values for the per-node inputs of plugins. `RandomCluster` covers relations between pods. */
 import type { Container, NodeAffinity, NodeSelectorTerm, Toleration } from '../../api/core/v1.gen.ts';
 import type { ScoringStrategy } from '../plugins/resource-scoring.ts';
 import type { Details, RandomCluster } from '../random-cluster.ts';

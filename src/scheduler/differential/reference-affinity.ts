@@ -2,7 +2,7 @@ import type { Node, Pod, PodAffinityTerm } from '../../api/core/v1.gen.ts';
 import { labelSelector } from '../../api/labels.ts';
 import type { RandomCluster } from '../random-cluster.ts';
 
-/** The documented rules, plainly: every pod is looked at, nothing is kept. */
+/** A naive implementation of the documented rules: it scans every pod and caches nothing. */
 export class ReferenceAffinity {
   readonly #cluster: RandomCluster;
   readonly #hardWeight: number;
@@ -14,7 +14,7 @@ export class ReferenceAffinity {
     this.#ignorePreferred = ignorePreferred;
   }
 
-  /** Of each of the nodes: why not, or its score among those of them that will do. */
+  /** For each node: why it is rejected, or its score among the feasible nodes. */
   evaluate(pod: Pod, nodes = [...this.#cluster.nodes.values()]): Map<string, string | number> {
     const said = new Map<string, string | number>();
     const feasible: Node[] = [];
@@ -64,7 +64,7 @@ export class ReferenceAffinity {
     return sum;
   }
 
-  /** Pods with their nodes, where those are there. */
+  /** Pods with their nodes, if those exist. */
   #placed(): [Pod, Node][] {
     return [...this.#cluster.pods.values()].flatMap((pod): [Pod, Node][] => {
       const node = this.#cluster.nodes.get(pod.spec.nodeName ?? '');

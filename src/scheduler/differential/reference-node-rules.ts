@@ -1,4 +1,4 @@
-/** The documented rules about one node and its pods, plainly: nothing is kept, and no code is shared with the plugins. */
+/** A naive implementation of the documented per-node rules. It caches nothing and shares no code with the plugins. */
 import type {
   Container,
   Node,
@@ -20,7 +20,10 @@ const isSidecar = ({ restartPolicy }: Container) => restartPolicy === 'Always';
 const allContainers = ({ spec }: Pod) => [...(spec.initContainers ?? []), ...spec.containers];
 const running = ({ spec }: Pod) => [...(spec.initContainers ?? []).filter(isSidecar), ...spec.containers];
 
-/** At the pod's peak. `otherwise`: what a container counts for that asks for none, unless it shares those of a pod with pod-level requests. */
+/**
+ * The pod's peak request. `otherwise` is the default for a container without a request, unless it shares pod-level
+ * requests.
+ */
 function request(pod: Pod, name: string, otherwise?: string): number {
   const { initContainers = [], resources, overhead } = pod.spec;
   const isAsked = [overhead, ...allContainers(pod).map((one) => one.resources?.requests)].some((list) => list?.[name]);
@@ -62,7 +65,7 @@ export const tolerates = ({ spec: { tolerations = [] } }: Pod, taint: Taint): bo
       key === taint.key && effect === taint.effect && (operator === 'Exists' || value === taint.value),
   );
 
-/** How many of the node's taints that keep pods off, or of those that only prefer so. */
+/** The number of untolerated hard taints, or PreferNoSchedule ones. */
 export const untolerated = (pod: Pod, { spec: { taints = [] } }: Node, which: 'hard' | 'soft'): number =>
   taints.filter((taint) => (taint.effect === 'PreferNoSchedule') === (which === 'soft') && !tolerates(pod, taint))
     .length;
@@ -103,7 +106,7 @@ export const preference = ({ spec }: Pod, node: Node, added?: NodeAffinity): num
       .map((one) => (matches(one.preference, node) ? one.weight : 0)),
   );
 
-/** Resources are scored where the node has any; extended ones only for pods that ask for them. */
+/** A resource is scored if the node has it, and an extended one only if the pod requests it. */
 const counts = (pod: Pod, node: Node, name: string) =>
   allocatable(node, name) > 0 && (name !== GPU || request(pod, name) > 0);
 

@@ -12,7 +12,7 @@ interface Rule extends TopologySpreadConstraint {
   readonly chooses: (pod: Pod) => boolean;
 }
 
-/** The documented rules, plainly: every pod is looked at, nothing is kept. */
+/** A naive implementation of the documented rules: it scans every pod and caches nothing. */
 export class ReferenceSpread {
   readonly #cluster: RandomCluster;
   readonly #defaults: readonly TopologySpreadConstraint[] | undefined;
@@ -28,7 +28,7 @@ export class ReferenceSpread {
     this.#selectorOf = selectorOf;
   }
 
-  /** Of each of the nodes: why not, or its score among those of them that will do. */
+  /** For each node: why it is rejected, or its score among the feasible nodes. */
   evaluate(pod: Pod, nodes = [...this.#cluster.nodes.values()]): Map<string, string | number> {
     const rules = this.#rulesFor(pod);
     const hard = rules.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule');
@@ -105,7 +105,7 @@ export class ReferenceSpread {
     return Math.round(score);
   }
 
-  /** A selector that chooses everything counts nothing. */
+  /** An empty selector counts no pods. */
   #count(pod: Pod, rule: Rule, nodeName: string): number {
     const isEmpty =
       rule.labelSelector && Object.keys(rule.labelSelector).length === 0 && !merges(rule, pod.metadata.labels);

@@ -13,14 +13,14 @@ export type Amounts = ReadonlyMap<string, Quantity>;
 
 export const noAmounts: Amounts = new Map();
 
-/** Which devices are in use: each by one request alone, or shared, with how much of its capacity. */
+/** Tracks the devices in use: exclusively, or shared with their consumed capacity. */
 export class AllocatedDevices {
   readonly #claims = new Map<string, AllocationResult>();
-  /** How many requests have it, by the device's name. Two can only be a mistake, which must not be forgotten half. */
+  /** Number of requests by device name. Two is an error, but releasing one must not free the device. */
   readonly #exclusive = new Map<string, number>();
   readonly #shared = new Map<string, { shares: number; readonly used: Map<string, Quantity> }>();
 
-  /** What a claim has from now on, by its uid; undefined: nothing. */
+  /** Sets or clears the allocation of the claim with this uid. */
   set(claim: string, allocation: AllocationResult | undefined): void {
     const before = this.#claims.get(claim);
     if (before === allocation) return;
@@ -30,7 +30,6 @@ export class AllocatedDevices {
     else this.#claims.delete(claim);
   }
 
-  /** By one request alone. */
   isExclusive(device: string): boolean {
     return this.#exclusive.has(device);
   }
@@ -45,7 +44,7 @@ export class AllocatedDevices {
   }
 
   #count(result: DeviceRequestAllocationResult, by: 1 | -1): void {
-    // Who watches over devices takes none away.
+    // Admin access does not consume the device.
     if (result.adminAccess) return;
     const device = deviceName(result);
     if (result.shareID === undefined) {

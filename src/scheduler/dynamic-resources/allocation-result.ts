@@ -15,18 +15,17 @@ import type { Request } from './requests.ts';
 export interface Choice {
   readonly request: Request;
   readonly device: PoolDevice;
-  /** Of devices that others may use as well. */
+  /** Set for shareable devices. */
   readonly share: { readonly id: string; readonly consumed: Amounts } | undefined;
 }
 
-/** What a claim gets. */
 export interface ClaimAllocation {
-  /** Of each request the alternative that was chosen. */
+  /** The chosen alternative of each request. */
   readonly requests: readonly Request[];
   readonly choices: readonly Choice[];
 }
 
-/** What is written into the claim's status: devices, how drivers are to set them up, and from where they can be used. */
+/** Builds the claim's status.allocation: devices, driver configuration and node selector. */
 export function allocationResult(
   claim: ResourceClaim,
   { requests, choices }: ClaimAllocation,
@@ -59,7 +58,7 @@ function deviceResult({ request, device, share }: Choice): DeviceRequestAllocati
   };
 }
 
-/** Each class' once, for all requests that use the class. */
+/** Each class's configuration once, for all requests that use the class. */
 function configOfClasses(requests: readonly Request[]): DeviceAllocationConfiguration[] {
   const classes = new Set(requests.map((request) => request.class));
   return [...classes].flatMap((one) => {
@@ -68,7 +67,7 @@ function configOfClasses(requests: readonly Request[]): DeviceAllocationConfigur
   });
 }
 
-/** Those for all requests, and those for one that was chosen. */
+/** The claim's configurations that apply to all requests, or to a chosen one. */
 const configOfClaim = ({ spec }: ResourceClaim, requests: readonly Request[]): DeviceAllocationConfiguration[] =>
   (spec.devices.config ?? [])
     .filter(
@@ -78,7 +77,7 @@ const configOfClaim = ({ spec }: ResourceClaim, requests: readonly Request[]): D
     )
     .map((config) => ({ source: 'FromClaim', ...config }));
 
-/** Undefined where the devices can be used from everywhere. */
+/** Undefined if the devices are available on all nodes. */
 function nodesFor(choices: readonly Choice[], node: Node): NodeSelector | undefined {
   if (choices.some(({ device }) => device.nodeName !== undefined || device.spec.bindsToNode)) {
     const isThis = { key: 'metadata.name', operator: 'In', values: [node.metadata.name] } as const;

@@ -1,4 +1,4 @@
-/** Holds the search for devices against one that tries everything, and every answer against the rules written plainly. */
+/** Compares the device search with an exhaustive one, and checks each result against naive rules. */
 import { expect, test } from 'vitest';
 import type {
   AllocationResult,
@@ -15,7 +15,7 @@ import { allocate, DRIVER, exactly, makeClaim, makeClass, makeSlice, selector } 
 const WORLDS = 6000;
 const node = makeNode({ name: 'n1' });
 
-/** A world in numbers: what the rules below look at. */
+/** A simplified device, with only what the rules below read. */
 interface Plain {
   readonly name: string;
   readonly size: number;
@@ -24,7 +24,7 @@ interface Plain {
   readonly isShareable: boolean;
   readonly memory: number;
   readonly slots: number;
-  /** By whom else it is used: alone, or with so much memory. */
+  /** Its use by other claims: exclusive, or this much memory. */
   readonly others: 'alone' | number | undefined;
 }
 
@@ -38,7 +38,7 @@ interface Want {
   readonly memory: number | undefined;
 }
 
-/** One alternative after the other of each request, in order. */
+/** The alternatives of each request, in order. */
 type Wants = readonly (readonly Want[])[];
 
 interface Rules {
@@ -80,7 +80,7 @@ function isAllowed({ devices, slots, constraints }: Rules, picks: readonly Pick[
   return new Set(sockets).size === (constraint === 'match' ? 1 : sockets.length);
 }
 
-/** The first way that all wants have their devices, of all ways one after the other. */
+/** The first allocation that satisfies all requests, by exhaustive search. */
 function firstWay(rules: Rules, wants: Wants, picks: readonly Pick[] = []): readonly Pick[] | undefined {
   const [alternatives, ...rest] = wants;
   if (!alternatives) return picks;
@@ -106,7 +106,7 @@ function randomWorld(seed: number) {
   const random = seededRandom(seed);
   const upTo = (n: number) => Math.floor(random() * n);
   const slots = 1 + upTo(6);
-  // Few things at a time, so that devices are often the same.
+  // Enable few features at a time, so that devices are often equivalent.
   const isWith = (): boolean => random() < 0.4;
   const [withSlots, withShares, withSockets] = [isWith(), isWith(), isWith()];
   const [withSizes, withTaints, withOthers] = [isWith(), isWith(), isWith()];
@@ -136,7 +136,7 @@ function randomWorld(seed: number) {
         (_, i): Want => ({
           claim,
           request: alternatives ? `r${request}/a${i}` : `r${request}`,
-          // All of them, with something that they need not have in common, is a mistake.
+          // allocationMode All with a constraint can be an error, so avoid that combination.
           count: random() < 0.15 && !constraints[claim] ? 'all' : 1 + upTo(2),
           atLeast: withSizes ? upTo(3) : 0,
           tolerates: random() < 0.3,
@@ -185,7 +185,7 @@ const othersOf = ({ name, others }: Plain): AllocationResult[] => {
   return [{ devices: { results: [{ ...device, ...share }] } }];
 };
 
-test('finds the first devices that fit, wherever there are any', () => {
+test('finds the first allocation whenever one exists', () => {
   let found = 0;
   for (let seed = 1; seed <= WORLDS; seed++) {
     const { rules, wants } = randomWorld(seed);
@@ -214,7 +214,7 @@ test('finds the first devices that fit, wherever there are any', () => {
     if (!way) expect(answer).toEqual({ refusal: 'cannot allocate all claims' });
     else found++;
   }
-  // Neither nearly always nor nearly never: both kinds of answers are tested.
+  // Both outcomes must be well represented.
   expect(found / WORLDS).toBeGreaterThan(0.2);
   expect(found / WORLDS).toBeLessThan(0.8);
 });

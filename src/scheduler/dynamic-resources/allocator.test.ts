@@ -6,7 +6,7 @@ import { allocate, DRIVER, exactly, makeClaim, makeClass, makeSlice, selector, t
 
 const node = makeNode({ name: 'n1', labels: { rack: 'a' } });
 
-/** "request device" for each device, by claim; or what is said instead. */
+/** "request device" for each device, by claim; or the refusal or error. */
 function ask(world: TestCluster, claims: readonly ResourceClaim[] | DeviceRequest, on: Node = node): unknown {
   const answer = allocate(world, Array.isArray(claims) ? claims : [makeClaim('c', [claims as DeviceRequest])], on);
   if ('refusal' in answer) return answer.refusal;
@@ -16,13 +16,13 @@ function ask(world: TestCluster, claims: readonly ResourceClaim[] | DeviceReques
 
 const none = 'cannot allocate all claims';
 
-test('devices of other nodes are not given', () => {
+test('does not allocate devices of other nodes', () => {
   const slices = [makeSlice('s', ['gpu-0'])];
   expect(ask({ slices }, exactly('r'))).toEqual([['r gpu-0']]);
   expect(ask({ slices }, exactly('r'), makeNode({ name: 'n2' }))).toBe(none);
 });
 
-test('a pool counts in its newest generation, once all its slices are there', () => {
+test("uses a pool's newest generation once all its slices exist", () => {
   const of = (name: string, generation: number, resourceSliceCount: number, device: string) =>
     makeSlice(name, [device], { pool: { name: 'n1', generation, resourceSliceCount } });
   expect(ask({ slices: [of('a', 1, 1, 'old'), of('b', 2, 1, 'new')] }, exactly('r'))).toEqual([['r new']]);
@@ -32,7 +32,7 @@ test('a pool counts in its newest generation, once all its slices are there', ()
   ]);
 });
 
-test('a device that two slices of a pool name is given to nobody', () => {
+test('does not allocate from a pool with duplicate devices', () => {
   const pool = { name: 'n1', generation: 1, resourceSliceCount: 2 };
   const twice = [makeSlice('a', ['gpu-0', 'gpu-1'], { pool }), makeSlice('b', ['gpu-0'], { pool })];
   expect(ask({ slices: twice }, exactly('r'))).toBe('invalid resource pools were encountered');
@@ -40,7 +40,7 @@ test('a device that two slices of a pool name is given to nobody', () => {
   expect(ask({ slices: [...twice, other] }, exactly('r'))).toEqual([['r gpu-9']]);
 });
 
-test('who asks for all devices gets them, or waits for all', () => {
+test('allocationMode All needs every matching device to be free', () => {
   const all = exactly('r', { allocationMode: 'All' });
   const slices = [makeSlice('s', ['a', 'b', 'c'])];
   expect(ask({ slices }, all)).toEqual([['r a', 'r b', 'r c']]);
@@ -53,7 +53,7 @@ test('who asks for all devices gets them, or waits for all', () => {
   );
 });
 
-test('all devices with something that they do not have in common is a mistake', () => {
+test('allocationMode All with an unsatisfied constraint is an error', () => {
   const on = (name: string, numa: number): Device => ({ name, attributes: { numa: { int: numa } } });
   const all = exactly('r', { allocationMode: 'All' });
   const claim = makeClaim('c', [all], { constraints: [{ matchAttribute: `${DRIVER}/numa` }] });
@@ -63,7 +63,7 @@ test('all devices with something that they do not have in common is a mistake', 
   );
 });
 
-test('selectors that cannot answer end it, in words that name their owner', () => {
+test('a failing selector aborts with an error that names its claim or class', () => {
   const slices = [makeSlice('s', ['a'])];
   const broken = [selector(`device.attributes["${DRIVER}"].size > 1`)];
   expect(ask({ slices }, exactly('r', { selectors: broken }))).toBe(
@@ -77,7 +77,7 @@ test('selectors that cannot answer end it, in words that name their owner', () =
   );
 });
 
-test('a claim has 32 devices at most; alternatives that need fewer are tried', () => {
+test('limits a claim to 32 devices, and tries alternatives that need fewer', () => {
   const slices = [
     makeSlice(
       's',
@@ -99,7 +99,7 @@ test('a claim has 32 devices at most; alternatives that need fewer are tried', (
   expect(devices?.at(-1)).toBe('r/few gpu-20');
 });
 
-test('each device of a slice may say for itself which nodes it is for', () => {
+test('supports per-device node selection', () => {
   const nodeSelector = (rack: string) => ({
     nodeSelectorTerms: [{ matchExpressions: [{ key: 'rack', operator: 'In' as const, values: [rack] }] }],
   });
@@ -121,7 +121,7 @@ test('each device of a slice may say for itself which nodes it is for', () => {
   });
 });
 
-test('devices that have to be made ready first are taken last, and on their node only', () => {
+test('devices with binding conditions are tried last and bind to their node', () => {
   const slow: Device = {
     name: 'a',
     bindsToNode: true,
@@ -152,7 +152,7 @@ test.each([
   [undefined, '3Gi', '3Gi'],
   [undefined, '9Gi', undefined],
   [undefined, undefined, '8Gi'],
-])('under the policy %j a request for %s has %s of a shared device', (requestPolicy, memory, expected) => {
+])('with the policy %j a request for %s consumes %s of a shared device', (requestPolicy, memory, expected) => {
   const capacity = { memory: { value: '8Gi', ...(requestPolicy && { requestPolicy }) } };
   const slices = [makeSlice('s', [{ name: 'a', allowMultipleAllocations: true, capacity }])];
   const claim = makeClaim('c', [exactly('r', memory ? { capacity: { requests: { memory } } } : {})]);
@@ -164,7 +164,7 @@ test.each([
   );
 });
 
-test('drivers are told how to set up what was chosen: by its class, once, then by the claim', () => {
+test("the result has each class configuration once, then the claim's", () => {
   const config = (name: string) => ({ opaque: { driver: DRIVER, parameters: { name } } });
   const classes = [makeClass('gpu', { config: [config('class')] }), makeClass('other', { config: [config('other')] })];
   const choice: DeviceRequest = {
@@ -200,17 +200,17 @@ test('drivers are told how to set up what was chosen: by its class, once, then b
   });
 });
 
-test('one device too few among many that are alike is found out at once', () => {
+test('fails fast when one of many equivalent devices is missing', () => {
   let looks = 0;
-  // Eight on each of four boards, and nine wanted that are on one.
+  // Four boards of eight devices, and a request for nine on one board.
   const devices = Array.from({ length: 32 }, (_, i) => ({ name: `gpu-${i}`, attributes: { board: { int: i % 4 } } }));
   const claim = makeClaim('c', [exactly('r', { count: 9 })], { constraints: [{ matchAttribute: `${DRIVER}/board` }] });
   expect(ask({ slices: [makeSlice('s', devices)], now: () => looks++ }, [claim])).toBe(none);
   expect(looks).toBeLessThan(20);
 });
 
-test('a search without end is given up', () => {
-  // Distinct and in common: no two devices are alike, and each pair looks good until the last.
+test('times out an exponential search', () => {
+  // No two devices are equivalent, and each partial allocation looks valid until the last device.
   const devices = Array.from({ length: 40 }, (_, i) => ({
     name: `gpu-${i}`,
     attributes: { id: { int: i }, board: { int: i % 2 } },

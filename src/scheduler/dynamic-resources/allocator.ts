@@ -14,27 +14,27 @@ export interface AllocatorOptions {
   readonly classes: ClassLister;
   /** Milliseconds. */
   readonly now: () => number;
-  /** How long it may look for devices on one node, and on all together, in milliseconds. */
+  /** Search timeouts per node and for all nodes, in milliseconds. */
   readonly timeouts: { readonly node: number; readonly total: number };
   readonly newShareId: () => string;
 }
 
 export type Allocation =
-  /** For each claim its own; worked out when asked for, since one node is chosen of many. */
+  /** One result per claim. Computed lazily, since only one node is chosen. */
   | { results(): readonly AllocationResult[] }
-  /** Why there are no devices on this node. */
+  /** Why the claims cannot be allocated on this node. */
   | { readonly refusal: string };
 
 /**
- * Finds devices for all claims of a pod together: the first that fit, in the order of their names. Without I/O; one is made
- * for a pod, and asked about one node after the other.
+ * Allocates devices for all claims of a pod together, first fit in name order. It does no I/O. One instance serves one
+ * pod, node by node.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/
  */
 export class DeviceAllocator {
   readonly #options: AllocatorOptions;
   readonly #evaluate: Evaluate;
   #spent = 0;
-  /** What the claims say that were asked about last, where it is the same for all nodes. */
+  /** The parsed requests of the last claims, if they are the same on all nodes. */
   #read: { readonly claims: readonly ResourceClaim[]; readonly wanted: readonly ClaimRequests[] } | undefined;
 
   constructor(options: AllocatorOptions) {
@@ -42,7 +42,7 @@ export class DeviceAllocator {
     this.#evaluate = evaluateWithin(options.timeouts.total / 2, options.now);
   }
 
-  /** Throws AllocationError where something is wrong with a claim or a class, whatever the node. */
+  /** Throws AllocationError for an invalid claim or class. */
   allocate(node: Node, claims: readonly ResourceClaim[]): Allocation {
     const { pools, now, timeouts, allocated, newShareId } = this.#options;
     const began = now();

@@ -6,10 +6,10 @@ import type { DeviceAllocator } from './allocator.ts';
 import { isOverdue, readiness } from './binding-conditions.ts';
 import { extendedResourceClaim, type Mappings, type ResourceClasses } from './extended-resources.ts';
 
-/** What a pod still needs: the same on all nodes that have the same extended resources themselves. */
+/** A pod's unallocated claims, the same on all nodes that offer the same extended resources themselves. */
 interface PendingClaims {
   readonly claims: readonly ResourceClaim[];
-  /** The last of the claims, where extended resources have to be devices. */
+  /** The last claim, if extended resources must be provided by devices. */
   readonly extended: { readonly claim: ResourceClaim; readonly mappings: Mappings } | undefined;
 }
 
@@ -20,24 +20,24 @@ interface Finding extends PendingClaims {
 export interface AttemptOptions {
   readonly pod: Pod;
   readonly claims: readonly ResourceClaim[];
-  /** Extended resources of the pod that may be devices. */
+  /** The pod's extended resources that devices may provide. */
   readonly extended: ResourceClasses;
-  /** A claim for them that an attempt before this one has left. */
+  /** A claim for them left by an earlier attempt. */
   readonly leftover: ResourceClaim | undefined;
   readonly allocator: DeviceAllocator;
-  /** Devices that were given before and are not ready yet will not be any more. In milliseconds since the epoch. */
+  /** Allocations older than this that are still not ready have timed out. Milliseconds since the epoch. */
   readonly overdue: number;
 }
 
-/** One attempt to place a pod that has to do with devices. */
+/** The DRA state of one scheduling attempt. */
 export class Attempt {
-  /** The pod's claims; once they are written, what they have become. */
+  /** The pod's claims, updated as they are written. */
   readonly claims: ResourceClaim[];
   readonly leftover: ResourceClaim | undefined;
-  /** Claims whose devices kept a node out. */
+  /** Allocated claims that made a node infeasible. */
   readonly unavailable = new Set<ResourceClaim>();
   readonly #options: AttemptOptions;
-  /** Where claims that have devices can be used. */
+  /** The node selector of each allocated claim. */
   readonly #reachable: ReadonlyMap<ResourceClaim, NodeMatcher>;
   readonly #wishes = new Map<string, PendingClaims>();
   /** By node. */
@@ -55,7 +55,7 @@ export class Attempt {
     );
   }
 
-  /** Looks for devices on a node. Answers with why there are none, in kube-scheduler's words. Throws AllocationError. */
+  /** Allocates devices on a node. Returns kube-scheduler's message on failure. Throws AllocationError. */
   allocateOn({ node, name, allocatable }: NodeInfo): string | undefined {
     if (!node) return undefined;
     if (this.leftover) return 'cannot schedule extended resource claim';
@@ -69,7 +69,7 @@ export class Attempt {
     return undefined;
   }
 
-  /** What claims are to get on a node that was looked at. */
+  /** The allocations found for a filtered node. */
   allocationsOn(node: string): ReadonlyMap<ResourceClaim, AllocationResult> {
     const { claims, results } = this.#found.get(node) ?? { claims: [], results: () => [] };
     return new Map(results().map((result, i) => [claims[i] as ResourceClaim, result]));
@@ -92,7 +92,7 @@ export class Attempt {
     return wish;
   }
 
-  /** Whether devices that a claim has already can be used from the node, and are ready or still may be. */
+  /** Whether an allocated claim is available on the node, and is ready or may still become so. */
   #isUsable(claim: ResourceClaim, node: Node): boolean {
     if (!claim.status.allocation) return true;
     if (this.#reachable.get(claim)?.(node) === false) return false;

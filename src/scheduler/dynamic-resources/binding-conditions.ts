@@ -8,7 +8,7 @@ const conditional = ({ status }: ResourceClaim): readonly DeviceRequestAllocatio
 export const hasBindingConditions = (claim: ResourceClaim): boolean => conditional(claim).length > 0;
 
 /**
- * Whether drivers say of all of a claim's devices that pods may be bound now; or why that will not be.
+ * Whether the binding conditions of all of a claim's devices are met, or why binding failed.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/#device-binding-conditions
  */
 export function readiness(claim: ResourceClaim): boolean | { readonly failure: string } {
@@ -28,7 +28,7 @@ export function readiness(claim: ResourceClaim): boolean | { readonly failure: s
   return true;
 }
 
-/** Whether drivers have had their time: they began before a moment, in milliseconds since the epoch. */
+/** Whether a claim with binding conditions was allocated before `moment` (milliseconds since the epoch). */
 export function isOverdue(claim: ResourceClaim, moment: number): boolean {
   const { allocationTimestamp } = claim.status.allocation ?? {};
   if (!allocationTimestamp || !hasBindingConditions(claim)) return false;

@@ -1,4 +1,4 @@
-/** What the scheduler writes to claims, as kube-scheduler does. */
+/** The scheduler's writes to claims, which match kube-scheduler's. */
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import { isConflict, isNotFound } from '../../api/errors.ts';
 import { type AllocationResult, type ResourceClaim, resourceclaims } from '../../api/resource/v1.gen.ts';
@@ -12,7 +12,7 @@ import type { Mappings } from './extended-resources.ts';
 const TRIES = 5;
 const REREAD_DELAY_MS = 1000;
 
-/** Tries again with the claim as it is now, where somebody else has written to it meanwhile. */
+/** Retries with the current claim after a conflict. */
 async function write(
   client: Client,
   claim: ResourceClaim,
@@ -31,8 +31,8 @@ async function write(
 }
 
 /**
- * Keeps a claim for a pod, with the devices that were found for it where it had none. First comes the finalizer: a claim
- * that is gone could not tell whose its devices are.
+ * Reserves a claim for a pod, and writes its allocation if it has none. The finalizer is added first, so that an
+ * allocated claim cannot disappear.
  */
 export function reserveClaim(
   client: Client,
@@ -70,7 +70,7 @@ export function reserveClaim(
   });
 }
 
-/** The claim as the server has it, asked for until there is an answer; undefined where it is gone, or the signal aborts. */
+/** Reads a claim from the server, retrying until that succeeds. Undefined if it is deleted or the signal aborts. */
 export async function readClaim(
   client: Client,
   clock: Clock,
@@ -88,14 +88,14 @@ export async function readClaim(
   return undefined;
 }
 
-/** The pod does not come: others may have the claim, which keeps its devices. */
+/** Removes the pod's reservation. The claim stays allocated. */
 export async function unreserveClaim(client: Client, { metadata }: ResourceClaim, pod: Pod): Promise<void> {
   const { namespace = '', name, uid } = metadata;
   const body = { metadata: { uid }, status: { reservedFor: [{ $patch: 'delete', uid: pod.metadata.uid }] } };
   await client.resource(resourceclaims).patch(namespace, name, { type: 'strategic', body }, { subresource: 'status' });
 }
 
-/** Takes its devices from a claim that nobody else uses. */
+/** Deallocates a claim that no other pod uses. */
 export async function deallocateClaim(client: Client, claim: ResourceClaim): Promise<void> {
   await client.resource(resourceclaims).updateStatus({ ...claim, status: {} });
 }
@@ -114,7 +114,7 @@ export async function deleteClaim(client: Client, claim: ResourceClaim): Promise
   }
 }
 
-/** Makes the claim for a pod's extended resources. */
+/** Creates the claim for a pod's extended resources. */
 export function createClaim(client: Client, { metadata, spec }: ResourceClaim): Promise<ResourceClaim> {
   const { namespace = '', generateName, ownerReferences, annotations } = metadata;
   return client.resource(resourceclaims).create(namespace, {
@@ -123,7 +123,7 @@ export function createClaim(client: Client, { metadata, spec }: ResourceClaim): 
   });
 }
 
-/** Tells the kubelet which devices are for which container. */
+/** Writes the container-to-request mappings for the kubelet. */
 export async function writeMappings(
   client: Client,
   { metadata }: Pod,

@@ -10,8 +10,8 @@ import {
 import { type Amounts, noAmounts } from './allocated-devices.ts';
 
 /**
- * How much of a device's capacity a request takes, with what the device's policy rounds it up to; undefined where there is
- * not so much left, or the policy does not allow it.
+ * The capacity that a request consumes, rounded up by the device's policy; undefined if too little is left or the
+ * policy forbids it.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/#consumable-capacity
  */
 export function consumedCapacity(
@@ -19,7 +19,7 @@ export function consumedCapacity(
   wanted: CapacityRequirements | undefined,
   used: readonly Amounts[],
 ): Amounts | undefined {
-  // Who has a device alone and asks for no more, has all of it.
+  // An exclusive device without capacity requests needs no accounting.
   if (!allowMultipleAllocations && !wanted) return noAmounts;
   if (Object.keys(wanted?.requests ?? {}).some((name) => !Object.hasOwn(capacity, name))) return undefined;
   const consumed = new Map<string, Quantity>();
@@ -36,7 +36,7 @@ export function consumedCapacity(
 
 const nothing = parseQuantity('0');
 
-/** Who says nothing gets the policy's default, or all there is. */
+/** Without a request, the policy's default applies, or else the whole capacity. */
 function amountFor({ value, requestPolicy }: DeviceCapacity, wanted: string | undefined): Quantity {
   if (wanted === undefined) return parseQuantity(requestPolicy?.default ?? value);
   const { validRange, validValues } = requestPolicy ?? {};

@@ -21,17 +21,17 @@ import { ResourcePools } from './pools.ts';
 
 const BY_POD = 'pod with extended resources';
 
-/** What the scheduler knows of devices, with what it has just given away itself. */
+/** The scheduler's view of devices, including its assumed allocations. */
 export class DeviceCache {
   readonly claims: AssumeCache<ResourceClaim>;
   readonly pools = new ResourcePools();
   readonly allocated = new AllocatedDevices();
-  /** Who waits for something to become of a claim, by its key. */
+  /** Waiters for a claim's update, by key. */
   readonly watchers = new ObjectWaiters();
   readonly hasSynced: Promise<unknown>;
   readonly #classes: Informer<DeviceClass>;
   #byResource: ReadonlyMap<string, DeviceClass> | undefined;
-  /** Devices of claims whose status does not say so yet, by the claim's uid. */
+  /** In-flight allocations that are not in the claim's status yet, by claim uid. */
   readonly #reserved = new Map<string, AllocationResult>();
   readonly #onEvent: OnEvent;
   readonly #removeHandlers: (() => void)[];
@@ -39,7 +39,7 @@ export class DeviceCache {
   constructor(informers: InformerFactory, onEvent: OnEvent) {
     this.#onEvent = onEvent;
     const claims = informers.informer(resourceclaims).addIndex(BY_POD, podOfExtendedResources);
-    // Before the handler below, so that it sees what is new.
+    // Registered before the handler below, so that it sees the new state.
     this.claims = new AssumeCache(claims);
     this.#classes = informers.informer(deviceclasses);
     const slices = informers.informer(resourceslices);
@@ -50,7 +50,7 @@ export class DeviceCache {
         onDelete: (claim) => {
           this.#account(claim);
           this.watchers.wake(keyOf(claim));
-          // As if it had lost its devices first.
+          // Deleting an allocated claim frees its devices.
           if (claim.status.allocation) this.#onEvent('ResourceClaim/Update');
         },
       }),
@@ -60,7 +60,7 @@ export class DeviceCache {
           onEvent('ResourceSlice/Add');
         },
         onUpdate: (before, slice) => {
-          // A slice does not change its pool, but may have been made anew under its name.
+          // A slice's pool is immutable, but the slice may have been recreated under the same name.
           this.pools.delete(before);
           this.pools.set(slice);
           onEvent('ResourceSlice/Update');
@@ -82,13 +82,13 @@ export class DeviceCache {
     return this.#classes.store.get('', name);
   }
 
-  /** The class whose devices are given to who asks for an extended resource. */
+  /** The DeviceClass that provides an extended resource. */
   classFor(resource: string): DeviceClass | undefined {
     this.#byResource ??= classesByResource(this.#classes.store.list());
     return this.#byResource.get(resource);
   }
 
-  /** The claim that was made for a pod's extended resources, if there is one. */
+  /** The claim created for a pod's extended resources, if any. */
   extendedClaimOf({ metadata }: Pod): ResourceClaim | undefined {
     return this.claims.byIndex(BY_POD, metadata.uid)[0];
   }
@@ -97,7 +97,7 @@ export class DeviceCache {
     return claimsOf(pod, (namespace, name) => this.claims.get(namespace, name));
   }
 
-  /** The devices are the claim's from now on, though nobody else knows yet. */
+  /** Reserves the devices in memory, before the claim is written. */
   reserve({ metadata }: ResourceClaim, allocation: AllocationResult): void {
     this.#reserved.set(metadata.uid, allocation);
     this.allocated.set(metadata.uid, allocation);
@@ -107,7 +107,10 @@ export class DeviceCache {
     return this.#reserved.has(metadata.uid);
   }
 
-  /** The status of a claim says it now. It may have been reserved under another uid, before it was made. */
+  /**
+   * Call when the allocation is in the claim's status. It may have been reserved under another uid, before the claim
+   * was created.
+   */
   settle(claim: ResourceClaim, { metadata }: ResourceClaim): void {
     this.claims.assume(claim);
     this.#reserved.delete(metadata.uid);
@@ -115,7 +118,7 @@ export class DeviceCache {
     if (metadata.uid !== claim.metadata.uid) this.allocated.set(metadata.uid, undefined);
   }
 
-  /** The claim does not get the devices after all: others may have them. */
+  /** Releases an in-flight allocation. */
   release(claim: ResourceClaim): void {
     if (!this.#reserved.delete(claim.metadata.uid)) return;
     this.#account(claim);
@@ -145,7 +148,7 @@ export class DeviceCache {
     this.#onEvent(event);
   }
 
-  /** Whether a change of a claim may help a pod that could not have its devices. */
+  /** Whether a claim change may make the pod schedulable. */
   #helps(pod: Pod, before: ResourceClaim | undefined, claim: ResourceClaim): boolean {
     const claims = this.claimsOf(pod);
     if (typeof claims === 'string') return false;

@@ -14,7 +14,7 @@ const container = (name: string, gpus: number, restartPolicy?: Container['restar
   ...(gpus > 0 && { resources: { requests: { cpu: '1', [GPU]: String(gpus) }, limits: { [GPU]: String(gpus) } } }),
 });
 
-/** "request: count" of the claim, and "container: request" of what tells the kubelet who gets what. */
+/** The claim's requests as "request: count", and the kubelet's mappings as "container: request". */
 function ask(initContainers: ReturnType<typeof container>[], ...containers: ReturnType<typeof container>[]) {
   const { claim, mappings } = extendedResourceClaim(makePod({ spec: { initContainers, containers } }), classes);
   return {
@@ -23,14 +23,14 @@ function ask(initContainers: ReturnType<typeof container>[], ...containers: Retu
   };
 }
 
-test('each container has a request of its own, named by its place and the resource’s', () => {
+test('each container gets its own request, named by container and resource index', () => {
   expect(ask([], container('a', 2), container('b', 0), container('c', 1))).toEqual({
     requests: ['container-0-request-1: 2', 'container-2-request-1: 1'],
     mappings: ['a: container-0-request-1', 'c: container-2-request-1'],
   });
 });
 
-test('init containers use what others get later, and share what they need beyond that', () => {
+test("init containers reuse later containers' devices and share one request for the rest", () => {
   const inits = [container('i1', 4), container('sidecar', 1, 'Always'), container('i2', 3)];
   expect(ask(inits, container('c', 1))).toEqual({
     // i1 runs before the sidecar and may have its device; i2 runs beside it.
@@ -47,7 +47,7 @@ test('init containers use what others get later, and share what they need beyond
   });
 });
 
-test('of classes with the same resource the newest counts, then the first by name', () => {
+test('of classes for the same resource the newest wins, then the first by name', () => {
   const make = (name: string, creationTimestamp: string) => {
     const one = makeClass(name, { extendedResourceName: GPU });
     return { ...one, metadata: { ...one.metadata, creationTimestamp } };

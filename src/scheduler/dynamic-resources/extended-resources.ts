@@ -5,15 +5,14 @@ import { quantityValue } from '../../schema/quantity.ts';
 import { timeToMs } from '../../schema/time.ts';
 import type { CycleState } from '../model/cycle-state.ts';
 
-/** Every class can be asked for by such a name. */
+/** The prefix of every class's implicit extended resource name. */
 const IMPLICIT = 'deviceclass.resource.kubernetes.io/';
 
 export type Mappings = PodExtendedResourceClaimStatus['requestMappings'];
 export type ResourceClasses = ReadonlyMap<string, DeviceClass>;
 
 /**
- * Whose devices are given for which extended resource. Of classes with the same one the newest counts, so that one can
- * take the place of another.
+ * Maps extended resources to DeviceClasses. The newest class for a resource wins, so that it can replace an older one.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/#extended-resource
  */
 export function classesByResource(classes: readonly DeviceClass[]): ResourceClasses {
@@ -30,15 +29,15 @@ export function classesByResource(classes: readonly DeviceClass[]): ResourceClas
 
 const KEY = 'extended resources that are devices';
 
-/** Tells NodeResourcesFit which of a pod's extended resources are devices where a node has none of them itself. */
+/** Tells NodeResourcesFit which extended resources DRA provides on nodes that do not offer them. */
 export const delegate = (state: CycleState, resources: ResourceClasses): void => state.write(KEY, resources);
 export const isDelegated = (state: CycleState, resource: string): boolean =>
   state.read<ResourceClasses>(KEY)?.has(resource) ?? false;
 
-/** A name that no claim in the API can have: this one is made when its pod's node is decided. */
+/** Not a valid object name. The real claim is created once the pod's node is chosen. */
 const PLACEHOLDER_NAME = '<extended-resources>';
 
-/** The claim for a pod's extended resources, as it would be on a node where these have to be devices. */
+/** Builds the claim for a pod's extended resources on a node where devices must provide them. */
 export function extendedResourceClaim(
   pod: Pod,
   resources: ResourceClasses,
@@ -74,16 +73,16 @@ export function extendedResourceClaim(
 
 interface Need {
   readonly container: string;
-  /** Its place among all containers, init containers first, and the resource's among those it requests. */
+  /** Built from the container's index (init containers first) and the resource's index in its requests. */
   readonly name: string;
   readonly count: number;
-  /** Ends before the others begin. */
+  /** An init container that exits before later ones start. */
   readonly isBrief: boolean;
 }
 
 /**
- * One request for each container that stays. Init containers come one after the other and use the devices of those that
- * come later; one request has what the greediest of them needs beyond that.
+ * One request per long-running container. Init containers run in sequence and reuse the devices of later containers;
+ * one more request covers the largest remainder.
  */
 function requestsFor(
   { spec }: Pod,

@@ -7,7 +7,7 @@ export type ClaimGetter = (namespace: string, name: string) => ResourceClaim | u
 
 const none: readonly ResourceClaim[] = [];
 
-/** The claims that a pod names in its spec, each once; or what keeps it from using them, in kube-scheduler's words. */
+/** The distinct claims in a pod's spec, or kube-scheduler's message for why it cannot use them. */
 export function claimsOf(pod: Pod, claimNamed: ClaimGetter): readonly ResourceClaim[] | string {
   const { resourceClaims } = pod.spec;
   if (!resourceClaims?.length) return none;
@@ -16,7 +16,7 @@ export function claimsOf(pod: Pod, claimNamed: ClaimGetter): readonly ResourceCl
   for (const entry of resourceClaims) {
     const name = resourceClaimNameOf(pod, entry);
     if (name === undefined) return `pod ${quote(`${namespace}/${podName}`)}: ResourceClaim not created yet`;
-    // Its template said that there is nothing to claim.
+    // No claim was needed for this template.
     if (name === '') continue;
     const claim = claimNamed(namespace, name);
     if (!claim) return `could not find ResourceClaim ${quote(`${namespace}/${name}`)}`;

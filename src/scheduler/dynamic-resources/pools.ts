@@ -4,22 +4,22 @@ import type { CounterSet, Device, ResourceSlice } from '../../api/resource/v1.ge
 import { maxInt64 } from '../../schema/int64.ts';
 import { deviceName } from './allocated-devices.ts';
 
-/** A device that a driver offers, with where it is. */
+/** A device in a ResourceSlice, with its location. */
 export interface PoolDevice {
-  /** `driver/pool/device`: no other has it. */
+  /** The unique `driver/pool/device`. */
   readonly name: string;
   readonly spec: Device;
   readonly pool: Pool;
-  /** The node that it is part of, or those it can be reached from; neither where that is all nodes. */
+  /** Its node, or the nodes that can reach it. Neither is set for all nodes. */
   readonly nodeName: string | undefined;
   readonly nodeSelector: NodeSelector | undefined;
 }
 
-/** What of the pools a node can reach. */
+/** The devices that a node can reach. */
 export interface NodeDevices {
-  /** Those that may be allocated, in the order in which they are tried. */
+  /** Allocatable devices, in search order. */
   readonly devices: readonly PoolDevice[];
-  /** Pools that cannot be used, in their order, and why: who wants all devices has to wait for them. */
+  /** Incomplete or invalid pools, in order. They block requests for all devices. */
   readonly unusable: readonly UnusablePool[];
 }
 
@@ -30,12 +30,12 @@ export interface UnusablePool {
 }
 
 /**
- * All resource slices by pool. Of a pool those of its newest generation count, once all are there.
+ * All ResourceSlices by pool. Only a pool's newest generation is used, once all its slices exist.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/#resourceslice
  */
 export class ResourcePools {
   readonly #pools = new Map<string, Pool>();
-  /** Pools that have something on one node alone, by its name; a pool may be on several. */
+  /** Pools with node-local slices, by node name. A pool may be on several nodes. */
   readonly #local = new Map<string, Set<Pool>>();
   readonly #shared = new Set<Pool>();
   readonly #known = new WeakMap<Node, { readonly version: number; readonly devices: NodeDevices }>();
@@ -69,7 +69,7 @@ export class ResourcePools {
   #scanNode(node: Node): NodeDevices {
     const pools = [...(this.#local.get(node.metadata.name) ?? []), ...this.#shared].sort(byName);
     const devices: PoolDevice[] = [];
-    /** Who has to be asked first whether it is ready comes last. */
+    /** Devices with binding conditions are tried last. */
     const conditional: PoolDevice[] = [];
     const unusable: UnusablePool[] = [];
     for (const pool of pools) {
@@ -101,14 +101,14 @@ const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 interface SliceEntry {
   readonly reaches: NodeMatcher;
   readonly devices: readonly { readonly device: PoolDevice; readonly reaches: NodeMatcher }[];
-  /** Its devices, where all are reached from the same nodes. */
+  /** Its devices, if they all have the same node selection. */
   readonly together: readonly PoolDevice[] | undefined;
 }
 
 export class Pool {
   readonly driver: string;
   readonly name: string;
-  /** Under which nodes' names `ResourcePools` has it. */
+  /** The node names under which `ResourcePools` indexes it. */
   filed: readonly string[] = [];
   readonly #slices = new Map<string, ResourceSlice>();
   #contents: Contents | undefined;
@@ -141,7 +141,7 @@ export class Pool {
     return [...new Set([...this.#slices.values()].flatMap(({ spec }) => spec.nodeName ?? []))];
   }
 
-  /** Whether nodes may have to do with it that no slice names. */
+  /** Whether it has a slice that is not local to one node. */
   get isShared(): boolean {
     return [...this.#slices.values()].some(({ spec }) => !spec.nodeName);
   }
@@ -151,17 +151,17 @@ export class Pool {
     return this.#contents;
   }
 
-  /** What partitions of devices share, by counter set and counter. */
+  /** The counter sets that device partitions share, by name. */
   get counters(): ReadonlyMap<string, CounterSet> {
     return this.#now.counters;
   }
 
-  /** On all nodes: those that use counters. */
+  /** The devices that consume counters, on any node. */
   get consumers(): readonly PoolDevice[] {
     return this.#now.consumers;
   }
 
-  /** Undefined where the pool has nothing to do with the node. */
+  /** Undefined if no slice of the pool is available on the node. */
   on(node: Node): readonly PoolDevice[] | UnusablePool['why'] | undefined {
     const { shelves, isComplete, isValid } = this.#now;
     const near = shelves.filter(({ reaches }) => reaches(node));
@@ -177,7 +177,7 @@ export class Pool {
 
 interface Contents {
   readonly isComplete: boolean;
-  /** Whether all counters are there that devices use, each once. */
+  /** Whether every counter that devices consume is defined exactly once. */
   readonly isValid: boolean;
   readonly shelves: readonly SliceEntry[];
   readonly counters: ReadonlyMap<string, CounterSet>;

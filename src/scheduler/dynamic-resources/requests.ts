@@ -10,27 +10,26 @@ import { consumedCapacity } from './consumable-capacity.ts';
 import type { NodeDevices, PoolDevice } from './pools.ts';
 import { AllocationError, type Evaluate, selects } from './selectors.ts';
 
-/** A request, or one of its alternatives, as it is for one node. */
+/** A request or subrequest, resolved for one node. */
 export interface Request {
-  /** As results name it: `request` or `request/alternative`. */
+  /** The name in results: `request` or `request/subrequest`. */
   readonly name: string;
-  /** Without the alternative. */
+  /** The request name without the subrequest. */
   readonly parent: string;
   /** `namespace/name`, for messages. */
   readonly claim: string;
   readonly class: DeviceClass;
   readonly spec: ExactDeviceRequest | DeviceSubRequest;
   readonly adminAccess: boolean;
-  /** How many devices it gets. */
   readonly count: number;
-  /** All that there are, for who wants all. */
+  /** All matching devices, for allocationMode All. */
   readonly all: readonly PoolDevice[] | undefined;
   readonly evaluate: Evaluate;
 }
 
 export type ClassLister = (name: string) => DeviceClass | undefined;
 
-/** What a claim asks for, each time in the order of preference. Throws AllocationError. */
+/** A claim's requests, each with its alternatives in order of preference. Throws AllocationError. */
 export function requestsOf(
   claim: ResourceClaim,
   classes: ClassLister,
@@ -76,7 +75,7 @@ function readRequest(
   return { ...request, all, count: all.length };
 }
 
-/** Whether class and request take the device. Throws AllocationError. */
+/** Whether the selectors of the class and the request match the device. Throws AllocationError. */
 export const isSelected = (
   { class: { metadata, spec }, spec: own, claim, evaluate }: Omit<Request, 'all'>,
   device: PoolDevice,
@@ -84,7 +83,7 @@ export const isSelected = (
   selects(spec.selectors, device, `class ${metadata.name}`, evaluate) &&
   selects(own.selectors, device, `claim ${claim}`, evaluate);
 
-/** Whether the device has no taint that keeps the request away. */
+/** Whether the request tolerates all of the device's taints. */
 export const isTolerated = ({ spec }: Request, { spec: { taints = [] } }: PoolDevice): boolean =>
   taints.every(
     (taint) =>

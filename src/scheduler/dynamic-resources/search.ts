@@ -25,7 +25,7 @@ export interface SearchOptions {
   readonly newShareId: () => string;
 }
 
-/** A place in the allocation that needs a device, and how far the candidates for it have been tried. */
+/** A position in the allocation that needs a device, and the progress through its candidates. */
 interface Opening {
   /** The devices chosen before it. */
   readonly base: Selection | undefined;

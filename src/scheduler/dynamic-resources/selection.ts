@@ -74,7 +74,7 @@ export class SelectionRules {
     const values = constrainedValues(previous, claim, request, device);
     if (values) return { previous, claim, request, device, consumed, counters, values };
     if (!request.all) return undefined;
-    // No other choice can help a request for all devices, so the claim itself is wrong.
+    // No other choice can help a request for all devices, so the claim itself is invalid.
     throw new AllocationError(
       `claim ${claim.name}, request ${request.name.slice(request.name.indexOf('/') + 1)}: cannot add device ${name} because a claim constraint would not be satisfied`,
     );

@@ -26,7 +26,7 @@ const metadata = (name: string, namespace?: string) => ({
   creationTimestamp: '2026-01-01T00:00:00Z',
 });
 
-/** A slice that is its whole pool, on node n1 where nothing else is said. */
+/** A slice that is its whole pool, on node n1 by default. */
 export const makeSlice = (
   name: string,
   devices: readonly (Device | string)[],
@@ -51,7 +51,7 @@ export const makeClass = (name: string, spec: DeviceClassSpec = {}): DeviceClass
   spec,
 });
 
-/** For one device of class gpu, where nothing else is said. */
+/** By default, one device of class gpu. */
 export const exactly = (name: string, request: Partial<ExactDeviceRequest> = {}): DeviceRequest => ({
   name,
   exactly: {
@@ -79,7 +79,7 @@ export const selector = (expression: string) => ({ cel: { expression } });
 export interface TestCluster {
   readonly slices: readonly ResourceSlice[];
   readonly classes?: readonly DeviceClass[];
-  /** What other claims have. */
+  /** Existing allocations of other claims. */
   readonly allocations?: readonly AllocationResult[];
   readonly now?: () => number;
 }
@@ -89,7 +89,6 @@ type Answer =
   | { readonly refusal: string }
   | { readonly error: string };
 
-/** Asks for devices on a node. */
 export function allocate(world: TestCluster, claims: readonly ResourceClaim[], node: Node): Answer {
   const pools = new ResourcePools();
   for (const slice of world.slices) pools.set(slice);

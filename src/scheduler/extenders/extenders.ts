@@ -8,20 +8,20 @@ import type { Code, Status } from '../framework/types.ts';
 import type { ExtenderResults } from '../runtime/extender-results.ts';
 import { HttpExtender } from './http-extender.ts';
 
-/** Stands for all extenders where a plugin is named. It lists no events, so any brings back a pod that it refused. */
+/** The plugin name for all extenders. It lists no events, so any event requeues a pod that it rejected. */
 const EXTENDER = 'Extender';
 
-/** Of a node that no extender was asked about, or that one left out without a reason. */
+/** The status of a node that was not sent to extenders, or that one dropped without a reason. */
 const leftOut: Status = { code: 'UnschedulableAndUnresolvable', plugin: EXTENDER, reasons: [] };
 
-/** All extenders of a scheduler. Methods reject where one fails that is not ignorable. */
+/** All extenders of a scheduler. Methods reject if a non-ignorable one fails. */
 export class Extenders {
   readonly #all: readonly HttpExtender[];
   readonly #log: Logger;
 
   constructor(configurations: readonly ExtenderConfiguration[], clock: Clock, log: Logger) {
     this.#log = log;
-    // kube-scheduler asks the ignorable ones last.
+    // kube-scheduler calls the ignorable ones last.
     this.#all = configurations
       .filter(hasVerbs)
       .sort((a, b) => Number(a.ignorable ?? false) - Number(b.ignorable ?? false))
@@ -32,16 +32,16 @@ export class Extenders {
     return this.#all.some((extender) => extender.isInterested(pod));
   }
 
-  /** Whether any has to agree before other pods are preempted for this one. */
+  /** Whether any extender must approve preemption for this pod. */
   reviewPreemption(pod: Pod): boolean {
     return this.#with('preemptVerb', pod).length > 0;
   }
 
-  /** Has the nodes filtered, by one extender after the other, and those that are left scored, by all at once. */
+  /** Filters the nodes through the extenders in sequence, then scores the rest in parallel. */
   async ask(pod: Pod, nodes: readonly NodeInfo[]): Promise<ExtenderResults> {
     const { accepted, refusals } = await this.#filter(pod, nodes);
     const scorers = accepted.length > 1 ? this.#with('prioritizeVerb', pod) : [];
-    // Scores can be done without, whether the extender is ignorable or not.
+    // Scoring errors are ignored, even for a non-ignorable extender.
     const priorities = await Promise.all(
       scorers.map((extender) => extender.prioritize(pod, accepted).catch((error) => this.#skip(extender, error))),
     );
@@ -64,7 +64,7 @@ export class Extenders {
     };
   }
 
-  /** Each extender is shown what the one before it left of the candidates. */
+  /** Each extender gets the candidates that the previous one kept. */
   async preempt(pod: Pod, candidates: readonly Candidate[]): Promise<readonly Candidate[]> {
     let left = candidates;
     for (const extender of this.#with('preemptVerb', pod)) {

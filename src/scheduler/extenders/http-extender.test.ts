@@ -24,8 +24,8 @@ function client(fields: object): HttpExtender {
   return extender;
 }
 
-describe('on the wire', () => {
-  it('are whole nodes, or names for who has a cache; answers are read in any case', async () => {
+describe('the wire format', () => {
+  it('sends nodes, or names if nodeCacheCapable, and reads fields case-insensitively', async () => {
     using server = await startExtender({
       filter: ({ Nodes, NodeNames }) => ({ nodes: Nodes, nodenames: NodeNames, error: '' }),
     });
@@ -37,7 +37,7 @@ describe('on the wire', () => {
     ]);
   });
 
-  it('are whole victims, or their uids; a victim that is not on the node is an error', async () => {
+  it('sends victims or their uids, and rejects a victim that is not on the node', async () => {
     using server = await startExtender({ preempt: () => ({ NodeNameToMetaVictims: { a: { Pods: [{ UID: 'x' }] } } }) });
     const victim = makePod({});
     for (const nodeCacheCapable of [false, true]) {
@@ -53,7 +53,7 @@ describe('on the wire', () => {
     ]);
   });
 
-  it('are scores up to 10, which count ten times and by weight', async () => {
+  it('scales scores from 0 to 10 by ten and by the weight', async () => {
     using server = await startExtender({ prioritize: () => [{ host: 'a', score: 7 }] });
     expect(await client({ ...server.config, weight: 3 }).prioritize(pod, [node])).toEqual(new Map([['a', 210]]));
   });
@@ -100,7 +100,7 @@ describe('TLS', () => {
     expect(await call.then(() => 'bound', String)).toContain(outcome);
   });
 
-  it('shows a client certificate', async () => {
+  it('presents a client certificate', async () => {
     const clients = testAuthority('clients');
     const { cert, key } = clients.issue({ commonName: 'scheduler', extendedUsages: ['client auth'] });
     using server = await startExtender({ bind: () => ({}) }, { ...serving, ca: clients.cert, requestCert: true });
@@ -129,7 +129,7 @@ it.each([
   ['extenders[0].tlsConfig.caFile: none.pem does not exist', { tlsConfig: { caFile: 'none.pem' } }],
   ['unable to load root certificates', { tlsConfig: { caData: btoa('x') } }],
   ['the client certificate and its key cannot be used', { tlsConfig: { certData: btoa('x'), keyData: btoa('x') } }],
-])('a configuration is refused: %s', (message, fields) => {
+])('a configuration is rejected: %s', (message, fields) => {
   const extender = { urlPrefix: 'http://127.0.0.1', ...fields };
   expect(() => read(extender, extender)).toThrow(message);
 });

@@ -16,11 +16,11 @@ import { type FilterResult, readFilterResult, readPriorities, readVictims, throw
 
 /** Extenders score from 0 to this. */
 const MAX_EXTENDER_PRIORITY = 10;
-/** An answer may be twice as long as the request, whose nodes it repeats, and so many bytes more. */
+/** A response may be twice the size of the request, whose nodes it repeats, plus this many bytes. */
 const SPARE_BYTES = 10 * 1024 * 1024;
 
 /**
- * A web service that has a say in where pods go, spoken to as kube-scheduler does. Calls reject in its words.
+ * Client for a scheduler extender, with kube-scheduler's protocol and error messages.
  * https://github.com/kubernetes/design-proposals-archive/blob/main/scheduling/scheduler_extender.md
  */
 export class HttpExtender {
@@ -40,7 +40,7 @@ export class HttpExtender {
     this.#agent = new (protocol === 'https:' ? HttpsAgent : HttpAgent)({ keepAlive: true });
   }
 
-  /** In all pods, unless it manages resources: then in those that ask for one of them. */
+  /** True for all pods, or with managedResources only for pods that request one of them. */
   isInterested({ spec }: Pod): boolean {
     const { managedResources = [] } = this.config;
     const asks = ({ resources }: Container) =>
@@ -70,7 +70,7 @@ export class HttpExtender {
     return new Map([...scores].map(([node, score]) => [node, score * factor]));
   }
 
-  /** The candidates that it agrees to, with the victims that it names. */
+  /** The candidates that it accepts, with its victims. */
   async preempt(pod: Pod, candidates: readonly Candidate[]): Promise<readonly Candidate[]> {
     const byNode = (show: (victim: Pod) => object) =>
       Object.fromEntries(
@@ -106,7 +106,7 @@ export class HttpExtender {
     );
   }
 
-  /** Calls under way reject, and so do later ones. */
+  /** Rejects calls in flight and later ones. */
   close(): void {
     this.#isClosed = true;
     for (const call of this.#calls) call.abort('context canceled');

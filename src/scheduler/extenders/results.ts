@@ -1,11 +1,11 @@
 /**
- * What extenders answer: the types of k8s.io/kube-scheduler/extender/v1. They have no JSON names, and Go matches field names
- * in any case, so extenders write "NodeNames", "nodeNames" and "nodenames" alike; null stands for an absent value.
- * All readers throw an Error for an answer of another shape, and for one whose field Error is set.
+ * Decodes the responses of k8s.io/kube-scheduler/extender/v1. The Go types have no JSON tags and Go matches field names
+ * case-insensitively, so extenders write "NodeNames", "nodeNames" or "nodenames". Null means absent. All readers throw
+ * an Error for a malformed response or one whose Error field is set.
  */
 import { isJsonObject } from '../../schema/json.ts';
 
-/** Characters of a message that are kept: messages end up in conditions of pods. */
+/** Messages are truncated because they end up in pod conditions. */
 const MAX_MESSAGE_LENGTH = 1024;
 
 /** ExtenderFilterResult. The maps have a reason by node name. */
@@ -41,7 +41,7 @@ export const readPriorities = (result: unknown): ReadonlyMap<string, number> =>
 
 export interface MetaVictims {
   readonly uids: readonly string[];
-  /** Of disruption budgets. */
+  /** The number of PodDisruptionBudget violations. */
   readonly violations: number;
 }
 
@@ -57,7 +57,7 @@ export const readVictims = (result: unknown): ReadonlyMap<string, MetaVictims> =
     ]),
   );
 
-/** All there is to an ExtenderBindingResult. */
+/** Also reads an ExtenderBindingResult, which has only the Error field. */
 export function throwIfFailed(result: unknown): void {
   const error = text(field(result, 'Error'), 'Error');
   if (error) throw new Error(error);

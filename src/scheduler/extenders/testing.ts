@@ -14,7 +14,7 @@ export interface ExtenderRequest {
   readonly Node: string;
 }
 
-/** By verb. An answer is sent as JSON; but a number is a status, and a string the body itself. */
+/** Handlers by verb. A result is sent as JSON, except that a number is a status code and a string the raw body. */
 type Verbs = Partial<Record<string, (request: ExtenderRequest) => unknown>>;
 
 /** An extender for tests, on a free port of 127.0.0.1. */

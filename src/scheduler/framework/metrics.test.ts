@@ -11,7 +11,7 @@ const render = (registry: Registry) => {
   return lines;
 };
 
-test('attempts, queues and the time to a node, under the names of kube-scheduler', () => {
+test("exports attempts, queues and latency under kube-scheduler's names", () => {
   const registry = new Registry();
   const pending = { active: 1, backoff: 0, unschedulable: 2, gated: 0 };
   const metrics = new SchedulerMetrics(registry, () => pending);

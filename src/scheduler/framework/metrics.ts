@@ -2,26 +2,26 @@ import { getOrCreate } from '../../utils/get-or-create.ts';
 import { exponential, type Histogram, labelText, type Registry, Values } from '../../utils/metrics.ts';
 import type { QueuedPodInfo } from './types.ts';
 
-/** The parts in which pods wait, as kube-scheduler names them. */
+/** kube-scheduler's queue names. */
 export type QueueName = 'active' | 'backoff' | 'unschedulable' | 'gated';
 export type AttemptResult = 'scheduled' | 'unschedulable' | 'error';
 export type GroupResult = 'scheduled' | 'unschedulable' | 'waiting_on_preemption' | 'error';
 export type ExtensionPoint = 'PreFilter' | 'Filter' | 'Score' | 'Bind';
 
-/** In seconds, kube-scheduler's. */
+/** kube-scheduler's buckets, in seconds. */
 const attemptBounds = exponential(0.001, 2, 15);
 const sliBounds = exponential(0.01, 2, 20);
 const pointBounds = exponential(0.0001, 2, 12);
-/** So many attempts and more are counted as one number. */
+/** Higher attempt counts share one label value. */
 const MAX_ATTEMPTS = 15;
 
-/** Writing labels out costs more than choosing a node. For arguments that have few values. */
+/** Formatting labels costs more than choosing a node. Use only for keys with few values. */
 function memoized<K, V>(make: (key: K) => V): (key: K) => V {
   const made = new Map<K, V>();
   return (key) => getOrCreate(made, key, make);
 }
 
-/** What the scheduler does, under kube-scheduler's names. Milliseconds come in, seconds go out. */
+/** kube-scheduler's metrics. Takes milliseconds and exports seconds. */
 export class SchedulerMetrics {
   readonly #attempts: Values;
   readonly #duration: Histogram;
@@ -107,23 +107,22 @@ export class SchedulerMetrics {
     this.#incomingOf(queue)(event).value++;
   }
 
-  /** A node was chosen, or none was found. */
+  /** Records the duration of the scheduling algorithm, successful or not. */
   chosen(milliseconds: number): void {
     this.#algorithm.observe('', milliseconds / 1000);
   }
 
-  /** `now` as the clock of the queue has it. */
+  /** `now` is on the queue's clock. */
   bound({ attempts, added }: QueuedPodInfo, now: number): void {
     this.#tries.observe('', attempts);
     this.#sliOf(Math.min(attempts, MAX_ATTEMPTS)).observe((now - added) / 1000);
   }
 
-  /** Somebody looks for pods that could make room. */
+  /** Counts a preemption attempt. */
   preemption(): void {
     this.#preemptions.add('');
   }
 
-  /** So many have to go. */
   preempted(victims: number): void {
     this.#victims.observe('', victims);
   }
@@ -139,7 +138,7 @@ export class SchedulerMetrics {
   }
 }
 
-/** What is counted for each profile by itself. */
+/** The metrics with a profile label. */
 export class ProfileMetrics {
   readonly #profile: string;
   readonly #attempts: Values;

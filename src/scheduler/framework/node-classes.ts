@@ -1,6 +1,6 @@
 import type { NodeClasses } from '../cache/node-index.ts';
 
-/** Nodes are the same where they are the same to each of `all`; without any, all nodes are. */
+/** Nodes are equivalent if they are under each of `all`. With none, all nodes are. */
 export function joinClasses(all: readonly NodeClasses[]): NodeClasses {
   const [only] = all;
   if (only && all.length === 1) return only;

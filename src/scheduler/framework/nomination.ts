@@ -1,7 +1,7 @@
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import type { Handle } from './types.ts';
 
-/** Sets status.nominatedNodeName, or with null takes it away. It is only a hint to others, so this never rejects. */
+/** Sets status.nominatedNodeName, or clears it with null. It is only a hint, so this never rejects. */
 export async function writeNomination(
   { client, log }: Pick<Handle, 'client' | 'log'>,
   { metadata }: Pod,

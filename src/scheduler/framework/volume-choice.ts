@@ -16,15 +16,17 @@ import { compareQuantities } from '../../schema/quantity.ts';
 import { quote } from '../../schema/quote.ts';
 import type { VolumeCache } from '../cache/volume-cache.ts';
 
-/** What a pod's claims have, and which of them get a volume where the pod goes. */
+/** A pod's bound volumes, and its claims with delayed binding. */
 export interface VolumeNeeds {
-  /** Undefined for a volume that is not there. */
+  /** Undefined for a missing volume. */
   readonly bound: readonly (PersistentVolume | undefined)[];
-  /** The smallest first, so that none takes a volume that a larger one needs; with the volumes that would do, the best first. */
+  /**
+   * Smallest claim first, so that none takes a volume that a larger one needs. Candidates are in order of preference.
+   */
   readonly delayed: readonly { readonly claim: PersistentVolumeClaim; readonly candidates: PersistentVolume[] }[];
 }
 
-/** A string says why no node will do. */
+/** A string result explains why no node is feasible. */
 export function volumeNeeds(pod: Pod, cache: VolumeCache): VolumeNeeds | string {
   const bound: (PersistentVolume | undefined)[] = [];
   const delayed: PersistentVolumeClaim[] = [];
@@ -46,7 +48,7 @@ export function volumeNeeds(pod: Pod, cache: VolumeCache): VolumeNeeds | string 
   return { bound, delayed: delayed.map((claim) => ({ claim, candidates: suitableFor(claim, cache) })) };
 }
 
-/** Wherever they are: those that are reserved for the claim, then the others from the smallest up. */
+/** Matching volumes on any node: those reserved for the claim, then the others by ascending size. */
 function suitableFor(claim: PersistentVolumeClaim, cache: VolumeCache): PersistentVolume[] {
   return candidateVolumes(cache.volumes, claim)
     .filter((volume) => findVolume(claim, [volume], {}))
@@ -57,7 +59,7 @@ function suitableFor(claim: PersistentVolumeClaim, cache: VolumeCache): Persiste
     );
 }
 
-/** Whether the pod has all its volumes, and every node can reach them. */
+/** Whether all of the pod's claims are bound to volumes without node affinity. */
 export const fitsAnyNode = ({ bound, delayed }: VolumeNeeds): boolean =>
   delayed.length === 0 && bound.every((volume) => volume && !volume.spec.nodeAffinity?.required);
 
@@ -76,15 +78,15 @@ function unusable(
   return ephemeral && ephemeralClaimProblem(pod, claim);
 }
 
-/** How the claims of a pod get their volumes on a node. */
+/** The volumes chosen for a pod's claims on one node. */
 export interface VolumeChoice {
-  /** Volumes that are there, for their claims. */
+  /** Claims matched with existing volumes. */
   readonly found: readonly { readonly claim: PersistentVolumeClaim; readonly volume: PersistentVolume }[];
-  /** Claims for which a provisioner makes a volume. */
+  /** Claims that need dynamic provisioning. */
   readonly provisioned: readonly PersistentVolumeClaim[];
 }
 
-/** An array says why the node will not do, in kube-scheduler's words. */
+/** An array result has kube-scheduler's reasons why the node is infeasible. */
 export function chooseVolumes(needs: VolumeNeeds, node: Node, cache: VolumeCache): VolumeChoice | string[] {
   const reasons: string[] = [];
   if (needs.bound.some((volume) => volume && !isReachableFrom(volume, node)))
@@ -95,7 +97,7 @@ export function chooseVolumes(needs: VolumeNeeds, node: Node, cache: VolumeCache
   let why: string | undefined;
   for (const { claim, candidates } of needs.delayed) {
     const selected = claim.metadata.annotations?.[volumeAnnotations.selectedNode];
-    // One that is reserved for the claim is the only one that will do.
+    // If a volume is reserved for the claim, no other may be used.
     const isNext = (one: PersistentVolume) => !taken.has(one) && (one.spec.claimRef || isReachableFrom(one, node));
     const volume = selected === undefined ? candidates.find(isNext) : undefined;
     if (volume && isReachableFrom(volume, node)) {

@@ -3,18 +3,18 @@ import { formatDuration } from '../../schema/duration.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import type { Status } from './types.ts';
 
-/** No plugin can make a pod wait for longer. */
+/** Upper bound on a Permit timeout. */
 const MAX_WAIT_MS = 15 * 60_000;
 
-/** A pod that has a node and is held back by plugins (Permit). */
+/** A pod that has a node and waits at Permit. */
 export class WaitingPod {
   readonly pod: Pod;
-  /** Resolves once all plugins have allowed it, or with the refusal of one. */
+  /** Resolves when all plugins have allowed it, or with the first rejection. */
   readonly decision: Promise<Status | undefined>;
   readonly #pending = new Map<string, Timer>();
   readonly #decide: (status: Status | undefined) => void;
 
-  /** `timeouts` in milliseconds, by the name of the plugin that waits. */
+  /** `timeouts` are milliseconds by plugin name. */
   constructor(pod: Pod, timeouts: ReadonlyMap<string, number>, clock: Clock, onDecided: () => void) {
     this.pod = pod;
     const { promise, resolve } = Promise.withResolvers<Status | undefined>();
@@ -41,13 +41,13 @@ export class WaitingPod {
     return [...this.#pending.keys()];
   }
 
-  /** It is bound once every plugin that waits has said so. */
+  /** The pod is bound once every pending plugin has allowed it. */
   allow(plugin: string): void {
     this.#pending.get(plugin)?.stop();
     if (this.#pending.delete(plugin) && this.#pending.size === 0) this.#decide(undefined);
   }
 
-  /** The pod gives up its node, and is tried again after an event that the plugin waits for. */
+  /** Releases the pod's node. It is retried after an event that the plugin registered for. */
   reject(plugin: string, message: string): void {
     if (this.#pending.size > 0) this.#decide({ code: 'Unschedulable', plugin, reasons: [message] });
   }

@@ -2,12 +2,14 @@ import type { Affinity, Pod, PodAffinityTerm, WeightedPodAffinityTerm } from '..
 import { countPodTerms, MAX_POD_TERMS } from './pod-limits.ts';
 import { type PodSelector, podSelector, readSelector } from './pod-selector.ts';
 
-/** One term of a pod's affinity to other pods, or of its anti-affinity. */
+/** A pod affinity or anti-affinity term. */
 export interface AffinityTerm {
   readonly pods: PodSelector;
-  /** Nodes with the same value of this label are one place. */
+  /** Nodes with the same value of this label form one topology domain. */
   readonly topologyKey: string;
-  /** 0: required; else what a pod of its kind adds to a place's score, less than 0 for anti-affinity. */
+  /**
+   * 0 for a required term. Otherwise the score that each matching pod adds to its domain, negative for anti-affinity.
+   */
   readonly weight: number;
 }
 
@@ -20,7 +22,7 @@ export interface AffinityTerms {
 
 const none: AffinityTerms = { affinity: [], antiAffinity: [], preferred: [] };
 
-/** Pods of one template share their affinity in the process of the API server. */
+/** In process with the API server, pods of one template share their affinity object. */
 const known = new WeakMap<Affinity, { readonly namespace: string; readonly terms: AffinityTerms }>();
 
 export function affinityTerms({ metadata: { namespace = '' }, spec }: Pod): AffinityTerms {
@@ -46,7 +48,7 @@ export function affinityTerms({ metadata: { namespace = '' }, spec }: Pod): Affi
   return terms;
 }
 
-/** matchLabelKeys and mismatchLabelKeys are in the selector already: the API server puts them there. */
+/** The API server has already merged matchLabelKeys and mismatchLabelKeys into the selector. */
 function compile(
   { labelSelector, namespaces = [], namespaceSelector, topologyKey }: PodAffinityTerm,
   own: string,

@@ -8,7 +8,10 @@ export interface CsiVolume {
 
 type Source = Volume | PersistentVolumeSpec;
 
-/** The in-tree plugins whose volumes kube-scheduler counts (not azure-file and vsphere-volume), and what names a disk. */
+/**
+ * The in-tree plugins whose volumes kube-scheduler counts (not azure-file and vsphere-volume), with their volume
+ * handles.
+ */
 const handles = new Map<string, (source: Source) => string | undefined>([
   // Either "vol-1" or "aws://zone/vol-1".
   ['kubernetes.io/aws-ebs', (source) => source.awsElasticBlockStore?.volumeID.split('/').at(-1)],
@@ -27,7 +30,7 @@ export const isMigrated = (source: Source): boolean =>
       source.portworxVolume,
   );
 
-/** An in-tree volume as one of the CSI driver that attaches it; undefined for all other volumes. */
+/** Translates an in-tree volume to its CSI driver and handle; undefined for other volumes. */
 export function migratedVolume(source: Source): CsiVolume | undefined {
   for (const [plugin, handleOf] of handles) {
     const volumeHandle = handleOf(source);

@@ -1,4 +1,4 @@
-/** Something that happened in the cluster and may make a pod schedulable. */
+/** A cluster event that may make a pod schedulable. */
 export type ClusterEvent = (typeof clusterEvents)[number];
 
 export const clusterEvents = [

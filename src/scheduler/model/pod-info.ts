@@ -6,21 +6,21 @@ import { LruMap } from '../../utils/lru-map.ts';
 import { type AffinityTerms, affinityTerms } from './affinity-terms.ts';
 import { exceededLimit } from './pod-limits.ts';
 
-/** A pod with what the plugins ask of it again and again, worked out once. */
+/** A pod with the values that plugins read repeatedly, computed once. */
 export interface PodInfo {
   readonly pod: Pod;
   readonly priority: number;
   readonly requests: Resources;
-  /** Requests with defaults for containers that have none; for ranking only. */
+  /** Requests with defaults for containers that have none; for scoring only. */
   readonly nonZero: Resources;
   readonly hostPorts: readonly HostPort[];
   /** Names of the volume claims that it uses. */
   readonly claims: readonly string[];
-  /** What it says about other pods. */
+  /** Its inter-pod affinity terms. */
   readonly affinity: AffinityTerms;
-  /** The same for pods whose specs say the same to the scheduler. */
+  /** The signature ID, equal for pods whose specs are equivalent for scheduling. */
   readonly sort: number;
-  /** Why no plugin is asked about it. */
+  /** Set if the pod exceeds a size limit, in which case no plugin runs. */
   readonly exceededLimit?: string;
 }
 
@@ -37,10 +37,10 @@ export function podInfo(pod: Pod): PodInfo {
   return exceeded ? { ...info, exceededLimit: exceeded } : info;
 }
 
-/** What all pods of a sort have in common, kept once. */
+/** Shared by all pods with the same signature. */
 type Shared = Pick<PodInfo, 'requests' | 'nonZero' | 'hostPorts' | 'sort'>;
 
-/** Pods of one template share their spec in the process of the API server. */
+/** In process with the API server, pods of one template share their spec object. */
 const bySpec = new LruMap<Pod['spec'], Shared>(64);
 const bySignature = new LruMap<string, Shared>(10_000);
 let sortsSeen = 0;
@@ -59,7 +59,10 @@ function sharedBy(pod: Pod): Shared {
   return shared;
 }
 
-/** Of volumes only images: each pod names that of its token differently, and plugins that look at others keep no rankings. */
+/**
+ * Includes only image volumes: each pod's token volume has another name, and plugins that read other volumes cache no
+ * rankings.
+ */
 function signatureOf({ volumes, containers, initContainers, ephemeralContainers: _, ...rest }: Pod['spec']): string {
   const seen = ({ image, ports, resources, restartPolicy, restartPolicyRules }: Container) => [
     image,

@@ -1,19 +1,19 @@
 import { type Labels, labelSelector, type Selector, SelectorError } from '../../api/labels.ts';
 import type { LabelSelector } from '../../api/meta/v1.gen.ts';
 
-/** Chooses pods by their namespaces and labels. */
+/** Selects pods by namespace and labels. */
 export interface PodSelector {
-  /** The same for selectors that say the same. */
+  /** Equal for equivalent selectors. */
   readonly key: string;
-  /** Namespaces by name, and by their own labels; one of the two is enough. */
+  /** A namespace matches by name or by its labels. */
   readonly namespaces: ReadonlySet<string>;
   readonly namespaceSelector?: Selector;
   readonly selector: Selector;
-  /** Leaves out pods that are being deleted. */
+  /** Excludes terminating pods. */
   readonly staying?: true;
 }
 
-/** What a selector looks at. */
+/** The pod fields that a selector reads. */
 export interface Selectable {
   readonly namespace: string;
   readonly labels: Labels | undefined;
@@ -41,7 +41,7 @@ export function selectsPod(
 
 const nothing = labelSelector(undefined);
 
-/** The API server lets no selector pass that cannot be read; should one be there all the same, it selects nothing. */
+/** The API server rejects invalid selectors. If one exists anyway, it matches nothing. */
 export function readSelector(selector: LabelSelector | undefined): Selector {
   try {
     return labelSelector(selector);
@@ -51,5 +51,5 @@ export function readSelector(selector: LabelSelector | undefined): Selector {
   }
 }
 
-/** "" would stand for everything as well as for nothing. */
+/** "" would be ambiguous between everything and nothing. */
 const textOf = (selector: Selector): string => (selector.everything ? '*' : selector.toString());

@@ -15,9 +15,9 @@ const runningWith = (cpu: string) => ({
 });
 
 test.each([
-  ['shrinks has its room until the kubelet has done it', '2', '1', runningWith('1')],
+  ['shrinks keeps its room until the kubelet applies the resize', '2', '1', runningWith('1')],
   [
-    'grows has the room unless that is infeasible',
+    'grows is charged for the new size unless that is infeasible',
     '1',
     '2',
     { conditions: [{ type: 'PodResizePending', status: 'True', reason: 'Infeasible' }] },

@@ -1,6 +1,6 @@
 /**
- * While a pod is resized in place, it takes the most of what its spec asks for, what the kubelet has allocated, and what its
- * containers run with; where the resize is infeasible, the spec does not count.
+ * During an in-place resize, a pod is charged the maximum of its spec, its allocated resources and its containers'
+ * actual resources. The spec is ignored if the resize is infeasible.
  * https://kubernetes.io/docs/tasks/configure-pod-container/resize-container-resources/
  */
 import type { Container, ContainerStatus, Pod, ResourceRequirements } from '../../api/core/v1.gen.ts';
@@ -8,11 +8,11 @@ import { maxResources } from '../../api/pod-resources.ts';
 import { podRequests } from '../../api/resource-amounts.ts';
 import type { PodInfo } from './pod-info.ts';
 
-/** Few pods ever get another spec, and only those are worth a look at their status. A deletion is a generation too. */
+/** Only pods whose spec has changed need their status checked. Deletion also increments the generation. */
 const mayBeResized = ({ metadata: { generation = 1, deletionTimestamp } }: Pod): boolean =>
   generation > (deletionTimestamp ? 2 : 1);
 
-/** With the requests that count on its node; the same object where it has them. */
+/** The pod with its effective requests; the same object if they are unchanged. */
 export function withEffectiveRequests(info: PodInfo): PodInfo {
   if (!mayBeResized(info.pod)) return info;
   const pod = effective(info.pod);

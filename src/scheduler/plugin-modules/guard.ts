@@ -18,9 +18,8 @@ import { PluginError } from '../runtime/binding-cycle.ts';
 type Method = (...args: readonly unknown[]) => unknown;
 
 /**
- * Makes a plugin that the framework can trust of what a user's module returned. What it throws, and answers of the wrong
- * shape, become a PluginError, which fails one attempt of one pod; where there is no attempt to fail they are logged.
- * Throws where `given` is no plugin.
+ * Wraps a user's plugin so that the framework can trust it. Exceptions and malformed results become a PluginError,
+ * which fails one attempt of one pod, or are logged if there is no attempt. Throws if `given` is not a plugin.
  */
 export function guard(name: string, given: unknown, log: Logger): AnyPlugin {
   const plugin = synchronous(given);
@@ -32,7 +31,7 @@ export function guard(name: string, given: unknown, log: Logger): AnyPlugin {
     if (typeof value !== 'function') throw new Error(`${key} must be a function`);
     return value.bind(plugin);
   };
-  /** The method, if the plugin has it: `read` checks its answer, `recover` takes the place of a failure. */
+  /** Wraps a method if the plugin has it. `read` validates its result, and `recover` supplies one after a failure. */
   const at = <T>(
     key: string,
     read: (answer: unknown, args: readonly unknown[]) => T,
@@ -95,12 +94,12 @@ const wrong = (answer: unknown, expected: string): Error =>
 
 function synchronous(answer: unknown): unknown {
   if (!(answer instanceof Promise)) return answer;
-  // A rejection that nobody handles would end the process.
+  // An unhandled rejection would end the process.
   answer.catch(() => {});
   throw new Error('it returned a promise, and only preBind, bind and postBind may be async');
 }
 
-/** For work that nobody waits for. */
+/** For work that is not awaited. */
 async function logFailure(what: string, work: () => unknown, log: Logger): Promise<void> {
   try {
     await work();
@@ -138,7 +137,7 @@ function readEvents(events: unknown): AnyPlugin['events'] {
   });
 }
 
-/** Also cuts off fractions: totals are integers. */
+/** Also truncates fractions, because totals are integers. */
 function checkScores(scores: unknown): void {
   if (!(scores instanceof Float64Array)) return;
   for (const [i, score] of scores.entries()) {

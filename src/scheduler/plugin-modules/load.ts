@@ -8,7 +8,7 @@ import { messageOf } from '../../utils/message-of.ts';
 import type { PluginFactory } from '../framework/types.ts';
 import { guard } from './guard.ts';
 
-/** What to do about Node's errors, by their code. */
+/** Hints for Node's error codes. */
 const hints: Readonly<Record<string, string>> = {
   MODULE_NOT_FOUND: 'a path begins with "./" or "/" and is taken from the directory of the configuration',
   ERR_REQUIRE_ASYNC_MODULE: 'move the top-level await into a function',
@@ -17,8 +17,8 @@ const hints: Readonly<Record<string, string>> = {
 };
 
 /**
- * Loads the module of a user's plugin: a path or a package, as a file in `directory` would name it. Throws ConfigError;
- * the factory throws ConfigurationError where the plugin cannot be made, of wrong arguments for one.
+ * Loads a user's plugin module, a path or package resolved from `directory`. Throws ConfigError. The returned factory
+ * throws ConfigurationError if the plugin cannot be created, for example with invalid arguments.
  */
 export function loadPluginModule(name: string, module: string, args: unknown, directory: string): PluginFactory {
   const failed = `loading plugin ${quote(name)} from ${module}`;

@@ -49,7 +49,7 @@ test.each([
   ['reserve', fail, 'running Reserve plugin "Mine": boom'],
   ['permit', fail, 'running Permit plugin "Mine": boom'],
   ['preBind', fail, 'running PreBind plugin "Mine": boom'],
-])('%s that does "%s" fails one pod, which takes no room', async (method, body, message) => {
+])('%s that does "%s" fails one pod, which reserves nothing', async (method, body, message) => {
   await using cluster = await start(`export default () => ({
     ${method}(state, { pod }, nodes, scores) { if (pod.metadata.name === 'bad') { ${body} } },
     unreserve() { ${fail} },
@@ -60,7 +60,7 @@ test.each([
   expect([await cluster.outcome('one'), await cluster.outcome('two')].sort()).toEqual(['a', 'b']);
 });
 
-test('a pod that preEnqueue throws for stays out of the queue', async () => {
+test('a pod stays out of the queue if preEnqueue throws', async () => {
   await using cluster = await start(
     `export default () => ({ preEnqueue(pod) { if (pod.metadata.name === 'bad') ${fail} } })`,
   );
@@ -69,7 +69,7 @@ test('a pod that preEnqueue throws for stays out of the queue', async () => {
   expect(await cluster.outcome('good')).toMatch(/^[ab]$/);
 });
 
-test('a plugin may be an instance of a class, hold pods back, and add to why they wait', async () => {
+test('a plugin can be a class instance, make pods wait, and add to their condition', async () => {
   await using cluster = await start(`
     class Pairs {
       #handle;

@@ -3,11 +3,11 @@ import type { NodeInfo } from '../cache/node-info.ts';
 import { type AnyPlugin, maxNodeScore } from '../framework/types.ts';
 
 export interface BalancedAllocationArgs {
-  /** Names of the resources that are to be used in the same proportion. */
+  /** The resources whose utilization should be balanced. */
   readonly resources: readonly string[];
 }
 
-/** Prefers nodes on which the pod brings the use of CPU and memory nearer to the same proportion. */
+/** Prefers nodes where the pod makes CPU and memory utilization more balanced. */
 export function balancedAllocation({ resources }: BalancedAllocationArgs) {
   const isUsual = resources.join() === 'cpu,memory';
   return {
@@ -16,7 +16,7 @@ export function balancedAllocation({ resources }: BalancedAllocationArgs) {
     preScore: (_state, { requests }) =>
       resources.every((name) => amountOf(requests, name) === 0) ? 'Skip' : undefined,
     score(_state, { requests }, nodes, scores) {
-      // An extended resource counts for pods that ask for it.
+      // An extended resource counts only for pods that request it.
       const names = isUsual ? resources : resources.filter((name) => !isScalar(name) || amountOf(requests, name) > 0);
       for (let i = 0; i < nodes.length; i++) {
         const node = nodes[i] as NodeInfo;
@@ -27,7 +27,7 @@ export function balancedAllocation({ resources }: BalancedAllocationArgs) {
   } satisfies AnyPlugin;
 }
 
-/** What a pod changes about `balance` for CPU and memory, the default: the same without loops over names. */
+/** Fast path for the default resources: the pod's change of `balance` for CPU and memory. */
 function usualChange({ columns: { allocatable, requested }, slot }: NodeInfo, more: Resources): number {
   const allCpu = allocatable.milliCpu[slot] ?? 0;
   const allMemory = allocatable.memory[slot] ?? 0;
@@ -41,10 +41,10 @@ function usualChange({ columns: { allocatable, requested }, slot }: NodeInfo, mo
 const balanceOfTwo = (one: number, other: number): number =>
   Math.trunc((1 - Math.abs((Math.min(one, 1) - Math.min(other, 1)) / 2)) * maxNodeScore);
 
-/** Of one node at a time. */
+/** Scratch array, reused for each node. */
 const shares: number[] = [];
 
-/** From maxNodeScore where all are used in the same proportion down to half of it: less their standard deviation. */
+/** Falls with the standard deviation of the utilizations, from maxNodeScore to half of it. */
 function balance(names: readonly string[], { allocatable, requested }: NodeInfo, more?: Resources): number {
   shares.length = 0;
   for (const name of names) {
@@ -57,7 +57,7 @@ function balance(names: readonly string[], { allocatable, requested }: NodeInfo,
 
 function deviation(values: readonly number[]): number {
   const [one = 0, other = one] = values;
-  // Exact where the two are the same, which the formula for more is not.
+  // Exact for two equal values, unlike the general formula.
   if (values.length <= 2) return Math.abs((one - other) / 2);
   let [sum, squares] = [0, 0];
   for (const value of values) sum += value;

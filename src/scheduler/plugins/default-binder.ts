@@ -1,7 +1,10 @@
 import { pods } from '../../api/core/v1.gen.ts';
 import type { BindPlugin, Handle } from '../framework/types.ts';
 
-/** Binds pods as the API provides. https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/binding-v1/ */
+/**
+ * Binds pods through the binding subresource.
+ * https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/binding-v1/
+ */
 export function defaultBinder({ client }: Pick<Handle, 'client'>): BindPlugin {
   const api = client.resource(pods);
   return {

@@ -27,7 +27,7 @@ const pod = (name: string, priority: number, cpu: string, more: Partial<Pod['spe
 const where = async () =>
   Object.fromEntries((await cluster.list(pods)).map(({ metadata, spec }) => [metadata.name, spec.nodeName]));
 
-test('an important pod comes where less important ones were, once they are gone', async () => {
+test('a high-priority pod is placed once its lower-priority victims are gone', async () => {
   await pod('low', 1, '800m');
   await pod('medium', 5, '800m');
   const { low: node } = await where();
@@ -41,7 +41,7 @@ test('an important pod comes where less important ones were, once they are gone'
     message: 'default-scheduler: preempting to accommodate a higher priority pod',
   });
   expect([high.spec.nodeName, high.status.nominatedNodeName]).toEqual([undefined, node]);
-  // Nobody who is less important takes the room that is being made.
+  // A lower-priority pod cannot take the nominated room.
   await cluster.reap();
   await pod('late', 2, '800m');
   await cluster.advance(15_000);
@@ -54,7 +54,7 @@ test('an important pod comes where less important ones were, once they are gone'
   );
 });
 
-test('who is not to preempt waits, and says why', async () => {
+test('a pod with preemptionPolicy Never waits, with a message', async () => {
   await pod('one', 1, '800m');
   await pod('two', 1, '800m');
   await pod('polite', 9, '800m', { preemptionPolicy: 'Never' });
@@ -64,7 +64,7 @@ test('who is not to preempt waits, and says why', async () => {
   );
 });
 
-test('a disruption budget sends preemption elsewhere', async () => {
+test('preemption avoids pods that a PodDisruptionBudget protects', async () => {
   await pod('guarded', 1, '800m');
   await pod('free', 5, '800m');
   await cluster.ready();
@@ -82,7 +82,7 @@ test('a disruption budget sends preemption elsewhere', async () => {
   expect((await cluster.get(pods, 'guarded')).metadata.deletionTimestamp).toBeUndefined();
 });
 
-test('replica sets of rising priority push each other out, and no more pods than there is room for', async () => {
+test('ReplicaSets of rising priority preempt each other without overcommitting', async () => {
   for (const priority of [1, 2, 3]) {
     const labels = { of: `${priority}` };
     const template = { metadata: { labels }, spec: specOf(priority, '250m') };

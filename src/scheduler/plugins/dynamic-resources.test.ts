@@ -54,12 +54,12 @@ const withClaim = (resourceClaimName: string, more = {}) =>
 const nodeOf = async (name: string) => (await cluster.get(pods, name)).spec.nodeName;
 const devicesOf = ({ status }: ResourceClaim) =>
   (status.allocation?.devices.results ?? []).map(({ pool, device }) => `${pool}/${device}`);
-/** Devices that claims have. */
+/** The allocated devices. */
 const inUse = async () => (await cluster.list(resourceclaims)).flatMap(devicesOf).sort();
 const none =
   'no new claims to deallocate, preemption: 0/2 nodes are available: 2 Preemption is not helpful for scheduling.';
 
-test('each pod of a template gets a device of its own, and who comes too late gets one when it is free', async () => {
+test('each pod of a template gets its own device, and a waiting pod gets a freed one', async () => {
   await slice('a', { name: 'gpu-0' }, { name: 'gpu-1' });
   await slice('b', { name: 'gpu-0' });
   await template();
@@ -76,7 +76,7 @@ test('each pod of a template gets a device of its own, and who comes too late ge
   expect(await inUse()).toHaveLength(3);
 });
 
-test('a claim says what it has, where that can be used, and for whom', async () => {
+test("a claim's status has its devices, node selector and consumers", async () => {
   await slice('b', { name: 'gpu-0' });
   await claim('mine');
   const { metadata } = await pod('p', withClaim('mine'));
@@ -94,13 +94,13 @@ test('a claim says what it has, where that can be used, and for whom', async () 
       reservedFor: [{ resource: 'pods', name: 'p', uid: metadata.uid }],
     },
   });
-  // Others may use it, too, where it is.
+  // Other pods can share the claim on its node.
   await pod('q', withClaim('mine'));
   expect(await nodeOf('q')).toBe('b');
   expect((await cluster.get(resourceclaims, 'mine')).status.reservedFor).toHaveLength(2);
 });
 
-test('a pod is not tried before its claims are there', async () => {
+test('a pod is not attempted before its claims exist', async () => {
   await slice('a', { name: 'gpu-0' });
   await pod('p', withClaim('late'));
   expect(await cluster.events()).toEqual([]);
@@ -124,7 +124,7 @@ test('a pod waits for device classes and for devices', async () => {
   expect(await nodeOf('p')).toBe('a');
 });
 
-test('a selector that fails is told, and keeps the pod from all nodes', async () => {
+test('a failing selector is reported and rejects all nodes', async () => {
   await slice('a', { name: 'gpu-0' });
   const selectors = [{ cel: { expression: `device.attributes["${DRIVER}"].size > 1` } }];
   await claim('mine', { devices: { requests: [{ name: 'r', exactly: { deviceClassName: 'gpu', selectors } }] } });
@@ -134,13 +134,13 @@ test('a selector that fails is told, and keeps the pod from all nodes', async ()
   ]);
 });
 
-test('an idle claim whose devices are in the wrong place gets others', async () => {
+test('an unused claim whose devices are on the wrong node is reallocated', async () => {
   await slice('a', { name: 'gpu-0' });
   await claim('mine');
   await pod('p', withClaim('mine'));
   expect(await nodeOf('p')).toBe('a');
   await slice('b', { name: 'gpu-0' });
-  // Bound by hand to its place while nobody uses it.
+  // Pin the unused claim to its node by hand.
   const held = await cluster.get(resourceclaims, 'mine');
   await cluster.client.resource(pods).delete(NAMESPACE, 'p', { gracePeriodSeconds: 0 });
   await cluster.quiet();
@@ -158,7 +158,7 @@ test('an idle claim whose devices are in the wrong place gets others', async () 
   expect(await inUse()).toEqual(['b/gpu-0']);
 });
 
-test('a node with what was wanted first is better', async () => {
+test('prefers a node that satisfies an earlier subrequest', async () => {
   await slice('a', { name: 'old', attributes: { year: { int: 2020 } } });
   await slice('b', { name: 'new', attributes: { year: { int: 2026 } } });
   const from = (name: string, year: number) => ({
@@ -172,7 +172,7 @@ test('a node with what was wanted first is better', async () => {
   expect([await nodeOf('p'), await nodeOf('q')]).toEqual(['b', 'a']);
 });
 
-test('a pod is bound once its driver says that the device is ready; one that cannot be made ready is given up', async () => {
+test('binds a pod once its device is ready, and gives up on a failure condition', async () => {
   const conditions = { bindingConditions: ['attached'], bindingFailureConditions: ['broken'] };
   await slice('a', { name: 'gpu-0', ...conditions });
   await claim('mine');
@@ -209,7 +209,7 @@ test('a pod is bound once its driver says that the device is ready; one that can
   expect(await nodeOf('p')).toBe('a');
 });
 
-test('devices are given to who asks for them as an extended resource', async () => {
+test('allocates devices for extended resource requests', async () => {
   await deviceClass('fast', { extendedResourceName: 'example.com/gpu' });
   await slice('b', { name: 'gpu-0' }, { name: 'gpu-1' });
   const limits = { 'example.com/gpu': '1' };
@@ -241,7 +241,7 @@ test('devices are given to who asks for them as an extended resource', async () 
   expect(await cluster.list(resourceclaims)).toHaveLength(2);
 });
 
-test('a node that has an extended resource of its own gives that', async () => {
+test("prefers a node's own extended resource to devices", async () => {
   await deviceClass('fast', { extendedResourceName: 'example.com/gpu' });
   const body = { status: { allocatable: { 'example.com/gpu': '1' } } };
   await cluster.client.resource(nodes).patch('', 'a', { type: 'merge', body }, { subresource: 'status' });
@@ -252,7 +252,7 @@ test('a node that has an extended resource of its own gives that', async () => {
 });
 
 test.each([0.2, 0.3, 0.4, 0.5, 0.6])(
-  'with failing writes (%d), late informers and restarts no device is given away twice, and none is lost',
+  'with failing writes (%d), late informers and restarts no device is allocated twice or leaked',
   async (failures) => {
     await slice('a', { name: 'gpu-0' }, { name: 'gpu-1' }, { name: 'gpu-2' });
     await slice('b', { name: 'gpu-0' }, { name: 'gpu-1' });
@@ -275,7 +275,7 @@ test.each([0.2, 0.3, 0.4, 0.5, 0.6])(
       await cluster.advance(60_000);
       await check();
     }
-    // Eight have ended; the four that are left have one each.
+    // Eight have finished, and the remaining four have one device each.
     const left = (await cluster.list(pods)).filter(({ status }) => status.phase !== 'Succeeded');
     expect(left.filter(({ spec }) => spec.nodeName)).toHaveLength(left.length);
     expect(await inUse()).toHaveLength(left.length);

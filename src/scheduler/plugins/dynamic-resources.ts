@@ -24,7 +24,7 @@ import type { PodInfo } from '../model/pod-info.ts';
 const plugin = 'DynamicResources';
 /** Alternatives that a request may have: the API's FirstAvailableDeviceRequestMaxSize. */
 const MAX_ALTERNATIVES = 8;
-/** How long the informer may take to show a claim that was just made. */
+/** How long the informer may take to show a new claim. */
 const SHOWN_WITHIN_MS = 120_000;
 
 const refuse = (reason: string): Status => ({ code: 'UnschedulableAndUnresolvable', plugin, reasons: [reason] });
@@ -32,23 +32,22 @@ const refuse = (reason: string): Status => ({ code: 'UnschedulableAndUnresolvabl
 const noClasses: ResourceClasses = new Map();
 
 export interface DynamicResourcesArgs {
-  /** How long it may look for a pod's devices; 0: for as long as it takes. */
+  /** Timeout of a pod's device search; 0 means none. */
   readonly filterTimeoutMs: number;
   /** How long drivers may take to make devices ready. */
   readonly bindingTimeoutMs: number;
 }
 
 /**
- * Finds devices for the claims of a pod on its node, and keeps them for the pod.
+ * Allocates and reserves devices for a pod's claims.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/
  */
 export function dynamicResources(
   { client, clock, devices, recorder, log }: Pick<Handle, 'client' | 'clock' | 'devices' | 'recorder' | 'log'>,
   { filterTimeoutMs, bindingTimeoutMs }: DynamicResourcesArgs,
 ): AnyPlugin {
-  // 0: for as long as it takes.
   const timeoutMs = filterTimeoutMs || Number.POSITIVE_INFINITY;
-  // All nodes share it, because the rest of the process waits meanwhile.
+  // All nodes share the timeout, because the search blocks the event loop.
   const timeouts = { node: timeoutMs, total: timeoutMs };
 
   const attemptOf = (state: CycleState) => state.read<Attempt>(plugin);
@@ -58,7 +57,7 @@ export function dynamicResources(
       log.warn({ err: error, pod: keyOf(pod) }, 'failed to deallocate a ResourceClaim'),
     );
 
-  /** The extended resources of a pod for which there are device classes. */
+  /** The pod's extended resources that a DeviceClass provides. */
   const extendedOf = ({ requests }: PodInfo): ResourceClasses => {
     if (!requests.scalar) return noClasses;
     const found = new Map<string, DeviceClass>();
@@ -133,7 +132,7 @@ export function dynamicResources(
     },
     postFilter({ pod }, { state, refusedBy }) {
       const attempt = attemptOf(state);
-      // Its own notes: kube-scheduler says so where another plugin refused before this one was asked, and looks no further.
+      // If another plugin rejected the pod first, kube-scheduler finds no cycle state, reports "not found" and stops.
       if (refusedBy !== undefined && refusedBy !== plugin) return { message: 'not found', isFinal: true };
       if (!attempt) return { message: 'no new claims to deallocate' };
       const isIdle = ({ status: { reservedFor = [] } }: ResourceClaim) =>
@@ -153,7 +152,7 @@ export function dynamicResources(
       );
       return hasChoice ? undefined : 'Skip';
     },
-    /** Nodes are better that have what was wanted first. */
+    /** Prefers nodes that satisfy earlier subrequests. */
     score(state, _pod, nodes, scores) {
       const attempt = attemptOf(state);
       for (const [i, { name }] of nodes.entries()) {
@@ -185,7 +184,7 @@ export function dynamicResources(
       const keep = async (claim: ResourceClaim, reserved: ResourceClaim) => {
         const kept = await reserveClaim(client, clock, claim, allocations.get(reserved), pod).catch(
           async (error: unknown) => {
-            // The write may have taken effect and only its answer been lost: the devices are not free then.
+            // The write may have succeeded with only its response lost, in which case the devices are not free.
             const now = await readClaim(client, clock, claim, signal);
             if (now?.status.allocation) devices.settle(now, reserved);
             throw error;
@@ -239,7 +238,7 @@ function missingClass({ spec }: ResourceClaim, isThere: (name: string) => boolea
   return undefined;
 }
 
-/** More for each request that got one of its first alternatives. */
+/** Higher for each request that got an earlier subrequest. */
 function preference({ spec }: ResourceClaim, allocation: AllocationResult | undefined): number {
   const got = new Set(allocation?.devices.results?.map(({ request }) => request));
   let sum = 0;

@@ -3,11 +3,11 @@ import type { AnyPlugin, Handle } from '../framework/types.ts';
 
 export const GANG_SCHEDULING = 'GangScheduling';
 
-/** How long a pod keeps its place for others of its gang. */
+/** How long a pod holds its node while waiting for the rest of its gang. */
 const MAX_WAIT_MS = 5 * 60_000;
 
 /**
- * Pods of a gang are looked at once there are enough of them, and bound once enough of them have places.
+ * Holds a gang's pods until enough exist, and binds them only when enough have nodes.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/gang-scheduling/
  */
 export const gangScheduling = ({ podGroups, waitingPods }: Handle): AnyPlugin => {

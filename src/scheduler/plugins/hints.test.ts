@@ -6,7 +6,7 @@ import { podTopologySpread } from './pod-topology-spread.ts';
 it.each([
   ['InterPodAffinity', interPodAffinity],
   ['PodTopologySpread', podTopologySpread],
-])('%s knows every change of a placed pod that makes a node suit another', (_, make) => {
+])('the queueing hint of %s covers every pod change that makes a node feasible', (_, make) => {
   const seen = { true: 0, false: 0 };
   for (let seed = 0; seed < 200; seed++) {
     const cluster = new RandomCluster(seed);
@@ -26,6 +26,6 @@ it.each([
       }
     }
   }
-  // It does not help itself by saying so of all.
+  // The hint must not pass by always returning true.
   expect(seen.false).toBeGreaterThan(seen.true);
 });

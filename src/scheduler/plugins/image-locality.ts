@@ -7,11 +7,11 @@ const least = 23 * mebibyte;
 const mostPerImage = 1000 * mebibyte;
 
 /**
- * Prefers nodes that have the pod's images already. An image counts by its size and by the share of all nodes that have it, so
- * that pods do not pile up on the first node that pulled it.
+ * Prefers nodes that have the pod's images. An image's size is weighted by the share of nodes that have it, so that
+ * pods do not pile up on the first node that pulled it.
  */
 export function imageLocality({ cache }: Pick<Handle, 'cache'>) {
-  /** By image, of those that some node has; for as long as no node changes. */
+  /** Cached by image until a node changes, and only for images that some node has. */
   const shares = new Map<string, number>();
   let version = -1;
 
@@ -54,7 +54,7 @@ function countsOf(images: readonly string[]): Map<string, number> {
   return counts;
 }
 
-/** The keys that both have. Looks only at those of the smaller: a pod may have thousands of containers. */
+/** The common keys. Iterates over the smaller map, because a pod may have thousands of containers. */
 function common(a: ReadonlyMap<string, number>, b: ReadonlyMap<string, number> | undefined): string[] {
   if (!b) return [];
   if (b.size < a.size) return common(b, a);
@@ -69,7 +69,7 @@ const imagesOf = ({ spec: { initContainers = [], containers, volumes = [] } }: P
     ...volumes.flatMap(({ image }) => image?.reference ?? []),
   ].map(withTag);
 
-/** Nodes name images with their tag; after the last slash a colon begins one. */
+/** Nodes report images with a tag, which starts at a colon after the last slash. */
 function withTag(image: string): string {
   return image.lastIndexOf(':') <= image.lastIndexOf('/') ? `${image}:latest` : image;
 }

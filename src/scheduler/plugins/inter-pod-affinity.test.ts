@@ -3,7 +3,7 @@ import { ReferenceAffinity } from '../differential/reference-affinity.ts';
 import { RandomCluster } from '../random-cluster.ts';
 import { interPodAffinity } from './inter-pod-affinity.ts';
 
-describe('InterPodAffinity against the rules written plainly', () => {
+describe('InterPodAffinity against the reference implementation', () => {
   it.each(Array.from({ length: 50 }, (_, seed) => seed))('clusters %i', (seed) => {
     for (let i = 0; i < 20; i++) {
       const cluster = new RandomCluster(1000 * seed + i);
@@ -21,7 +21,7 @@ describe('InterPodAffinity against the rules written plainly', () => {
   });
 });
 
-it('many preferred terms score as their sum does', () => {
+it('many preferred terms score as their sum', () => {
   for (let seed = 0; seed < 25; seed++) {
     const cluster = new RandomCluster(seed);
     const plugin = interPodAffinity(cluster.cache, {

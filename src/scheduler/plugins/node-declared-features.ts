@@ -8,7 +8,7 @@ const refusal: Status = {
   reasons: ["node(s) didn't match Pod's required features"],
 };
 
-/** Of the features that are on in v1.36, the only one that a new pod can need. */
+/** The only feature enabled in v1.36 that a new pod can need. */
 const RESTART_ALL = 'RestartAllContainersOnContainerExits';
 
 const restartsAll = ({ restartPolicyRules }: Container) =>

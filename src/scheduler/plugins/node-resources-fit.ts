@@ -9,13 +9,13 @@ import { nodeScorer, type ScoringStrategy } from './resource-scoring.ts';
 const plugin = 'NodeResourcesFit';
 
 /**
- * What a node has too little of, in Kubernetes' order. Each list of reasons is made once and leads to the longer ones, since
- * the same few come up for thousands of nodes.
+ * An interned list of insufficient resources, in Kubernetes' order. The lists form a trie, since the same few recur for
+ * thousands of nodes.
  */
 class Shortage {
   /** Undefined while nothing is short. */
   readonly status: Status | undefined;
-  /** By the next resource: where evictions might free enough of it, and where not. */
+  /** Children by the next resource, depending on whether preemption could free enough of it. */
   readonly #resolvable = new Map<string, Shortage>();
   readonly #unresolvable = new Map<string, Shortage>();
 
@@ -35,7 +35,7 @@ class Shortage {
         reasons: [...reasons, reason],
       });
       known.set(resource, next);
-      // Pods name the resources, so there is no end to them.
+      // Reset the trie periodically, because pods can name any resource.
       if (++shortagesMade % 1000 === 0) noShortage = new Shortage();
     }
     return next;
@@ -45,18 +45,18 @@ class Shortage {
 let noShortage = new Shortage();
 let shortagesMade = 0;
 
-/** What does not fit an empty node does not fit after evictions either. */
+/** Preemption cannot help if the request exceeds the node's allocatable. */
 const check = (before: Shortage, resource: string, wanted: number, all = 0, used = 0): Shortage =>
   wanted === 0 || wanted <= all - used ? before : before.and(resource, wanted <= all);
 
 export interface NodeResourcesFitArgs {
-  /** Extended resources that somebody else looks after, by name and by what is before the slash. */
+  /** Extended resources that another component manages, by name and by domain. */
   readonly ignoredResources: readonly string[];
   readonly ignoredResourceGroups: readonly string[];
   readonly scoringStrategy: ScoringStrategy;
 }
 
-/** Whether a node has room for what the pod asks for; ranks nodes by how much of them is taken. */
+/** Filters nodes by the pod's resource requests, and scores them by utilization. */
 export function nodeResourcesFit(args: NodeResourcesFitArgs) {
   const { ignoredResources, ignoredResourceGroups, scoringStrategy } = args;
   const isIgnored = (name: string): boolean =>
@@ -75,7 +75,7 @@ export function nodeResourcesFit(args: NodeResourcesFitArgs) {
     for (const name of wanted.keys()) {
       const all = node.allocatable.scalar?.get(name);
       const next = check(shortage, name, wanted.get(name) ?? 0, all, node.requested.scalar?.get(name));
-      // What the node has not, DynamicResources may have for it.
+      // DynamicResources may provide a resource that the node lacks.
       if (next !== shortage && !isIgnored(name) && (all || !isDelegated(state, name))) shortage = next;
     }
     return shortage;
@@ -112,7 +112,7 @@ export function nodeResourcesFit(args: NodeResourcesFitArgs) {
   } satisfies AnyPlugin;
 }
 
-/** Of the resources that all nodes have. */
+/** Checks the standard resources. */
 function shortageOf({ requests }: PodInfo, { columns, slot }: NodeInfo): Shortage {
   const { allocatable: all, requested: used, freePods } = columns;
   let found = (freePods[slot] ?? 0) < 1 ? noShortage.and('pods', true) : noShortage;

@@ -8,7 +8,7 @@ const refusal: Status = {
 };
 const taint = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' } as const;
 
-/** Keeps pods off cordoned nodes, unless they tolerate the taint that says the same. */
+/** Keeps pods off cordoned nodes, unless they tolerate the unschedulable taint. */
 export const nodeUnschedulable = {
   name: 'NodeUnschedulable',
   perNode: true,

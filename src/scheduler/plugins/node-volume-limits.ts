@@ -8,7 +8,7 @@ import { type CsiVolume, driverOf, isMigrated, migratedVolume } from '../model/c
 const name = 'NodeVolumeLimits';
 const refusal: Status = { code: 'Unschedulable', plugin: name, reasons: ['node(s) exceed max volume count'] };
 
-/** Volumes by what is the same for all pods that use them, and their CSI drivers. */
+/** CSI driver names by unique volume ID. */
 type Drivers = Map<string, string>;
 
 /**
@@ -40,7 +40,7 @@ export function nodeVolumeLimits({ volumes: cache }: Handle): AnyPlugin {
       const needed = state.read<Drivers>(name);
       const drivers = cache.nodes.store.get('', node.name)?.spec.drivers;
       if (!needed || !drivers) return undefined;
-      // Far from its limits, a node's volumes need not be told apart.
+      // Far below its limits, a node's volumes need not be deduplicated.
       const atMost = node.claimCount + node.inlineVolumeCount + cache.countAttachmentsTo(node.name) + needed.size;
       for (const { name: driver, allocatable } of drivers) {
         const limit = allocatable?.count;
@@ -51,7 +51,7 @@ export function nodeVolumeLimits({ volumes: cache }: Handle): AnyPlugin {
   };
 }
 
-/** Whether `needed` adds volumes of a driver to the node, and they are too many then. */
+/** Whether `needed` adds volumes of a driver to the node and takes it over the limit. */
 function exceeds(node: NodeInfo, needed: Drivers, driver: string, limit: number, cache: VolumeCache): boolean {
   const there: Drivers = new Map();
   for (const { pod } of node.pods.values()) addVolumes(there, pod, cache);
@@ -66,7 +66,7 @@ function add(volumes: Drivers, csi: CsiVolume | undefined): void {
   if (csi) volumes.set(`${csi.driver}/${csi.volumeHandle}`, csi.driver);
 }
 
-/** Adds a pod's migrated inline volumes, the volumes behind its claims, and those that are still to be made for them. */
+/** Adds a pod's migrated inline volumes, the volumes of its claims, and those yet to be provisioned. */
 function addVolumes(volumes: Drivers, pod: Pod, cache: VolumeCache): void {
   const { namespace = '' } = pod.metadata;
   for (const inline of pod.spec.volumes ?? []) add(volumes, migratedVolume(inline));

@@ -1,4 +1,4 @@
-/** What kube-scheduler's end-to-end tests ([sig-scheduling]) and its documentation show of pods that look at each other. */
+/** Inter-pod scheduling behaviour from kube-scheduler's end-to-end tests ([sig-scheduling]) and documentation. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { replicasets } from '../../api/apps/v1.gen.ts';
@@ -121,7 +121,7 @@ test.each([
   expect({ a: a1 + a2, ...others }).toEqual({ a: 2, b1: 2, c1: 2 });
 });
 
-test('pods that want to be together begin somewhere, and follow each other; others keep away from them', async () => {
+test('the first pod with self-affinity is placed, others follow it, and anti-affine pods avoid them', async () => {
   await withNodes('a1', 'a2', 'b1');
   const zoneOf = async (name: string) => (await nodeOf(name))?.slice(0, 1);
   await pod('first', 'cache', { affinity: near('cache', zone) });
@@ -132,7 +132,7 @@ test('pods that want to be together begin somewhere, and follow each other; othe
   }
   await pod('loner', 'loner', { affinity: awayFrom('cache', zone) });
   expect(await zoneOf('loner')).toBe(there === 'a' ? 'b' : 'a');
-  // The rule holds both ways, though the newcomer says nothing.
+  // Anti-affinity is symmetric, although the new pod has no terms.
   await cluster.client.resource(pods).deleteCollection(NAMESPACE, { gracePeriodSeconds: 0 });
   await cluster.quiet();
   await pod('loner', 'loner', { affinity: awayFrom('cache', zone) });
@@ -140,7 +140,7 @@ test('pods that want to be together begin somewhere, and follow each other; othe
   expect(await zoneOf('newcomer')).not.toBe(await zoneOf('loner'));
 });
 
-test('says what stands in the way, and tries again when it is gone', async () => {
+test('reports the blocking constraint, and retries when it is gone', async () => {
   await withNodes('a1', 'b1');
   await cluster.node('unlabelled');
   const body = { status: { allocatable: { cpu: '4', memory: '8Gi', pods: '110' } } };
@@ -168,7 +168,7 @@ test('says what stands in the way, and tries again when it is gone', async () =>
   expect(await nodeOf('lonely')).toBe('b1');
 });
 
-test('an important pod takes the place of those that keep it away, and its terms count before it is there', async () => {
+test('a high-priority pod preempts anti-affinity conflicts, and its terms apply while it is nominated', async () => {
   await withNodes('a1', 'b1');
   const affinity = awayFrom('solo');
   for (const name of ['one', 'two']) await pod(name, 'solo', { affinity, terminationGracePeriodSeconds: 30 });
@@ -183,7 +183,7 @@ test('an important pod takes the place of those that keep it away, and its terms
   expect(await nodeOf('late')).toBeUndefined();
 });
 
-test('matchLabelKeys tell the pods of one revision from those of another', async () => {
+test('matchLabelKeys separate the pods of different revisions', async () => {
   await withNodes('a1', 'b1');
   const constraint = spread('web', { matchLabelKeys: ['pod-template-hash'] });
   const anti = { ...choosing('db', zone), mismatchLabelKeys: ['tenant'] };
@@ -200,7 +200,7 @@ test('matchLabelKeys tell the pods of one revision from those of another', async
     await create('new2', web('2'), { topologySpreadConstraints }),
   ];
   expect(placed.sort()).toEqual(['a1', 'b1']);
-  // Apart from other tenants' databases, not from one's own.
+  // Anti-affinity to other tenants' databases, but not to the tenant's own.
   const affinity = { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [anti] } };
   const there = await create('mine1', { app: 'db', tenant: 'me' }, { affinity });
   expect(
@@ -213,7 +213,7 @@ test('matchLabelKeys tell the pods of one revision from those of another', async
   expect(await create('theirs', { app: 'db', tenant: 'you' }, { affinity })).not.toBe(there);
 });
 
-test('terms choose namespaces by their labels, as these are now', async () => {
+test('terms select namespaces by their current labels', async () => {
   await withNodes('a1', 'b1');
   const other = await cluster.create(namespaces, { metadata: { name: 'other', labels: { team: 'x' } } });
   await cluster.client

@@ -5,7 +5,7 @@ import { hostname, ReferenceSpread } from '../differential/reference-spread.ts';
 import { RandomCluster } from '../random-cluster.ts';
 import { podTopologySpread } from './pod-topology-spread.ts';
 
-describe('PodTopologySpread against the rules written plainly', () => {
+describe('PodTopologySpread against the reference implementation', () => {
   it.each(Array.from({ length: 50 }, (_, seed) => seed))('clusters %i', (seed) => {
     for (let i = 0; i < 20; i++) {
       const cluster = new RandomCluster(1000 * seed + i);

@@ -1,6 +1,6 @@
 import type { AnyPlugin } from '../framework/types.ts';
 
-/** Higher priority first, then who waited longer. */
+/** Higher priority first, then the longest waiting. */
 export const prioritySort = {
   name: 'PrioritySort',
   less(a, b) {

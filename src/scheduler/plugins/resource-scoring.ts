@@ -9,12 +9,12 @@ export const scoringStrategies = ['LeastAllocated', 'MostAllocated', 'RequestedT
 export interface ScoringStrategy {
   readonly type: (typeof scoringStrategies)[number];
   readonly resources: readonly { readonly name: string /** 1 to 100. */; readonly weight: number }[];
-  /** What a node is worth by how much of it is taken; between two points in proportion. For RequestedToCapacityRatio. */
+  /** For RequestedToCapacityRatio: the score by utilization, interpolated linearly. */
   readonly shape?: readonly UtilizationPoint[];
 }
 
 export interface UtilizationPoint {
-  /** Percent, rising from point to point. */
+  /** Percent, increasing from point to point. */
   readonly utilization: number;
   /** 0 to 10. */
   readonly score: number;
@@ -32,18 +32,18 @@ export function nodeScorer({ type, resources, shape = [] }: ScoringStrategy): No
   return average(resources, (used, all) => scoreOnShape(shape, percentOf(Math.min(used, all), all)), true);
 }
 
-/** The default, for the thousands of nodes that nearly every pod is held against: the same without loops over names. */
+/** Fast path for the default strategy, which nearly every pod runs on thousands of nodes. */
 function leastAllocated({ nonZero: pod }: PodInfo, { columns: { allocatable, nonZero }, slot }: NodeInfo): number {
   const cpu = allocatable.milliCpu[slot] ?? 0;
   const memory = allocatable.memory[slot] ?? 0;
   const ofCpu = leastRequested((nonZero.milliCpu[slot] ?? 0) + pod.milliCpu, cpu);
   const ofMemory = leastRequested((nonZero.memory[slot] ?? 0) + pod.memory, memory);
-  // What a node has nothing of does not count.
+  // Resources that the node lacks do not count.
   if (cpu === 0) return ofMemory;
   return memory === 0 ? ofCpu : Math.trunc((ofCpu + ofMemory) / 2);
 }
 
-/** The weighted average of what each resource says; without those that a node has nothing of or a pod does not ask for. */
+/** The weighted average over resources, except those that the node lacks or the pod does not request. */
 function average(
   resources: ScoringStrategy['resources'],
   scoreOf: (used: number, all: number) => number,
@@ -70,10 +70,10 @@ const percentOf = (used: number, all: number): number => Math.trunc((used * maxN
 
 const leastRequested = (used: number, all: number): number => (used > all ? 0 : percentOf(all - used, all));
 
-/** Pods that ask for nothing count for something, so that more may be used than there is. */
+/** Default requests can push usage above the allocatable amount. */
 const mostRequested = (used: number, all: number): number => percentOf(Math.min(used, all), all);
 
-/** Points of 0 to 10 become 0 to maxNodeScore. */
+/** Scales the shape's scores from 0..10 to 0..maxNodeScore. */
 function scoreOnShape(shape: readonly UtilizationPoint[], utilization: number): number {
   const scale = maxNodeScore / 10;
   const next = shape.findIndex((point) => utilization <= point.utilization);

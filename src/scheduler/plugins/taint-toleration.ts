@@ -11,7 +11,7 @@ const refusal: Status = {
 
 const toleratesAll = ({ key, operator, effect }: Toleration) => operator === 'Exists' && !key && !effect;
 
-/** Keeps pods off nodes with taints they do not tolerate, and away from those with taints that only prefer so. */
+/** Filters nodes by untolerated taints, and scores against PreferNoSchedule taints. */
 export const taintToleration = {
   name: 'TaintToleration',
   perNode: true,

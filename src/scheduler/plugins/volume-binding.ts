@@ -22,13 +22,12 @@ const name = 'VolumeBinding';
 const needsKey = `${name}/needs`;
 
 export interface VolumeBindingArgs {
-  /** How long a pod waits for its volumes before it is scheduled anew. */
+  /** How long a pod waits for its volumes before it is rescheduled. */
   readonly bindTimeoutSeconds: number;
 }
 
 /**
- * Sends pods where their volumes are, and gives claims that wait for a pod (WaitForFirstConsumer) a volume on its node:
- * one that is there, or one that a provisioner makes.
+ * Filters nodes by volume affinity, and binds or provisions WaitForFirstConsumer claims on the chosen node.
  * https://kubernetes.io/docs/concepts/storage/storage-classes/#volume-binding-mode
  */
 export function volumeBinding(
@@ -105,7 +104,7 @@ export function volumeBinding(
   };
 }
 
-/** Throws where it will never be. */
+/** Throws if binding has failed permanently. */
 function isBoundOn(
   { metadata }: PersistentVolumeClaim,
   node: Node,
@@ -115,7 +114,7 @@ function isBoundOn(
   const claim = cache.claims.get(metadata.namespace ?? '', metadata.name);
   if (!claim || claim.metadata.uid !== metadata.uid)
     throw new Error(`persistentvolumeclaim ${quote(metadata.name)} not found`);
-  // Who cannot make a volume there takes the node's name away, to have another one looked for.
+  // A provisioner that fails removes the selected-node annotation to request rescheduling.
   if (isProvisioned && claim.metadata.annotations?.[volumeAnnotations.selectedNode] !== node.metadata.name)
     throw new Error(`provisioning failed for PVC ${quote(metadata.name)}`);
   const volume = cache.volumes.get('', claim.spec.volumeName ?? '');

@@ -10,20 +10,20 @@ const podConflict = refusal(
   'node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by another pod',
 );
 
-/** Where a claim is in use that only one pod may use. */
+/** A node that uses a ReadWriteOncePod claim. */
 interface ClaimUser {
   readonly node: NodeInfo;
   readonly claimName: string;
 }
 
-/** Keeps pods apart that cannot share a volume: one claim for one pod, and disks that only one may write to. */
+/** Enforces ReadWriteOncePod claims, and keeps pods that cannot share a disk on different nodes. */
 export function volumeRestrictions({ volumes: cache }: Handle): AnyPlugin {
   return {
     name,
     events: ['Node/Add', 'AssignedPod/Delete', 'PersistentVolumeClaim/Add'],
     preFilter(state, { pod, claims }, nodes) {
       const { namespace = '' } = pod.metadata;
-      /** Whether the pod needs each disk for itself. */
+      /** Whether the pod needs each disk exclusively. */
       const disks = new Map<string, boolean>();
       for (const { id, exclusive } of pod.spec.volumes?.flatMap(disksOf) ?? [])
         disks.set(id, disks.get(id) || exclusive);
@@ -48,7 +48,7 @@ export function volumeRestrictions({ volumes: cache }: Handle): AnyPlugin {
       for (const other of disks?.size ? node.pods.values() : [])
         for (const used of other.pod.spec.volumes?.flatMap(disksOf) ?? [])
           if (disks?.has(used.id) && (used.exclusive || disks.get(used.id))) return diskConflict;
-      // Asked anew: they may have been taken off their node, to see whether that makes room.
+      // Check again, because a preemption dry run may have removed the users from their node.
       const { namespace = '' } = pod.metadata;
       return users.some((user) => user.node.usesClaim(namespace, user.claimName)) ? podConflict : undefined;
     },

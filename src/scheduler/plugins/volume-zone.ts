@@ -8,7 +8,7 @@ const refusal: Status = {
   reasons: ['node(s) had no available volume zone'],
 };
 
-/** Where nodes and volumes stand, by what the labels were called before and are called now. */
+/** Zone and region labels, each with its current name. */
 const labels = [
   ['failure-domain.beta.kubernetes.io/zone', 'topology.kubernetes.io/zone'],
   ['failure-domain.beta.kubernetes.io/region', 'topology.kubernetes.io/region'],
@@ -22,7 +22,7 @@ interface Place {
   readonly values: readonly string[];
 }
 
-/** Keeps pods in the zones that their volumes are labelled with, on nodes that are in any zone. */
+/** Keeps pods in the zones of their volumes' labels. Nodes without zone labels pass. */
 export function volumeZone({ volumes: cache }: Handle): AnyPlugin {
   return {
     name,

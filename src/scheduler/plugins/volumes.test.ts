@@ -25,7 +25,7 @@ beforeEach(async () => {
 });
 afterEach(() => cluster.stop());
 
-/** Events without what PostFilter adds: it never helps here. */
+/** Events without PostFilter's suffix, which never matters here. */
 const told = async () =>
   (await cluster.events()).map((text) => text.replace(/ (no new claims to deallocate, preemption: .*|not found)$/, ''));
 
@@ -107,7 +107,7 @@ test('volumes of several claims are chosen together, on one node', async () => {
   );
 });
 
-test('a provisioner is told the node, and may give the claim back; others are placed meanwhile', async () => {
+test('a provisioner gets the selected node and may release it, while other pods are placed', async () => {
   await lazyClass('disks.example.com');
   const { metadata } = await claim('data', 'lazy');
   await pod('p', 'data');
@@ -133,7 +133,7 @@ test('a provisioner is told the node, and may give the claim back; others are pl
   expect(await nodeOf('p')).toBe(again);
 });
 
-test('a pod that goes does not leave its place taken', async () => {
+test('deleting a waiting pod frees its room', async () => {
   await lazyClass('disks.example.com');
   await claim('data', 'lazy');
   await pod('p', 'data');
@@ -144,7 +144,7 @@ test('a pod that goes does not leave its place taken', async () => {
   expect((await told()).filter((text) => text.includes('PreBind'))).toEqual([]);
 });
 
-test('two pods that come at once do not get one volume', async () => {
+test('concurrent pods do not get the same volume', async () => {
   await lazyClass('kubernetes.io/no-provisioner');
   for (const name of ['one', 'two']) await volume(name, { storageClassName: 'lazy' });
   for (const name of ['x', 'y', 'z']) await claim(name, 'lazy');
@@ -157,7 +157,7 @@ test('two pods that come at once do not get one volume', async () => {
   expect(claims).toEqual(['', 'one', 'two']);
 });
 
-test('a claim for one pod has one pod', async () => {
+test('a ReadWriteOncePod claim admits one pod', async () => {
   await volume('disk', { accessModes: ['ReadWriteOncePod'] });
   await cluster.create(persistentvolumeclaims, {
     metadata: { name: 'data' },
@@ -214,7 +214,7 @@ test('a node takes no more volumes than its driver can attach', async () => {
   expect(await told()).toContain('FailedScheduling: 0/2 nodes are available: 2 node(s) exceed max volume count.');
   const [taken] = (await cluster.list(persistentvolumeclaims)).filter(({ metadata }) => metadata.name === 'one');
   expect(taken?.status.phase).toBe('Bound');
-  // What is there already is not one more.
+  // An attached volume does not count twice.
   await pod('again', 'one');
   expect(await nodeOf('again')).toBe(await nodeOf('one'));
 });
@@ -245,7 +245,7 @@ test('in-tree volumes count against the CSI driver that they were migrated to', 
     );
 });
 
-test('a volume is made where its driver has space', async () => {
+test('provisions on a node with enough storage capacity', async () => {
   await lazyClass('disks.example.com');
   await cluster.create(csidrivers, { metadata: { name: 'disks.example.com' }, spec: { storageCapacity: true } });
   const capacity = (name: string, size: string) =>
@@ -266,7 +266,7 @@ test('a volume is made where its driver has space', async () => {
   expect((await annotationsOf('data'))['volume.kubernetes.io/selected-node']).toBe('b');
 });
 
-test('disks that only one may write to are not shared by the pods of a node', async () => {
+test('pods on one node do not share a single-writer disk', async () => {
   const web = (name: string, readOnly: boolean) =>
     cluster.create(pods, {
       metadata: { name },

@@ -1,4 +1,4 @@
-/** Pods that wait, found by uid and by the plugins that they wait for: an event then costs nothing for those it cannot help. */
+/** Waiting pods, indexed by uid and by plugin, so that an event costs nothing for pods that it cannot help. */
 export class PodsByPlugin<T> {
   readonly #all = new Map<string, T>();
   readonly #byPlugin = new Map<string, Map<string, T>>();
@@ -7,7 +7,7 @@ export class PodsByPlugin<T> {
     return this.#all.size;
   }
 
-  /** The one that was added first. */
+  /** The oldest entry. */
   get first(): T | undefined {
     return this.#all.values().next().value;
   }
@@ -16,20 +16,20 @@ export class PodsByPlugin<T> {
     return this.#all.get(uid);
   }
 
-  /** One that is there keeps its place, and has to name the same plugins. */
+  /** An existing entry keeps its position, and must have the same plugins. */
   set(uid: string, item: T, plugins: Iterable<string>): void {
     this.#all.set(uid, item);
     for (const plugin of plugins) this.#byPlugin.set(plugin, (this.#byPlugin.get(plugin) ?? new Map()).set(uid, item));
   }
 
-  /** Whether it was there. */
+  /** Returns whether it existed. */
   delete(uid: string): boolean {
     if (!this.#all.delete(uid)) return false;
     for (const items of this.#byPlugin.values()) items.delete(uid);
     return true;
   }
 
-  /** Removes and returns those that `isHelped` says so of, for any of their plugins that `cares`. */
+  /** Removes and returns the items for which `isHelped` holds under a plugin that `cares`. */
   take(cares: (plugin: string) => boolean, isHelped: (item: T, plugin: string) => boolean): T[] {
     const taken: T[] = [];
     for (const [plugin, items] of this.#byPlugin) {

@@ -33,7 +33,7 @@ const pod = (name: string, priority = 0): Pod => makePod({ name, priority });
 const popName = () => queue.pop()?.pod.metadata.name;
 
 describe('the scheduling queue', () => {
-  it('gives pods by priority, then by age', async () => {
+  it('pops pods by priority, then by age', async () => {
     queue.add(pod('first'));
     await clock.advance(1);
     queue.add(pod('second'));
@@ -41,7 +41,7 @@ describe('the scheduling queue', () => {
     expect([popName(), popName(), popName(), popName()]).toEqual(['urgent', 'first', 'second', undefined]);
   });
 
-  it('keeps a refused pod until an event that its plugin waits for, and then for its backoff', async () => {
+  it('holds a rejected pod until an event for its plugin, and then for its backoff', async () => {
     queue.add(pod('a'));
     const item = queue.pop();
     if (item) queue.addUnschedulable(item, new Set(['Fit']));
@@ -57,7 +57,7 @@ describe('the scheduling queue', () => {
     expect([popName(), popName()]).toEqual(['a', undefined]);
   });
 
-  it('gives pods that back off once none is active, but not after an error', () => {
+  it('pops from the backoff queue when no pod is active, but not after an error', () => {
     for (const one of [pod('broken', 3), pod('deleted', 2), pod('high', 1), pod('low')]) queue.add(one);
     const [broken, deleted, high, low] = [queue.pop(), queue.pop(), queue.pop(), queue.pop()];
     if (broken) queue.addAfterError(broken);
@@ -71,7 +71,7 @@ describe('the scheduling queue', () => {
     expect([popName(), popName(), popName(), popName()]).toEqual(['new', 'high', 'low', undefined]);
   });
 
-  it('gives a pod three times during a backoff, which gets no longer for it', async () => {
+  it('pops a pod up to three times during a backoff, without extending it', async () => {
     queue.add(pod('a'));
     const attempts: number[] = [];
     for (let second = 0; second < 4; second++) {
@@ -86,7 +86,7 @@ describe('the scheduling queue', () => {
     expect(attempts).toEqual([4, 4, 0, 4]);
   });
 
-  it('asks again about a pod that is kept out, after an event that its gate waits for', () => {
+  it('rechecks a gated pod after an event for its gating plugin', () => {
     const one = pod('a');
     gated.add(one.metadata.uid);
     queue.add(one);
@@ -118,7 +118,7 @@ describe('the scheduling queue', () => {
     expect(waits).toEqual([1000, 2000, 4000, 8000, 10_000, 10_000]);
   });
 
-  it('counts an event for the pods that are being tried then, and that it concerns', () => {
+  it('applies an event only to the in-flight pods that it concerns', () => {
     for (const name of ['a', 'b', 'c']) queue.add(pod(name));
     const before = queue.pop();
     queue.onHintedEvent('Node/Add', () => false);
@@ -130,7 +130,7 @@ describe('the scheduling queue', () => {
     expect(queue.pending()).toMatchObject({ backoff: 2, unschedulable: 1 });
   });
 
-  it('does not lose an event that comes while the pod is being tried', () => {
+  it('does not lose an event while the pod is in flight', () => {
     queue.add(pod('a'));
     const item = queue.pop();
     queue.onEvent('Node/Add');
@@ -138,7 +138,7 @@ describe('the scheduling queue', () => {
     expect(queue.pending()).toMatchObject({ backoff: 1, unschedulable: 0 });
   });
 
-  it('tries again after five minutes whatever happens', async () => {
+  it('retries an unschedulable pod after five minutes without an event', async () => {
     queue.add(pod('a'));
     const item = queue.pop();
     if (item) queue.addUnschedulable(item, new Set(['Fit']));
@@ -158,7 +158,7 @@ describe('the scheduling queue', () => {
     expect(popName()).toBe('a');
   });
 
-  it('forgets a pod that is deleted, wherever it is', () => {
+  it('forgets a deleted pod, even while it is in flight', () => {
     const a = pod('a');
     queue.add(a);
     const item = queue.pop();

@@ -9,52 +9,52 @@ import { PodsByPlugin } from './pods-by-plugin.ts';
 
 export interface SchedulingQueueOptions {
   readonly clock: Clock;
-  /** How long a pod waits after its first attempt; twice as long after each other one, up to the longest. */
+  /** The backoff after the first attempt. It doubles with each further one, up to the longest. */
   readonly initialBackoffMs: number;
   readonly longestBackoffMs: number;
   readonly less: (a: QueuedPodInfo, b: QueuedPodInfo) => boolean;
-  /** The plugin that keeps a pod out until it changes, or until an event that the plugin names (scheduling gates). */
+  /** The plugin that gates a pod until it changes or one of the plugin's events occurs. */
   readonly gateOf: (pod: Pod) => string | undefined;
-  /** The events after which a pod that a plugin refused is worth another look, by plugin; any for those not named. */
+  /** The events that requeue a rejected pod, by plugin. Any event does for unlisted plugins. */
   readonly events: ReadonlyMap<string, ReadonlySet<ClusterEvent>>;
-  /** There is something to pop. */
+  /** Called when a pod can be popped. */
   readonly onReady: () => void;
-  /** A pod came into a part of the queue; for metrics. */
+  /** Called when a pod enters a queue, for metrics. */
   readonly onIncoming?: (queue: QueueName, event: string) => void;
 }
 
-/** A pod that no event helped is tried again after so long all the same. */
+/** An unschedulable pod is retried after this long, even without an event. */
 const MAX_UNSCHEDULABLE_MS = 5 * 60_000;
 /**
- * How often a pod is popped during one backoff. kube-scheduler has no limit; here, pods that wake each other by failing
- * would take the thread from the API server.
+ * Maximum pops of a pod during one backoff. kube-scheduler has no limit; here, pods that wake each other by failing
+ * would starve the API server on the same thread.
  */
 const MAX_EARLY_ATTEMPTS = 3;
 const noPlugins: ReadonlySet<string> = new Set();
 
-/** A pod that is being tried. Its failure must not outlive the events that come meanwhile. */
+/** A pod in a scheduling attempt. Events that arrive meanwhile must requeue it if it fails. */
 interface InFlight {
   readonly pod: Pod;
-  /** How many events for all pods there had been when it was taken. */
+  /** The sequence number of the last cluster-wide event when it was popped. */
   readonly since: number;
   /** Events that concerned this pod in particular. */
   missed: Set<ClusterEvent> | undefined;
 }
 
 /**
- * Pods that want a node, in three parts: active (to be tried now, by priority), backing off (tried a moment ago) and
- * unschedulable (waiting for an event that might help). Names and times as kube-scheduler's PriorityQueue.
+ * Pending pods in three queues: active (by priority), backoff (recently attempted) and unschedulable (waiting for an
+ * event). Names and timings match kube-scheduler's PriorityQueue.
  */
 export class SchedulingQueue {
   readonly #options: SchedulingQueueOptions;
   readonly #active: Heap<QueuedPodInfo>;
   readonly #backoff: Heap<QueuedPodInfo>;
-  /** Those of `#backoff` that may be tried before its end, by priority. */
+  /** The pods of `#backoff` that may be popped early, by priority. */
   readonly #poppable: Heap<QueuedPodInfo>;
   readonly #unschedulable = new PodsByPlugin<QueuedPodInfo>();
   readonly #gated = new PodsByPlugin<Pod>();
   readonly #inFlight = new Map<string, InFlight>();
-  /** Events for all pods are numbered; this is the number of the last one of each kind. */
+  /** The sequence number of the last cluster-wide event of each type. */
   readonly #lastSeen = new Map<ClusterEvent, number>();
   #seen = 0;
   #timer: Timer | undefined;
@@ -74,7 +74,7 @@ export class SchedulingQueue {
     return this.#active.size + this.#poppable.size > 0;
   }
 
-  /** How many pods wait in each part, under the names of the metric scheduler_pending_pods. */
+  /** Queue sizes under the labels of scheduler_pending_pods. */
   pending(): { active: number; backoff: number; unschedulable: number; gated: number } {
     return {
       active: this.#active.size,
@@ -102,7 +102,7 @@ export class SchedulingQueue {
     );
   }
 
-  /** A waiting pod changed. `relevant`: more than its status did, so it is worth another look. */
+  /** Updates a waiting pod. `relevant` means that more than its status changed, so it is retried. */
   update(pod: Pod, relevant: boolean): void {
     const { uid } = pod.metadata;
     if (this.#gated.delete(uid)) {
@@ -134,8 +134,8 @@ export class SchedulingQueue {
   }
 
   /**
-   * The pod to try next; give it back with `done` or `addUnschedulable`. Where none is active it is one that backs off,
-   * though not after an error (SchedulerPopFromBackoffQ, KEP-5142).
+   * The next pod to attempt; finish with `done` or `addUnschedulable`. If none is active, pops one from backoff, unless
+   * that follows an error (SchedulerPopFromBackoffQ, KEP-5142).
    */
   pop(): QueuedPodInfo | undefined {
     const next = this.#active.pop();
@@ -146,7 +146,7 @@ export class SchedulingQueue {
     return this.take(uidOf(early));
   }
 
-  /** The same for a certain pod, wherever in the queue it is; undefined where it is being tried, or not let in. */
+  /** Pops a specific pod from any queue; undefined if it is in flight or gated. */
   take(uid: string): QueuedPodInfo | undefined {
     const item = this.#active.remove(uid) ?? this.#removeBackoff(uid) ?? this.#unschedulable.get(uid);
     if (!item) return undefined;
@@ -160,16 +160,16 @@ export class SchedulingQueue {
     return item;
   }
 
-  /** The pod has a node, or is no longer there. */
+  /** The pod was bound or deleted. */
   done(uid: string): void {
     this.#inFlight.delete(uid);
   }
 
-  /** No node would take the pod: it waits for an event that its refusing plugins care about. */
+  /** Holds the pod until an event for one of the rejecting plugins. */
   addUnschedulable(item: QueuedPodInfo, plugins: ReadonlySet<string>): void {
     const { uid } = item.pod.metadata;
     const tried = this.#inFlight.get(uid);
-    // Deleted while it was being tried.
+    // Deleted while in flight.
     if (!tried) return;
     this.#inFlight.delete(uid);
     item.unschedulablePlugins = plugins;
@@ -188,14 +188,14 @@ export class SchedulingQueue {
     }
   }
 
-  /** Something failed that has nothing to do with the cluster's state (a bind was refused): again after its backoff. */
+  /** Retries after the backoff, for errors unrelated to the cluster's state, such as a failed bind. */
   addAfterError(item: QueuedPodInfo): void {
     this.addUnschedulable(item, noPlugins);
   }
 
   /**
-   * Wakes the pods that an event may help, of those that it `concerns`: asked for each plugin that refused the pod, and
-   * without one while the pod is being tried.
+   * Wakes the pods that an event may help. `concerns` is called for each plugin that rejected a pod, and without a
+   * plugin for in-flight pods.
    */
   onEvent(event: ClusterEvent, concerns?: (pod: Pod, plugin?: string) => boolean): void {
     if (!concerns) this.#lastSeen.set(event, ++this.#seen);
@@ -203,7 +203,7 @@ export class SchedulingQueue {
     this.#wake(event, concerns);
   }
 
-  /** The same for an event that may concern any pod, of which only the plugins that refused one can say more (queueing hints). */
+  /** Like `onEvent`, for a cluster-wide event that only the rejecting plugins can filter (queueing hints). */
   onHintedEvent(event: ClusterEvent, isHelped: (pod: Pod, plugin: string) => boolean): void {
     this.#lastSeen.set(event, ++this.#seen);
     this.#wake(event, isHelped);
@@ -220,7 +220,7 @@ export class SchedulingQueue {
       ({ pod }, plugin) => isHelped(pod, plugin),
     );
     for (const item of helped) this.#requeue(item, event);
-    // A gate that names no events opens only when the pod changes.
+    // A gate without events opens only when the pod changes.
     const opens = (gate: string) => this.#options.events.get(gate)?.has(event) ?? false;
     for (const pod of this.#gated.take(opens, isHelped)) this.add(pod);
   }
@@ -244,7 +244,7 @@ export class SchedulingQueue {
     this.#options.onReady();
   }
 
-  /** One timer, for whatever comes due next. */
+  /** Sets one timer for the next deadline. */
   #arm(): void {
     this.#timer?.stop();
     this.#timer = undefined;
@@ -252,7 +252,7 @@ export class SchedulingQueue {
     let next = Number.POSITIVE_INFINITY;
     const first = this.#backoff.peek();
     if (first) next = backoffEnd(first);
-    // Kept in the order in which they were added, so the first is the one that waits longest.
+    // In insertion order, so the first has waited longest.
     const stuck = this.#unschedulable.first;
     if (stuck) next = Math.min(next, stuck.timestamp + MAX_UNSCHEDULABLE_MS);
     if (next === Number.POSITIVE_INFINITY) return;
@@ -275,7 +275,7 @@ export class SchedulingQueue {
     this.#arm();
   }
 
-  /** An early attempt that finds no node leaves the end where it is, so that it never delays the pod. */
+  /** A failed early attempt keeps the backoff's end, so that it never delays the pod. */
   #backOff(item: QueuedPodInfo, isError: boolean): void {
     const { backoff, timestamp } = item;
     if (backoff && timestamp < backoff.end && !isError) {

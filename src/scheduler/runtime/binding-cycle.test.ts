@@ -18,7 +18,7 @@ async function start(...plugins: readonly AnyPlugin[]): Promise<void> {
       return plugin;
     },
   ]);
-  // Who binds has to come before the default.
+  // Bind plugins must come before the default binder.
   const binders = plugins.filter(({ bind }) => bind).map(({ name }) => ({ name }));
   const configuration = withPlugins(Object.fromEntries(factories), { bind: { enabled: binders } });
   cluster = await testCluster((context) => startScheduler({ ...context, configuration }));
@@ -40,7 +40,7 @@ const conditionOf = async (name: string) => {
 };
 const refusal = (plugin: string): Status => ({ code: 'Unschedulable', plugin, reasons: ['not today'] });
 
-/** A plugin at every point, with what it was asked. */
+/** A plugin at every extension point that records its calls. */
 function witness(name: string, said: string[], answers: Partial<AnyPlugin> = {}): AnyPlugin {
   const note = (point: string) => void said.push(`${point} ${name}`);
   return {
@@ -59,7 +59,7 @@ function witness(name: string, said: string[], answers: Partial<AnyPlugin> = {})
 }
 
 describe('a pod that has a node', () => {
-  it('is reserved, permitted, prepared, bound and reported in this order', async () => {
+  it('goes through Reserve, Permit, PreBind, Bind and PostBind in order', async () => {
     const said: string[] = [];
     await start(witness('a', said), witness('b', said));
     await pod('p');
@@ -77,7 +77,7 @@ describe('a pod that has a node', () => {
     expect(said).toContain('postBind c');
   });
 
-  it.each(['reserve', 'permit'] as const)('gives it back where %s refuses, the last one first', async (point) => {
+  it.each(['reserve', 'permit'] as const)('is unreserved in reverse order if %s rejects it', async (point) => {
     const said: string[] = [];
     await start(witness('a', said), witness('b', said, { [point]: () => refusal('b') }), witness('c', said));
     await pod('p');
@@ -94,7 +94,7 @@ describe('a pod that has a node', () => {
     ['permit', 'Permit'],
     ['preBind', 'PreBind'],
     ['bind', 'Bind'],
-  ] as const)('is tried again after its backoff where %s breaks', async (point, name) => {
+  ] as const)('is retried after its backoff if %s throws', async (point, name) => {
     const said: string[] = [];
     let isBroken = true;
     const work = () => {
@@ -117,7 +117,7 @@ describe('a pod that has a node', () => {
   });
 });
 
-describe('a pod that a plugin makes wait', () => {
+describe('a pod that waits at Permit', () => {
   const gate = (name: string, timeoutMs = 5000): AnyPlugin => ({
     name,
     events: ['Node/UpdateLabel'],
@@ -125,7 +125,7 @@ describe('a pod that a plugin makes wait', () => {
   });
   const waiting = () => [...handle.waitingPods.values()];
 
-  it('is tried again as it is now, where it changed before it was rejected', async () => {
+  it('is retried in its current version if it changed before it was rejected', async () => {
     const permit: AnyPlugin['permit'] = (_state, { pod }) =>
       pod.spec.tolerations?.some(({ key }) => key === 'new') ? undefined : { code: 'Wait', timeoutMs: 5000 };
     await start({ ...gate('a'), permit });
@@ -140,7 +140,7 @@ describe('a pod that a plugin makes wait', () => {
     expect(await nodeOf('p')).toBe('n');
   });
 
-  it('keeps its place, and is bound once all plugins have allowed it', async () => {
+  it('keeps its room, and is bound once all plugins have allowed it', async () => {
     await start(gate('a'), gate('b'));
     await pod('late');
     await pod('early');
@@ -160,7 +160,7 @@ describe('a pod that a plugin makes wait', () => {
     expect(waiting()).toEqual([]);
   });
 
-  it('gives its place to others when it is refused', async () => {
+  it('releases its room when it is rejected', async () => {
     await start(gate('a'));
     await pod('late-1');
     await pod('late-2');
@@ -172,7 +172,7 @@ describe('a pod that a plugin makes wait', () => {
     expect(await nodeOf('late-1')).toBeUndefined();
   });
 
-  it('is refused when the time of one plugin is up', async () => {
+  it("is rejected when one plugin's timeout expires", async () => {
     await start(gate('a', 90_000), gate('b', 60 * 60_000));
     await pod('late');
     await cluster.advance(89_000);
@@ -183,7 +183,7 @@ describe('a pod that a plugin makes wait', () => {
     expect(await cluster.events()).toEqual([`FailedScheduling: 0/1 nodes are available: 1 ${reason}.`]);
   });
 
-  it('waits for no more than a quarter of an hour', async () => {
+  it('waits at most 15 minutes', async () => {
     await start(gate('a', 60 * 60_000));
     await pod('late');
     expect(waiting()).toHaveLength(1);
@@ -191,7 +191,7 @@ describe('a pod that a plugin makes wait', () => {
     expect(waiting()).toEqual([]);
   });
 
-  it('is forgotten, and its place free, when it is deleted', async () => {
+  it('releases its room when it is deleted', async () => {
     await start(gate('a'));
     await pod('late-1');
     await pod('late-2');
@@ -213,7 +213,7 @@ describe('a pod that a plugin makes wait', () => {
   });
 });
 
-it('a pod is nominated for its node while it is held back, and no longer', async () => {
+it('a pod is nominated for its node only while it waits', async () => {
   await start({ name: 'a', events: ['Node/Add'], permit: () => ({ code: 'Wait', timeoutMs: 60_000 }) });
   const [allowed, rejected] = [await pod('allowed'), await pod('rejected')];
   const nominations = async () => (await cluster.list(pods)).map(({ status }) => status.nominatedNodeName);

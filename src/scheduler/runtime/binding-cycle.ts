@@ -13,7 +13,7 @@ import type { WaitingPod, WaitingPods } from '../framework/waiting-pods.ts';
 import type { CycleState } from '../model/cycle-state.ts';
 import type { PodInfo } from '../model/pod-info.ts';
 
-/** Plugins by what they do once a pod has a node. */
+/** The plugins of the binding cycle's extension points. */
 export interface BindingPoints {
   readonly reserve: readonly ReservePlugin[];
   readonly permit: readonly PermitPlugin[];
@@ -22,7 +22,7 @@ export interface BindingPoints {
   readonly postBind: readonly PostBindPlugin[];
 }
 
-/** What plugins do for a pod from the choice of its node on, in the order of the methods. */
+/** Runs the extension points after a node is chosen. The methods are in call order. */
 export class BindingCycle {
   readonly pod: PodInfo;
   readonly node: NodeInfo;
@@ -31,7 +31,7 @@ export class BindingCycle {
   readonly #concerns: (plugin: AnyPlugin) => boolean;
   #waiting: WaitingPod | undefined;
 
-  /** `concerns`: false for plugins that have nothing to say about the pod. */
+  /** `concerns` is false for plugins that skipped the pod. */
   constructor(
     points: BindingPoints,
     state: CycleState,
@@ -46,7 +46,7 @@ export class BindingCycle {
     this.#concerns = concerns;
   }
 
-  /** Reserve and Permit, in one turn with the choice of the node. A status says why the pod cannot have it; `unreserve` then. */
+  /** Runs Reserve and Permit in the same turn as node selection. On a rejection status, call `unreserve`. */
   begin(waitingPods: WaitingPods): Status | undefined {
     for (const plugin of this.#points.reserve) {
       if (!this.#concerns(plugin)) continue;
@@ -73,7 +73,7 @@ export class BindingCycle {
     return !this.#waiting && !this.#points.preBind.some(this.#hasWork, this);
   }
 
-  /** Whether `prepare` has anything to wait for; a pod of a gang was held back, but is allowed by now. */
+  /** Whether `prepare` will wait. A gang's pod may have been held and already allowed. */
   get takesTime(): boolean {
     return Boolean(this.#waiting?.pendingPlugins.length) || this.#points.preBind.some(this.#hasWork, this);
   }
@@ -82,7 +82,7 @@ export class BindingCycle {
     return this.#concerns(plugin) && plugin.preBindPreFlight?.(this.#state) !== 'Skip';
   }
 
-  /** Waits for permission, which a status refuses, and for PreBind. Rejects with PluginError. */
+  /** Waits for Permit, which may return a rejection, then runs PreBind. Rejects with PluginError. */
   async prepare(signal: AbortSignal): Promise<Status | undefined> {
     signal.addEventListener('abort', () => this.#waiting?.reject('', 'removed'), { once: true });
     const refusal = await this.#waiting?.decision;
@@ -114,7 +114,7 @@ export class BindingCycle {
     for (const plugin of this.#points.postBind) plugin.postBind(this.#state, this.pod, this.node);
   }
 
-  /** The pod does not come after all. */
+  /** Rolls back Reserve and Permit. */
   unreserve(): void {
     this.#waiting?.reject('', 'removed');
     for (const plugin of this.#points.reserve.toReversed())
@@ -130,7 +130,7 @@ export class BindingCycle {
   }
 }
 
-/** Something went wrong in a plugin: the pod is tried again after a while. */
+/** A plugin failed. The pod is retried after its backoff. */
 export class PluginError extends Error {
   constructor(point: string, { name }: AnyPlugin, cause: unknown) {
     super(`running ${point} plugin "${name}": ${messageOf(cause)}`, { cause });

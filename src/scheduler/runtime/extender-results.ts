@@ -2,16 +2,16 @@ import type { NodeInfo } from '../cache/node-info.ts';
 import type { BindPlugin, FilterPlugin, ScorePlugin } from '../framework/types.ts';
 import type { CompiledProfile } from './schedule-pod.ts';
 
-/** What extenders said about one pod, as a plugin that says the same without I/O. */
+/** The extenders' results for one pod, replayed as a plugin without I/O. */
 export interface ExtenderResults extends FilterPlugin, ScorePlugin, BindPlugin {
-  /** The nodes that all of them let through. */
+  /** The nodes that all extenders accepted. */
   readonly accepted: readonly NodeInfo[];
 }
 
 /** Extenders filter after the plugins, add to their scores, and bind in their place. */
 export const withExtenderResults = (profile: CompiledProfile, answers: ExtenderResults): CompiledProfile => ({
   ...profile,
-  // The nodes that extenders were asked about are a sample already.
+  // The nodes sent to extenders are already a sample.
   percentageOfNodesToScore: 100,
   filter: [...profile.filter, answers],
   score: [...profile.score, { plugin: answers, weight: 1 }],

@@ -17,14 +17,14 @@ export interface GenerateOptions {
 /** Hard stop for types that contain themselves, required fields or not. */
 const deepest = 12;
 
-/** A JSON object that fits the shape of its type; what goes beyond shape (names, references, sums) is up to chance. */
+/** A random object of the type's shape. Names, references and other constraints are not respected. */
 export function generateObject(schema: ObjectSchema, choices: Choices, options: GenerateOptions = {}): JsonObject {
   const { percent = 35, depth = 5 } = options;
 
   const object = (of: ObjectSchema, level: number): JsonObject => {
     const out: JsonObject = {};
     for (const field of of.fields.values()) {
-      // Which kind an object is, its schema says.
+      // The schema determines these.
       if (of.kind && (field.name === 'apiVersion' || field.name === 'kind')) continue;
       const optional = level < depth && choices.below(100) >= 100 - percent;
       if ((field.required && level < deepest) || optional) out[field.name] = fieldValue(field, level);
@@ -84,7 +84,7 @@ export function generateObject(schema: ObjectSchema, choices: Choices, options: 
 }
 
 function pick<T>(choices: Choices, from: readonly T[]): T {
-  // Nobody picks from nothing: every list here is a constant with elements, as are the model's enums.
+  // The lists here, including the model's enums, are never empty.
   return from[choices.below(from.length)] as T;
 }
 

@@ -12,8 +12,8 @@ export function encodeProto(
 }
 
 /**
- * Decodes a body in its envelope. The object is JSON-shaped, in the message's order: give it to `decodeKind` for the
- * canonical form. Throws ProtobufError.
+ * Decodes an enveloped body to a JSON-shaped object in message order. Pass it to `decodeKind` for the canonical form.
+ * Throws ProtobufError.
  */
 export function decodeProto(
   schema: ObjectSchema,

@@ -7,7 +7,7 @@ import { type ParsedYaml, parseYaml, YamlError } from './parse.ts';
 
 /**
  * Reads the first document of a YAML or JSON file as Kubernetes does (YAML 1.1); null if it is empty. Duplicate keys
- * are refused. Throws a one-line ConfigurationError with flag, file, line and cause.
+ * are rejected. Throws a one-line ConfigurationError with flag, file, line and cause.
  */
 export function readYamlFile(path: string, flag: string): unknown {
   try {
@@ -33,7 +33,7 @@ export function parseYamlFile(text: string): ParsedYaml {
   return parsed;
 }
 
-/** The readers stop after the first document, so a later one would be lost without a word. */
+/** The readers stop after the first document, so a later one would be silently lost. */
 export const hasSeveralDocuments = (text: string): boolean =>
   parseAllDocuments(text)
     .slice(1)

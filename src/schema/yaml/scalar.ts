@@ -1,13 +1,13 @@
 /**
- * Text as a YAML scalar, quoted and folded as Kubernetes' YAML library does (go.yaml.in/yaml/v2): plain where that is
- * read back as text, else in double quotes where it would be read as something else and in single quotes where only
- * its characters are in the way; lines as a literal block; folded at the first space after column 80.
+ * Formats a YAML scalar like Kubernetes' library (go.yaml.in/yaml/v2): plain if it reads back as a string,
+ * double-quoted if it would resolve to another type, single-quoted if only its characters prevent that, and a literal
+ * block for several lines. Long lines fold at the first space after column 80.
  */
 const WIDTH = 80;
 /** Each line repeats the indentation, which could make a deeply nested text gigabytes long. */
 const MAX_INDENTATION = 16 * 1024 * 1024;
 
-/** `column`: where the text starts; `indent`: where its further lines do. */
+/** `column` is where the text starts, and `indent` where its continuation lines do. */
 export function yamlScalar(text: string, column: number, indent: number): string {
   if (text.length * indent > MAX_INDENTATION) return onOneLine(text);
   const found = analyze(text);
@@ -17,7 +17,7 @@ export function yamlScalar(text: string, column: number, indent: number): string
   return found.single ? singleQuoted(text, column, indent) : doubleQuoted(text, column, indent);
 }
 
-/** Text as the key of a mapping: on one line. */
+/** Formats a mapping key, always on one line. */
 export function yamlKey(text: string): string {
   const found = analyze(text);
   if (text.includes('\n') || !isText(text)) return onOneLine(text);
@@ -54,7 +54,7 @@ const sexagesimal = /^[-+]?[0-9][0-9_]*(?::[0-5]?[0-9])+(?:\.[0-9_]*)?$/;
 const time =
   /^([0-9]{4})-([0-9]{1,2})-([0-9]{1,2})(?:(?:[Tt]([0-9]{1,2}):([0-9]{1,2}):([0-9]{1,2})(?:[.,][0-9]+)?(?:Z|[+-][0-9]{2}:[0-9]{2}))|(?: ([0-9]{1,2}):([0-9]{1,2}):([0-9]{1,2})(?:[.,][0-9]+)?))?$/;
 
-/** Whether what is written plainly is read as text. */
+/** Whether the text resolves to a string when written plain. */
 function isText(text: string): boolean {
   if (words.test(text)) return false;
   if (text.startsWith('.')) return !(float.test(text) && Number.isFinite(Number(text)));
@@ -85,7 +85,7 @@ export function isTime(text: string): boolean {
 
 const newLine = (indent: number): string => `\n${' '.repeat(indent)}`;
 
-/** Replaces the first of `breaks` beyond the width by a new line, again and again. */
+/** Folds at each first match of `breaks` beyond the width. */
 function fold(text: string, start: number, indent: number, breaks: RegExp): string {
   let out = '';
   let from = 0;
@@ -145,7 +145,7 @@ const onOneLine = (text: string): string => `"${text.replace(mayNeedEscape, esca
 const doubleQuoted = (text: string, column: number, indent: number): string =>
   `"${fold(text.replace(mayNeedEscape, escaped), column + 1, indent, firstSpace)}"`;
 
-/** A block that keeps its lines; without the line's end after it. */
+/** A literal block, without a final line break. */
 function literal(text: string, indent: number): string {
   const hint = /^[ \n\u2028\u2029]/.test(text) ? '2' : '';
   const chomp = !text.endsWith('\n') ? '-' : text === '\n' || text.endsWith('\n\n') ? '+' : '';

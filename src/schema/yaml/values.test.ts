@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseYaml } from './parse.ts';
 
-// What a v1.36 API server makes of each text.
+// The values that a v1.36 API server reads.
 test.each<[string, unknown]>([
   ['[yes, No, y, N, on, OFF, tRue]', [true, false, true, false, true, false, 'tRue']],
   ['[~, null, Null, nUll, ""]', [null, null, null, 'nUll', '']],
@@ -30,7 +30,7 @@ test.each<[string, unknown]>([
   expect(parseYaml(text).value).toEqual(value);
 });
 
-test('names that mean something to JavaScript are names', () => {
+test('keys such as __proto__ are ordinary keys', () => {
   const { value } = parseYaml('__proto__: {a: 1}\nconstructor: 2\n');
   expect(Object.entries(value as object)).toEqual([
     ['__proto__', { a: 1 }],
@@ -61,14 +61,14 @@ test.each([
 test.each([
   ['[', ']'],
   ['{a: ', '}'],
-])('what is deeper than any object is refused: %j', (open, close) => {
+])('rejects excessive depth: %j', (open, close) => {
   const nested = (depth: number) => `${open.repeat(depth)}1${close.repeat(depth)}`;
   expect(() => parseYaml(nested(999))).not.toThrow();
   expect(() => parseYaml(nested(1001))).toThrow('yaml: line 1: exceeded max depth');
   expect(() => parseYaml(open.repeat(10_001))).toThrow('yaml: line 1: exceeded max depth');
 });
 
-test('aliases may not be nearly all of it', () => {
+test('rejects excessive aliasing', () => {
   const lines = ['a0: &a0 [x, x, x, x, x, x, x, x, x]'];
   for (let n = 1; n < 9; n++)
     lines.push(
