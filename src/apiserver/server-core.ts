@@ -78,18 +78,19 @@ export function createCore(options: CoreOptions): Core {
 const cannotConvert: ConvertObjects = () =>
   Promise.reject(errors.internal('no converter is configured for custom resources'));
 
-/** Items of a collection that are deleted at a time: as many as one commit of the store takes well. */
+/** Concurrent deletes of a deletecollection, sized for one store commit. */
 const DELETE_WORKERS = 128;
 
 const none: Selectors = {};
 
 /**
- * ApiCore over a Store. Each request: authorization, options, then the registry, whose writes run admission; reads go
- * to the watch cache. https://kubernetes.io/docs/concepts/security/controlling-access/
+ * ApiCore over a Store. Each request is authorized and its options validated. Writes then go to the registry, which
+ * runs admission, and reads to the watch cache.
+ * https://kubernetes.io/docs/concepts/security/controlling-access/
  */
 export class Core implements ApiCore {
   readonly resources: Resources;
-  /** The newest state, without waiting and without authorization. */
+  /** Synchronous, unauthorized reads of the watch cache. */
   readonly objects: CachedObjects;
   readonly #model: Model;
   readonly #clock: Clock;
@@ -279,7 +280,7 @@ export class Core implements ApiCore {
     }
     if (subresource === 'eviction')
       return unstoredResponse(await evictPod(this.#registry, this.resources, write, object));
-    // Decoded over the model's Binding.
+    // Safe cast: decoded as a Binding.
     if (subresource === 'binding' || isBindings(target)) {
       return unstoredResponse(await bindPod(this.#registry, write, object as unknown as Binding));
     }
@@ -397,14 +398,14 @@ export class Core implements ApiCore {
         }
       }
     };
-    // Who names a precondition expects it to fail, and what comes after the first that fails to be there still.
+    // With preconditions, delete one at a time, so that objects after the first failure remain.
     const workers = options.preconditions ? 1 : Math.min(DELETE_WORKERS, list.items.length);
     await Promise.all(Array.from({ length: workers }, work));
     if (failure !== undefined) throw failure;
     return list;
   }
 
-  /** A resource is no longer served, or another way (its definition changed): its watches end, its cache is read anew. */
+  /** Ends a resource's watches and drops its cache, after its CRD was changed or deleted. */
   forget(resource: ServedResource): void {
     this.#caches.forget(resource.prefix);
   }
@@ -412,7 +413,7 @@ export class Core implements ApiCore {
   async admitConnect<T extends ConnectOptions>(context: RequestContext, target: Target, options: T): Promise<T> {
     const { admission } = this.#registry;
     if (admission.idle('CONNECT', target, context.user)) return options;
-    // The one object of admission without metadata: plugins that handle CONNECT know.
+    // The only admission object without metadata, which plugins that handle CONNECT expect.
     const object = { ...options } as T & Mutable<KubeObject>;
     const request = { operation: 'CONNECT', context, target, object, oldObject: undefined, dryRun: false } as const;
     await admission.mutate(request);
@@ -425,7 +426,7 @@ export class Core implements ApiCore {
     await this.#caches.close();
   }
 
-  /** Throws the refusal; a promise only where a webhook has to be asked. */
+  /** Throws if the request is denied. Returns a promise only if a webhook must be called. */
   #authorize(context: RequestContext, target: Target, verb: string, selectors: Selectors = none): Promise<void> | void {
     const attributes = attributesOf(context, target, verb, selectors);
     const decision = this.#authorizer.authorize(attributes);

@@ -11,20 +11,19 @@ import { parseStored, parseWritten } from './parse-stored.ts';
 import { changedSections, objectJson } from './stored-text.ts';
 
 const VERSION = '"resourceVersion":"';
-/** For values until they are in the store. */
+/** Holds serialized values until the store has them. */
 const memory = new Slab();
 const noLabels: Readonly<Record<string, string>> = Object.freeze({});
 let lastSerial = 0;
 
-/** The stored text of an object, as `changedSections` cuts it. */
+/** An object's stored text, split by `changedSections`. */
 export type Sections = readonly (string | Uint8Array)[];
 
 /**
- * An object at a revision: what the watch cache holds, lists return and events carry. Its JSON bytes are made when they
- * are first asked for: by a store on disk at once, over one in memory often never. From then on it owns them, outside
- * V8's heap, and refers to the parsed object only weakly, so that it lives as long as somebody (an informer, a request)
- * has it in hand and a million objects do not burden the garbage collector. Labels and selectable fields are kept once
- * they were asked for.
+ * An object at a revision, as held by the watch cache, lists and events. Its JSON is serialized on first use: at once
+ * with a disk store, often never with a memory store. From then on the entry keeps the bytes outside V8's heap and
+ * holds the parsed object only weakly, so that a million objects do not slow garbage collection. Labels and selectable
+ * fields are cached on first use.
  */
 export class Entry implements Stored {
   readonly key: string;
@@ -32,21 +31,21 @@ export class Entry implements Stored {
   readonly serial = ++lastSerial;
   #revision = 0;
   #json: Buffer | undefined;
-  /** Where the digits of the resourceVersion start in the bytes. */
+  /** Offset of the resourceVersion's digits in the JSON. */
   #at = 0;
   #metadataEnd = 0;
-  /** Where the sections of the stored value end (see `changedSections`); not known of what was read from the store. */
+  /** End offsets of the sections (see `changedSections`). Unknown for entries read from the store. */
   #ends: readonly number[] | undefined;
-  /** Of the last state of what was deleted: the entry whose bytes it has but for the resourceVersion. */
+  /** For the last state of a deleted object: the entry with the same bytes apart from the resourceVersion. */
   #origin: Entry | undefined;
-  /** The object, and what makes its text, for as long as there is no JSON. */
+  /** The object and its serializer, held until the JSON exists. */
   #held: KubeObject | undefined;
   #sections: (() => Sections) | undefined;
   #estimatedBytes: number | undefined;
-  /** What the store was given, until the write commits. */
+  /** The value passed to the store, until the write commits. */
   #value: Buffer | undefined;
   #object: WeakRef<KubeObject> | undefined;
-  /** What was known of the managedFields when they were written, for an object that is parsed again. */
+  /** The `commonFit` of the managedFields at write time, used when the object is parsed again. */
   #fits: object | undefined;
   #managers = 0;
   #labels: Readonly<Record<string, string>> | undefined;
@@ -57,7 +56,7 @@ export class Entry implements Stored {
     this.key = key;
   }
 
-  /** What is in the store; the writer's own entry when this process wrote it. */
+  /** Wraps a stored value. Returns the writer's own entry if this process wrote it. */
   static fromStore(kv: KeyValue): Entry {
     if (kv.decoded instanceof Entry) {
       kv.decoded.commit(kv.modRevision);
@@ -69,12 +68,9 @@ export class Entry implements Stored {
     return entry;
   }
 
-  /**
-   * An object about to be written, by an `EntryPut`: `object` belongs to the entry from now on. What the version `before`
-   * it has as well is copied from there.
-   */
+  /** An entry for an `EntryPut`. Takes ownership of `object`. Unchanged sections are copied from `before`. */
   static forWrite(key: string, object: Mutable<KubeObject>, before?: Entry): Entry {
-    // One without bytes has none to copy, and would keep all earlier versions alive.
+    // An unserialized entry has no bytes to copy, and referencing it would keep all earlier versions alive.
     if (!before?.size) {
       return Entry.ofSections(key, object, textOf(object), before && before.bytes + jsonGrowth(before.object, object));
     }
@@ -83,7 +79,7 @@ export class Entry implements Stored {
     );
   }
 
-  /** The same of an object whose stored text is made in another way. */
+  /** Like `forWrite`, with a custom serializer. */
   static ofSections(
     key: string,
     object: Mutable<KubeObject>,
@@ -97,7 +93,7 @@ export class Entry implements Stored {
     return entry;
   }
 
-  /** The bytes of a section, which lies either before the resourceVersion or behind it. */
+  /** The bytes of a section. Sections after the resourceVersion are shifted by its length. */
   #section(i: number): Uint8Array {
     const { json } = this;
     const start = this.#ends?.[i - 1] ?? 0;
@@ -106,8 +102,8 @@ export class Entry implements Stored {
   }
 
   /**
-   * An object that is answered but not stored: dry runs, reviews, other versions of what is stored. The object keeps
-   * whatever resourceVersion it has.
+   * An object that is returned but not stored: dry runs, reviews and converted versions. Its resourceVersion is left as
+   * it is.
    */
   static unstored(key: string, revision: number, object: KubeObject): Stored {
     deepFreeze(object);
@@ -123,13 +119,13 @@ export class Entry implements Stored {
     };
   }
 
-  /** The write took place. Whoever hears of it first calls this: the watch cache, or the writer. */
+  /** Sets the revision of a committed write. Called by the watch cache or the writer, whichever is first. */
   commit(revision: number): void {
     const draft = this.#held;
     if (!draft || this.#revision > 0) return;
     this.#revision = revision;
     const metadata: { resourceVersion: string } = draft.metadata;
-    // Updates have one already, in its place.
+    // On update the field already exists, in the right position.
     if (metadata.resourceVersion && !Object.isFrozen(metadata)) metadata.resourceVersion = String(revision);
     else
       this.#held = { ...draft, metadata: canonicalMetadata({ ...draft.metadata, resourceVersion: String(revision) }) };
@@ -166,19 +162,19 @@ export class Entry implements Stored {
     return this.#revision;
   }
 
-  /** Of the bytes that it has made so far. */
+  /** Length of the JSON, or 0 if it is not serialized yet. */
   get size(): number {
     return this.#json?.length ?? 0;
   }
 
-  /** What the entry counts for in memory budgets: the length of its JSON, estimated until it is serialized. */
+  /** Size for memory budgets: the length of the JSON, estimated until it is serialized. */
   get bytes(): number {
     if (this.#json) return this.#json.length;
     this.#estimatedBytes ??= this.#origin?.bytes ?? jsonSize(this.#held);
     return this.#estimatedBytes;
   }
 
-  /** As it is stored: the JSON without the resourceVersion. */
+  /** The stored value: the JSON without the resourceVersion. */
   get value(): Buffer {
     if (this.#revision > 0) return this.#withVersion('');
     this.#value ??= this.#serialize();
@@ -226,15 +222,15 @@ export class Entry implements Stored {
     return this.#labels;
   }
 
-  /** The fields that the kind's strategy makes selectable; `select` must be the same function on every call. */
+  /** The kind's selectable fields, cached. `select` must be the same function on every call. */
   fields(select: (object: KubeObject) => Readonly<Record<string, string>>): Readonly<Record<string, string>> {
     this.#fields ??= select(this.object);
     return this.#fields;
   }
 
-  /** The same state under another resourceVersion: what DELETED events carry. */
+  /** A copy with another resourceVersion, for DELETED events. */
   at(revision: number): Entry {
-    // Who deletes is answered with it, and watchers are sent it.
+    // Cached, because both the delete response and the watchers need it.
     if (this.#departed?.revision !== revision) this.#departed = this.#movedTo(revision);
     return this.#departed;
   }
@@ -256,7 +252,7 @@ export class Entry implements Stored {
   }
 }
 
-/** The write of an entry. Only a store that reads the value has it made. */
+/** A put whose value is serialized only if the store reads it. */
 export class EntryPut implements PutOperation {
   readonly type = 'put';
   readonly key: string;

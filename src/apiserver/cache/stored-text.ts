@@ -4,14 +4,14 @@ import { fieldsText } from '../../schema/fields-v1.ts';
 import { goJson } from '../../schema/go-text.ts';
 import { isJsonObject } from '../../schema/json.ts';
 
-/** JSON as it is stored: without the resourceVersion, which the revision of the write is. */
+/** The stored JSON. It omits the resourceVersion, which is the revision of the write. */
 export const storedText = (object: KubeObject): string => changedSections(object).join('');
 
 /**
- * The stored text, cut where writes tend to leave things alone (a binding changes no owner, a status no spec, a deletion
- * neither): metadata up to the value of managedFields, that value, the rest of the metadata, all members but the last, and
- * the last, which mostly is the status. Sections that the version `before` has too are undefined; the first and the third,
- * where a resourceVersion may go, never are.
+ * Splits the stored text into sections that writes often leave unchanged (a binding keeps managedFields, a status
+ * update the spec, a deletion both): metadata up to the value of managedFields, that value, the rest of the metadata,
+ * all other fields but the last, and the last, usually the status. Sections equal to those of `before` are undefined,
+ * except the first and third, where the resourceVersion may be inserted.
  */
 export function changedSections(object: KubeObject, before?: KubeObject): (string | undefined)[] {
   const { managedFields } = object.metadata;
@@ -60,20 +60,20 @@ export function objectJson(object: { readonly metadata?: KubeObject['metadata'] 
   return `{${members.join()}}`;
 }
 
-// Nothing in metadata or in an entry has this form but the field itself: within strings quotes are escaped, and what
-// else has names that clients choose has strings for values.
+// Placeholders that cannot occur elsewhere in metadata: quotes in strings are escaped, and maps with client-chosen keys
+// have string values.
 const MANAGED_FIELDS = '"managedFields":0';
 const FIELDS = '"fieldsV1":0';
 
-/** Up to the brace that closes the metadata, with a mark for managedFields. */
+/** The text up to the metadata's closing brace, with a placeholder for managedFields. */
 function metadataText({ kind, apiVersion, metadata: given }: KubeObject, first: string | undefined): string {
   const metadata = { ...given, resourceVersion: undefined, managedFields: given.managedFields && 0 };
-  // Custom resources have their fields in the order of the names.
+  // Custom resources have their fields in alphabetical order.
   const opening = first === 'kind' ? { kind, apiVersion, metadata } : { apiVersion, kind, metadata };
   return JSON.stringify(opening).slice(0, -2);
 }
 
-/** FieldsV1 values have their text already. */
+/** Reuses the serialized text of FieldsV1 values. */
 function ownersText(entries: readonly ManagedFieldsEntry[] | undefined): string {
   if (!entries) return '';
   let text = '';

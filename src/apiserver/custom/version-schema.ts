@@ -19,10 +19,7 @@ interface Kind {
   readonly kind: string;
 }
 
-/**
- * What one version's schema makes of objects. Compiled when the version is first used: most of a thousand definitions
- * never are.
- */
+/** The schema of one CRD version. Compiled on first use, since with thousands of CRDs most are never used. */
 export class CrdVersionSchema implements VersionSchema {
   readonly #kind: Kind;
   readonly #apiVersion: string;
@@ -30,7 +27,7 @@ export class CrdVersionSchema implements VersionSchema {
   readonly #preserves: boolean;
   #compiled: CompiledSchema | undefined;
 
-  /** `preserves`: spec.preserveUnknownFields, of definitions that are older than structural schemas. */
+  /** `preserves` is spec.preserveUnknownFields, from CRDs that predate structural schemas. */
   constructor(kind: Kind, read: () => JSONSchemaProps | undefined, preserves: boolean) {
     this.#kind = kind;
     this.#apiVersion = apiVersionOf(kind);
@@ -57,20 +54,20 @@ export class CrdVersionSchema implements VersionSchema {
     return this.compiled.model;
   }
 
-  /** Whether an object without a status is read with one. */
+  /** Whether `status` has a default. */
   get defaultsStatus(): boolean {
     return this.compiled.root?.properties.get('status')?.default !== undefined;
   }
 
   /**
-   * A client's value as an object of the kind: metadata as all kinds have it, unknown fields dropped, defaults filled
-   * in. Throws DecodeError. `unknown` gets the paths of what was dropped.
+   * Decodes a request's value: coerces metadata, prunes unknown fields into `unknown`, and applies defaults. Throws
+   * DecodeError.
    */
   decode(value: unknown, unknown: string[] | undefined): Mutable<KubeObject> {
     if (!isJsonObject(value)) throw new DecodeError('the body is not a JSON object');
     try {
       // `read` makes its own copy of the metadata, in which managedFields stay text.
-      const own = cloneJson({ ...value, metadata: undefined }) as JsonObject; // of an object comes an object
+      const own = cloneJson({ ...value, metadata: undefined }) as JsonObject; // the clone of an object is an object
       if (value.metadata !== undefined) own.metadata = value.metadata;
       return this.#put(this.compiled.read(own, { stored: false, ...(unknown && { unknown }) }));
     } catch (error) {
@@ -80,12 +77,12 @@ export class CrdVersionSchema implements VersionSchema {
     }
   }
 
-  /** A stored object of this version as its schema has it now. */
+  /** Applies the current schema to a stored object of this version. */
   fit(object: KubeObject): KubeObject {
     return this.#put(this.compiled.read({ ...object }, { stored: true }));
   }
 
-  /** An object that was converted from another version, without what this version does not know; it gets no defaults. */
+  /** Prunes an object converted from another version, without defaulting it. */
   coerce(object: KubeObject): Mutable<KubeObject> {
     const { root } = this.compiled;
     const fields = fieldsOf({ ...object });
@@ -109,14 +106,13 @@ export class CrdVersionSchema implements VersionSchema {
     return this.compiled.validateStatusUpdate(fieldsOf(object), fieldsOf(old), warn, metadataProblems);
   }
 
-  /** Kind, version and metadata first: that is how stored objects begin. */
+  /** Puts apiVersion, kind and metadata first, as in stored objects. */
   #put(fields: JsonObject): Mutable<KubeObject> {
     const metadata = fields.metadata ?? {};
     const out: JsonObject = { apiVersion: this.#apiVersion, kind: this.#kind.kind, metadata };
     for (const key of Object.keys(fields)) if (!Object.hasOwn(out, key)) setOwn(out, key, fields[key]);
-    return out as unknown as Mutable<KubeObject>; // with what makes it one
+    return out as unknown as Mutable<KubeObject>; // it has apiVersion, kind and metadata
   }
 }
 
-/** Objects as maps of fields. */
 export const fieldsOf = (object: KubeObject | Mutable<KubeObject>): JsonObject => object as unknown as JsonObject;

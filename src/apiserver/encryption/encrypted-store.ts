@@ -15,7 +15,7 @@ import { messageOf } from '../../utils/message-of.ts';
 import { Pacer } from '../../utils/turns.ts';
 import type { Decrypted, Provider } from './provider.ts';
 
-/** What a writer gave to this store along with its value; the value itself need not be decrypted for it. */
+/** A writer's plaintext and decoded value, passed through the store so that the value need not be decrypted. */
 class Known {
   readonly store: EncryptedStore;
   readonly value: Buffer;
@@ -29,16 +29,16 @@ class Known {
 }
 
 /**
- * A store whose values are encrypted on disk as an EncryptionConfiguration has it; who reads and watches sees them as
- * they were written. History is encrypted with what was in force when it was written.
+ * Encrypts values on disk according to an EncryptionConfiguration, and decrypts them for reads and watches. History
+ * keeps the encryption with which it was written.
  */
 export class EncryptedStore extends StoreView {
   readonly #provider: (key: string) => Provider;
   readonly #log: Logger;
-  /** Changes that wait for a plugin; a write is not acknowledged before they have been handed over. */
+  /** Changes that wait for a KMS plugin. A write is acknowledged only after they are delivered. */
   readonly #waiting = new Set<Promise<void>>();
 
-  /** `provider` tells by whom the value of a key is written, and read, at present. */
+  /** `provider` returns the current provider for a key. */
   constructor(store: Store, provider: (key: string) => Provider, log: Logger) {
     super(store);
     this.#provider = provider;
@@ -74,7 +74,7 @@ export class EncryptedStore extends StoreView {
   }
 
   override watch(start: string, end: string, after: number, sink: WatchSink): WatchHandle {
-    /** Resolved when all before has been handed over; undefined when nothing waits. */
+    /** Resolves when all earlier changes are delivered; undefined if none is pending. */
     let line: Promise<void> | undefined;
     let stopped = false;
     const fail = (error: unknown) => {
@@ -167,7 +167,7 @@ export class EncryptedStore extends StoreView {
     return Promise.all([current, previous]).then(([now, before]) => ({ ...change, current: now, previous: before }));
   }
 
-  /** What was before and cannot be read is as good as compacted: the change itself must not be held up by it. */
+  /** An undecryptable previous value is treated as compacted, so that it does not block the change. */
   #openedPrevious(previous: KeyValue | undefined): KeyValue | undefined | Promise<KeyValue | undefined> {
     if (!previous) return undefined;
     try {

@@ -1,4 +1,4 @@
-/** Policies' expressions, made ready to evaluate. What does not compile says so when it is evaluated. */
+/** Compiles policy expressions. Compile errors are reported on evaluation. */
 import type {
   MatchCondition,
   MutatingAdmissionPolicy,
@@ -10,7 +10,7 @@ import { BOOL, type CelType, listOf, NULL, STRING } from '../../cel/types.ts';
 import { mapSteps, type Steps } from '../../utils/turns.ts';
 import type { Expression } from './activation.ts';
 
-/** What both kinds of policies have. */
+/** Common to validating and mutating policies. */
 export interface CompiledPolicy {
   readonly variables: ReadonlyMap<string, Expression>;
   readonly conditions: readonly Expression[];
@@ -53,7 +53,7 @@ class Compiler {
     return { text, compiled: yield* this.#compiler.condition(text, { ...scope, params: this.#params }, types) };
   }
 
-  /** The variables first: the others are compiled with their types. */
+  /** Variables first, because the other expressions need their types. */
   *shared(
     variables: readonly Variable[] | undefined,
     conditions: readonly MatchCondition[] | undefined,

@@ -7,7 +7,7 @@ import type { Resources } from '../resources/resource-table.ts';
 
 type Binding = KubeObject & { readonly spec: { readonly policyName?: string } };
 
-/** A policy, what was made of it, and its bindings in order of names. */
+/** A policy, its compiled form, and its bindings in name order. */
 export interface Hook<P, B, E> {
   readonly policy: P;
   readonly evaluator: E;
@@ -15,8 +15,8 @@ export interface Hook<P, B, E> {
 }
 
 /**
- * The policies of one kind that are bound, in order of names. They are those in the watch cache at the time of asking:
- * a policy holds from the moment its creation was answered. Each is compiled once.
+ * The bound policies of one kind, in name order. They are read from the watch cache on each call, so a policy applies
+ * as soon as its creation is acknowledged. Each is compiled once.
  */
 export class PolicySource<P extends KubeObject, B extends Binding, E> {
   readonly #objects: ObjectReader;
@@ -49,7 +49,7 @@ export class PolicySource<P extends KubeObject, B extends Binding, E> {
     this.#compile = compile;
   }
 
-  /** Whether there is nothing bound, as far as is known without waiting. */
+  /** True if the cache is loaded and has no bindings. */
   get idle(): boolean {
     this.#bindingResource ??= this.#find(this.#bindings);
     const bindings = this.#objects.stored(this.#bindingResource);
@@ -73,7 +73,7 @@ export class PolicySource<P extends KubeObject, B extends Binding, E> {
   async #join(policies: readonly Stored[], bindings: readonly Stored[]): Promise<readonly Hook<P, B, E>[]> {
     const byPolicy = new Map<string, B[]>();
     for (const { object } of bindings) {
-      // The resource's own schema has decoded it; policies alike.
+      // Safe casts, here and for policies: decoded with the resource's schema.
       const binding = object as B;
       const { policyName = '' } = binding.spec;
       const known = byPolicy.get(policyName);

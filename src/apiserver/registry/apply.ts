@@ -18,13 +18,13 @@ export interface ApplyOptions {
   /** Milliseconds since the epoch. */
   readonly now: number;
   readonly force: boolean;
-  /** Fields that this endpoint leaves as they are. */
+  /** Fields that this endpoint cannot change. */
   readonly ignore: FieldSet | undefined;
 }
 
 /**
- * The object that comes of an applied configuration, in canonical form with defaults, and with its managedFields;
- * `live` is undefined where there is none yet.
+ * Applies a configuration to `live`, which is undefined on create. Returns the defaulted, canonical object with its
+ * managedFields.
  * https://kubernetes.io/docs/reference/using-api/server-side-apply/
  */
 export async function appliedObject(
@@ -45,7 +45,7 @@ export async function appliedObject(
     if (pace.over) await pace.rest();
     const { object } = decodeExpected(expected, applied.object);
     if (pace.over) await pace.rest();
-    // Entries are made anew for every apply and belong to the object.
+    // Safe cast: the entries are new and owned by the object.
     object.metadata.managedFields = applied.managedFields as Mutable<typeof applied.managedFields>;
     return object;
   } catch (error) {
@@ -60,21 +60,21 @@ export async function appliedObject(
 const failed = (message: string): ApiError =>
   new ApiError({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', message, code: 500 });
 
-/** What fits the schema and not the type: a time, a quantity, a number that is too large. */
+/** The error for a value that fits the schema but not the Go type: a bad time or quantity, or an overflow. */
 function notConverted(config: JsonObject, why: string): string {
   const { version, kind } = typeOf(config);
   const to = `${version}, Kind=${kind}`;
   return `failed to convert new object (${nameOf(config)}) to proper version: unable to convert unstructured object to ${to}: ${unstructuredErrorMessage(why)}`;
 }
 
-/** As Go prints a version and a kind: the core group is the empty one, and of a version that is none no kind is. */
+/** Version and kind as Go prints them. The core group is empty, and an invalid apiVersion also clears the kind. */
 function typeOf({ apiVersion, kind }: JsonObject): { readonly version: string; readonly kind: string } {
   const gv = typeof apiVersion === 'string' ? parseApiVersion(apiVersion) : undefined;
   const known = typeof kind === 'string' && (gv !== undefined || !apiVersion);
   return { version: gv ? `${gv.group}/${gv.version}` : '/', kind: known ? kind : '' };
 }
 
-/** Of names that a configuration has twice: warns, or throws BadRequest where validation is Strict. */
+/** Warns about duplicate fields, or throws BadRequest if validation is Strict. */
 export function reportDuplicateFields(
   repeated: readonly string[] | undefined,
   fieldValidation: string | undefined,
@@ -90,7 +90,7 @@ export function reportDuplicateFields(
   for (const line of repeated) warn(line);
 }
 
-/** An applied configuration must name its kind and version, and those of the endpoint. */
+/** An applied configuration must have the endpoint's kind and apiVersion. */
 function checkKind(expected: ExpectedKind, { apiVersion, kind }: JsonObject): void {
   if (kind === expected.kind && apiVersion === apiVersionOf(expected)) return;
   const named = typeOf({ apiVersion, kind });

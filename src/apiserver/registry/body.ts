@@ -18,17 +18,17 @@ import type { Steps } from '../../utils/turns.ts';
 import type { Body, ServedResource } from '../interfaces/core.ts';
 import type { VersionSchema } from '../interfaces/version-schema.ts';
 
-/** A kind as a body is expected to be. */
+/** The kind that a request body must have. */
 export interface ExpectedKind {
   readonly group: string;
   readonly version: string;
   readonly kind: string;
   readonly schema: ObjectSchema;
-  /** Of custom resources: what decodes them in place of the model. */
+  /** For custom resources: decodes instead of the model. */
   readonly shape?: VersionSchema;
   /** Runs on the decoded object, after the model's constant defaults. */
   readonly setDefaults?: (object: Mutable<KubeObject>) => void;
-  /** The same for patches that leave the spec alone; see SubresourceStrategy. */
+  /** The same for patches that do not touch the spec; see SubresourceStrategy. */
   readonly setStatusDefaults?: (object: Mutable<KubeObject>) => void;
 }
 
@@ -41,15 +41,15 @@ export const kindOf = (resource: ServedResource): ExpectedKind => ({
   setDefaults: resource.strategy.setDefaults,
 });
 
-/** A body as a JSON value, with its text where it came as one. */
+/** A parsed body, with its text if it arrived as JSON. */
 interface ParsedBody {
   readonly value: unknown;
   readonly text: string | undefined;
-  /** Names given twice in a text that is not JSON. */
+  /** Duplicate keys of a non-JSON body. */
   readonly repeated?: readonly string[];
 }
 
-/** Throws BadRequest where the bytes are no JSON. */
+/** Throws BadRequest for invalid JSON. */
 function* parsingBody(body: Body, expected: ExpectedKind): Steps<ParsedBody> {
   if ('object' in body) return { value: body.object, text: undefined, repeated: body.repeated ?? [] };
   const text = body.bytes.toString();
@@ -61,7 +61,7 @@ function* parsingBody(body: Body, expected: ExpectedKind): Steps<ParsedBody> {
   }
   const problem = typeMetaError(value);
   if (problem) throw unrecognized(expected.kind, problem, body.bytes);
-  // Of kinds that it has no type for, Kubernetes takes what the object says.
+  // Kubernetes cannot default the kind of a custom resource.
   if (expected.shape && !(isJsonObject(value) && value.kind)) {
     throw unrecognized(expected.kind, `Object 'Kind' is missing in '${text}'`, body.bytes);
   }
@@ -69,9 +69,8 @@ function* parsingBody(body: Body, expected: ExpectedKind): Steps<ParsedBody> {
 }
 
 /**
- * A client's object in canonical form, with defaults: a private copy. Fields the kind does not have are dropped, and
- * told as warnings or refused, as `fieldValidation` says (default Warn); where the text is known, fields given twice
- * are told too.
+ * Decodes a client's object to a private, defaulted, canonical copy. Unknown fields are dropped, with a warning or an
+ * error according to `fieldValidation` (default Warn). Duplicate fields are reported too if the text is known.
  * https://kubernetes.io/docs/reference/using-api/api-concepts/#field-validation
  */
 export function* decodingObject(
@@ -97,13 +96,13 @@ export function* decodingObject(
   return applyFieldValidation(expected, { object, problems }, fieldValidation, warn);
 }
 
-/** An object in canonical form, and what strict decoding found wrong with its body. */
+/** A canonical object and the strict decoding errors of its body. */
 interface DecodedBody {
   readonly object: Mutable<KubeObject>;
   readonly problems: readonly string[];
 }
 
-/** What came as something else than JSON is read in the order of names, so that the first complaint is Kubernetes'. */
+/** On failure, a non-JSON body is decoded again with sorted keys, to get the error that Kubernetes reports first. */
 function decodeInOrder(expected: ExpectedKind, { value, text }: ParsedBody): ReturnType<typeof decodeAs> {
   try {
     return decodeAs(expected, value, cannotHandle(expected));
@@ -119,12 +118,12 @@ function problemsOf(
   unknown: readonly string[],
 ): string[] {
   const { schema, shape } = expected;
-  // Of custom resources, Kubernetes puts the path between quotes as it is.
+  // For custom resources, Kubernetes quotes the path without escaping it.
   const quoted = shape ? (path: string) => `"${path}"` : quote;
   const missing = (paths = unknown) => paths.map((path) => `unknown field ${quoted(path)}`);
   if (text === undefined) {
     if (unknown.length === 0) return [...repeated];
-    // On its way to JSON a mapping is put in order.
+    // Kubernetes sorts a mapping's keys when it converts to JSON.
     return [...repeated, ...missing(decodeExpected(expected, withSortedNames(value)).unknown)];
   }
   if (shape) return [...(mayHaveDuplicates(text, value) ? strictProblems(text, undefined, true) : []), ...missing()];
@@ -148,7 +147,7 @@ function applyFieldValidation(
 const cannotHandle = ({ kind, version }: ExpectedKind): string =>
   `${kind} in version ${quote(version)} cannot be handled as a ${kind}`;
 
-/** A value as an object of the kind, with defaults, and the paths of fields that the kind does not have. Throws DecodeError. */
+/** Decodes and defaults a value, and returns the paths of its unknown fields. Throws DecodeError. */
 export function decodeExpected(
   expected: ExpectedKind,
   value: unknown,
@@ -163,7 +162,7 @@ export function decodeExpected(
   return decoded;
 }
 
-/** The same without looking at kind and apiVersion, for values that are the server's own. */
+/** The same without checking kind and apiVersion, for the server's own values. */
 export function decodeAs(
   expected: ExpectedKind,
   value: unknown,
@@ -179,7 +178,7 @@ export function decodeAs(
 
 /** Throws BadRequest for a value of another kind or version. */
 export function checkKind(expected: ExpectedKind, value: unknown): void {
-  // Who evicts in the old version still may.
+  // Evictions in policy/v1beta1 are still accepted.
   if (expected.kind === 'Eviction' && isJsonObject(value) && value.apiVersion === 'policy/v1beta1') return;
   const mismatch = expected.shape ? undefined : kindMismatch(expected, value);
   if (mismatch) {
@@ -200,7 +199,7 @@ export function checkKind(expected: ExpectedKind, value: unknown): void {
 
 const text = (value: unknown): string => (typeof value === 'string' ? value : '');
 
-/** Of custom resources it is validation that says what they are not. Throws Invalid. */
+/** For custom resources, a wrong kind or version is a validation error. Throws Invalid. */
 export function checkCustomKind(expected: ExpectedKind, value: JsonObject): void {
   const kind = text(value.kind);
   const apiVersion = text(value.apiVersion);
@@ -213,13 +212,13 @@ export function checkCustomKind(expected: ExpectedKind, value: JsonObject): void
   throw errors.invalid({ group: parseApiVersion(apiVersion)?.group ?? '', kind }, name, found);
 }
 
-/** Where the scheme that knows the kinds of a group is made: Kubernetes tells its clients. */
+/** The source location of each group's scheme, which Kubernetes' error messages include. */
 const schemes: Readonly<Record<string, string>> = {
   'apiextensions.k8s.io': 'pkg/apiserver/apiserver.go:55',
   'apiregistration.k8s.io': 'pkg/apiserver/scheme/scheme.go:28',
 };
 
-/** Says, as Kubernetes' scheme would, that a value is of another kind; undefined where it is not, or names none. */
+/** The scheme's error for a value of another kind; undefined if the kind matches or is omitted. */
 export function kindMismatch(
   expected: ExpectedKind,
   value: unknown,

@@ -21,16 +21,16 @@ import { groupResourceOf, type Write } from './write.ts';
 
 const MAX_RACES = 100;
 
-/** What a deletion does to an object: away with it, a mark that it is going, or nothing since it is on its way. */
+/** The effect of a delete: remove the object, mark it as terminating, or nothing if it already is. */
 type Verdict =
   | { readonly do: 'remove' }
-  /** `last`: nobody has to see to it, so that it goes right after. */
+  /** `last` means that nothing delays the deletion, so the object is removed right after it is marked. */
   | { readonly do: 'mark'; readonly object: Mutable<KubeObject>; readonly last?: boolean }
   | { readonly do: 'nothing' };
 
 /**
- * Deletes an object: at once, or when its grace period is over, or when its finalizers are gone.
- * https://kubernetes.io/docs/concepts/architecture/garbage-collection/ ,
+ * Deletes an object at once, after its grace period, or when its finalizers are gone.
+ * https://kubernetes.io/docs/concepts/architecture/garbage-collection/
  * https://kubernetes.io/docs/concepts/overview/working-with-objects/finalizers/
  */
 export async function deleteObject(registry: Registry, write: Write, options: DeleteParameters): Promise<DeleteResult> {
@@ -66,14 +66,14 @@ export async function deleteObject(registry: Registry, write: Write, options: De
   throw errors.conflict(gr, target.name, MODIFIED);
 }
 
-/** Kubernetes answers a dry run that takes the garbage collector's finalizer off with an empty object of the kind. */
+/** Kubernetes returns an empty object for a dry run that removes the garbage collector's finalizer. */
 function blank(storage: ServedResource, { key, revision }: Entry): DeleteResult {
   const gvk = { apiVersion: apiVersionOf(storage), kind: storage.data.kind };
   const { object } = decodeKind<KubeObject>(storage.schema, gvk, {}, { defaults: false });
   return { gone: true, blank: true, stored: { key, revision, object, json: Buffer.from(objectJson(object)) } };
 }
 
-/** Whoever watches has seen the mark before the object goes. Others may remove it first. */
+/** Removes an object after watchers have seen it marked. Another writer may remove it first. */
 async function removeMarked(registry: Registry, write: Write, marked: Entry): Promise<Stored> {
   let left = marked;
   for (;;) {
@@ -84,7 +84,7 @@ async function removeMarked(registry: Registry, write: Write, marked: Entry): Pr
   }
 }
 
-/** Tells who deletes without a word about dependents what becomes of them, where they may not expect it. */
+/** Warns about the kind's default propagation if the request sets none. */
 export function warnOfOrphans(context: RequestContext, target: Target, options: DeleteParameters): void {
   const { deletionWarning } = target.resource.strategy;
   if (deletionWarning === undefined) return;
@@ -95,7 +95,7 @@ function checkPreconditions(storage: ServedResource, object: KubeObject, options
   const { uid, resourceVersion } = options.preconditions ?? {};
   const { name, uid: found, resourceVersion: version } = object.metadata;
   if (isNamespaces(storage) || isCrdResource(storage)) {
-    // Its own storage asks before the one that all kinds share.
+    // In Kubernetes, this kind's own storage checks preconditions before the generic one, with another message.
     const failed = (what: string, wanted: string, is: string | undefined): ApiError => {
       const why = `Precondition failed: ${what} in precondition: ${wanted}, ${what} in object meta: ${is ?? ''}`;
       return errors.conflict(groupResourceOf(storage), name, why);
@@ -151,7 +151,9 @@ function planDeletion(storage: ServedResource, object: KubeObject, options: Dele
 /** Capped at Go's longest duration, 292 years: an int64 of seconds may end beyond any valid timestamp. */
 const graceMs = (seconds: number): number => Math.min(seconds, 9_223_372_036) * 1000;
 
-/** How long an object is given, and the metadata that says so; 'pending' where it was given less; undefined where none is. */
+/**
+ * The grace period and the metadata that records it; 'pending' if a shorter one is running; undefined if there is none.
+ */
 function graceful(
   { strategy }: ServedResource,
   object: KubeObject,
@@ -180,13 +182,13 @@ function graceful(
   return { seconds: requested, marks };
 }
 
-/** Finalizers that the garbage collector takes away when it has seen to the dependents, as the propagation asks. */
+/** Sets the garbage collector's finalizer for the propagation policy. */
 function finalizersFor(
   { data, strategy }: ServedResource,
   meta: ObjectMeta,
   options: DeleteParameters,
 ): readonly string[] | undefined {
-  // Nothing depends on an event; whatever its deletion says of dependents is not heard.
+  // Events have no dependents, so their propagation policy is ignored.
   if (data.resource === 'events') return meta.finalizers;
   const present = meta.finalizers ?? [];
   const wanted = propagation(present, options) ?? strategy.defaultPropagation ?? 'background';
@@ -215,7 +217,7 @@ function propagation(
   return finalizers.includes(FOREGROUND_FINALIZER) ? 'foreground' : undefined;
 }
 
-/** A namespace goes through Terminating until its spec.finalizers are empty; the namespace controller empties them. */
+/** A namespace stays Terminating until the namespace controller has emptied spec.finalizers. */
 function evaluateNamespace(object: KubeObject, options: DeleteParameters, now: number): Verdict {
   const { spec, status, ...rest } = object as KubeObject & {
     readonly spec?: { readonly finalizers?: readonly string[] };
@@ -224,7 +226,7 @@ function evaluateNamespace(object: KubeObject, options: DeleteParameters, now: n
   const meta = object.metadata;
   if (!meta.deletionTimestamp) {
     const present = meta.finalizers ?? [];
-    // Only of namespaces does the old way of not orphaning mean that dependents go first.
+    // Only for namespaces does the legacy orphanDependents=false mean foreground deletion.
     const wanted = options.orphanDependents === false ? 'foreground' : propagation(present, options);
     const others = present.filter((name) => name !== ORPHAN_FINALIZER && name !== FOREGROUND_FINALIZER);
     if (wanted === 'orphan') others.push(ORPHAN_FINALIZER);
@@ -246,5 +248,5 @@ function evaluateNamespace(object: KubeObject, options: DeleteParameters, now: n
 }
 
 const withMetadata = (object: KubeObject, changes: Partial<ObjectMeta>): Mutable<KubeObject> =>
-  // Shares what it does not change with the frozen original; nobody writes into it.
+  // Shares unchanged parts with the frozen original, and is never mutated.
   ({ ...object, metadata: { ...object.metadata, ...changes } }) as Mutable<KubeObject>;

@@ -21,7 +21,7 @@ export interface OwnershipJob {
   readonly group: string;
   readonly kind: string;
   readonly type: string;
-  /** Of a custom resource: its schema, or `null`. */
+  /** For a custom resource: its schema, or `null`. */
   readonly customSchema: string | undefined;
   readonly by: Pick<FieldManager, 'manager' | 'apiVersion' | 'subresource' | 'now'>;
   readonly ignore: string | undefined;

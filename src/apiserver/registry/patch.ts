@@ -22,7 +22,7 @@ import type { PatchBody } from '../interfaces/core.ts';
 import { canonicalMetadata } from '../metadata/object-meta.ts';
 import { checkCustomKind, decodeExpected, type ExpectedKind, kindMismatch } from './body.ts';
 
-/** Patches of values; apply is another thing. */
+/** Any patch except apply. */
 export type ValuePatch = PatchBody & { readonly type: 'json' | 'merge' | 'strategic' };
 
 interface Patching {
@@ -32,7 +32,7 @@ interface Patching {
 }
 
 /**
- * An object after a JSON, merge or strategic merge patch, in canonical form with defaults; a private copy.
+ * Applies a JSON, merge or strategic merge patch. Returns a private, defaulted, canonical copy.
  * https://kubernetes.io/docs/reference/using-api/api-concepts/#patch-and-apply
  */
 export function* patchedObject(
@@ -74,7 +74,7 @@ export function* patchedObject(
 function* checkFloatLiterals({ expected, original, patch }: Patching): Steps<void> {
   const literal = patch.text === undefined || expected.shape ? undefined : withFloatLiterals(patch.text);
   if (!literal) return;
-  // Tests have passed already, with the numbers.
+  // The test operations have already passed, with real numbers.
   const value = patch.type === 'json' && Array.isArray(literal) ? literal.filter(({ op }) => op !== 'test') : literal;
   yield;
   const patched = yield* apply({ expected, original, patch: { ...patch, value } }, true);
@@ -87,7 +87,7 @@ function decodePatched({ expected, original }: Patching, value: unknown): Return
   const { setStatusDefaults } = expected;
   if (!setStatusDefaults || !isJsonObject(value) || !('spec' in original) || value.spec !== original.spec)
     return decodeExpected(expected, value);
-  // What is stored was decoded before; of a status patch's metadata, only the top is written to.
+  // Stored parts are already decoded, and a status patch mutates only the top level of the metadata.
   const metadata = deepEqual(value.metadata, original.metadata) ? { ...original.metadata } : undefined;
   const rest = { ...value, spec: undefined, metadata: metadata ? undefined : value.metadata };
   const decoded = decodeExpected({ ...expected, setDefaults: undefined }, rest);
@@ -96,12 +96,12 @@ function decodePatched({ expected, original }: Patching, value: unknown): Return
   return { object, unknown: decoded.unknown };
 }
 
-/** What the patched object says it is: a patch may have changed that, too. */
+/** Checks kind and apiVersion, which the patch may have changed. */
 function checkType(patching: Patching, value: unknown): void {
   const { expected, original, patch } = patching;
   const problem = typeMetaError(value);
   if (patch.type === 'strategic') {
-    // What it makes is taken for the kind without asking it.
+    // Kubernetes does not check the kind of a strategic merge result.
     if (problem?.startsWith(KIND_PARSE_ERROR))
       throw refused(patching, value, unstructuredErrorMessage(problem.slice(KIND_PARSE_ERROR.length)));
     return;
@@ -115,7 +115,7 @@ function checkType(patching: Patching, value: unknown): void {
   const mismatch = kindMismatch(expected, value);
   if (mismatch) throw refused(patching, value, mismatch.why);
   if (!hasVersion(value)) {
-    // Kubernetes takes what has no version for its own inner form, in which no field has the name that clients use.
+    // Kubernetes decodes an object without a version as its internal type, which has no JSON field names.
     const name = original.metadata.name ?? '';
     throw errors.badRequest(`the name of the object (${name} based on URL) was undeterminable: name must be provided`);
   }
@@ -124,7 +124,7 @@ function checkType(patching: Patching, value: unknown): void {
 const hasVersion = (value: unknown): boolean =>
   !isJsonObject(value) || (value.apiVersion !== undefined && value.apiVersion !== null && value.apiVersion !== '');
 
-/** In the order of the patched object, as each kind of patch leaves it; a strategic merge does not quote. */
+/** Ordered as each patch type leaves the object. A strategic merge does not quote paths. */
 function unknownFieldProblems(
   expected: ExpectedKind,
   value: unknown,
@@ -137,7 +137,7 @@ function unknownFieldProblems(
   return paths.map((path) => `unknown field ${quote(path)}`);
 }
 
-/** The patched object as Kubernetes' patch libraries leave it: what they touched is sorted. */
+/** The patched object as Kubernetes' patch libraries serialize it, with the touched objects sorted. */
 const textOf = ({ shape }: ExpectedKind, value: unknown, patch: ValuePatch): string => {
   const head = jsonHead(value, MAX_SHOWN_VALUE);
   return JSON.stringify(shape ? wholly(head) : sorted(head, touchedBy(patch)));
@@ -156,7 +156,7 @@ const mismatch =
   /^json: cannot unmarshal (string|bool|number|array|object)(?: (\S+))? into Go struct field \S+ of type (\S+)$/;
 const goKinds: Readonly<Record<string, string>> = { array: 'slice', object: 'map', number: 'int64' };
 
-/** Kubernetes makes the object of a strategic merge without JSON, and has other words for what does not fit. */
+/** Kubernetes converts a strategic merge result without JSON, so its type errors are worded differently. */
 export function unstructuredErrorMessage(message: string): string {
   if (message.startsWith('illegal base64')) return `error decoding from json: ${message}`;
   const [, got = '', digits = '', type = ''] = mismatch.exec(message) ?? [];
@@ -168,7 +168,7 @@ export function unstructuredErrorMessage(message: string): string {
   return got === 'number' && type !== 'bool' ? `cannot convert ${kind} to ${type}` : `unrecognized type: ${type}`;
 }
 
-/** An object for each that a patch looks into: the parents of what a JSON patch's operations name. */
+/** A tree of the objects that a patch descends into: for a JSON patch, the parents of its paths. */
 function touchedBy({ type, value }: ValuePatch): unknown {
   if (type !== 'json' || !Array.isArray(value)) return value;
   const touched: JsonObject = {};
@@ -186,7 +186,7 @@ function touchedBy({ type, value }: ValuePatch): unknown {
   return touched;
 }
 
-/** The object with keys in order wherever the patch has an object too, and at the top. */
+/** Sorts keys at the top level and wherever the patch has an object too. */
 function sorted(value: unknown, patch: unknown): unknown {
   if (!isJsonObject(value)) return value;
   const touched = isJsonObject(patch) ? patch : {};
@@ -196,13 +196,13 @@ function sorted(value: unknown, patch: unknown): unknown {
   return Object.fromEntries(entries);
 }
 
-/** Stored objects have their resourceVersion where it is quickly changed; shown they have it where others do. */
+/** Stored metadata has the resourceVersion where it is cheap to splice, but messages need the usual order. */
 const untouched = (key: string, value: unknown): unknown =>
   key === 'metadata' && isJsonObject(value) ? canonicalMetadata(value as unknown as ObjectMeta) : value;
 
 const failure = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure' } as const;
 
-/** What Kubernetes answers when it keeps the reason to itself. */
+/** Kubernetes' response when it withholds the reason. */
 const rejected = (): ApiError =>
   new ApiError({
     ...failure,

@@ -64,7 +64,7 @@ export function prepareUpdate(
   if (old.metadata.deletionTimestamp) meta.deletionTimestamp = old.metadata.deletionTimestamp;
   meta.deletionGracePeriodSeconds ??= old.metadata.deletionGracePeriodSeconds;
   meta.selfLink = undefined;
-  // Pods of one template share their labels and owners as long as nobody changes them.
+  // Keep unchanged labels and owners shared among the pods of one template.
   if (deepEqual(meta.labels, old.metadata.labels)) meta.labels = old.metadata.labels as typeof meta.labels;
   const { ownerReferences } = old.metadata;
   if (deepEqual(meta.ownerReferences, ownerReferences)) Object.assign(meta, { ownerReferences });

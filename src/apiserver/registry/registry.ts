@@ -34,27 +34,25 @@ export interface RegistryOptions {
   readonly random: () => number;
   /** By "services", "deployments.apps". */
   readonly hooks: Readonly<Record<string, RegistryHooks>>;
-  /** Why the user of a request may not do something else with its resource, too; undefined where they may. */
+  /** Runs an additional authorization check. Returns the denial message, or undefined if it is allowed. */
   readonly refusal: (context: RequestContext, target: Target, asked: ExtraAuthorization) => Promise<string | undefined>;
-  /** What strategies may ask of namespaces. */
   readonly namespaceLabels: StrategyContext['namespaceLabels'];
   readonly gates: FeatureGates;
 }
 
-/** Gives the object to write from the one that is there (undefined: none); called anew when another writer was first. */
+/** Builds the object to write from the current one, if any. Called again after a conflict. */
 export type MakeObject = (old: Entry | undefined) => Mutable<KubeObject> | Promise<Mutable<KubeObject>>;
 
 /** Names tried for a generateName. */
 const NAME_ATTEMPTS = 8;
-/** How often a write is tried against others who change the same object. */
+/** Maximum number of attempts of a write under contention. */
 const MAX_RACES = 100;
 
 /**
- * What every kind's create and update share: names, uid, times, namespaces, optimistic concurrency, admission around
- * the strategy's preparation and validation, and one transaction on the store.
- * Order of an update, as in kube-apiserver: object made from the old one, managedFields, mutating admission,
- * resourceVersion, preparation, validation, validating admission, write.
- * Only a large write has a Pacer, and yields between these steps.
+ * The generic create and update: names, uid, timestamps, namespaces, optimistic concurrency, admission, the strategy's
+ * preparation and validation, and one store transaction. An update has kube-apiserver's order: build the object from
+ * the old one, managedFields, mutating admission, resourceVersion check, preparation, validation, validating admission,
+ * write. Only a large write has a Pacer, and yields between these steps.
  */
 export class Registry {
   readonly store: Store;
@@ -83,7 +81,7 @@ export class Registry {
     return this.#hooks[groupResourceName(groupResourceOf(resource))];
   }
 
-  /** `object` is the caller's no more. */
+  /** Takes ownership of `object`. */
   create(write: Write, object: Mutable<KubeObject>): Promise<Entry | Stored> {
     const meta = object.metadata;
     meta.deletionTimestamp = undefined;
@@ -109,7 +107,7 @@ export class Registry {
     if (pace?.over) await pace.rest();
     await runMutatingAdmission(this.admission, request, object, write.context);
     if (pace?.over) await pace.rest();
-    // Of an object that webhooks changed this may be another one.
+    // Read again, because webhooks may have replaced the metadata.
     const meta = object.metadata;
     setNamespace(meta, target);
     const generated = !meta.name && meta.generateName ? meta.generateName : undefined;
@@ -125,7 +123,7 @@ export class Registry {
       if (pace?.over) await pace.rest();
       if (meta.resourceVersion && !dryRun) {
         const named = parseResourceVersion(meta.resourceVersion);
-        // One that cannot be read is none.
+        // An unparsable resourceVersion counts as unset.
         if (named && 'revision' in named && named.revision > 0)
           throw errors.unknown('resourceVersion should not be set on objects to be created');
       }
@@ -135,7 +133,7 @@ export class Registry {
     }
   }
 
-  /** What the plugins are asked about a write; undefined where none of them looks at such. */
+  /** The admission request for a write; undefined if all plugins are idle for it. */
   admissionOf<T extends Mutable<KubeObject> | undefined>(
     operation: AdmissionOperation,
     write: Write,
@@ -178,7 +176,7 @@ export class Registry {
         continue;
       }
       const gr = groupResourceOf(target.resource);
-      // Whether or not the name was made of it.
+      // Even if the name was not generated from it.
       const error = object.metadata.generateName
         ? errors.generateNameConflict(gr, name)
         : errors.alreadyExists(gr, name);
@@ -188,7 +186,7 @@ export class Registry {
     }
   }
 
-  /** Writes the object over `old` (undefined: creates it); `conflict` is what is there instead. */
+  /** Writes the object over `old`, or creates it. `conflict` is the entry found instead. */
   async #put(
     write: Write,
     object: Mutable<KubeObject>,
@@ -203,7 +201,7 @@ export class Registry {
       const why = 'too long for a storage key: use a name of at most 1024 bytes';
       throw invalidObject(write, name, [fieldErrors.invalid(Path.of('metadata', 'name'), name, why)]);
     }
-    // Reading gives the defaults of the stored version, which another version's object may lack until then.
+    // Apply the storage version's defaults, which an object of another version may lack.
     if (!storage.custom && target.resource !== storage) storage.strategy.setDefaults?.(object);
     const toStorage = (object: Mutable<KubeObject>) => write.versions?.toStorage(object) ?? object;
     if (write.dryRun) {
@@ -211,7 +209,7 @@ export class Registry {
       if (there?.revision !== old?.revision) return { conflict: there };
       if (old) object.metadata.resourceVersion = String(old.revision);
       object.metadata = canonicalMetadata(object.metadata);
-      // Through the stored version as well: it may not know all that the request's version does.
+      // Convert to the storage version too, since that may drop fields.
       const saved = formed(storage, await toStorage(object));
       return old && isNoOpUpdate(saved, old.object) ? old : Entry.unstored(key, old?.revision ?? 0, saved);
     }
@@ -250,8 +248,8 @@ export class Registry {
   }
 
   /**
-   * Replaces an object, or a subresource of it that shares its kind. `forceCreate` creates the object where it is not
-   * (apply). When the update takes the last finalizer of an object that is being deleted, the object goes.
+   * Updates an object, or a subresource of the same kind. `forceCreate` creates a missing object, for apply. Removing
+   * the last finalizer of a terminating object deletes it.
    */
   async update(
     write: Write,
@@ -276,7 +274,7 @@ export class Registry {
         if (uid) throw this.#uidConflict(write, uid, '');
         const { resourceVersion, ...metadata } = object.metadata;
         revisionOf(resourceVersion);
-        // Until it is stored it has none.
+        // A new object has no resourceVersion.
         const bare = { ...object, metadata: metadata as typeof object.metadata };
         try {
           return { stored: await this.#create({ ...write, target: { ...target, name: '' } }, bare), created: true };
@@ -338,7 +336,7 @@ export class Registry {
 
   #uidConflict({ target, storage, dryRun }: Write, wanted: string, found: string): ApiError {
     const stored = keyOf(storage, target.namespace, target.name);
-    // Kubernetes' dry runs come to this before the prefix of all keys is put on.
+    // For a dry run, Kubernetes' message has the key without the storage prefix.
     const key = dryRun ? stored.slice(stored.indexOf('/', 1)) : stored;
     return errors.conflict(
       groupResourceOf(target.resource),
@@ -347,7 +345,7 @@ export class Registry {
     );
   }
 
-  /** An object that only waited for its finalizers. */
+  /** Whether a terminating object has just lost its last finalizer. */
   #goesNow(storage: ServedResource, object: KubeObject, old: KubeObject): boolean {
     return (
       old.metadata.deletionTimestamp !== undefined &&
@@ -357,7 +355,7 @@ export class Registry {
     );
   }
 
-  /** Deletes what is stored; the answer shows `last` where it is given. */
+  /** Deletes the stored object. The response shows `last`, if given. */
   async remove(
     write: Write,
     old: Entry,
@@ -375,7 +373,7 @@ export class Registry {
     return shown ? Entry.unstored(old.key, result.revision, shown) : old.at(result.revision);
   }
 
-  /** Writes a changed copy of `old` without preparation, validation or admission: marks of deletion. */
+  /** Writes a changed copy of `old` without preparation, validation or admission, as for deletion marks. */
   overwrite(
     write: Write,
     old: Entry,
@@ -386,6 +384,6 @@ export class Registry {
   }
 }
 
-/** Built-in kinds are stored in their types; custom resources have none. */
+/** Built-in kinds are stored in their type's field order, and custom resources with sorted keys. */
 const formed = (storage: ServedResource, object: Mutable<KubeObject>, old?: KubeObject): Mutable<KubeObject> =>
   storage.custom ? untypedForm(object, old) : storedForm(storage.schema, object, old);

@@ -9,7 +9,7 @@ import { trackOwners } from './ownership.ts';
 import { resetFields } from './reset-fields.ts';
 import type { Write } from './write.ts';
 
-/** Updates managedFields. It runs before admission and the strategy, whose changes nobody owns. */
+/** Updates managedFields. It runs before admission and the strategy, whose changes have no manager. */
 export function trackWrite(
   write: Write,
   object: Mutable<KubeObject>,
@@ -20,11 +20,11 @@ export function trackWrite(
   const { storage, target, tracking } = write;
   if (!tracking) return undefined;
   const keep = (entries: KubeObject['metadata']['managedFields']): undefined => {
-    // Entries are made anew for every write and belong to the object.
+    // Safe cast: the entries are new and owned by the object.
     object.metadata.managedFields = entries as Mutable<typeof entries>;
   };
   if (storage.custom && managedFieldsProblem(storage, live, [live, object]) !== undefined) return keep(undefined);
-  // In the version that the client speaks.
+  // In the request's version.
   const own = apiVersionOf(target.resource);
   const shown = (stored: KubeObject) => inVersion(stored as object as JsonObject, own); // API objects are plain JSON objects
   const now = shown(object);

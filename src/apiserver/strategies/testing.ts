@@ -1,4 +1,4 @@
-/** Built-in kinds in tests: what their strategies make of objects, and say of them, without a server. */
+/** Test helpers that run the strategies of built-in kinds without a server. */
 
 import { noGates } from '../../api/feature-gates.ts';
 import { model } from '../../api/model.ts';
@@ -54,7 +54,7 @@ function atOnce(validate: () => ReturnType<typeof created>): StrategyResult {
   }
 }
 
-/** What becomes of a body up to the point where it would be written, without what other parts of the server add. */
+/** Runs the create hooks on a body, without the registry's and admission's changes. */
 export function create(resource: ServedResource, body: unknown): StrategyResult {
   return atOnce(() => created(resource, body));
 }
@@ -71,12 +71,12 @@ function created(resource: ServedResource, body: unknown) {
   return { object, found: resource.strategy.validateCreate?.(object, context) };
 }
 
-/** The same of an update of `old`, which is as `create` gives it; with `subresource` of that. */
+/** Runs the update hooks, or those of `subresource`. `old` is a result of `create`. */
 export function update(resource: ServedResource, body: unknown, old: KubeObject, subresource = ''): StrategyResult {
   return atOnce(() => updated(resource, body, old, subresource));
 }
 
-/** The same where the strategy asks others. */
+/** A status `update` for strategies with asynchronous validation. */
 export async function updateStatus(resource: ServedResource, body: unknown, old: KubeObject): Promise<StrategyResult> {
   const { object, found } = updated(resource, body, old, 'status');
   return { object, found: (await found) ?? [] };

@@ -1,4 +1,4 @@
-/** Webhooks as their configurations have them, made ready to ask. */
+/** Compiles webhook configurations. */
 import type {
   MatchCondition,
   MutatingWebhook,
@@ -16,9 +16,9 @@ import type { Expression } from '../policies/activation.ts';
 
 export interface Hook<W extends MutatingWebhook | ValidatingWebhook = MutatingWebhook | ValidatingWebhook> {
   readonly webhook: W;
-  /** The configuration that has it. */
+  /** The name of its configuration. */
   readonly configuration: string;
-  /** Tells webhooks apart that have the same name. */
+  /** Distinguishes webhooks with the same name. */
   readonly id: string;
   /** Compiled when the first request matches the webhook's rules. */
   readonly conditions: () => readonly Expression[] | Promise<readonly Expression[]>;
@@ -27,9 +27,8 @@ export interface Hook<W extends MutatingWebhook | ValidatingWebhook = MutatingWe
 type Configuration<W> = W extends MutatingWebhook ? MutatingWebhookConfiguration : ValidatingWebhookConfiguration;
 
 /**
- * The webhooks of all configurations of a kind, in order of the configurations' names. They are those in the watch cache
- * at the time of asking: a webhook is asked from the moment its creation was answered. Each configuration is compiled
- * once.
+ * The webhooks of all configurations of a kind, by configuration name. They are read from the watch cache on each call,
+ * so a webhook applies as soon as its creation is acknowledged. Each configuration is compiled once.
  */
 export class HookSource<W extends MutatingWebhook | ValidatingWebhook> {
   readonly #objects: ObjectReader;
@@ -37,7 +36,7 @@ export class HookSource<W extends MutatingWebhook | ValidatingWebhook> {
   readonly #compiled = new WeakMap<KubeObject, readonly Hook<W>[]>();
   #last: { readonly stored: readonly Stored[]; readonly hooks: readonly Hook<W>[] } | undefined;
 
-  /** `resource` is mutatingwebhookconfigurations or validatingwebhookconfigurations, as W is. */
+  /** `resource` is mutatingwebhookconfigurations or validatingwebhookconfigurations, matching W. */
   constructor(objects: ObjectReader, resource: string) {
     const found = objects.resources.find('admissionregistration.k8s.io', 'v1', resource);
     if (!found) throw new Error(`the API server does not have ${resource}`);
@@ -45,7 +44,7 @@ export class HookSource<W extends MutatingWebhook | ValidatingWebhook> {
     this.#resource = found;
   }
 
-  /** Whether there is no webhook, as far as is known without waiting. */
+  /** True if the cache is loaded and has no configuration. */
   get idle(): boolean {
     const stored = this.#objects.stored(this.#resource);
     return !(stored instanceof Promise) && stored.length === 0;
@@ -54,7 +53,7 @@ export class HookSource<W extends MutatingWebhook | ValidatingWebhook> {
   async hooks(): Promise<readonly Hook<W>[]> {
     const stored = await this.#objects.stored(this.#resource);
     if (this.#last?.stored !== stored) {
-      // The resource's own schema has decoded them.
+      // Safe cast: decoded with the resource's schema.
       const hooks = stored.flatMap(({ object }) => this.#hooksOf(object as Configuration<W>));
       this.#last = { stored, hooks };
     }

@@ -1,4 +1,4 @@
-/** Whether a webhook is to be asked about a request, and as what. */
+/** Decides whether a webhook matches a request, and in which version. */
 import type { MutatingWebhook, ValidatingWebhook } from '../../api/admissionregistration/v1.gen.ts';
 import { errors } from '../../api/errors.ts';
 import type { KubeObject } from '../../api/resource.ts';
@@ -21,13 +21,13 @@ export interface Invocation {
 }
 
 export interface InvocationOptions {
-  /** Answers match conditions. */
+  /** For match conditions. */
   readonly authorizer: Authorizer;
-  /** Between versions of custom resources. */
+  /** Converts between versions of custom resources. */
   readonly convert: ConvertObjects;
 }
 
-/** Undefined where the webhook is not to be asked. Rejects with ApiError where that cannot be told. */
+/** Undefined if the webhook does not match. Rejects with ApiError if matching fails. */
 export async function invocationOf(
   hook: Hook,
   attributes: Attributes,
@@ -53,7 +53,7 @@ function matchedBy(webhook: MutatingWebhook | ValidatingWebhook, attributes: Att
   const { resource } = attributes.request.target;
   if (rules.some((rule) => ruleMatches(rule, attributes, resource))) return attributes.own;
   if (webhook.matchPolicy !== 'Equivalent') return undefined;
-  // The first rule that fits counts, whatever the order of versions.
+  // The first matching rule wins, regardless of the order of versions.
   const equivalents = [...attributes.equivalents()];
   for (const rule of rules) {
     for (const other of equivalents) {

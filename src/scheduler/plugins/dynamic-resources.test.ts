@@ -140,7 +140,7 @@ test('an unused claim whose devices are on the wrong node is reallocated', async
   await pod('p', withClaim('mine'));
   expect(await nodeOf('p')).toBe('a');
   await slice('b', { name: 'gpu-0' });
-  // Pin the unused claim to its node by hand.
+  // Keep the allocation by hand while no pod uses the claim.
   const held = await cluster.get(resourceclaims, 'mine');
   await cluster.client.resource(pods).delete(NAMESPACE, 'p', { gracePeriodSeconds: 0 });
   await cluster.quiet();

@@ -36,7 +36,7 @@ describe('reading', () => {
     },
   };
 
-  test('fields that the schema does not have go, and are named', () => {
+  test('prunes and reports unknown fields', () => {
     const unknown: string[] = [];
     const given = thing({ z: 1, list: [{ d: 1, e: 2 }], open: { any: 1 }, map: { k: { x: 1 } } });
     const read = ofSpec(spec).read(given, { stored: false, unknown });
@@ -45,12 +45,12 @@ describe('reading', () => {
     expect(given.spec).toHaveProperty('z', 1);
   });
 
-  test('nulls become defaults where null is no value', () => {
+  test('replaces non-nullable nulls with defaults', () => {
     const read = ofSpec(spec).read(thing({ a: null, n: null, gone: null, list: [{ d: null }] }), { stored: false });
     expect(read.spec).toEqual({ a: 'x', n: null, list: [{ d: 5 }] });
   });
 
-  test('metadata is ObjectMeta, of which stored objects may have anything', () => {
+  test('coerces metadata to ObjectMeta, leniently for stored objects', () => {
     const wrong = { ...thing({}), metadata: { name: 'x', labels: { a: 1 }, foo: 1 } };
     expect(() => ofSpec(spec).read(wrong, { stored: false })).toThrow('json: cannot unmarshal number');
     expect(ofSpec(spec).read(wrong, { stored: true }).metadata).toEqual({ name: 'x' });
@@ -58,7 +58,7 @@ describe('reading', () => {
 });
 
 describe('validation', () => {
-  test('each keyword in the words of v1.36', async () => {
+  test("each keyword has v1.36's message", async () => {
     expect(await problems({ type: 'integer' }, 'x')).toEqual([
       'spec: Invalid value: "string": spec in body must be of type integer: "string"',
     ]);
@@ -85,7 +85,7 @@ describe('validation', () => {
     expect(await problems({ type: 'string', format: 'unheard-of' }, 'x')).toEqual([]);
   });
 
-  test('of alternatives the one that comes furthest is reported', async () => {
+  test('reports the errors of the closest alternative', async () => {
     const schema: JsonSchema = {
       type: 'object',
       properties: { a: { type: 'string' }, b: { type: 'integer' } },
@@ -97,7 +97,7 @@ describe('validation', () => {
     ]);
   });
 
-  test('sets have nothing twice, maps no key twice', async () => {
+  test('rejects duplicates in set and map lists', async () => {
     const set: JsonSchema = { type: 'array', 'x-kubernetes-list-type': 'set', items: { type: 'string' } };
     expect(await problems(set, ['a', 'b', 'a', 'a'])).toEqual(['spec[2]: Duplicate value: "a"']);
     const map: JsonSchema = {
@@ -109,7 +109,7 @@ describe('validation', () => {
     expect(await problems(map, [{ k: 'a' }, { k: 'a' }])).toEqual(['spec[1]: Duplicate value: {"k":"a"}']);
   });
 
-  test('what was wrong and did not change may stay, also within elements of maps', async () => {
+  test('ratchets unchanged invalid values, also inside map lists', async () => {
     const schema = ofSpec({
       type: 'object',
       properties: {
@@ -141,7 +141,7 @@ describe('rules', () => {
     properties: { a: { type: 'integer' }, b: { type: 'integer' }, c: { type: 'string' } },
   };
 
-  test('say what is wrong, where and why; those about changes only of changes', async () => {
+  test('report message, path and reason; transition rules run only on update', async () => {
     expect(await problems(rules, { a: 5, b: 3, c: 'x' })).toEqual(['spec.a: Invalid value: a is 5']);
     const found = await ofSpec(rules).validateUpdate(
       thing({ a: 1, b: 3, c: 'y' }),
@@ -151,7 +151,7 @@ describe('rules', () => {
     expect(found.map(({ field, body }) => `${field}: ${body}`)).toEqual(['spec: Forbidden: c is fixed']);
   });
 
-  test('are only warned of where nothing changed', async () => {
+  test('are ratcheted to warnings for unchanged values', async () => {
     const warned: string[] = [];
     const old = thing({ a: 5, b: 3 });
     const update = { ...old, metadata: { name: 'x', labels: {} } };
@@ -159,7 +159,7 @@ describe('rules', () => {
     expect(warned).toEqual(['spec.a: Invalid value: a is 5']);
   });
 
-  test('reserved words name properties as they stand, or between underscores', async () => {
+  test('can name reserved-word properties plain or escaped', async () => {
     const text = { type: 'string' };
     const rule = 'has(self.namespace) && self.namespace == self.__namespace__ && self.for == "a"';
     const spec: JsonSchema = {
@@ -172,7 +172,7 @@ describe('rules', () => {
     expect(await problems(spec, { for: 'a' })).toEqual(['spec: Invalid value: no']);
   });
 
-  test('wait until the object has its shape', async () => {
+  test('are skipped while the object has type errors', async () => {
     expect((await problems(rules, { a: 'x', b: 3 })).at(-1)).toBe(
       '<nil>: Invalid value: null: some validation rules were not checked because the object was invalid; correct the existing errors to complete validation',
     );
@@ -190,7 +190,7 @@ describe('rules', () => {
   });
 });
 
-describe('whatever the value', () => {
+describe('for any value', () => {
   const schema: JsonSchema = {
     type: 'object',
     properties: {
@@ -222,7 +222,7 @@ describe('whatever the value', () => {
     ),
   })).value;
 
-  test('pruning and defaulting twice is as once', () => {
+  test('pruning and defaulting are idempotent', () => {
     fc.assert(
       fc.property(value, (spec) => {
         const pruned = dropNulls(pruneObject(thing(spec), root), root);
@@ -233,7 +233,7 @@ describe('whatever the value', () => {
     );
   });
 
-  test('validation answers and never throws', async () => {
+  test('validation never throws', async () => {
     await fc.assert(
       fc.asyncProperty(value, value, async (spec, old) => {
         expect(await compiled.validateCreate(thing(spec))).toBeInstanceOf(Array);
@@ -244,7 +244,7 @@ describe('whatever the value', () => {
   });
 });
 
-test('functions of texts say in words of their own that a number is none', async () => {
+test('each string function has its own error for a number', async () => {
   const rules = [
     'size(self) > 0',
     "self.matches('a')",

@@ -1,6 +1,6 @@
 /**
- * A definition's schema, compiled once for each of its versions: what objects of the version go through. All of it is
- * pure; objects are never changed, results share what could stay. Start reading here.
+ * A CRD version's compiled schema, which reads and validates its objects. It is pure: inputs are not mutated, and
+ * results share their unchanged parts.
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/
  */
 
@@ -23,15 +23,15 @@ import { ValidationResult } from './validation-result.ts';
 import { type Check, compileCheck } from './validator.ts';
 
 export interface ReadOptions {
-  /** Of objects from storage, metadata of a wrong type is dropped; of requests it is an error. */
+  /** Invalid metadata is dropped from stored objects, and is an error in requests. */
   readonly stored: boolean;
-  /** Gets the paths of fields that were dropped because the schema does not have them: `unknown field "spec.x"`. */
+  /** Collects the paths of pruned fields. */
   readonly unknown?: string[];
 }
 
 type Problems = readonly FieldError[];
 
-/** What is wrong with an object: a promise if validation yields. */
+/** Field errors, or a promise of them if validation yields. */
 export type PendingFieldErrors = readonly FieldError[] | Promise<readonly FieldError[]>;
 
 export class CompiledSchema {
@@ -43,7 +43,7 @@ export class CompiledSchema {
   readonly #checkStatus: Check | undefined;
   #tree: { readonly of: RuleTree | undefined } | undefined;
 
-  /** `name`: of the type, as in "example.com/v1.Widget"; `preserves`: the definition keeps unknown fields everywhere. */
+  /** `name` is the type's name, such as "example.com/v1.Widget". `preserves` is spec.preserveUnknownFields. */
   constructor(schema: JsonSchema | undefined, name: string, preserves: boolean) {
     this.root = schema && structuralOf(schema);
     this.model = toModel(preserves ? undefined : this.root, name, model.type('meta/v1.ObjectMeta'));
@@ -54,8 +54,8 @@ export class CompiledSchema {
   }
 
   /**
-   * An object of the kind as it is used: metadata that is ObjectMeta, without unknown fields and nulls that are none, with
-   * defaults. Throws DecodeError about its metadata, CoerceError about that of objects within it.
+   * Coerces metadata, prunes unknown fields and non-nullable nulls, and applies defaults. Throws DecodeError for the
+   * object's metadata, and CoerceError for that of embedded resources.
    */
   read(object: JsonObject, options: ReadOptions): JsonObject {
     const { unknown } = options;
@@ -78,14 +78,14 @@ export class CompiledSchema {
     return applyDefaults({ ...out, ...meta }, this.root, options.stored ? undefined : { left: MAX_VALUES });
   }
 
-  /** What is wrong with a new object, but for its own metadata: `before` tells what is wrong with that. */
+  /** Validates a new object, except its own metadata, whose errors are passed in `before`. */
   validateCreate(object: JsonObject, before: Problems = []): PendingFieldErrors {
     if (!this.root) return [];
     const found = objectProblems(this.#check, object, this.root, undefined);
     return this.#withRules(found, before, object, undefined, () => {});
   }
 
-  /** The same for an update: what was wrong before and did not change may stay; of rules so broken `warn` is told. */
+  /** Validates an update with ratcheting: unchanged invalid values may stay, and their rule failures go to `warn`. */
   validateUpdate(object: JsonObject, old: JsonObject, warn: Warn, before: Problems = []): PendingFieldErrors {
     const { root } = this;
     if (!root) return [];
@@ -103,13 +103,13 @@ export class CompiledSchema {
     return this.#withRules(found, before, object, correlated, warn);
   }
 
-  /** Rules are compiled when the first object comes. */
+  /** Built lazily. */
   get #rules(): RuleTree | undefined {
     this.#tree ??= { of: this.root && ruleTree(this.root, true) };
     return this.#tree.of;
   }
 
-  /** Rules are not evaluated on objects that may not have the shape they expect. */
+  /** Rules are not evaluated on an object that may have the wrong shape. */
   #withRules(
     steps: Steps<FieldError[]>,
     before: Problems,
@@ -151,7 +151,7 @@ function* statusProblems(
   return found.concat(yield* newDuplicates(object, old.old, root));
 }
 
-/** An object that was stored with duplicates may have any. */
+/** Duplicates are allowed if the stored object already had some. */
 function* newDuplicates(object: JsonObject, old: unknown, root: Structural): Steps<FieldError[]> {
   const found = yield* listTypeProblems(object, root);
   return found.length > 0 && isJsonObject(old) && (yield* listTypeProblems(old, root)).length > 0 ? [] : found;
@@ -188,6 +188,5 @@ function* problems(
   return found;
 }
 
-/** Compiles a schema; see CompiledSchema. */
 export const compileSchema = (schema: JsonSchema | undefined, name: string, preserves = false): CompiledSchema =>
   new CompiledSchema(schema, name, preserves);

@@ -1,4 +1,7 @@
-/** Defaults must be values of their schemas. https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#defaulting */
+/**
+ * Validates defaults against their schemas.
+ * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#defaulting
+ */
 
 import type { Structural } from '../../../api/crd/structural.ts';
 import { DecodeError } from '../../../schema/decode.ts';
@@ -13,7 +16,7 @@ import { ruleTree } from './rules.ts';
 import { ValidationResult } from './validation-result.ts';
 import { compileCheck } from './validator.ts';
 
-/** Puts a value where it would stand in an object. */
+/** Embeds a value at its position in an object. */
 type Surround = (value: unknown) => unknown;
 
 interface Options {
@@ -21,7 +24,7 @@ interface Options {
   readonly pruned: boolean;
 }
 
-/** Complaints about all defaults of a structural schema. */
+/** Validates all defaults of a structural schema. */
 export function defaultProblems(root: Structural, path: Path, options: Options): FieldError[] {
   const found: FieldError[] = [];
   const top = { ...root, embedded: true, below: { ...root.below, embedded: true } };
@@ -63,7 +66,7 @@ const withTypeMeta = (value: unknown): JsonObject => ({
   ...(isJsonObject(value) && value),
 });
 
-/** A default within the metadata of an object: the metadata it makes must be good. */
+/** A default inside metadata must result in valid metadata. */
 function checkWithinMetadata(node: Structural, object: JsonObject, at: Path, found: FieldError[]): void {
   const report = (why: string) =>
     found.push(fieldErrors.invalid(at, sorted(node.default), `must result in valid metadata: ${why}`));
@@ -101,7 +104,7 @@ function checkDefault(node: Structural, at: Path, { pruned }: Options, found: Fi
 
 const join = (path: Path, field: string): string => (field === '<nil>' ? path.toString() : `${path}.${field}`);
 
-/** The value itself, and then its rules, as if it had always been so and as if it were new. */
+/** Validates the default, then evaluates its rules both as an unchanged value and as a new one. */
 function checkValue(node: Structural, at: Path, found: FieldError[]): void {
   const outcome = new ValidationResult();
   const steps = compileCheck(node.schema)(node.default, '', outcome, undefined);

@@ -1,4 +1,7 @@
-/** Lists that are sets or maps have no two elements that are the same. https://kubernetes.io/docs/reference/using-api/server-side-apply/#merge-strategy */
+/**
+ * Checks set and map lists for duplicates.
+ * https://kubernetes.io/docs/reference/using-api/server-side-apply/#merge-strategy
+ */
 
 import { memberOf, type Structural } from '../../../api/crd/structural.ts';
 import { type FieldError, fieldErrors, isFull, Path } from '../../../schema/field-error.ts';
@@ -11,7 +14,6 @@ interface Search {
   readonly effort: Effort;
 }
 
-/** Complaints about duplicates in all lists of an object. */
 export function* listTypeProblems(object: JsonObject, root: Structural): Steps<FieldError[]> {
   const found: FieldError[] = [];
   if (root.below.uniqueLists) yield* check(object, root, Path.root, { found, effort: new Effort() });

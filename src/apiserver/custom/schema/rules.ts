@@ -1,5 +1,5 @@
 /**
- * x-kubernetes-validations: rules in CEL about the values of a schema, compiled once, evaluated within a budget.
+ * Compiles the CEL rules of x-kubernetes-validations.
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#validation-rules
  */
 
@@ -14,24 +14,24 @@ import { BOOL, optionalOf, STRING, sameType } from '../../../cel/types.ts';
 import { atOnce, type Steps } from '../../../utils/turns.ts';
 import { fieldPath } from './field-path.ts';
 
-/** A rule compiled, or why it cannot be. */
+/** A compiled rule, or its compile error. */
 export interface CompiledRule {
   readonly rule: ValidationRule;
-  /** Undefined of rules that are empty or wrong. */
+  /** Undefined for an empty or invalid rule. */
   readonly program?: Program;
   readonly problem?: string;
   readonly message?: Program;
   readonly messageProblem?: string;
-  /** It is about what an update changes. */
+  /** True for a transition rule. */
   readonly usesOldSelf: boolean;
-  /** Estimated at their worst. */
+  /** Worst-case estimates. */
   readonly cost: number;
   readonly messageCost: number;
-  /** Where complaints point, from the value the rule is about: "a.b"; "" for the value itself. */
+  /** The error's path relative to the rule's value: "a.b", or "" for the value itself. */
   readonly fieldPath: string;
 }
 
-/** Compiles the rules of one node; `declared` is what expressions see of it. */
+/** Compiles the rules of one node, whose CEL declaration is `declared`. */
 export function* compileRules(node: Structural, declared: Declaration): Steps<CompiledRule[]> {
   if (node.rules.length === 0) return [];
   const types = new ScopeTypes(declared);
@@ -95,10 +95,10 @@ function* compileMessage(
   return { message: compiled.program };
 }
 
-/** The rules of a node and of all below it that has any. */
+/** The rules of a node and of its descendants. */
 export interface RuleTree {
   readonly node: Structural;
-  /** An object of a kind: rules see its apiVersion, kind and names. */
+  /** A whole resource, whose rules can also read apiVersion, kind and the metadata names. */
   readonly isRoot: boolean;
   readonly rules: readonly CompiledRule[];
   readonly properties: ReadonlyMap<string, RuleTree>;
@@ -106,7 +106,9 @@ export interface RuleTree {
   readonly items: RuleTree | undefined;
 }
 
-/** Undefined where a schema has no rules. A node's rules are compiled when evaluation first comes to it, between pauses. */
+/**
+ * Undefined if the schema has no rules. A node's rules are compiled when evaluation first reaches it, between pauses.
+ */
 export const ruleTree = (node: Structural, isRoot: boolean): RuleTree | undefined => {
   if (!node.below.rules) return undefined;
   let rules: readonly CompiledRule[] | undefined;

@@ -1,20 +1,18 @@
-/** What comes of checking a value. */
-
 import { type FieldError, fieldErrors, MAX_ERRORS, type Path } from '../../../schema/field-error.ts';
 import { MAX_SHOWN_VALUE, truncate } from '../../../schema/message-limits.ts';
 import { quote } from '../../../schema/quote.ts';
 import { sorted } from '../../../schema/sorted-keys.ts';
 import { Effort } from '../../../utils/turns.ts';
 
-/** What is wrong with a value somewhere in an object. */
+/** A schema violation. */
 export interface Problem {
-  /** Tells problems apart: each is told once. */
+  /** Used for deduplication. */
   readonly text: string;
-  /** The complaint, given where the object itself is within a larger one. */
+  /** The field error, relative to the validated object's own path. */
   readonly at: (base: Path) => FieldError;
 }
 
-/** What came of checking a value. */
+/** The problems found in a value. */
 export class ValidationResult {
   readonly problems: Problem[] = [];
   /** Shared by the results of one object. */
@@ -46,13 +44,13 @@ export const resolvePath = (base: Path, path: string): Path => {
   return name === '' ? base : base.child(name);
 };
 
-/** A problem told with the value that has it. */
+/** A problem that shows the offending value. */
 export const invalid = (path: string, value: unknown, text: string): Problem => ({
   text,
   at: (base) => fieldErrors.invalid(resolvePath(base, path), sorted(value), text),
 });
 
-/** A problem that Kubernetes does not locate. */
+/** A problem that Kubernetes reports without a path. */
 export const rootProblem = (text: string): Problem => ({ text, at: (base) => fieldErrors.invalid(base, '', text) });
 
 export const typeProblem = (path: string, wanted: string, got: string): Problem => {

@@ -1,6 +1,6 @@
 /**
- * Holds values against schemas, as OpenAPI means them and in the words of Kubernetes' validator. A schema is compiled
- * into checks once; checking a value that is good allocates next to nothing.
+ * Validates values against OpenAPI schemas, with Kubernetes' messages. A schema is compiled to checks once, and
+ * checking a valid value allocates almost nothing.
  */
 
 import { isSchema, type JsonSchema } from '../../../api/crd/structural.ts';
@@ -23,8 +23,8 @@ import { numberCheck } from './numbers.ts';
 import { invalid, type Problem, resolvePath, rootProblem, typeProblem, ValidationResult } from './validation-result.ts';
 
 /**
- * Checks a value at a path ("spec.rules[0]"). With an old value, problems of what did not change are passed over. The
- * caller must run the steps, if there are any: a scalar mostly needs none.
+ * Checks a value at a path ("spec.rules[0]"). With an old value, problems of unchanged parts are ignored. The caller
+ * must run the returned steps, if any; a scalar usually has none.
  */
 export type Check = (
   value: unknown,
@@ -33,7 +33,7 @@ export type Check = (
   old: Correlated | undefined,
 ) => Steps<void> | undefined;
 
-/** Compiles a schema. It must not refer to others. */
+/** The schema must not contain references. */
 export function compileCheck(schema: JsonSchema): Check {
   const type = typeCheck(schema);
   const logical = junctorChecks(schema);
@@ -78,7 +78,7 @@ function compiledOnUse(schema: JsonSchema): Check {
   };
 }
 
-/** Checks a part of a value; what is wrong with it does not matter where it was so before. */
+/** Checks a child value, ignoring its problems if it is unchanged. */
 function checkPart(
   check: Check,
   value: unknown,
@@ -154,7 +154,7 @@ function enumCheck({ enum: values }: JsonSchema): SimpleCheck | undefined {
   };
 }
 
-/** Go converts a value to the type of what it compares it with: whole numbers to characters even. */
+/** Go converts a value to the type of the enum entry, even an integer to a character. */
 function isSame(value: unknown, allowed: unknown): boolean {
   if (typeof value === 'number') {
     if (typeof allowed === 'number') return (isInt64(allowed) ? Math.trunc(value) : value) === allowed;
@@ -208,7 +208,7 @@ function stringCheck(schema: JsonSchema): ((value: string, path: string, out: Va
   };
 }
 
-/** In characters, as Go counts them. */
+/** In code points, as Go counts. */
 function lengthOf(text: string): number {
   let length = text.length;
   for (let i = 0; i < text.length; i++) {
@@ -250,7 +250,7 @@ function objectCheck(schema: JsonSchema): ObjectCheck {
     name,
     check: compiledOnUse(property),
     isRequired: contains(required, name),
-    /** What every JavaScript object has. */
+    /** The name is also a member of Object.prototype. */
     isInherited: name in Object.prototype,
   }));
   const names = new Set(properties.map(({ name }) => name));
@@ -298,7 +298,7 @@ type ObjectCheck = (
   old: Correlated | undefined,
 ) => Steps<void>;
 
-/** What an object is cannot be compared with what it was: both have been converted to the same. */
+/** apiVersion and kind are never ratcheted, because the old object was converted to the same version. */
 const memberOld = (old: Correlated | undefined, path: string, name: string): Correlated | undefined =>
   path === '' && (name === 'apiVersion' || name === 'kind') ? undefined : old?.key(name);
 

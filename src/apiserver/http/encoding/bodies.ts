@@ -53,16 +53,16 @@ async function parseLimited<T>(
 export interface ObjectReading {
   /** Bytes. */
   readonly limit: number;
-  /** What a good body would hold, for messages. */
+  /** The expected kind, for messages. */
   readonly kind: string;
   readonly protobuf: boolean;
-  /** Throws for options that are no good: those are told before what is wrong with the body. */
+  /** Throws for invalid options, which take precedence over errors in the body. */
   readonly checkOptions: () => void;
   /** Whether the body replaces an object that is above the limits on values. */
   readonly isExempt?: () => Promise<boolean>;
 }
 
-/** An object to be written; its decoding is the registry's, which wants JSON's own text to find fields given twice. */
+/** Reads an object to write. JSON stays as bytes, because the registry needs the text to find duplicate fields. */
 export async function readObject(exchange: Exchange, reading: ObjectReading): Promise<Body> {
   const mediaType = bodyMediaType(exchange.headers['content-type'], reading.protobuf);
   const bytes = await readBody(exchange, reading.limit);
@@ -82,7 +82,7 @@ export async function readObject(exchange: Exchange, reading: ObjectReading): Pr
   }
 }
 
-/** The same of an object that replaces another, where Kubernetes looks at the type last. */
+/** The same for an update, where Kubernetes checks the media type last. */
 export async function readReplacement(exchange: Exchange, reading: ObjectReading): Promise<Body> {
   try {
     return await readObject(exchange, reading);
@@ -109,7 +109,7 @@ async function valueBody(bytes: Buffer, mediaType: MediaType, kind: string, limi
   }
   const problem = typeMetaError(object);
   if (problem) throw unrecognized(kind, problem, bytes);
-  // YAML's nothing is an object without fields, as JSON's null.
+  // An empty YAML document is an empty object, like JSON's null.
   return { object: object ?? {}, repeated };
 }
 
@@ -120,10 +120,10 @@ const patchTypes: Readonly<Record<string, PatchType>> = {
   'application/apply-patch+yaml': 'apply',
 };
 
-/** The kind of patch that a content type announces; custom resources have no strategic merge patch. Throws 415. */
+/** The patch type of a content type. Custom resources do not support strategic merge patch. Throws 415. */
 export function patchType(contentType: string | undefined, custom: boolean): PatchType {
   const before = contentType?.split(';', 1)[0] ?? '';
-  // Kubernetes compares letter by letter; only its router overlooks spaces.
+  // Kubernetes compares exactly; only its router ignores spaces.
   const type = Object.hasOwn(patchTypes, before) ? patchTypes[before] : undefined;
   if (type === undefined && !custom) {
     if (Object.hasOwn(patchTypes, before.trim())) throw errors.unsupportedMediaType(Object.keys(patchTypes));
@@ -136,7 +136,7 @@ export function patchType(contentType: string | undefined, custom: boolean): Pat
   return type;
 }
 
-/** `lenient`: nobody wants to hear of unknown fields, and Kubernetes reads patches another way. */
+/** `lenient` means that field validation is off, in which case Kubernetes decodes patches differently. */
 export async function readPatch(
   exchange: Exchange,
   limit: number,
@@ -174,7 +174,7 @@ async function parsePatch(bytes: Buffer, type: PatchType, lenient: boolean, limi
 
 const members: ReadonlySet<string> = new Set(['op', 'path', 'from', 'value']);
 
-/** What strict decoding has against the operations of a JSON patch. */
+/** The strict decoding errors of a JSON patch's operations. */
 function operationProblems(operations: unknown, repeated: readonly string[]): readonly string[] {
   const unknown = (Array.isArray(operations) ? operations : []).flatMap((operation: unknown, i) => {
     const names = isJsonObject(operation) ? Object.keys(operation).filter((name) => !members.has(name)) : [];
@@ -183,7 +183,7 @@ function operationProblems(operations: unknown, repeated: readonly string[]): re
   return [...unknown, ...repeated].slice(0, MAX_REPORTED).map((problem) => `json patch ${problem}`);
 }
 
-/** The configuration to be applied; no text at all is an object without fields. Throws YamlError. */
+/** The apply configuration. Empty text is an empty object. Throws YamlError. */
 function applied(value: unknown): object {
   if (value === null || value === undefined) return {};
   if (isJsonObject(value)) return value;
@@ -191,14 +191,14 @@ function applied(value: unknown): object {
   throw new YamlError(`error unmarshaling JSON: while decoding JSON: ${why}`);
 }
 
-/** A strategic merge patch is not told that the patch is what cannot be read. */
+/** The error of a strategic merge patch has no "error decoding patch" prefix. */
 function patchErrorMessage(type: PatchType, error: unknown, bytes: Buffer, lenient: boolean): string {
   const why = error instanceof DepthError ? error.message : (jsonSyntaxError(bytes) ?? 'unexpected end of JSON input');
   if (lenient && type === 'merge') return 'Invalid JSON Patch';
   return lenient || type === 'strategic' ? why : `error decoding patch: ${why}`;
 }
 
-/** The DeleteOptions that a body holds; undefined without a body. */
+/** The body's DeleteOptions; undefined without a body. */
 export async function readDeleteOptions(exchange: Exchange, limit: number): Promise<DeleteParameters | undefined> {
   const bytes = await readBody(exchange, limit);
   if (bytes.length === 0) return undefined;
@@ -209,7 +209,7 @@ export async function readDeleteOptions(exchange: Exchange, limit: number): Prom
   if (isJsonObject(value)) checkIsDeleteOptions(value);
   try {
     const literal = mediaType === 'application/json' ? withFloatLiterals(bytes.toString()) : undefined;
-    // The decoder has made the value what the model says DeleteOptions is.
+    // Safe cast: decoded as DeleteOptions.
     return decode(model.type('meta/v1.DeleteOptions'), literal ?? value, { defaults: false })
       .object as DeleteParameters;
   } catch (error) {
@@ -218,10 +218,10 @@ export async function readDeleteOptions(exchange: Exchange, limit: number): Prom
   }
 }
 
-/** Kinds that are the same in all groups and versions: Kubernetes knows them here too. */
+/** Unversioned kinds, which Kubernetes' scheme recognises here too. */
 const unversioned = ['Status', 'WatchEvent', 'APIVersions', 'APIGroup', 'APIGroupList', 'APIResourceList'];
 
-/** Options of any version are taken; another kind is refused in the words of Kubernetes' scheme. Throws BadRequest. */
+/** Accepts DeleteOptions of any version. Throws BadRequest with the scheme's message for another kind. */
 function checkIsDeleteOptions({ kind, apiVersion }: JsonObject): void {
   if (typeof kind !== 'string' || kind === '' || kind === 'DeleteOptions') return;
   const version = typeof apiVersion === 'string' && apiVersion !== '' ? apiVersion : 'v1';

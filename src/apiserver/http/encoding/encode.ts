@@ -15,8 +15,8 @@ import type { Representation } from './negotiate.ts';
 import { yamlParts, yamlText } from './yaml-text.ts';
 
 /**
- * Answers out of the bytes that were made when the objects were written: nothing here parses or stringifies an object
- * but for YAML and pretty printing, which only people ask for.
+ * Builds responses from the bytes serialized at write time. Objects are parsed only for YAML and pretty printing, which
+ * are for interactive use.
  */
 
 export const NEWLINE = Buffer.from('\n');
@@ -24,14 +24,14 @@ const COMMA = Buffer.from(',');
 const COMMA_OPEN = Buffer.from(',{');
 const LIST_END = Buffer.from(']}\n');
 
-/** Built-in kinds leave out apiVersion and kind in lists, as Go's encoder does for them; custom resources do not. */
+/** As in Kubernetes, list items of built-in kinds omit apiVersion and kind; custom resources do not. */
 export const isCustom = (resource: ServedResource): boolean => resource.custom !== undefined;
 
 export const listKindOf = ({ data }: ServedResource): string => data.listKind ?? `${data.kind}List`;
 
 /**
- * The metadata to show alone, where it is not that of the stored bytes: without annotations that stand for fields, and
- * of custom resources in the order of the type that metadata has then.
+ * The metadata for a metadata-only response, if it differs from the stored bytes: without annotations that represent
+ * fields, and in ObjectMeta's field order for custom resources.
  */
 export function shownMetadata(
   { strategy, custom }: ServedResource,
@@ -56,10 +56,10 @@ export function partialMetadata(resource: ServedResource, stored: Stored, versio
   return [`{"kind":"PartialObjectMetadata","apiVersion":"meta.k8s.io/${version}","metadata":`, metadata, '}'];
 }
 
-/** What an item of a list says after its `{`, where it does not say its kind. */
+/** A list item's bytes after its `{`, without kind and apiVersion. */
 export const itemJson = (json: Buffer): Buffer => json.subarray(metadataOffset(json));
 
-/** A list of whole objects as the concatenation of their bytes: views of them, and what stands between. */
+/** A list of whole objects as views of their bytes, with separators. */
 export function listBody(list: StoredList): readonly Uint8Array[] {
   const { resource, items } = list;
   let parts = itemPartsOf.get(items);
@@ -71,7 +71,7 @@ export function listBody(list: StoredList): readonly Uint8Array[] {
   return [head, ...framedBodies.of(items, parts), tail];
 }
 
-/** What stands before the first item of such a list and after the last. */
+/** The bytes before a list's first item and after its last. */
 export function listEnds(list: StoredList): readonly [head: Buffer, tail: Buffer] {
   const { resource, items } = list;
   const [kind, apiVersion, meta] = [listKindOf(resource), apiVersionOf(resource), listMeta(list, true)];
@@ -83,7 +83,7 @@ export function listEnds(list: StoredList): readonly [head: Buffer, tail: Buffer
   return [Buffer.from(items.length === 0 ? head : `${head}{`), LIST_END];
 }
 
-/** Items of one cache at one time, which are of one resource, are listed again and again while nothing changes. */
+/** Cached by item array, which the watch cache reuses while nothing changes. */
 const itemPartsOf = new WeakMap<readonly Stored[], Uint8Array[]>();
 
 function itemParts(items: readonly Stored[], separator: Buffer, part: (json: Buffer) => Buffer): Uint8Array[] {
@@ -98,15 +98,15 @@ function itemParts(items: readonly Stored[], separator: Buffer, part: (json: Buf
 /** ListMeta as JSON. */
 export function listMeta(list: StoredList, whole = false): string {
   const { resource, resourceVersion, continue: next, remainingItemCount } = list;
-  // Lists that were computed are of no state.
+  // Computed lists have no resourceVersion.
   if (resourceVersion === '') return '{}';
   const remaining = next && remainingItemCount !== undefined ? { remainingItemCount } : undefined;
-  // Go has no type for lists of custom resources: it sorts the fields, and leaves none out.
+  // Kubernetes has no Go type for custom resource lists, so fields are sorted and none is omitted.
   if (whole && isCustom(resource)) return JSON.stringify({ continue: next ?? '', ...remaining, resourceVersion });
   return JSON.stringify({ resourceVersion, ...(next && { continue: next }), ...remaining });
 }
 
-/** JSON bytes turned into what people read. As Go's encoder writes it, JSON ends in a newline only where it is not indented. */
+/** Converts JSON to YAML or indents it, if requested. As in Go, only compact JSON ends in a newline. */
 export function render(json: Buffer, rep: Representation): Buffer {
   if (rep.mediaType === 'application/yaml') return Buffer.from(yamlText(parseExactJson(json.toString())));
   return rep.pretty ? Buffer.from(JSON.stringify(parseExactJson(json.toString()), null, 2)) : json;
@@ -114,7 +114,7 @@ export function render(json: Buffer, rep: Representation): Buffer {
 
 export const isRendered = (rep: Representation): boolean => rep.pretty || rep.mediaType === 'application/yaml';
 
-/** The same piece by piece. */
+/** Like `render`, in parts. */
 export function* renderedParts(json: Buffer, rep: Representation): Iterable<Part> {
   if (rep.mediaType !== 'application/yaml') return yield* indentJson(json.toString());
   yield* yamlParts(yield* withPauses(parsingJson(json.toString())));

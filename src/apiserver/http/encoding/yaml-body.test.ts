@@ -8,16 +8,16 @@ test('short texts, JSON, and flow collections', async () => {
   await expect(readYaml('a: [')).rejects.toThrow('error converting YAML to JSON');
 });
 
-test('JSON of a megabyte never comes to the parser of YAML', async () => {
+test('a megabyte of JSON bypasses the YAML parser', async () => {
   const parse = vi.spyOn(JSON, 'parse');
   const value = { data: Object.fromEntries(Array.from({ length: 50_000 }, (_, i) => [`key-${i}`, `${i}`])) };
   expect(await readYaml(JSON.stringify(value, null, 1))).toEqual(value);
-  // The YAML worker answers in compact JSON.
+  // The YAML worker returns compact JSON.
   expect(parse).toHaveBeenCalledWith(expect.stringContaining('\n'));
   parse.mockRestore();
 });
 
-test('long texts are read beside the event loop, which goes on', async () => {
+test('long texts are parsed off the event loop', async () => {
   const text = Array.from({ length: 20_000 }, (_, i) => `key-${i}: "${i}"`).join('\n');
   let turns = 0;
   const timer = setInterval(() => turns++, 1);
@@ -32,19 +32,19 @@ test.each([
   ['flow mappings', '{a: '.repeat(20_000)],
   ['block sequences', `${'- '.repeat(30_000)}x`],
   ['JSON', `${'['.repeat(60_000)}${']'.repeat(60_000)}`],
-  ['objects of JSON', `${'{"a":'.repeat(3_000)}1${'}'.repeat(3_000)}`],
-])('%s without end are refused', async (_, text) => {
+  ['JSON objects', `${'{"a":'.repeat(3_000)}1${'}'.repeat(3_000)}`],
+])('deeply nested %s are rejected', async (_, text) => {
   await expect(readYaml(text)).rejects.toThrow('error converting YAML to JSON');
 });
 
-test('only so many wait', async () => {
+test("rejects requests beyond the worker's queue limit with 429", async () => {
   const text = 'a: "b"\n'.repeat(4_000);
   const all = await Promise.allSettled(Array.from({ length: 10 }, () => readYaml(text)));
   expect(all.filter(({ status }) => status === 'rejected')).toHaveLength(2);
   expect(all[9]).toMatchObject({ reason: { code: 429 } });
 });
 
-test('names that a mapping has twice are told by line', async () => {
+test('reports duplicate keys by line', async () => {
   expect(await readYamlStrictly('a: 1\nb:\n  c: 1\n  c: 2\na: 3\n')).toEqual({
     value: { a: 3, b: { c: 2 } },
     repeated: ['line 4: key "c" already set in map', 'line 5: key "a" already set in map'],
@@ -53,7 +53,7 @@ test('names that a mapping has twice are told by line', async () => {
   expect((await readYamlStrictly('{"a":1,"b":{"a":2}}')).repeated).toEqual([]);
 });
 
-test('a body may be UTF-16, and invalid bytes are refused', () => {
+test('a body may be UTF-16, and invalid bytes are rejected', () => {
   expect(decodeYamlBody(Buffer.from('\ufeffa: é', 'utf16le'))).toBe('a: é');
   expect(() => decodeYamlBody(Buffer.from('a: é', 'latin1'))).toThrow('invalid UTF-8');
 });

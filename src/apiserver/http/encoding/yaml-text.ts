@@ -6,14 +6,14 @@ import { yamlKey, yamlScalar } from '../../../schema/yaml/scalar.ts';
 import { type Part, withPauses } from '../transport/chunks.ts';
 
 /**
- * Plain values as YAML the way sigs.k8s.io/yaml writes it: keys sorted, sequences not indented, no anchors, text as
- * schema/yaml/scalar.ts says. The YAML library, which is thirty times slower, has what is left: fractions and long keys.
+ * Writes YAML like sigs.k8s.io/yaml: sorted keys, unindented sequences, no anchors, and scalars as in
+ * schema/yaml/scalar.ts. Only fractions and long keys go to the YAML library, which is thirty times slower.
  */
 export const yamlText = (value: unknown): string => [...yamlParts(value)].join('');
 
 const PART_LENGTH = 16 * 1024;
 
-/** The same piece by piece. */
+/** Like `yamlText`, in parts. */
 export function* yamlParts(value: unknown): Generator<Part, void> {
   if (!isJsonContainer(value) || isEmptyOrScalar(value)) return yield scalarDocument(value);
   const out: string[] = [];
@@ -50,7 +50,7 @@ const isEmptyOrScalar = (value: unknown): boolean => {
   return true;
 };
 
-/** A mapping or a sequence that is not empty, and how much of it is written. */
+/** A non-empty mapping or sequence, and the next item to write. */
 interface Block {
   /** Undefined for a sequence. */
   readonly keys: readonly string[] | undefined;
@@ -65,7 +65,7 @@ function* blockOf(value: object, indent: string): Generator<Part, Block> {
   return { keys, items: keys.map((key) => Reflect.get(value, key)), indent, next: 0 };
 }
 
-/** Writes the next item, or returns it as a block. A block's first line follows what stands there already. */
+/** Writes the next item, or returns it if it is a block. A block's first line continues the current one. */
 function writeNext(block: Block, out: string[]): { readonly value: object; readonly indent: string } | undefined {
   const { indent } = block;
   const key = block.keys?.[block.next];
@@ -84,7 +84,7 @@ function writeNext(block: Block, out: string[]): { readonly value: object; reado
   return undefined;
 }
 
-/** Any name that a client chose, `__proto__` too. */
+/** Safe for any key, including `__proto__`. */
 const pair = (key: string, value: unknown): string =>
   stringify(Object.fromEntries([[key, withBigInts(value)]]), options);
 
@@ -96,31 +96,31 @@ function withBigInts(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, withBigInts(item)]));
 }
 
-/** The lines of `text`, all but the first and the empty ones, further to the right. */
+/** Indents all non-empty lines but the first. */
 function shifted(text: string, indent: string): string {
   return indent === '' ? text : text.replace(/\n(?=[^\n])/g, `\n${indent}`);
 }
 
-/** Letters first, then nothing that means something in YAML; spaces and colons only where they are part of a word. */
+/** Text that needs no quoting: it starts with a letter or slash, and has spaces and colons only inside. */
 const word = /^[A-Za-z/][\w./@=+-]*(?:[ :][\w./@=+][\w./@=+-]*)*$/;
-/** What YAML 1.1 takes for something else than text. */
+/** Words that YAML 1.1 reads as booleans or null. */
 const meaning = /^(?:y|n|yes|no|on|off|true|false|null)$/i;
 const isWord = (text: string): boolean => text.length <= MAX_WORD_LENGTH && word.test(text) && !meaning.test(text);
 
 const MAX_WORD_LENGTH = 1024;
 const uid = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
-/** Times and whole numbers, as text, are quoted. */
+/** Strings that look like timestamps or integers are quoted. */
 const quoted = /^(?:\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ|[1-9]\d*|0)$/;
 
-/** Other short strings come again and again: quantities, versions, descriptions. */
+/** Cache of other short strings, which recur: quantities, versions, descriptions. */
 const values = new Map<string, string>();
-/** And so do keys: the names of fields in managedFields. */
+/** Cache of keys, such as the field names in managedFields. */
 const keys = new Map<string, string>();
 const MAX_CACHED = 4096;
 const MAX_CACHED_LENGTH = 128;
 
-/** Undefined where the text takes more than one line, or is not decided here. */
+/** Undefined if the value needs several lines or is not handled here. */
 function scalar(value: unknown, indent: string, before: number): string | undefined {
   switch (typeof value) {
     case 'boolean':
@@ -146,10 +146,10 @@ function text(value: string, column: number, indent: number): string {
   return remember(values, value, () => yamlScalar(value, 0, 0));
 }
 
-/** What ends before this column is never folded, not even with its quotes and escapes. */
+/** Text that ends before this column is never folded, even with quotes and escapes. */
 const NARROW = 64;
 
-/** A key with its colon and a space; undefined where it takes more than that. */
+/** A key with its colon and space; undefined for a complex key. */
 function keyText(key: string): string | undefined {
   if (isWord(key)) return `${key}: `;
   if (key.length > MAX_CACHED_LENGTH) return undefined;

@@ -1,15 +1,15 @@
 import type { Steps } from '../../../utils/turns.ts';
 
-/** What is made of a long answer, and waits for the client, at a time. */
+/** How much of a long response is produced and buffered at a time. */
 export const CHUNK_BYTES = 64 * 1024;
 
 /** A piece of a body: text, or bytes that exist already. */
 export type Part = string | Uint8Array;
 
-/** A part, and then a chunk, that stands for much work with little output. Other requests get a turn there. */
+/** An empty part or chunk that marks expensive work with little output. The writer yields to other requests there. */
 export const PAUSE = Buffer.alloc(0);
 
-/** Runs steps in the course of making a body. */
+/** Runs steps while producing a body, with a pause after each. */
 export function* withPauses<T>(steps: Steps<T>): Generator<Part, T> {
   for (let step = steps.next(); ; step = steps.next()) {
     if (step.done) return step.value;
@@ -35,8 +35,8 @@ export function joinParts(parts: readonly Part[]): Buffer {
 const MAX_SPARE_BYTES = 2 * 1024 * 1024;
 
 /**
- * Cuts a body into chunks of one size, in buffers that can be reused. V8 starts a full collection for every few dozen
- * megabytes of new buffers, however short their lives, and that would cost more than the long response itself.
+ * Splits a body into equal chunks in reusable buffers. V8 runs a full GC for every few dozen megabytes of new buffers,
+ * however short-lived, which would cost more than the response itself.
  */
 export class Chunker {
   readonly #size: number;
@@ -69,13 +69,13 @@ export class Chunker {
       chunk.set(rest, at);
       at += rest.length;
     }
-    // A short rest is copied, so that a slow reader does not hold a whole buffer for it.
+    // Copy a short remainder, so that a slow reader does not hold a whole buffer for it.
     const last = at < size / 8 ? Buffer.from(chunk.subarray(0, at)) : chunk.subarray(0, at);
     if (last.buffer !== chunk.buffer) this.recycle(chunk);
     if (at > 0) yield last;
   }
 
-  /** Takes back a chunk to which nothing refers any more. */
+  /** Returns a chunk that is no longer referenced to the pool. */
   recycle(chunk: Uint8Array): void {
     if (this.#own.has(chunk.buffer) && this.#spare.length * this.#size < MAX_SPARE_BYTES)
       this.#spare.push(chunk.buffer);
