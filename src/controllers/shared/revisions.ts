@@ -81,7 +81,7 @@ export async function createRevision<T extends Versioned>(
   }
 }
 
-/** Does nothing if the revision is gone or was recreated. */
+/** Ignores NotFound. The UID precondition protects a recreated revision. */
 export async function deleteRevision(client: Client, { metadata }: ControllerRevision): Promise<void> {
   const { namespace = '', name, uid } = metadata;
   try {
