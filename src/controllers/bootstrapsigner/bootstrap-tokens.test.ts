@@ -39,13 +39,10 @@ test('signs cluster-info with each signing token, and removes stale signatures',
 });
 
 test('creates a detached JWS (RFC 7515, appendix F)', () => {
-  // What k8s.io/cluster-bootstrap computes for the same.
-  expect(
-    detachedSignature('Hello from the other side. I must have called a thousand times.', {
-      id: 'joshua',
-      secret: 'my voice is my passcode',
-    }),
-  ).toBe('eyJhbGciOiJIUzI1NiIsImtpZCI6Impvc2h1YSJ9..VShe2taLd-YTrmWuRkcL_8QTNDHYxQIEBsAYYiIj1_8');
+  // Computed with `printf %s HEADER.PAYLOAD | openssl dgst -sha256 -hmac SECRET -binary`, all parts in base64url.
+  expect(detachedSignature('server: https://192.0.2.1:6443', { id: 'k3f9x2', secret: '7hq2m5v8c1zr4t6w' })).toBe(
+    'eyJhbGciOiJIUzI1NiIsImtpZCI6ImszZjl4MiJ9.._KK7iLCSWxinM3CRRFJyJLw1YZtGqtykNPtsoG8WDz8',
+  );
 });
 
 test('deletes tokens that have expired or have an invalid expiration', async () => {

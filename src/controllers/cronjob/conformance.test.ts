@@ -65,7 +65,7 @@ test('CronJob should replace jobs when ReplaceConcurrent', async () => {
 test('CronJob should support CronJob API operations', async () => {
   const resource = cluster.client.resource(cronjobs);
   const seen: string[] = [];
-  const labelSelector = 'special-label=e2e';
+  const labelSelector = 'team=batch';
   const { resourceVersion } = (await resource.list(NAMESPACE)).metadata;
   const session = resource.watch(
     NAMESPACE,
@@ -75,7 +75,7 @@ test('CronJob should support CronJob API operations', async () => {
       end() {},
     },
   );
-  const metadata = (name: string) => ({ name, labels: { 'special-label': 'e2e' } });
+  const metadata = (name: string) => ({ name, labels: { team: 'batch' } });
   for (const name of ['cron', 'second'])
     await cluster.create(cronjobs, { ...cron({ suspend: true }), metadata: metadata(name) });
   expect((await cluster.get(cronjobs, 'cron')).metadata.name).toBe('cron');

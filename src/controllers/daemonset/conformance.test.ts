@@ -103,7 +103,7 @@ test('Daemon set should rollback without unnecessary restarts', async () => {
   const uids = async () => (await cluster.list(pods)).map(({ metadata }) => metadata.uid);
   const before = await uids();
   // Pods with this image never become ready, so the rollout stalls at the first.
-  await useImage('foo:non-existent');
+  await useImage('never-ready');
   await cluster.quiet();
   await cluster.reap();
   const kept = (await uids()).filter((uid) => before.includes(uid));

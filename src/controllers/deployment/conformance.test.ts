@@ -82,7 +82,7 @@ test('Deployment RollingUpdateDeployment should delete old pods and create new o
     metadata: {
       name: 'controller',
       labels: { ...labels, pod: 'httpd' },
-      annotations: { 'deployment.kubernetes.io/revision': '3546343826724305832' },
+      annotations: { 'deployment.kubernetes.io/revision': '7100000000000000432' },
     },
     spec: { replicas: 1, selector: { matchLabels: labels }, template: template('httpd') },
   });
@@ -105,17 +105,18 @@ test('Deployment deployment should delete old replica sets', async () => {
 });
 
 test('Deployment deployment should support proportional scaling', async () => {
-  const rollingUpdate = { maxSurge: 3, maxUnavailable: 2 };
-  await cluster.create(deployments, web(10, { strategy: { type: 'RollingUpdate', rollingUpdate } }));
+  const rollingUpdate = { maxSurge: 4, maxUnavailable: 3 };
+  await cluster.create(deployments, web(12, { strategy: { type: 'RollingUpdate', rollingUpdate } }));
   await complete();
   // Pods with this image never become ready.
-  await useImage('webserver:404');
+  await useImage('broken');
   const sizes = async () =>
     Object.fromEntries((await cluster.list(replicasets)).map((set) => [imageOf(set), set.spec.replicas]));
-  expect(await sizes()).toEqual({ httpd: 8, 'webserver:404': 5 });
-  expect((await cluster.get(deployments, 'web')).status).toMatchObject({ availableReplicas: 8 });
-  await cluster.update(deployments, 'web', (d) => ({ ...d, spec: { ...d.spec, replicas: 30 } }));
-  expect(await sizes()).toEqual({ httpd: 20, 'webserver:404': 13 });
+  expect(await sizes()).toEqual({ httpd: 9, broken: 7 });
+  expect((await cluster.get(deployments, 'web')).status).toMatchObject({ availableReplicas: 9 });
+  await cluster.update(deployments, 'web', (d) => ({ ...d, spec: { ...d.spec, replicas: 27 } }));
+  // 27 replicas plus a surge of 4, split 9 to 7.
+  expect(await sizes()).toEqual({ httpd: 17, broken: 14 });
 });
 
 test('Deployment deployment should support rollover', async () => {
@@ -135,22 +136,22 @@ test('Deployment deployment should support rollover', async () => {
 
 test('Deployment should run the lifecycle of a Deployment', async () => {
   const resource = cluster.client.resource(deployments);
-  const metadata = { name: 'web', labels: { 'test-deployment-static': 'true' } };
+  const metadata = { name: 'web', labels: { pinned: 'true' } };
   await cluster.create(deployments, { ...web(2), metadata });
   expect((await complete()).status.readyReplicas).toBe(2);
   const body = {
-    metadata: { labels: { 'test-deployment': 'patched' } },
+    metadata: { labels: { stage: 'patched' } },
     spec: { replicas: 1, template: template('x') },
   };
   await resource.patch(NAMESPACE, 'web', { type: 'strategic', body });
   await complete();
-  const found = await resource.list('', { labelSelector: 'test-deployment-static=true,test-deployment=patched' });
+  const found = await resource.list('', { labelSelector: 'pinned=true,stage=patched' });
   expect(found.items.map(({ spec, status }) => [spec.replicas, status.readyReplicas])).toEqual([[1, 1]]);
   const status = { readyReplicas: 0, availableReplicas: 0 };
   await resource.patch(NAMESPACE, 'web', { type: 'merge', body: { status } }, { subresource: 'status' });
   await cluster.quiet();
   expect((await resource.getSubresource<Deployment>(NAMESPACE, 'web', 'status')).status.readyReplicas).toBe(1);
-  await resource.deleteCollection(NAMESPACE, { labelSelector: 'test-deployment-static=true' });
+  await resource.deleteCollection(NAMESPACE, { labelSelector: 'pinned=true' });
   expect((await resource.list('')).items).toEqual([]);
 });
 

@@ -295,12 +295,12 @@ test('counts terminating pods in terminatingReplicas', async () => {
 test('counts and rolls back revisions above 2^53 exactly', async () => {
   const revision = async (which: string) => (await setOf(which))?.metadata.annotations?.[REVISION];
   await cluster.create(replicasets, {
-    metadata: { name: 'adopted', labels: { app: 'web' }, annotations: { [REVISION]: '3546343826724305832' } },
+    metadata: { name: 'adopted', labels: { app: 'web' }, annotations: { [REVISION]: '7100000000000000432' } },
     spec: { replicas: 0, selector: { matchLabels: { app: 'web' } }, template: template('v0') },
   });
   await cluster.create(deployments, web());
-  expect(await revision('v1')).toBe('3546343826724305833');
-  const annotations = { [ROLLBACK]: '3546343826724305832' };
+  expect(await revision('v1')).toBe('7100000000000000433');
+  const annotations = { [ROLLBACK]: '7100000000000000432' };
   await cluster.update(deployments, 'web', (d) => ({ ...d, metadata: { ...d.metadata, annotations } }));
-  expect(await revision('v0')).toBe('3546343826724305834');
+  expect(await revision('v0')).toBe('7100000000000000434');
 });

@@ -187,7 +187,7 @@ test('Job should apply changes to a job status', async () => {
   await cluster.create(jobs, job());
   const resource = cluster.client.resource(jobs);
   const startTime = formatTime(cluster.clock.now() + 5_000);
-  const condition = { type: 'CustomConditionType', status: 'True', lastTransitionTime: startTime };
+  const condition = { type: 'Reviewed', status: 'True', lastTransitionTime: startTime };
   const body = { metadata: { annotations: { patchedstatus: 'true' } }, status: { conditions: [condition] } };
   const patched = await resource.patch(NAMESPACE, 'job', { type: 'merge', body }, { subresource: 'status' });
   expect(patched.status.conditions).toMatchObject([condition]);
@@ -208,7 +208,7 @@ test('Job should manage the lifecycle of a job', async () => {
   expect(await cluster.list(pods)).toEqual([]);
   await resource.patch(NAMESPACE, 'job', {
     type: 'strategic',
-    body: { metadata: { labels: { 'e2e-job': 'patched' } } },
+    body: { metadata: { labels: { stage: 'patched' } } },
   });
   await cluster.update(jobs, 'job', (was) => ({
     ...was,
@@ -216,7 +216,7 @@ test('Job should manage the lifecycle of a job', async () => {
     spec: { ...was.spec, suspend: false },
   }));
   expect(await active()).toHaveLength(2);
-  const labelSelector = 'e2e-job=patched';
+  const labelSelector = 'stage=patched';
   const { items } = await resource.list('', { labelSelector });
   expect(items.map(({ metadata }) => metadata.annotations?.updated)).toEqual(['true']);
   await resource.deleteCollection(NAMESPACE, { labelSelector, propagationPolicy: 'Background' });

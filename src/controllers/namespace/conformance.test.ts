@@ -39,9 +39,9 @@ test('Namespaces should ensure that all services are removed when a namespace is
 });
 
 test('Namespaces should patch a Namespace', async () => {
-  const body = { metadata: { labels: { testLabel: 'testValue' } } };
+  const body = { metadata: { labels: { team: 'storage' } } };
   await cluster.client.resource(namespaces).patch('', NAMESPACE, { type: 'strategic', body });
-  expect((await read()).metadata.labels).toMatchObject({ testLabel: 'testValue' });
+  expect((await read()).metadata.labels).toMatchObject({ team: 'storage' });
 });
 
 test('Namespaces should apply an update to a Namespace', async () => {
@@ -54,14 +54,14 @@ test('Namespaces should apply an update to a Namespace', async () => {
 
 test('Namespaces should apply changes to a namespace status', async () => {
   expect((await read()).status.phase).toBe('Active');
-  const condition = (type: string) => ({ type, status: 'True', reason: 'E2E', message: 'Set from an e2e test' });
+  const condition = (type: string) => ({ type, status: 'True', reason: 'Manual', message: 'Set by the test' });
   const resource = cluster.client.resource(namespaces);
-  const body = { metadata: { annotations: { patched: 'yes' } }, status: { conditions: [condition('StatusPatch')] } };
+  const body = { metadata: { annotations: { patched: 'yes' } }, status: { conditions: [condition('Patched')] } };
   await resource.patch('', NAMESPACE, { type: 'merge', body }, { subresource: 'status' });
   const patched = await read();
-  expect(patched.status.conditions).toMatchObject([condition('StatusPatch')]);
+  expect(patched.status.conditions).toMatchObject([condition('Patched')]);
   expect(patched.metadata.annotations?.patched).toBe('yes');
-  const conditions = [...(patched.status.conditions ?? []), condition('StatusUpdate')];
+  const conditions = [...(patched.status.conditions ?? []), condition('Replaced')];
   await resource.updateStatus({ ...patched, status: { ...patched.status, conditions } });
   expect((await read()).status).toMatchObject({ phase: 'Active', conditions });
 });
@@ -73,7 +73,7 @@ test('Namespaces should apply a finalizer to a Namespace', async () => {
     await cluster.client.resource(namespaces).updateSubresource('', NAMESPACE, 'finalize', { ...was, spec });
     return (await read()).spec.finalizers;
   };
-  const fake = 'e2e.example.com/fakeFinalizer';
+  const fake = 'example.com/hold';
   expect(await finalize((all) => [...all, fake])).toEqual(['kubernetes', fake]);
   expect(await finalize((all) => all.filter((one) => one !== fake))).toEqual(['kubernetes']);
 });

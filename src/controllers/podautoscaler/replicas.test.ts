@@ -65,25 +65,20 @@ describe('Utilization target', () => {
     string,
     [pods: Given[], target: number, replicas: number, utilization: number, current?: number]
   > = {
-    'more is used: more pods': [[300, 500, 700], 30, 5, 50],
-    'an unready pod is taken to use nothing': [[[300, 'unready'], 500, 700], 30, 4, 60],
-    'so is one whose start was measured': [[[300, 'starting'], 500, 700], 30, 4, 60],
-    'unready pods may leave nothing of the change': [[400, [500, 'unready'], [700, 'unready']], 30, 3, 40],
-    'failed pods do not count': [[500, 700, [0, 'failed'], [0, 'failed']], 30, 4, 60, 2],
-    'nor those that go': [[500, 700, [0, 'going'], [0, 'going']], 30, 4, 60, 2],
-    'less is used: fewer pods': [[100, 300, 500, 250, 250], 50, 3, 28],
-    'unready pods go too when less is used': [[100, 300, 500, [250, 'unready'], [250, 'unready']], 50, 2, 30],
-    'pods that wait for a node do not use anything': [
-      [100, [0, 'pending'], [0, 'pending'], [0, 'pending'], [0, 'pending']],
-      50,
-      1,
-      10,
-    ],
-    'a tenth more or less is left alone': [[1000, 1040], 100, 2, 102],
-    'a missing pod is taken to use all it requests when there are to be fewer': [[100, 100, [0, 'missing']], 50, 3, 10],
-    'and nothing when there are to be more': [[900, 900, [0, 'missing']], 50, 4, 90],
-    'or the target, where that is more than all': [[1000, [0, 'missing']], 200, 2, 100],
-    'missing and unready pods at once': [[1000, [0, 'missing'], [0, 'unready']], 50, 3, 100],
+    'scales up': [[640, 820, 460, 880], 40, 7, 70],
+    'an unready pod counts as idle when scaling up': [[[950, 'unready'], 820, 760, 880], 40, 7, 82],
+    'a starting pod counts as idle when scaling up': [[[950, 'starting'], 820, 760, 880], 40, 7, 82],
+    'unready pods can cancel a scale-up': [[720, [900, 'unready'], [900, 'unready']], 60, 3, 72],
+    'ignores failed pods': [[880, 920, 860, [0, 'failed'], [0, 'failed'], [0, 'failed']], 45, 6, 88, 3],
+    'ignores terminating pods': [[880, 920, 860, [0, 'going'], [0, 'going'], [0, 'going']], 45, 6, 88, 3],
+    'scales down': [[120, 340, 260, 180, 90, 210], 55, 3, 20],
+    'ignores unready pods when scaling down': [[120, 340, 260, [800, 'unready']], 55, 2, 24],
+    'ignores pending pods when scaling down': [[170, 230, [0, 'pending'], [0, 'pending']], 55, 1, 20],
+    'does not scale within the tolerance': [[630, 660, 690], 61, 3, 66],
+    'a missing metric counts as the request when scaling down': [[150, 90, 120, 60, [0, 'missing']], 45, 4, 10],
+    'a missing metric counts as idle when scaling up': [[960, 880, 920, [0, 'missing']], 35, 8, 92],
+    'a missing metric counts as a target above 100%': [[400, 500, 300, [0, 'missing'], [0, 'missing']], 180, 3, 40],
+    'missing metrics and unready pods both dampen a scale-up': [[930, 870, [0, 'missing'], [0, 'unready']], 44, 4, 90],
   };
   for (const [what, [pods, target, replicas, percent, current]] of Object.entries(cases)) {
     it(what, () => {
@@ -92,7 +87,7 @@ describe('Utilization target', () => {
   }
 
   it('reports the average usage in milli-units', () => {
-    expect(utilization([300, 500, 701], 30).usage).toBe(500n);
+    expect(utilization([210, 480, 334], 40).usage).toBe(341n);
   });
 
   it.each([
@@ -120,11 +115,11 @@ describe('Utilization target', () => {
 
 describe('AverageValue target of a per-pod metric', () => {
   const cases: Record<string, [pods: Given[], target: number, replicas: number, usage: bigint]> = {
-    'more than wanted': [[20_000, 10_000, 30_000], 15_000, 4, 20_000n],
-    'unready pods count, unless it is CPU time': [[50_000, 10_000, [30_000, 'unready']], 15_000, 6, 30_000n],
-    'less than wanted': [[12_000, 12_000, 12_000, 12_000, 12_000], 20_000, 3, 12_000n],
-    'a missing pod has what is wanted when there are to be fewer': [[1000, 1000, 1000, [0, 'missing']], 4000, 2, 1000n],
-    'and nothing when there are to be more': [[8000, 8000, [0, 'missing']], 4000, 4, 8000n],
+    'scales up': [[7400, 9100, 6300, 8400], 4500, 7, 7800n],
+    'counts unready pods for metrics other than CPU': [[7400, 9100, [13_500, 'unready']], 4500, 7, 10_000n],
+    'scales down': [[1300, 900, 1700, 1100, 800, 1400], 3200, 3, 1200n],
+    'a missing metric counts as the target when scaling down': [[700, 500, 600, 800, [0, 'missing']], 2400, 3, 650n],
+    'a missing metric counts as zero when scaling up': [[9300, 8700, 9600, [0, 'missing']], 3100, 9, 9200n],
   };
   for (const [what, [pods, target, replicas, average]] of Object.entries(cases)) {
     it(what, () => {
@@ -137,17 +132,17 @@ describe('object and external metrics', () => {
   const about = (given: readonly Given[]) => ({ ...measuredOf(given, given.length, false) });
 
   it('a Value target scales the number of ready pods', () => {
-    expect(replicasForValue(20_000n, 15_000n, about([0, 0, 0])).replicas).toBe(4);
-    expect(replicasForValue(50_000n, 10_000n, about([0, [0, 'unready'], [0, 'unready']])).replicas).toBe(5);
-    expect(replicasForValue(8600n, 14_334n, about([0, 0, 0, 0, 0])).replicas).toBe(3);
-    expect(replicasForValue(10_900n, 10_000n, about([0, 0, 0])).replicas).toBe(3);
+    expect(replicasForValue(4700n, 2900n, about([0, 0, 0, 0])).replicas).toBe(7);
+    expect(replicasForValue(7700n, 2200n, about([0, 0, [0, 'unready']])).replicas).toBe(7);
+    expect(replicasForValue(1900n, 5300n, about([0, 0, 0, 0, 0, 0, 0])).replicas).toBe(3);
+    expect(replicasForValue(4560n, 4200n, about([0, 0, 0, 0])).replicas).toBe(4);
   });
 
   it('an AverageValue target divides the metric among the pods', () => {
-    expect(replicasForAverage(20_000n, 5000n, 3, tolerances)).toEqual({ replicas: 4, usage: 6667n });
-    expect(replicasForAverage(8600n, 2150n, 3, tolerances)).toEqual({ replicas: 4, usage: 2867n });
-    expect(replicasForAverage(8600n, 2867n, 5, tolerances)).toEqual({ replicas: 3, usage: 1720n });
-    expect(replicasForAverage(6000n, 2000n, 0, tolerances)).toEqual({ replicas: 3, usage: 6000n });
+    expect(replicasForAverage(9100n, 1700n, 4, tolerances)).toEqual({ replicas: 6, usage: 2275n });
+    expect(replicasForAverage(9100n, 2200n, 4, tolerances)).toEqual({ replicas: 4, usage: 2275n });
+    expect(replicasForAverage(5000n, 1900n, 7, tolerances)).toEqual({ replicas: 3, usage: 715n });
+    expect(replicasForAverage(7300n, 2500n, 0, tolerances)).toEqual({ replicas: 3, usage: 7300n });
   });
 });
 

@@ -59,7 +59,7 @@ test('ReplicaSet should adopt matching pods on creation and release no longer ma
   expect(adopted.metadata.ownerReferences?.map(({ uid, controller }) => [uid, controller])).toEqual([
     [metadata.uid, true],
   ]);
-  const body = { metadata: { labels: { name: 'not-matching-label' } } };
+  const body = { metadata: { labels: { name: 'elsewhere' } } };
   await cluster.client.resource(pods).patch(NAMESPACE, 'orphan', { type: 'merge', body });
   await cluster.quiet();
   expect((await cluster.get(pods, 'orphan')).metadata.ownerReferences).toBeUndefined();

@@ -39,7 +39,7 @@ test('ReplicationController should release no longer matching pods', async () =>
   await cluster.create(replicationcontrollers, rc(1));
   const [pod] = await cluster.list(pods);
   const name = pod?.metadata.name ?? '';
-  const body = { metadata: { labels: { name: 'not-matching-label' } } };
+  const body = { metadata: { labels: { name: 'elsewhere' } } };
   await cluster.client.resource(pods).patch(NAMESPACE, name, { type: 'merge', body });
   await cluster.quiet();
   expect((await cluster.get(pods, name)).metadata.ownerReferences).toBeUndefined();
@@ -70,8 +70,8 @@ test('ReplicationController should test the lifecycle of a ReplicationController
     await resource.patch(NAMESPACE, 'rc', { type: 'strategic', body }, { ...(subresource && { subresource }) });
     await cluster.quiet();
   };
-  await patch({ metadata: { labels: { 'test-rc': 'patched' } } });
-  expect((await read()).metadata.labels?.['test-rc']).toBe('patched');
+  await patch({ metadata: { labels: { stage: 'patched' } } });
+  expect((await read()).metadata.labels?.stage).toBe('patched');
   // The controller recomputes the status.
   await patch({ status: { readyReplicas: 0, availableReplicas: 0 } }, 'status');
   expect((await resource.getSubresource<ReplicationController>(NAMESPACE, 'rc', 'status')).status.readyReplicas).toBe(
@@ -80,9 +80,9 @@ test('ReplicationController should test the lifecycle of a ReplicationController
   await patch({ spec: { replicas: 2 } }, 'scale');
   await cluster.ready();
   expect((await read()).status).toMatchObject({ replicas: 2, readyReplicas: 2 });
-  const { items } = await resource.list('', { labelSelector: 'test-rc=patched' });
+  const { items } = await resource.list('', { labelSelector: 'stage=patched' });
   expect(items.map(({ metadata }) => metadata.name)).toEqual(['rc']);
-  await resource.deleteCollection(NAMESPACE, { labelSelector: 'test-rc=patched' });
+  await resource.deleteCollection(NAMESPACE, { labelSelector: 'stage=patched' });
   await cluster.quiet();
   expect((await resource.list('')).items).toEqual([]);
 });

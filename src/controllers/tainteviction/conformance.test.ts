@@ -4,7 +4,7 @@ import { type TestCluster, testCluster } from '../../../test/support/controller-
 import { nodes, pods, type Taint } from '../../api/core/v1.gen.ts';
 import { startTaintEvictionController } from './taint-eviction-controller.ts';
 
-const taint: Taint = { key: 'kubernetes.io/e2e-evict-taint-key', value: 'evictTaintVal', effect: 'NoExecute' };
+const taint: Taint = { key: 'example.com/maintenance', value: 'planned', effect: 'NoExecute' };
 let cluster: TestCluster;
 beforeEach(async () => {
   cluster = await testCluster(startTaintEvictionController);
