@@ -7,6 +7,9 @@ import { writeStateFile } from './state-file.ts';
 /** Where third-party plugins install themselves. Skiff writes and removes nothing there. */
 export const standardCniDirs = { cniBinDir: '/opt/cni/bin', cniConfDir: '/etc/cni/net.d' } as const;
 
+/** The newest that the plugins of Ubuntu 22.04 (0.9) support. */
+export const CNI_VERSION = '0.4.0';
+
 export interface CniOptions {
   /** Name of the network, and of host-local's lease directory. */
   readonly name: string;
@@ -19,7 +22,7 @@ export interface CniOptions {
 }
 
 /**
- * The network configuration list for containerd (CNI 1.0.0).
+ * The network configuration list for containerd.
  *
  * Each pod has its own veth pair to the node ("ptp"), and the node routes. On a shared bridge two pods of a node talk
  * past the node's rules: an answer from behind a service comes back with the wrong address unless br_netfilter is
@@ -29,7 +32,7 @@ export interface CniOptions {
 export function cniConfigList(options: CniOptions): object {
   const everywhere = { IPv4: '0.0.0.0/0', IPv6: '::/0' };
   return {
-    cniVersion: '1.0.0',
+    cniVersion: CNI_VERSION,
     name: options.name,
     plugins: [
       {

@@ -36,7 +36,7 @@ describe('CNI configuration', () => {
   test('both families, the leases in the folder of the cluster', () => {
     const options = { name: 'skiff', podCIDRs: ['10.244.1.0/24', 'fd00:244:1::/64'], mtu: 1400, leasesDir: '/l' };
     expect(cniConfigList(options)).toMatchObject({
-      cniVersion: '1.0.0',
+      cniVersion: '0.4.0',
       name: 'skiff',
       plugins: [
         {

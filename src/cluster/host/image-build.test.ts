@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { baseImages, passBuildArgs } from './image-build.ts';
+import { baseImages, flagsForVersion, passBuildArgs } from './image-build.ts';
 
 test('base images are found behind flags, arguments and COPY --from', () => {
   const dockerfile =
@@ -12,4 +12,13 @@ test('build arguments stay out of the command line, unless they would configure 
     flags: ['--build-arg=TOKEN', '--build-arg=PATH=/x'],
     env: { TOKEN: 'secret' },
   });
+});
+
+test("the pull policy and the minimum depend on buildah's version", () => {
+  const flags = (version: string, request = {}) =>
+    flagsForVersion(`buildah version ${version} (image-spec 1.0.1)`, request);
+  expect([flags('1.23.1'), flags('1.23.1', { pull: true })]).toEqual([['--pull=false'], ['--pull-always']]);
+  expect([flags('1.24.0'), flags('1.39.3', { pull: true })]).toEqual([['--pull=missing'], ['--pull=always']]);
+  expect(() => flags('1.19.6')).toThrow('buildah 1.19.6 is too old: upgrade it to 1.23 or later');
+  expect(() => flags('1.23.1', { contexts: new Map([['a', 'b']]) })).toThrow('build contexts: upgrade it to 1.27');
 });

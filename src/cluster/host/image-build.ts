@@ -1,4 +1,5 @@
 // Builds an image with buildah and loads it into the nodes.
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createWriteStream, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -9,6 +10,7 @@ import { run } from '../../dataplane/run.ts';
 import { fullImageName } from '../../kubelet/oci/image-name.ts';
 import { findProgram } from '../../utils/find-program.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
+import { isOlderThan, minimumVersions, versionIn } from '../../utils/program-versions.ts';
 import { readTextFile } from '../../utils/text-file.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { exportImages } from '../nodes/image-sync.ts';
@@ -91,6 +93,7 @@ export async function buildImage(
   const dockerfile = localDockerfile(request);
   const buildArgs = passBuildArgs(request.args);
   const buildah = buildahIn(paths, name, buildArgs.env);
+  const versionFlags = flagsForVersion(await run('buildah', ['--version']), request);
   const scratch = mkdtempSync(join(tmpdir(), 'skiff-build-'));
   try {
     const [idFile, archive, conf, inline] = [
@@ -146,8 +149,7 @@ export async function buildImage(
       ...(file ? [`--file=${file}`] : []),
       ...(request.target ? [`--target=${request.target}`] : []),
       ...(request.noCache ? ['--no-cache'] : []),
-      // By default, buildah would replace a loaded base image with a registry's newer one.
-      `--pull=${request.pull ? 'always' : 'missing'}`,
+      ...versionFlags,
       ...buildArgs.flags,
       ...secrets,
       ...pairs('--build-context', request.contexts),
@@ -167,6 +169,19 @@ export async function buildImage(
   } finally {
     rmSync(scratch, { recursive: true, force: true });
   }
+}
+
+/** The flags that depend on buildah's version. Throws if it is too old for the request. */
+export function flagsForVersion(output: string, { pull, contexts }: Pick<BuildRequest, 'pull' | 'contexts'>): string[] {
+  const hasContexts = [...(contexts ?? [])].length > 0;
+  const minimum = hasContexts ? '1.27' : minimumVersions.buildah;
+  if (isOlderThan(output, minimum)) {
+    const purpose = hasContexts ? ' for additional build contexts' : '';
+    throw new Error(`buildah ${versionIn(output)} is too old${purpose}: upgrade it to ${minimum} or later`);
+  }
+  // By default, buildah would replace a loaded base image with a registry's newer one.
+  if (isOlderThan(output, '1.24')) return [pull ? '--pull-always' : '--pull=false'];
+  return [`--pull=${pull ? 'always' : 'missing'}`];
 }
 
 /** Undefined for a remote context or an inline Dockerfile. */

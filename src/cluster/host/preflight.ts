@@ -6,16 +6,14 @@ import { standardCniDirs } from '../../network/cni.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { isErrno } from '../../utils/errno.ts';
 import { findProgram } from '../../utils/find-program.ts';
-import { messageOf } from '../../utils/message-of.ts';
 import { readIfPresent } from '../data-dir/files.ts';
 import { skiffCommand } from '../data-dir/invocation.ts';
-import { cniPackage, installHint, isOlderThan, programPackages } from '../supervisor/packages.ts';
+import { cniPackage, installHint, programPackages } from '../supervisor/packages.ts';
+import { checkPrograms } from './program-checks.ts';
 
 /** Debian's, the CNI project's, and that of Fedora, RHEL, SUSE and Alpine. */
 const cniBinDirs = ['/usr/lib/cni', '/opt/cni/bin', '/usr/libexec/cni'];
 const cniPlugins = ['ptp', 'host-local', 'loopback'];
-
-const minimumVersions = { containerd: '1.6.0', runc: '1.0.0', nft: '0.9.8' };
 
 export function findCniBinDir(exists: (file: string) => boolean = existsSync): string | undefined {
   return cniBinDirs.find((dir) => cniPlugins.every((plugin) => exists(join(dir, plugin))));
@@ -41,29 +39,14 @@ export function checkNode(): void {
   if (process.getuid?.() !== 0) throw refusal('Running containers needs root: try again with sudo');
   const missing = missingPackages();
   if (missing.length === 0) return;
-  const osRelease = readIfPresent('/etc/os-release') ?? readIfPresent('/usr/lib/os-release') ?? '';
-  throw refusal(`Missing for running containers: ${missing.join(', ')}. ${installHint(missing, osRelease)}`);
+  throw refusal(`Missing for running containers: ${missing.join(', ')}. ${installHint(missing, readOsRelease())}`);
 }
 
-/** Throws a ConfigurationError if an installed program is too old, or the kernel refuses nftables. */
-export async function checkPrograms(): Promise<void> {
-  const checkVersion = async ([name, minimum]: [string, string]) => {
-    const program = findProgram(name) ?? name;
-    const output = await run(program, ['--version']).catch((error: unknown) => {
-      throw new ConfigurationError(`Cannot run ${firstLine(messageOf(error))}. Reinstall ${name}.`);
-    });
-    if (isOlderThan(output, minimum))
-      throw new ConfigurationError(`${program} is too old (${firstLine(output)}): upgrade it to ${minimum} or later.`);
-  };
-  await Promise.all(Object.entries(minimumVersions).map(checkVersion));
-  await run('nft', ['list', 'chains']).catch((error: unknown) => {
-    throw new ConfigurationError(
-      `Cannot use nftables (${firstLine(messageOf(error))}). Load the nf_tables kernel module; a container needs --privileged.`,
-    );
-  });
-}
+/** Throws a ConfigurationError if a program is too old, or the kernel refuses nftables. Returns warnings. */
+export const checkInstalledPrograms = (): Promise<string[]> =>
+  checkPrograms({ run, findProgram, cniBinDir: findCniBinDir() ?? '', osRelease: readOsRelease() });
 
-const firstLine = (text: string) => text.split('\n', 1)[0];
+const readOsRelease = () => readIfPresent('/etc/os-release') ?? readIfPresent('/usr/lib/os-release') ?? '';
 
 function tryListen(port: number, host: string): Promise<Error | undefined> {
   return new Promise((resolve) => {

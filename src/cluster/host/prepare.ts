@@ -42,7 +42,7 @@ import { hasUnit } from '../supervisor/systemd.ts';
 import { allocateOrdinal, allocateRanges, reservedRanges, takenRanges } from './allocation.ts';
 import { checkKubeletSettings } from './kubelet-settings.ts';
 import { findOtherClusters } from './other-clusters.ts';
-import { checkNode, checkNodeIp, checkPort, checkPrograms, isPortFree } from './preflight.ts';
+import { checkInstalledPrograms, checkNode, checkNodeIp, checkPort, isPortFree } from './preflight.ts';
 import { removeDataDir } from './remove-data-dir.ts';
 
 export interface UpOptions {
@@ -118,6 +118,7 @@ async function prepareStandalone(installation: Installation, options: UpOptions)
   for (const component of components) launchOf(installation, component);
   if (!components.includes('agent')) return installation;
   checkNode();
+  for (const warning of await checkInstalledPrograms()) options.progress.say(`Warning: ${warning}`);
   if (nodeIdentity(installation).kubeconfig) return installation;
   throw new ConfigurationError(
     'This node uses a bearer token, which Skiff does not store. Run "skiff agent" once with --kubeconfig or a join token.',
@@ -130,7 +131,7 @@ async function prepareCluster(
   options: UpOptions,
 ): Promise<Installation> {
   checkNode();
-  await checkPrograms();
+  for (const warning of await checkInstalledPrograms()) options.progress.say(`Warning: ${warning}`);
   const states = await Promise.all(components.map((component) => componentState(paths, component)));
   const active = components.find((_, i) => states[i]?.mode !== 'stopped');
   // Started in the foreground, or left over from a deleted data directory.

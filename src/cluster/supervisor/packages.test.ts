@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
+import { isOlderThan } from '../../utils/program-versions.ts';
 import { findCniBinDir } from '../host/preflight.ts';
-import { installHint, isOlderThan } from './packages.ts';
+import { installHint } from './packages.ts';
 
 it.each([
   ['ID=linuxmint\nID_LIKE="ubuntu debian"', 'On Ubuntu: apt-get install conntrack iproute2'],

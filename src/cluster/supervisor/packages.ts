@@ -62,9 +62,3 @@ export function installHint(packages: readonly string[], osRelease: string): str
   const names = new Set(packages.map((name) => distribution.packages[name] ?? name));
   return `On ${distribution.name}: ${distribution.install} ${[...names].join(' ')}`;
 }
-
-/** Whether the first version number in `output` is below `minimum`. Output without one passes. */
-export function isOlderThan(output: string, minimum: string): boolean {
-  const version = /\d+\.\d+\.\d+/.exec(output)?.[0];
-  return version !== undefined && version.localeCompare(minimum, 'en', { numeric: true }) < 0;
-}
