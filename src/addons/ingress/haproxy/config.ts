@@ -61,7 +61,6 @@ function globalSection({ user, threads }: ProcessSettings, lua: boolean): string
   stats maxconn 32
   ${user ? `uid ${user.uid}\n  gid ${user.gid}\n  chroot ../jail` : ''}
   nbthread ${threads}
-  fd-hard-limit 65536
   hard-stop-after 24h
   # For normalize-uri.
   expose-experimental-directives

@@ -11,6 +11,8 @@ export interface FilterContext {
   mirrorTarget(filter: Filter & { type: 'Mirror' }): string;
 }
 
+export const BODY_LIMIT_FILTER = 'filter lua.body_limit';
+
 /** The configuration lines of a valid filter. `id` makes its ACL names unique within the backend. */
 export function renderFilter(filter: Filter, id: string, context: FilterContext): string[] {
   switch (filter.type) {
@@ -52,7 +54,7 @@ export function renderFilter(filter: Filter, id: string, context: FilterContext)
       return [
         `${respond(413)} if { req.hdr_val(content-length) gt ${filter.bytes} }`,
         `http-request set-var(txn.body_limit) int(${filter.bytes})`,
-        'filter lua.body_limit',
+        BODY_LIMIT_FILTER,
         'http-error status 400 content-type text/plain string "The request body is invalid or too large\\n"',
         'http-after-response set-status 413 if { var(txn.too_large) -m found }',
       ];
@@ -64,6 +66,7 @@ const STATUS_TEXT: Readonly<Record<number, string>> = {
   401: 'Unauthorized',
   403: 'Forbidden',
   404: 'Not Found',
+  411: 'Length Required',
   413: 'Content Too Large',
   421: 'Misdirected Request',
   500: 'Internal Server Error',

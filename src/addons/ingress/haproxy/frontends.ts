@@ -210,7 +210,8 @@ export const MIRROR_FRONTEND = section('frontend mirror from frontends', [
   'mode http',
   'timeout client 30s',
   `http-request ${DICE}`,
-  'http-request set-var-fmt(txn.route) 0|%[req.fhdr(x-skiff-target,-1)]',
+  'http-request set-var(txn.target) req.fhdr(x-skiff-target,-1)',
+  'http-request set-var(txn.route) str(0|),concat(,txn.target)',
   'http-request del-header x-skiff-target',
   pickBackend('unmatched'),
 ]);

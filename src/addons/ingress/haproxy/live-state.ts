@@ -149,7 +149,8 @@ export class LiveState {
       if (servers.has(address)) this.#disabledServers--;
       else {
         commands.push({
-          line: `add server ${name}/${serverLine(address, plan.profile)}`,
+          // HAProxy 2.4 and 2.5 need the first command.
+          line: `experimental-mode on; add server ${name}/${serverLine(address, plan.profile)}`,
           expect: /New server registered/,
         });
         // Only this computes the cookie of a server that was added at run time.

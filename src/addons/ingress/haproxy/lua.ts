@@ -24,8 +24,8 @@ core.register_action("mirror", { "http-req" }, function(txn, target)
   end)
 end, 1)
 
--- Counts the bytes of a request body that does not declare its length.
-local BodyLimit = { id = "body limit", flags = filter.FLT_CFG_FL_HTX }
+-- Counts the bytes of a request body that does not declare its length. HAProxy 2.4 has no Lua filters.
+local BodyLimit = { id = "body limit", flags = filter and filter.FLT_CFG_FL_HTX }
 BodyLimit.__index = BodyLimit
 
 function BodyLimit.new()
@@ -46,7 +46,7 @@ function BodyLimit:http_payload(txn, message)
   error("request body too large")
 end
 
-core.register_filter("body_limit", BodyLimit, function(class) return class end)
+if filter then core.register_filter("body_limit", BodyLimit, function(class) return class end) end
 
 -- Apache's variant of MD5-crypt, the default of htpasswd. It takes 1,000 digests, so recent results are kept.
 local hashes, hash_count = {}, 0

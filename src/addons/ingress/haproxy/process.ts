@@ -8,6 +8,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from 'node:fs';
 import { availableParallelism } from 'node:os';
@@ -16,6 +17,7 @@ import { systemEnv } from '../../../dataplane/run.ts';
 import type { Clock } from '../../../utils/clock.ts';
 import { findProgram } from '../../../utils/find-program.ts';
 import { CONFIG_FILE, type ProcessSettings } from './config.ts';
+import { type Dialect, inDialect, readDialect } from './old-versions.ts';
 import { configDirOf, proxyProcesses, signalProxy } from './processes.ts';
 import { ask } from './runtime-api.ts';
 
@@ -27,7 +29,9 @@ const MAX_OLD_PROCESSES = 64;
 const RELOAD_INTERVAL_MS = 50;
 /** In blocks of 512 bytes. Bounds the access log while no agent rotates it. */
 const MAX_FILE_BLOCKS = 128 << 11;
-const LAUNCHER = `trap '' XFSZ; ulimit -f ${MAX_FILE_BLOCKS}; exec "$@"`;
+/** HAProxy sizes its tables by the hard limit, which can be a billion. */
+const MAX_OPEN_FILES = 65_536;
+const LAUNCHER = `trap '' XFSZ; ulimit -f ${MAX_FILE_BLOCKS}; [ "$(ulimit -Hn)" -le ${MAX_OPEN_FILES} ] || ulimit -n ${MAX_OPEN_FILES}; exec "$@"`;
 const NOBODY = { uid: 65534, gid: 65534 };
 const LOG_FLAGS = constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | constants.O_NOFOLLOW;
 
@@ -46,12 +50,6 @@ function unprivilegedUser(): ProcessSettings['user'] {
   return uid && gid ? { uid: Number(uid), gid: Number(gid) } : NOBODY;
 }
 
-function writeFiles(dir: string, files: ReadonlyMap<string, string>): void {
-  rmSync(dir, { recursive: true, force: true });
-  mkdirSync(dir, { mode: 0o700 });
-  for (const [name, text] of files) writeFileSync(join(dir, name), text, { mode: 0o600 });
-}
-
 function program(): string {
   const path = findProgram('haproxy');
   if (!path) throw new Error('HAProxy is not installed on the node; install the package "haproxy"');
@@ -68,6 +66,7 @@ export class HaproxyProcess {
   /** Oldest first; the last is the current one if `#current` is set. */
   #pids: number[];
   #replacedAt = 0;
+  #program: { readonly changed: number; readonly dialect: Dialect } | undefined;
   #current: { readonly pid: number | undefined; readonly socket: string } | undefined;
 
   constructor(options: ProcessOptions) {
@@ -86,9 +85,9 @@ export class HaproxyProcess {
   }
 
   /** Whether HAProxy accepts the files. */
-  check(files: ReadonlyMap<string, string>): Promise<boolean> {
+  async check(files: ReadonlyMap<string, string>): Promise<boolean> {
     const cwd = join(this.#options.dir, 'check');
-    writeFiles(cwd, files);
+    await this.#writeFiles(cwd, files);
     const env = { ...systemEnv(), ADMIN_SOCKET: 'unused.sock' };
     const child = spawn(program(), ['-c', '-f', CONFIG_FILE], { cwd, env, stdio: 'ignore', timeout: START_TIMEOUT_MS });
     return new Promise<boolean>((resolve, reject) => {
@@ -113,7 +112,7 @@ export class HaproxyProcess {
     const [path, cwd, previous, older] = [program(), configDirOf(dir), await this.findRunning(), this.#generations()];
     const generation = (older[0] ?? 0) + 1;
     const socket = this.#socketOf(generation);
-    writeFiles(cwd, files);
+    await this.#writeFiles(cwd, files);
     const errorLog = join(cwd, 'haproxy.log');
     const output = [accessLogFile, errorLog].map((file) => openSync(file, LOG_FLAGS, 0o600));
     // Not -sf: with it, a process that cannot bind one port pauses all listeners of the old one.
@@ -159,6 +158,19 @@ export class HaproxyProcess {
     rmSync(configDirOf(this.#options.dir), { recursive: true, force: true });
   }
 
+  async #writeFiles(dir: string, files: ReadonlyMap<string, string>): Promise<void> {
+    const path = program();
+    // The package may be upgraded while the agent runs.
+    const changed = statSync(path).ctimeMs;
+    if (this.#program?.changed !== changed)
+      this.#program = { changed, dialect: await readDialect(path, this.#options.dir) };
+    const { dialect } = this.#program;
+    rmSync(dir, { recursive: true, force: true });
+    mkdirSync(dir, { mode: 0o700 });
+    for (const [name, text] of files)
+      writeFileSync(join(dir, name), name === CONFIG_FILE ? inDialect(text, dialect) : text, { mode: 0o600 });
+  }
+
   #drain(): void {
     const { dir } = this.#options;
     this.#pids = this.#pids.filter((pid) => signalProxy(dir, pid, 'SIGUSR1'));
@@ -186,6 +198,6 @@ export class HaproxyProcess {
 /** Alerts about a line of the configuration are left out, because they may quote a password hash. */
 function startFailure(errorLog: string): string {
   const alerts = readFileSync(errorLog, 'utf8').match(/(?<=^\[ALERT\][^:]*: ).*/gm) ?? [];
-  const general = alerts.find((alert) => !alert.startsWith('config'));
+  const general = alerts.find((alert) => !/^(config|parsing)/.test(alert));
   return general?.slice(0, 300) ?? `see ${errorLog}`;
 }
