@@ -13,6 +13,7 @@ import { federationCommand } from './commands/federation.ts';
 import { gridCommand } from './commands/grid/command.ts';
 import { imageCommand } from './commands/image.ts';
 import { kubeconfigCommand } from './commands/kubeconfig.ts';
+import { kubectlCommand } from './commands/kubectl.ts';
 import { downCommand, resetCommand, statusCommand, upCommand } from './commands/lifecycle.ts';
 import { listCommand } from './commands/list.ts';
 import { logsCommand } from './commands/logs.ts';
@@ -38,8 +39,8 @@ export function createProgram(): Command {
       `
 First steps:
   skiff up                                  start a cluster on this machine
-  kubectl get nodes                         use it through the kubectl context "skiff"
-  kubectl create deployment web --image=IMAGE
+  skiff kubectl get nodes                   use it through the kubectl context "skiff"
+  skiff kubectl create deployment web --image=IMAGE
   skiff compose up                          run the compose.yaml of this directory
   skiff dashboard                           see it in a browser
   skiff image load FILE                     load an image archive, without a registry
@@ -54,6 +55,7 @@ First steps:
     listCommand(),
     logsCommand(),
     diagnosticsCommand(),
+    kubectlCommand(),
     dashboardCommand(),
     nodeCommand(),
     serviceCommand(),

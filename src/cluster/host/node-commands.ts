@@ -1,12 +1,10 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { rmSync, writeFileSync } from 'node:fs';
-import { constants } from 'node:os';
 import { nodes } from '../../api/core/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { findProgram } from '../../utils/find-program.ts';
 import type { Progress } from '../../utils/progress.ts';
+import { runInForeground } from '../../utils/run-in-foreground.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import { withLock } from '../data-dir/lock.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
@@ -215,10 +213,7 @@ export async function execOnNode(dataDir: string, name: string, command: readonl
   const node = name === cluster.settings.nodeName ? undefined : requireWorker(cluster, name);
   if (node) requireAttached(cluster.paths, node);
   const args = [...(node ? nsenterArgs(node) : ['--']), ...command];
-  const child = spawn(findProgram('nsenter') ?? 'nsenter', args, { stdio: 'inherit' });
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => child.kill(signal));
-  await once(child, 'close');
-  return child.signalCode ? 128 + constants.signals[child.signalCode] : (child.exitCode ?? 1);
+  return runInForeground(findProgram('nsenter') ?? 'nsenter', args);
 }
 
 /** The ExecStartPre of a worker's systemd unit. Takes no lock, because `skiff up` holds it while it starts the unit. */
