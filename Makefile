@@ -1,7 +1,7 @@
 # Two commands are all the set-up there is: `make up` and `make test`.
 NODE := node_modules/.bin/node
 
-.PHONY: up down test test-long test-vm check install install-test build bench clean
+.PHONY: up down test test-long test-vm check install install-test build dist bench clean
 
 up: install ## a one-node cluster on this machine, and a kubectl context for it
 	@./skiff up
@@ -25,6 +25,9 @@ check: install ## types, lint, floating promises, generated types and import rul
 build: install
 	@$(NODE) scripts/build.ts
 
+dist: install ## the npm tarball, Debian packages and Linux archives, in release/
+	@$(NODE) scripts/release/main.ts
+
 bench: build
 	@$(NODE) bench/run.ts
 
@@ -35,4 +38,4 @@ install-test:
 	@sh scripts/install.sh test
 
 clean:
-	rm -rf dist node_modules .tools
+	rm -rf dist release node_modules .tools

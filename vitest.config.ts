@@ -6,7 +6,7 @@ export default defineConfig({
   test: {
     include: [
       'src/**/*.test.ts',
-      'scripts/*.test.ts',
+      'scripts/**/*.test.ts',
       'examples/**/*.test.ts',
       'test/{attacks,conformance,durability,etcd-faults,growth,integration,network-policy,scheduler-faults}/**/*.test.ts',
     ],

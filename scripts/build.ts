@@ -39,6 +39,7 @@ const common = {
   target: 'node22',
   // Their native parts stay where npm put them.
   external: ['lmdb', 'koffi'],
+  // For a checkout; the package leaves the maps out.
   sourcemap: 'linked',
   minifySyntax: true,
   define: { SKIFF_COMMIT: JSON.stringify(commitOf('.')) },
@@ -61,17 +62,38 @@ const script = {
   banner: { js: '(function (require, __url) { "use strict"; const module = {};' },
   footer: { js: 'return module.exports; })' },
 } satisfies BuildOptions;
+/** Most servers never load these. Each is a file in dist/node_modules, so that an install need not fetch its package. */
+const onDemand = ['@grpc/grpc-js', '@grpc/proto-loader', 'protobufjs', 'ws', 'dns-packet', 'tar-stream', 're2js'];
 const programs = await Promise.all([
-  build({ ...script, entryPoints: { program: 'src/cli/program.ts', agent: 'src/cli/agent-program.ts' } }),
+  build({
+    ...script,
+    entryPoints: { program: 'src/cli/program.ts' },
+    // The launcher runs the commands that import these from the other two bundles.
+    external: [...common.external, ...['server/run', 'agent/run', 'envtest/run'].map((f) => `./src/cluster/${f}.ts`)],
+  }),
+  build({ ...script, entryPoints: { agent: 'src/cli/agent-program.ts' } }),
   build({
     ...script,
     entryPoints: { server: 'src/cli/server-program.ts' },
-    // Most servers never load these, so they are required from node_modules.
-    external: [...common.external, '@grpc/*', 'protobufjs', 'ws', 'dns-packet', 'tar-stream'],
+    external: [...common.external, ...onDemand],
+  }),
+  build({
+    ...common,
+    entryPoints: Object.fromEntries(onDemand.map((name) => [`${name}/index`, require.resolve(name)])),
+    outdir: 'dist/node_modules',
+    format: 'cjs',
+    minifyWhitespace: true,
+    lineLimit: 200,
   }),
 ]);
 
-const modules = { ...common, format: 'esm', plugins: [lazyBuiltins] } satisfies BuildOptions;
+const modules = {
+  ...common,
+  format: 'esm',
+  minifyWhitespace: true,
+  lineLimit: 200,
+  plugins: [lazyBuiltins],
+} satisfies BuildOptions;
 const launcher = await build({
   ...modules,
   entryPoints: ['src/cli/launcher.ts'],

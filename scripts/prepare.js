@@ -10,4 +10,4 @@ if (!existsSync('node_modules/esbuild')) {
   );
   process.exit(1);
 }
-execSync('node scripts/build.ts && tsc -p tsconfig.types.json', { stdio: 'inherit' });
+execSync('node scripts/build.ts && node scripts/build-types.ts', { stdio: 'inherit' });

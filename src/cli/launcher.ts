@@ -9,11 +9,12 @@ import { compileCached } from './code-cache.ts';
 /** By then a server has answered its first requests, whose code the next start needs too. */
 const SAVE_AFTER_MS = 1000;
 
-const words = process.argv.slice(2);
+// program.js lacks the code of the other bundles, so "skiff -- server" must not reach it.
+const words = process.argv.slice(process.argv[2] === '--' ? 3 : 2);
 const asksForHelp = words.includes('--help') || words.includes('-h') || words[0] === 'help';
 const component = ['server', 'agent', 'kube-apiserver'].find((name) => words.slice(0, 2).includes(name));
 // A process keeps its bundle's text in memory, so the long-running commands have smaller ones.
-const bundle = ['server', 'agent'].find((name) => name === words[0]) ?? 'program';
+const bundle = words[0] === 'envtest' ? 'server' : (['server', 'agent'].find((name) => name === words[0]) ?? 'program');
 const { script, save } = compileCached(
   join(import.meta.dirname, `${bundle}.js`),
   join(tmpdir(), `skiff-code-${process.getuid?.()}`),

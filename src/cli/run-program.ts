@@ -3,9 +3,10 @@ import { messageOf } from '../utils/message-of.ts';
 import { addClusterNameFlags } from './flags/cluster-name.ts';
 import { UsageError } from './flags/usage-error.ts';
 
-/** A program with only one of skiff's commands. */
-export function programWith(command: Command): Command {
-  const program = new Command('skiff').enablePositionalOptions().addCommand(command);
+/** A program with only some of skiff's commands. */
+export function programWith(...commands: Command[]): Command {
+  const program = new Command('skiff').enablePositionalOptions();
+  for (const command of commands) program.addCommand(command);
   addClusterNameFlags(program);
   configure(program);
   return program;

@@ -1,5 +1,7 @@
-// The entry point of dist/server.js, which leaves out the code of all other commands.
+// The entry point of dist/server.js, which has only the commands that run an API server.
+import { envtestCommand } from './commands/envtest.ts';
 import { serverCommand } from './commands/server.ts';
 import { programWith, runProgram } from './run-program.ts';
 
-export const run = (argv: readonly string[]): Promise<void> => runProgram(() => programWith(serverCommand()), argv);
+export const run = (argv: readonly string[]): Promise<void> =>
+  runProgram(() => programWith(serverCommand(), envtestCommand()), argv);
