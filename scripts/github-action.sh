@@ -1,0 +1,44 @@
+#!/bin/bash
+# The step of action.yml: installs Skiff, puts skiff and kubectl on the job's PATH, and starts a cluster.
+set -euo pipefail
+
+fail() {
+  echo "::error::$1"
+  exit 1
+}
+[ "$(uname)" = Linux ] || fail "Skiff's action needs a Linux runner, such as ubuntu-24.04."
+command -v apt-get >/dev/null || fail "Skiff's action installs packages with apt-get. Use a Debian or Ubuntu runner."
+
+as_root=()
+if [ "$(id -u)" != 0 ]; then
+  sudo -n true || fail "Skiff's action needs root, or sudo without a password."
+  as_root=(sudo -n "--preserve-env=KUBECONFIG,HTTP_PROXY,HTTPS_PROXY,NO_PROXY,http_proxy,https_proxy,no_proxy")
+fi
+
+if [ -n "${SKIFF_PACKAGE:-}" ]; then
+  [ -f "$SKIFF_PACKAGE" ] || fail "The input \"package\" must be the path of a .deb file from \"make dist\"."
+  install=("${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --install-recommends)
+  # With stale package lists, apt would leave recommended packages out.
+  "${as_root[@]}" apt-get update -qq
+  "${install[@]}" "$(realpath "$SKIFF_PACKAGE")"
+  skiff=/usr/bin/skiff
+else
+  # sudo's PATH lacks the runner's npm.
+  "${as_root[@]}" env "PATH=$PATH" sh "$GITHUB_ACTION_PATH/scripts/install.sh"
+  skiff=$GITHUB_ACTION_PATH/skiff
+fi
+
+# Later steps need no sudo. kubectl runs as the job's user, so that the files it writes belong to that user.
+bin=$RUNNER_TEMP/skiff-bin
+mkdir -p "$bin"
+cat >"$bin/skiff" <<END
+#!/bin/bash
+[ "\${1:-}" != kubectl ] || exec ${skiff@Q} "\$@"
+exec ${as_root[*]} ${skiff@Q} "\$@"
+END
+command -v kubectl >/dev/null || printf '#!/bin/bash\nexec %q kubectl "$@"\n' "$skiff" >"$bin/kubectl"
+chmod +x "$bin"/*
+echo "$bin" >>"$GITHUB_PATH"
+
+read -r -d '' -a args <<<"${SKIFF_ARGS:-}" || true
+"$bin/skiff" up "${args[@]}"
