@@ -7,7 +7,7 @@ import { BODY_LIMIT_FILTER, respond } from './filters.ts';
 
 export interface Dialect {
   readonly version: string;
-  /** Added in a maintenance release of 2.4. */
+  /** Probed, because maintenance releases can add it. */
   readonly hasIdleClose: boolean;
   /** The system's CA certificates. */
   readonly caBundle: string;

@@ -18,6 +18,8 @@ import {
   startTestProxy,
 } from '../../../../test/support/haproxy.ts';
 import { testAuthority } from '../../../../test/support/x509-testing.ts';
+import { run } from '../../../dataplane/run.ts';
+import { isOlderThan } from '../../../utils/program-versions.ts';
 import type { EndpointLookup } from '../model/endpoints.ts';
 import type { Certificate, Filter, HttpRule, Listener, VirtualHost } from '../model/model.ts';
 import { proxyProcesses } from './processes.ts';
@@ -136,6 +138,8 @@ describe.skipIf(!hasHaproxy)('matching', () => {
   });
 });
 
+const lacksLuaFilters = hasHaproxy && isOlderThan(await run('haproxy', ['-v']), '2.6');
+
 describe.skipIf(!hasHaproxy)('filters', () => {
   const filtered = (path: string, ...filters: Filter[]) => rule(path, 'a', { filters });
 
@@ -240,6 +244,10 @@ describe.skipIf(!hasHaproxy)('filters', () => {
     const post = (size: number, headers = {}) =>
       reach('/', { method: 'POST', body: 'x'.repeat(size), headers }).catch(() => 'reset');
     const chunked = { 'transfer-encoding': 'chunked' };
+    if (lacksLuaFilters) {
+      const results = [await reach('/'), await post(100_000), await post(100_001), await post(1, chunked)];
+      return expect(results).toEqual(['a', 'a', 413, 411]);
+    }
     expect([await post(100_000), await post(100_000, chunked)]).toEqual(['a', 'a']);
     expect([await post(100_001), await post(100_001, chunked)]).toEqual([413, 413]);
     expect(a.requests.map(({ body }) => body.length)).not.toContain(100_001);
