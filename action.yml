@@ -3,10 +3,10 @@ description: Start a Kubernetes cluster on a Linux runner, and put skiff and kub
 inputs:
   args:
     description: Flags for "skiff up", separated by white space
-    default: ''
+    default: ""
   package:
     description: Path of a Debian package of Skiff. By default, the action builds the revision in "uses"
-    default: ''
+    default: ""
 runs:
   using: composite
   steps:
