@@ -24,6 +24,7 @@ import { PodWorkers } from './pods/workers.ts';
 import { RuntimeCache } from './runtime/cache.ts';
 import { connectRuntime, type RuntimeConnection } from './runtime/connect.ts';
 import { checkResolvConf } from './runtime/host-resolvers.ts';
+import { LogLinks } from './runtime/log-links.ts';
 import { findMissedOomKills } from './runtime/oom-kills.ts';
 import { podLogDir } from './runtime/sandbox-config.ts';
 import { detectNodeSupport, type NodeSupport } from './support/node-support.ts';
@@ -99,13 +100,18 @@ export async function createCore(options: KubeletOptions, manager: ComponentMana
     killsInRemovedCgroups: (uid: string) => cgroups.killsInRemovedCgroups(uid),
     reportCorruption: corruptionReporter(recorder, nodeName),
   };
-  const cache = new RuntimeCache({
+  const { logLinksDir } = options;
+  if (logLinksDir) await makeDirectory(logLinksDir, 0o755);
+  const logLinks = logLinksDir ? new LogLinks({ dir: logLinksDir, logDir, log }) : undefined;
+  const cache: RuntimeCache = new RuntimeCache({
     primaryFamily: familyOf(options.nodeIPs[0] ?? ''),
     cri: runtime.cri,
     clock,
     log,
     onChange: (uid) => workers.wake(uid),
+    onRead: (before, after) => logLinks?.update(before, after),
     onRelist: (startedAt) => {
+      logLinks?.sync(cache.pods());
       metrics.relisted(startedAt);
       runtime.recovery?.observe();
     },

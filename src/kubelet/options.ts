@@ -30,6 +30,8 @@ export interface KubeletOptions {
   readonly rootDir: string;
   /** Logs of containers: `<logDir>/<namespace>_<pod>_<uid>/<container>/<n>.log`. */
   readonly logDir: string;
+  /** For the links that pods see in /var/log/containers. */
+  readonly logLinksDir?: string;
   /** Control group above all pods' groups: "/skiff". */
   readonly cgroupRoot: string;
   readonly volumes: VolumeManager;

@@ -1,10 +1,14 @@
-import { rm } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { isJsonObject } from '../schema/json.ts';
+import { ignoreErrno } from '../utils/errno.ts';
 import { familyOfRange } from '../utils/ip.ts';
 import { lastAddress } from './host-state.ts';
-import { writeStateFile } from './state-file.ts';
+import { readStateFile, writeStateFile } from './state-file.ts';
 
-/** Where third-party plugins install themselves. Skiff writes and removes nothing there. */
+/** Where third-party plugins install themselves. Skiff changes no file of the host there. */
 export const standardCniDirs = { cniBinDir: '/opt/cni/bin', cniConfDir: '/etc/cni/net.d' } as const;
 
 /** The newest that the plugins of Ubuntu 22.04 (0.9) support. */
@@ -29,7 +33,7 @@ export interface CniOptions {
  * loaded, and network policies see nothing. A routed pod needs neither that module nor hairpin mode.
  * There is no portmap plugin: host ports are in the proxy's table, where they can be restored after a flush.
  */
-export function cniConfigList(options: CniOptions): object {
+export function cniConfigList(options: CniOptions): { cniVersion: string; name: string; plugins: readonly unknown[] } {
   const everywhere = { IPv4: '0.0.0.0/0', IPv6: '::/0' };
   return {
     cniVersion: CNI_VERSION,
@@ -54,13 +58,41 @@ export function cniConfigList(options: CniOptions): object {
 }
 
 const FILE = '10-skiff.conflist';
+/** Keeps the chain while the node is down. containerd and installers ignore this suffix. */
+const SAVED_FILE = '10-skiff.saved';
+/** An installer that writes in place leaves the file incomplete for a moment. */
+const WRITE_GRACE_MS = 3000;
 
-/** Writes the list into containerd's configuration directory, unless it is there unchanged. */
-export async function writeCniConfig(confDir: string, options: CniOptions): Promise<void> {
-  await writeStateFile(join(confDir, FILE), cniConfigList(options));
+const isOwnPlugin = (plugin: unknown) => isJsonObject(plugin) && plugin.type === 'ptp';
+
+/** Undefined unless the file is a list with Skiff's plugin in it. */
+async function readList(file: string) {
+  const list = await readStateFile(file);
+  const plugins: readonly unknown[] = Array.isArray(list.plugins) ? list.plugins : [];
+  return plugins.some(isOwnPlugin) ? { ...list, plugins } : undefined;
 }
 
-/** Removes the list; containerd's network is then not ready. */
+/** Keeps Skiff's part of the list right in containerd's configuration directory. Plugins that others chained to it stay. */
+export async function writeCniConfig(confDir: string, options: CniOptions, now = Date.now()): Promise<void> {
+  const [file, savedFile] = [join(confDir, FILE), join(confDir, SAVED_FILE)];
+  const current = await readList(file);
+  const modified = current ? undefined : (await stat(file).catch(ignoreErrno('ENOENT')))?.mtimeMs;
+  if (modified !== undefined && Math.abs(now - modified) < WRITE_GRACE_MS) return;
+  const own = cniConfigList(options);
+  const base = current ?? (await readList(savedFile)) ?? own;
+  const plugins = base.plugins.flatMap((plugin) => (isOwnPlugin(plugin) ? own.plugins : [plugin]));
+  const wanted = { ...base, ...own, plugins };
+  // Installers format the file in their own way, and rewrite it when it changes.
+  if (isDeepStrictEqual(current, wanted)) return;
+  await writeStateFile(file, wanted);
+  await rm(savedFile, { force: true });
+}
+
+export const hasCniConfig = (confDir: string): boolean => existsSync(join(confDir, FILE));
+
+/** Removes the list; containerd's network is then not ready. Chained plugins return with the next `writeCniConfig`. */
 export async function removeCniConfig(confDir: string): Promise<void> {
-  await rm(join(confDir, FILE), { force: true });
+  const file = join(confDir, FILE);
+  const isChained = ((await readList(file))?.plugins.length ?? 0) > 1;
+  await (isChained ? rename(file, join(confDir, SAVED_FILE)) : rm(file, { force: true }));
 }

@@ -12,6 +12,8 @@ export interface Mount {
   readonly point: string;
   /** Whether mounts below it propagate to its peers. */
   readonly shared: boolean;
+  /** Whether it receives mounts from a master. */
+  readonly slave: boolean;
   readonly type: string;
   readonly source: string;
   /** Those of the mount, then those of the file system. */
@@ -33,6 +35,7 @@ export function parseMountTable(text: string): Mount[] {
       root,
       point,
       shared: rest.slice(0, separator).some((tag) => tag.startsWith('shared:')),
+      slave: rest.slice(0, separator).some((tag) => tag.startsWith('master:')),
       type,
       source,
       options: `${options},${superOptions}`.split(','),

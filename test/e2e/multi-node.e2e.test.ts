@@ -14,6 +14,7 @@ import {
 import { PrivateHost } from './private-host.ts';
 import { whyNoContainers, whyNoKubectl, whyNoProgram } from './requirements.ts';
 import { eventually } from './skiff-cluster.ts';
+import { chainPlugin, containerHost, nodeAgent, runPod } from './standard-node.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('curl', 'docker-registry', 'skopeo');
 if (reason) console.log(`multi-node tests are skipped: ${reason}`);
@@ -37,7 +38,7 @@ describe.skipIf(reason !== undefined)('three nodes on a host that drops by defau
 
   beforeAll(async () => {
     host = await PrivateHost.create();
-    await host.sh('nft -f -', firewall);
+    await host.sh(`${containerHost}; nft -f -`, firewall);
     before = await host.kernelState();
     host.spawn(stubResolver);
     host.spawn(outsideServer);
@@ -74,6 +75,29 @@ describe.skipIf(reason !== undefined)('three nodes on a host that drops by defau
       kubectl run pulled --image=localhost:5002/app --restart=Never --overrides='{"spec":{"nodeName":"host-3"}}' --command true
       kubectl wait pod/pulled --for=jsonpath={.status.phase}=Succeeded --timeout=60s
       kubectl delete pod pulled --wait=false`);
+  });
+
+  it("shows a worker's own logs, runtime, network namespaces and CNI directories at the standard paths", async () => {
+    await runPod(host, nodeAgent('agent', 'host-2'));
+    const inPod = (script: string) => host.sh('kubectl exec -i agent -- sh -e', script);
+    const pod = (await host.sh(`echo ${podOn('host-2')}`)).replace('pod/', '');
+    const seen = await inPod(`
+      cat /var/log/host.log /var/log/containers/agent_default_main-*.log | awk '{ print $NF }'
+      ls /var/log/containers | cut -d_ -f1
+      test -S /cri.sock; test -S /host-run/containerd/containerd.sock
+      grep -c ' /run/netns/cni-.* nsfs' /proc/mounts
+      grep -o '10.245.*/24' /etc/cni/net.d/*.conflist
+      ${chainPlugin}`);
+    const podCIDR = await host.sh('kubectl get node host-2 -o jsonpath={.spec.podCIDR}');
+    expect(seen.split('\n')).toEqual(['host-line', 'agent-line', 'agent', pod, '2', podCIDR]);
+    await runPod(host, nodeAgent('next', 'host-2'));
+    // The plugin read the installer's file, and the path that it was given leads to a namespace in the installer's pod.
+    expect(await inPod('read from netns </run/istio-cni/calls; echo $from; grep -c " $netns nsfs" /proc/mounts')).toBe(
+      'from-installer\n1',
+    );
+    expect(await host.sh('find /opt /etc/cni /var/log -type f ! -name ".skiff-*"')).toBe('/var/log/host.log');
+    await inPod('mv /tmp/unchained /etc/cni/net.d/10-skiff.conflist');
+    await host.sh('kubectl delete pod agent next --wait=false');
   });
 
   it('lets the host reach Services, NodePorts and LoadBalancers, also on localhost', async () => {
@@ -198,6 +222,7 @@ describe.skipIf(reason !== undefined)('three nodes on a host that drops by defau
   it('leaves nothing after down', async () => {
     await host.sh('skiff down --name a');
     expect(await host.kernelState()).toBe(before);
+    expect(await host.sh('ls -A /var/log; ls -d /etc/cni /run/istio-cni 2>/dev/null || true')).toBe('host.log');
   });
 
   it('writes diagnostics without an API server', async () => {

@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { pauseImage } from '../../src/api/pause-image.ts';
-import { cniDirs } from '../../src/cluster/host/preflight.ts';
+import { findCniBinDir } from '../../src/cluster/host/preflight.ts';
 import { pod } from '../../src/kubelet/container/fixtures.ts';
 import { CriClient } from '../../src/kubelet/cri/client.ts';
 import { hostMachine, packPauseImage } from '../../src/kubelet/pause/image.ts';
@@ -35,7 +35,7 @@ sandbox_image = "${pauseImage}"
 restrict_oom_score_adj = true
 netns_mounts_under_state_dir = true
 containerd.snapshotter = "native"
-cni = { bin_dir = "${cniDirs(node.paths, false).cniBinDir}", conf_dir = "${file('net.d')}" }
+cni = { bin_dir = "${findCniBinDir()}", conf_dir = "${file('net.d')}" }
 `,
       );
       const containerd = cluster.namespace.spawn('containerd', ['--config', file('containerd.toml')]);

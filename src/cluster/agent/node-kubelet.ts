@@ -7,26 +7,31 @@ import { run } from '../../dataplane/run.ts';
 import type { LoadedKubeletConfig } from '../../kubelet/config/load.ts';
 import type { KubeletConfig } from '../../kubelet/config/settings.ts';
 import { cdiDirOf } from '../../kubelet/containerd/containerd.ts';
+import { socketPath } from '../../kubelet/containerd/external.ts';
 import type { Provider } from '../../kubelet/credential-providers/config.ts';
 import { createEnvResolver } from '../../kubelet/env/env.ts';
 import { startKubelet } from '../../kubelet/kubelet.ts';
 import { allocatableResources } from '../../kubelet/node/allocatable.ts';
 import { protectFromOomKiller } from '../../kubelet/node/host-checks.ts';
 import { machineResources } from '../../kubelet/node/machine.ts';
-import { STANDARD_ROOT } from '../../kubelet/plugins/standard-root.ts';
 import { PluginWatcher } from '../../kubelet/plugins/watcher.ts';
 import type { NetworkPolicyHooks } from '../../kubelet/runtime/network-policy-hooks.ts';
 import { startHealthzServer } from '../../kubelet/server/healthz.ts';
 import { createStreamsServer } from '../../kubelet/server/server.ts';
 import { startCsi } from '../../kubelet/volumes/csi/csi.ts';
 import { localPathStorage, startLocalPathAgent } from '../../kubelet/volumes/local-path.ts';
+import { ensurePropagation } from '../../kubelet/volumes/propagation.ts';
 import { systemMounter } from '../../kubelet/volumes/util/mounter.ts';
 import { createVolumeManager } from '../../kubelet/volumes/volume-manager.ts';
+import { standardCniDirs } from '../../network/cni.ts';
 import { cgroupName } from '../data-dir/cgroups.ts';
 import { recordExternalRuntime } from '../host/external-runtime.ts';
-import { cniDirs } from '../host/preflight.ts';
+import { findCniBinDir } from '../host/preflight.ts';
+import { startCniPlugins } from './cni-plugins.ts';
 import type { AgentContext } from './context.ts';
 import type { NodeNetwork } from './node-network.ts';
+import { runtimeDirs } from './runtime-dirs.ts';
+import { companionMounts, hasOwnCniDirs, pluginStateDirs, standardPaths } from './standard-paths.ts';
 
 /** Starts the kubelet with its CSI and local-path volume plugins. */
 export async function startNodeKubelet(
@@ -49,11 +54,18 @@ export async function startNodeKubelet(
   };
   const nodeInformer = agentNodes(informers);
   const rootDir = join(paths.agentDir, 'kubelet');
-  const logDir = join(paths.agentDir, 'pod-logs');
   const volumesLog = log.child({ component: 'volumes' });
   // An external runtime reads CDI specs only from the host's directories.
   const cdiDir = context.containerRuntimeEndpoint ? '/var/run/cdi' : cdiDirOf(paths.containerd.runDir);
-  const hostPaths = { [STANDARD_ROOT]: rootDir, '/var/log/pods': logDir, '/var/run/cdi': cdiDir, '/run/cdi': cdiDir };
+  const externalPodNetwork = context.networkSettings.disabled.includes('pod-network');
+  const externalRuntime = context.containerRuntimeEndpoint && socketPath(context.containerRuntimeEndpoint);
+  const kind = { externalRuntime, externalPodNetwork };
+  const hostPaths = standardPaths(paths, kind);
+  if (hasOwnCniDirs(paths, kind)) {
+    const hostDirs = [findCniBinDir() ?? [], standardCniDirs.cniBinDir].flat();
+    const stateDirs = pluginStateDirs(paths, kind);
+    manager.add('CNI plugins', await startCniPlugins({ paths, hostDirs, stateDirs, clock, log }));
+  }
   const plugins = new PluginWatcher({ rootDir, clock, log: log.child({ component: 'plugins' }) });
   await manager.add('plugin watcher', plugins).start();
   const csi = await startCsi({
@@ -71,7 +83,6 @@ export async function startNodeKubelet(
   await protectFromOomKiller(config, log);
   const { serving } = credentials;
   if (!serving) log.warn('this node has no serving certificate: logs, exec, attach and port-forward are unavailable');
-  const externalPodNetwork = context.networkSettings.disabled.includes('pod-network');
   const hasStaticPods = Boolean(config.staticPodPath || config.staticPodURL);
   recordExternalRuntime(paths, context.containerRuntimeEndpoint);
   const kubelet = await startKubelet({
@@ -90,14 +101,13 @@ export async function startNodeKubelet(
           seLinux: context.selinux,
         }
       : {
-          dataDir: paths.containerd.dir,
-          runDir: paths.containerd.runDir,
-          ...cniDirs(paths, externalPodNetwork),
+          ...runtimeDirs(paths, externalPodNetwork),
           registries: context,
           seLinux: context.selinux,
         },
     rootDir,
-    logDir,
+    logDir: paths.podLogs,
+    logLinksDir: paths.containerLogLinks,
     nodeReader: proxyClient,
     resolvConf: context.resolvConf,
     cgroupRoot: `/${cgroupName(paths)}`,
@@ -109,6 +119,7 @@ export async function startNodeKubelet(
       log: volumesLog,
       csi: csi.volumes,
       places: hostPaths,
+      hostPathHooks: { companions: (path) => companionMounts(paths, hostPaths, path), ensurePropagation },
       localVolumesDir: paths.localVolumes,
     }),
     devices: { plugins, runDir: paths.containerd.runDir, cdiDir, hostPaths },

@@ -68,7 +68,7 @@ const layout: readonly LayoutEntry[] = [
       file(/image-pulls\.json|cpu_manager_state|(device-plugins|dra)\.checkpoint(\.corrupted)?/, 'agent'),
       tree(/pods|plugins|plugins_registry|device-plugins|pod-resources/, 'agent'),
     ),
-    tree('pod-logs', 'agent'),
+    tree(/pod-logs|container-logs/, 'agent'),
   ),
   directory('volumes', 'agent', tree('.rollback'), tree(/pvc-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/)),
   directory(
@@ -77,13 +77,9 @@ const layout: readonly LayoutEntry[] = [
     file(/config\.toml|containerd\.log(\.[12])?/, 'agent'),
     tree(/root|build-cache/, 'agent'),
     directory('certs.d', undefined),
+    directory('conf.d', undefined),
   ),
-  directory(
-    'cni',
-    'agent',
-    directory('conf', 'agent', file(/\.?10-skiff\.conflist(\.\d+)?/, 'agent')),
-    tree('state', 'agent'),
-  ),
+  directory('cni', 'agent', file('run-plugin', 'agent'), tree('conf'), tree(/state|plugins|plugin-state/, 'agent')),
 ];
 
 /** Something found in a data directory. */

@@ -62,10 +62,19 @@ export interface ClusterPaths {
   /** What it skips after a crash. */
   readonly quarantine: string;
   readonly agentDir: string;
+  readonly podLogs: string;
+  /** The node's /var/log/containers. */
+  readonly containerLogLinks: string;
   /** Local-path persistent volumes. */
   readonly localVolumes: string;
   readonly containerd: { readonly dir: string; readonly runDir: string; readonly socket: string };
   readonly cniConfDir: string;
+  /** The node's /opt/cni/bin. */
+  readonly cniBinDir: string;
+  /** The script that runs the plugins that pods installed. */
+  readonly cniLauncher: string;
+  /** What their daemons would keep in /var/lib. */
+  readonly cniPluginStateDir: string;
   readonly cniStateDir: string;
   /** Suffix of the cluster's interfaces, nftables tables and cgroups; "" for /var/lib/skiff. */
   readonly clusterId: string;
@@ -116,6 +125,8 @@ export function clusterPaths(dataDirOption: string = defaultDataDir): ClusterPat
     crashMarker: join(dataDir, 'crash-marker'),
     quarantine: join(dataDir, 'quarantine.json'),
     agentDir,
+    podLogs: join(agentDir, 'pod-logs'),
+    containerLogLinks: join(agentDir, 'container-logs'),
     localVolumes: resolveSymlinks(join(dataDir, 'volumes')),
     containerd: {
       dir: resolveSymlinks(join(dataDir, 'containerd')),
@@ -123,6 +134,9 @@ export function clusterPaths(dataDirOption: string = defaultDataDir): ClusterPat
       socket: join(runDir, 'containerd', 'containerd.sock'),
     },
     cniConfDir: join(dataDir, 'cni', 'conf'),
+    cniBinDir: join(dataDir, 'cni', 'plugins'),
+    cniLauncher: join(dataDir, 'cni', 'run-plugin'),
+    cniPluginStateDir: join(dataDir, 'cni', 'plugin-state'),
     cniStateDir: join(dataDir, 'cni', 'state'),
     clusterId,
     instance,

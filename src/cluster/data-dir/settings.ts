@@ -218,10 +218,6 @@ function validateNodeNetwork(settings: ClusterSettings): void {
     throw new ConfigurationError(`--node-name ${nodeName}: another node of the cluster has that name.`);
   if (agentFlags.some((flag) => flagName(flag) === 'container-runtime-endpoint'))
     throw new ConfigurationError('Several nodes cannot share one --container-runtime-endpoint: remove that flag.');
-  if (serverFlags.some((flag) => /^disable=(.*,)?pod-network(,|$)/.test(flag)))
-    throw new ConfigurationError(
-      'Nodes on one machine share /etc/cni/net.d, so --disable pod-network needs a single node. Join others with "skiff token create".',
-    );
   const bound = serverFlags.findLast((flag) => flagName(flag) === 'bind-address')?.split('=')[1];
   if (bound !== undefined && !['0.0.0.0', '::', settings.nodeIp].includes(bound))
     throw new ConfigurationError(

@@ -39,9 +39,8 @@ export async function drainExternalRuntime(paths: ClusterPaths, graceSeconds: nu
     // The runtime needs the CNI configuration again, to release the pods' addresses.
     const hasNetwork = async () => (await runtime.cri.status()).some((c) => c.type === 'NetworkReady' && c.status);
     for (let i = 0; isOwnNetwork && i < NETWORK_POLLS && !(await hasNetwork()); i++) await realClock.sleep(POLL_MS);
-    const logDir = join(paths.agentDir, 'pod-logs');
     await drainRuntime(runtime.cri, realClock, graceSeconds, log, (pod) =>
-      existsSync(podLogDir(logDir, { metadata: pod })),
+      existsSync(podLogDir(paths.podLogs, { metadata: pod })),
     );
   } finally {
     runtime.close();

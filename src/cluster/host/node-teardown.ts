@@ -11,17 +11,21 @@ import { CriClient } from '../../kubelet/cri/client.ts';
 import { drainRuntime } from '../../kubelet/drain.ts';
 import { criReady } from '../../kubelet/runtime/connect.ts';
 import { restoreInhibitDelay } from '../../kubelet/shutdown/logind.ts';
+import { hasCniConfig, removeCniConfig } from '../../network/cni.ts';
 import { areKernelNamesLocked } from '../../network/name-lock.ts';
 import { hasExternalPodNetwork } from '../../network/record.ts';
 import { removeNetworkFiles, tearDownNetwork } from '../../network/teardown.ts';
 import { removePolicyTable } from '../../network-policy/table-writer.ts';
 import { realClock } from '../../utils/clock.ts';
+import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { killAll } from '../../utils/kill-all.ts';
 import { createLogger } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { unmountBelow } from '../../utils/mount.ts';
 import { removeTree } from '../../utils/remove-tree.ts';
 import { untilAborted } from '../../utils/until-aborted.ts';
+import { runtimeDirs } from '../agent/runtime-dirs.ts';
+import { releaseMountPoints } from '../agent/standard-paths.ts';
 import { cgroupName, podProcesses, removeCgroups, stopSlices } from '../data-dir/cgroups.ts';
 import { removeCniCacheEntries } from '../data-dir/cni-cache.ts';
 import type { OwnershipRecord } from '../data-dir/ownership-record.ts';
@@ -29,7 +33,6 @@ import type { ClusterPaths } from '../data-dir/paths.ts';
 import { removeRuntimeDirs } from '../data-dir/run-dir.ts';
 import { drainExternalRuntime } from './external-runtime.ts';
 import { unmountPodVolumes } from './pod-mounts.ts';
-import { cniDirs } from './preflight.ts';
 
 /** Between SIGTERM and SIGKILL for containers, whatever their pods' grace periods. */
 const GRACE_SECONDS = 5;
@@ -57,8 +60,11 @@ export async function tearDownNode(
   const busyCgroups = await emptyCgroups(paths);
   if (ownership) await unmountPodVolumes(ownership);
   await unmountBelow(paths.runDir, { keepSelf: true });
-  if (network === 'worker') for (const dir of [paths.cniConfDir, paths.cniStateDir]) await removeTree(dir);
-  else if (network === 'foreign') await removeNetworkFiles(paths);
+  releaseMountPoints(paths);
+  if (network === 'worker') {
+    await removeCniConfig(paths.cniConfDir);
+    await removeTree(paths.cniStateDir);
+  } else if (network === 'foreign') await removeNetworkFiles(paths);
   else {
     await removePolicyTable(kernelNames(paths.clusterId), run);
     await tearDownNetwork(paths);
@@ -72,7 +78,7 @@ export async function tearDownNode(
 
 /** The node's agent must be stopped. The names are foreign after a completed teardown, and while another agent has them. */
 export async function firstNodeNetwork(paths: ClusterPaths): Promise<Exclude<NodeNetwork, 'worker'>> {
-  const wasStarted = [paths.runDir, paths.cniStateDir, paths.cniConfDir].some((dir) => existsSync(dir));
+  const wasStarted = existsSync(paths.runDir) || existsSync(paths.cniStateDir) || hasCniConfig(paths.cniConfDir);
   return wasStarted && !(await areKernelNamesLocked(paths.clusterId)) ? 'own' : 'foreign';
 }
 
@@ -86,9 +92,13 @@ async function stopContainers(paths: ClusterPaths): Promise<void> {
   );
   if (!existsSync(socket) && runtimeProcesses(socket).length === 0) return;
   try {
-    const cni = cniDirs(paths, await hasExternalPodNetwork(paths.cniStateDir));
+    const dirs = runtimeDirs(paths, await hasExternalPodNetwork(paths.cniStateDir));
     const slice = podSlice(`/${cgroupName(paths)}`);
-    const containerd = await startContainerd({ dataDir: dir, runDir, slice, ...cni, clock: realClock, log });
+    const options = { ...dirs, slice, clock: realClock, log };
+    const containerd = await startContainerd(options).catch((error: unknown) => {
+      if (!(error instanceof ConfigurationError)) throw error;
+      return startContainerd({ ...options, dropInDirs: [] });
+    });
     const cri = new CriClient(socket);
     try {
       // containerd accepts connections before it has recovered its containers.

@@ -2,7 +2,6 @@ import { existsSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { run } from '../../dataplane/run.ts';
-import { standardCniDirs } from '../../network/cni.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { isErrno } from '../../utils/errno.ts';
 import { findProgram } from '../../utils/find-program.ts';
@@ -18,10 +17,6 @@ const cniPlugins = ['ptp', 'host-local', 'loopback'];
 export function findCniBinDir(exists: (file: string) => boolean = existsSync): string | undefined {
   return cniBinDirs.find((dir) => cniPlugins.every((plugin) => exists(join(dir, plugin))));
 }
-
-/** Where containerd finds its CNI plugins and their configuration. */
-export const cniDirs = ({ cniConfDir }: { readonly cniConfDir: string }, externalPodNetwork: boolean) =>
-  externalPodNetwork ? standardCniDirs : { cniBinDir: findCniBinDir() ?? '', cniConfDir };
 
 /** The packages that this host lacks for running containers, by their Debian names. */
 export function missingPackages(): string[] {

@@ -5,11 +5,13 @@ import { nodes, pods } from '../../api/core/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
 import type { Client } from '../../client/client.ts';
 import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
+import { dropInErrorFile } from '../../kubelet/containerd/containerd.ts';
 import { CriClient } from '../../kubelet/cri/client.ts';
 import type { CheckResult } from '../../utils/check-result.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { skiffCommit, skiffVersion } from '../../utils/version.ts';
 import { checkQuarantine } from '../crash-guard/check.ts';
+import { readIfPresent } from '../data-dir/files.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import type { Component } from '../data-dir/layout.ts';
 import { logFile } from '../data-dir/log-files.ts';
@@ -34,6 +36,7 @@ import { checkNodeStatus, checkProcess, failed, passed, summarizeNodes } from '.
 import { checkDisks } from './disk-checks.ts';
 import { externalRuntimeSocket } from './external-runtime.ts';
 import { failureMessage, recentLines } from './log-reader.ts';
+import { checkMountPropagation } from './mount-checks.ts';
 import { checkNetwork } from './network-checks.ts';
 import { checkWorkers } from './worker-checks.ts';
 
@@ -78,7 +81,8 @@ export async function status(dataDir: string): Promise<StatusReport> {
     return report('stopped', [
       failed('cluster', `The cluster in ${paths.dataDir} is stopped.`, `Start it: ${startCommand(installation)}`),
     ]);
-  const nodeChecks = states.agent.mode === 'stopped' ? [] : [checkRuntime(installation), checkNetwork(paths)];
+  const nodeChecks =
+    states.agent.mode === 'stopped' ? [] : [checkRuntime(installation), checkNetwork(paths), checkMountPropagation()];
   const checks = await Promise.all([
     components.map((component) => checkComponent(installation, component, states[component])),
     checkApi(installation),
@@ -187,7 +191,9 @@ async function checkRuntime({ paths, launches }: Installation): Promise<CheckRes
   try {
     const conditions = await cri.status(RUNTIME_TIMEOUT_MS);
     const unmet = conditions.find(({ type, status }) => !status && ['RuntimeReady', 'NetworkReady'].includes(type));
+    const refused = readIfPresent(dropInErrorFile(paths.containerd.runDir));
     return [
+      ...(refused ? [failed('runtime', 'containerd keeps its previous configuration', refused)] : []),
       unmet
         ? failed('runtime', `${unmet.type} is false: ${unmet.message}`, remedy)
         : passed('runtime', `ready at ${socket}`),

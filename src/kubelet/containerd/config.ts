@@ -16,6 +16,8 @@ export interface ContainerdConfig {
   readonly cniConfDir: string;
   /** For the CDI specs of this node's plugins. */
   readonly cdiDir: string;
+  /** For the socket of the Node Resource Interface. */
+  readonly nriDir: string;
   readonly sandboxImage: string;
   readonly snapshotter: Snapshotter;
   /** certs.d directories. The first with an entry for a registry wins. */
@@ -30,7 +32,6 @@ const unusedPlugins = [
   'io.containerd.internal.v1.restart',
   'io.containerd.internal.v1.tracing',
   'io.containerd.tracing.processor.v1.otlp',
-  'io.containerd.nri.v1.nri',
   'io.containerd.snapshotter.v1.aufs',
   'io.containerd.snapshotter.v1.btrfs',
   'io.containerd.snapshotter.v1.devmapper',
@@ -99,8 +100,17 @@ export function containerdConfig(config: ContainerdConfig): string {
       conf_dir: config.cniConfDir,
       max_conf_num: 1,
     }),
+    isAtLeast(version, 1, 7) ? nriTable(config.nriDir) : '',
   ].join('');
 }
+
+/** The default directories are the host's, whose plugins would be started once for every node. */
+const nriTable = (dir: string) =>
+  tomlTable('plugins."io.containerd.nri.v1.nri"', {
+    disable: false,
+    socket_path: `${dir}/nri.sock`,
+    plugin_path: `${dir}/plugins`,
+  });
 
 function handlerTables(table: string, name: string, handler: RuntimeHandler, config: ContainerdConfig): string {
   if ('runtimeType' in handler) return tomlTable(table, { runtime_type: handler.runtimeType });

@@ -15,7 +15,7 @@ import { connect } from 'node:net';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pauseImage } from '../../api/pause-image.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock, Timer } from '../../utils/clock.ts';
 import { turnOffCopyOnWrite } from '../../utils/copy-on-write.ts';
 import { allowCoreDumps } from '../../utils/core-dumps.ts';
 import { ignoreErrno } from '../../utils/errno.ts';
@@ -23,8 +23,11 @@ import { searchPath } from '../../utils/find-program.ts';
 import { killAll } from '../../utils/kill-all.ts';
 import type { Logger } from '../../utils/log.ts';
 import { makeDirectory } from '../../utils/make-directory.ts';
+import { messageOf } from '../../utils/message-of.ts';
+import { poll } from '../../utils/poll.ts';
 import { containerdConfig } from './config.ts';
 import { releaseReserve } from './disk-reserve.ts';
+import { type DropIn, handlerNames, mergeDropIns, readDropIns, verifyDropIns } from './drop-ins.ts';
 import { installedHandlers, type RuntimeHandler } from './handlers.ts';
 import { leakedShims, recordedContainerd } from './processes.ts';
 import { requireProgram, versionOf } from './programs.ts';
@@ -40,6 +43,8 @@ export interface ContainerdOptions {
   readonly runDir: string;
   readonly cniBinDir: string;
   readonly cniConfDir: string;
+  /** Their *.toml files are merged into the configuration, later ones over earlier ones. */
+  readonly dropInDirs?: readonly string[];
   readonly registries?: RegistryFlags;
   /** Label containers; see --selinux. */
   readonly seLinux?: boolean;
@@ -52,6 +57,13 @@ export interface ContainerdOptions {
 /** Nodes that share a machine each have their own directory for CDI specs. */
 export const cdiDirOf = (runDir: string): string => join(runDir, 'cdi');
 
+export const nriDirOf = (runDir: string): string => join(runDir, 'nri');
+/** Where containerd mounts the pods' network namespaces. */
+export const netnsDirOf = (runDir: string): string => join(runDir, 'state', 'io.containerd.grpc.v1.cri', 'netns');
+export const dropInDirOf = (dataDir: string): string => join(dataDir, 'conf.d');
+/** Says why a changed drop-in was refused, for `skiff status`. */
+export const dropInErrorFile = (runDir: string): string => join(runDir, 'drop-in-error');
+
 /** A containerd of the cluster's own. */
 export interface Containerd {
   readonly socket: string;
@@ -59,6 +71,8 @@ export interface Containerd {
   readonly handlers: readonly string[];
   /** Sets the function that is told how containerd ended, each time it does unasked. */
   onExit(listener: (how: string) => void): void;
+  /** Sets the function that is called each time containerd has been started again. */
+  onRestart(listener: () => void): void;
   /** Sends SIGTERM; it is then started again as after a crash. Containers keep running. */
   restart(): void;
   /** Lets it run on but watches it no longer (the agent stops, containers go on). */
@@ -73,6 +87,7 @@ const MAX_BACKOFF_MS = 30_000;
 /** One that has lived this long starts again at the first backoff. */
 const STABLE = 60_000;
 const RECONNECT_MS = 1_000;
+const DROP_IN_POLL_MS = 2_000;
 
 /**
  * Starts the installed containerd with directories of its own, or adopts the one that an earlier agent left running
@@ -83,6 +98,7 @@ export async function startContainerd(options: ContainerdOptions): Promise<Conta
   const supervisor = new Supervisor(options);
   await supervisor.start();
   supervisor.watchSocket();
+  supervisor.watchDropIns();
   return supervisor;
 }
 
@@ -98,6 +114,14 @@ class Supervisor implements Containerd {
   #idleSession: ClientHttp2Session | undefined;
   #watched = true;
   #exitListener: ((how: string) => void) | undefined;
+  #restartListener: (() => void) | undefined;
+  #generated = '';
+  /** With the drop-ins. */
+  #merged = '';
+  /** The drop-ins that were last applied or refused, as JSON. */
+  #seenDropIns = '';
+  #dropInPoll: Timer | undefined;
+  #isReconfiguring = false;
   #startedAt = 0;
   #backoff = INITIAL_BACKOFF_MS;
 
@@ -112,19 +136,22 @@ class Supervisor implements Containerd {
   }
 
   get handlers(): string[] {
-    return Object.keys(this.#handlers);
+    return handlerNames(this.#merged);
   }
 
   async start(): Promise<void> {
     const { dataDir, runDir, cniBinDir, cniConfDir, registries = {}, log } = this.#options;
     for (const dir of [dataDir, runDir]) await makeDirectory(dir, 0o711);
+    // Pods may mount these before containerd has used them.
+    for (const dir of [netnsDirOf(runDir), nriDirOf(runDir)]) await makeDirectory(dir, 0o711);
+    await makeDirectory(dropInDirOf(dataDir), 0o755).catch(ignoreErrno('ENOSPC'));
     await makeDirectory(cniConfDir, 0o755);
     const [version, snapshotter] = await Promise.all([versionOf(this.#program), chooseSnapshotter(dataDir, log)]);
     const metadataDir = join(dataDir, 'root', 'io.containerd.metadata.v1.bolt');
     await makeDirectory(metadataDir, 0o711);
     // containerd 1.6 panics when its garbage collection cannot write meta.db, as on a full btrfs.
     await turnOffCopyOnWrite(metadataDir, undefined);
-    const config = containerdConfig({
+    this.#generated = containerdConfig({
       version,
       snapshotter,
       registryDirs: await setUpRegistries(registries, this.#options),
@@ -138,8 +165,14 @@ class Supervisor implements Containerd {
       cniBinDir,
       cniConfDir,
       cdiDir: cdiDirOf(runDir),
+      nriDir: nriDirOf(runDir),
       sandboxImage: pauseImage,
     });
+    const dropIns = readDropIns(this.#options.dropInDirs ?? []);
+    const config = await this.#withDropIns(dropIns);
+    this.#merged = config;
+    this.#seenDropIns = JSON.stringify(dropIns);
+    await rm(dropInErrorFile(runDir), { force: true });
     if (config !== (await readFile(this.#config, 'utf8').catch(ignoreErrno('ENOENT')))) {
       await writeFile(`${this.#config}.new`, config, { mode: 0o600 });
       // containerd reads its configuration only at start. Containers keep running.
@@ -156,6 +189,48 @@ class Supervisor implements Containerd {
     // One that does not answer yet holds the database lock.
     await this.#terminate();
     await this.#launch();
+  }
+
+  async #withDropIns(dropIns: readonly DropIn[]): Promise<string> {
+    const config = mergeDropIns(this.#generated, dropIns);
+    await verifyDropIns(this.#program, config, dropIns, join(this.#options.runDir, 'trial.toml'));
+    return config;
+  }
+
+  /** Restarts containerd for changed drop-ins. After an invalid one it keeps running as it is. */
+  watchDropIns(): void {
+    const { dropInDirs = [], runDir, clock, log } = this.#options;
+    let isBusy = false;
+    let lastError = '';
+    const report = async (error: unknown) => {
+      if (messageOf(error) === lastError) return;
+      lastError = messageOf(error);
+      log.error(`containerd keeps its configuration: ${lastError}`);
+      await writeFile(dropInErrorFile(runDir), lastError).catch(() => {});
+    };
+    const apply = async () => {
+      const seenBefore = this.#seenDropIns;
+      // If reading fails, whatever is read next counts as a change.
+      this.#seenDropIns = '';
+      const dropIns = readDropIns(dropInDirs);
+      this.#seenDropIns = JSON.stringify(dropIns);
+      if (this.#seenDropIns === seenBefore) return;
+      const config = await this.#withDropIns(dropIns);
+      lastError = '';
+      await rm(dropInErrorFile(runDir), { force: true });
+      if (config === this.#merged || !this.#watched) return;
+      await writeFile(`${this.#config}.new`, config, { mode: 0o600 });
+      await rename(`${this.#config}.new`, this.#config);
+      this.#merged = config;
+      this.#isReconfiguring = true;
+      this.restart();
+    };
+    this.#dropInPoll = poll(clock, DROP_IN_POLL_MS, async () => {
+      if (isBusy) return;
+      isBusy = true;
+      await apply().catch(report);
+      isBusy = false;
+    });
   }
 
   /** containerd never recreates a deleted socket, so it is stopped and then restarted as after a crash. */
@@ -187,8 +262,13 @@ class Supervisor implements Containerd {
     this.#exitListener = listener;
   }
 
+  onRestart(listener: () => void): void {
+    this.#restartListener = listener;
+  }
+
   detach(): void {
     this.#watched = false;
+    this.#dropInPoll?.stop();
     this.#socketWatcher?.close();
     this.#idleSession?.destroy();
   }
@@ -284,14 +364,19 @@ class Supervisor implements Containerd {
     this.#pid = 0;
     if (!this.#watched) return;
     const { clock, log } = this.#options;
-    if (clock.now() - this.#startedAt > STABLE) this.#backoff = INITIAL_BACKOFF_MS;
+    const isPlanned = this.#isReconfiguring;
+    this.#isReconfiguring = false;
+    if (isPlanned || clock.now() - this.#startedAt > STABLE) this.#backoff = INITIAL_BACKOFF_MS;
     const wait = this.#backoff;
     this.#backoff = Math.min(2 * wait, MAX_BACKOFF_MS);
-    log.error({ how, retryInMs: wait }, 'containerd exited, restarting it; containers keep running');
-    this.#exitListener?.(how);
+    if (isPlanned) log.info('restarting containerd for its changed drop-ins; containers keep running');
+    else {
+      log.error({ how, retryInMs: wait }, 'containerd exited, restarting it; containers keep running');
+      this.#exitListener?.(how);
+    }
     clock.after(wait, () => {
       if (!this.#watched) return;
-      this.#launch().catch((error: unknown) => this.#onExit(String(error)));
+      this.#launch().then(this.#restartListener, (error: unknown) => this.#onExit(String(error)));
     });
   }
 }

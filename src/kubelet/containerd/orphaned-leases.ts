@@ -8,7 +8,7 @@ import type { Leak } from './leak-collector.ts';
 
 interface ConfigList {
   readonly name: string;
-  readonly plugins: readonly { readonly ipam?: { readonly dataDir?: string } }[];
+  readonly plugins: readonly { readonly type: string; readonly ipam?: { readonly dataDir?: string } }[];
 }
 
 /**
@@ -36,7 +36,7 @@ export async function orphanedLeases(
 async function readLeases(cniConfDir: string): Promise<{ file: string; owner: string }[]> {
   const text = await readFile(join(cniConfDir, '10-skiff.conflist'), 'utf8').catch(ignoreErrno('ENOENT'));
   const list: ConfigList | undefined = text && jsonParse(text);
-  const dataDir = list?.plugins[0]?.ipam?.dataDir;
+  const dataDir = list?.plugins.find(({ type }) => type === 'ptp')?.ipam?.dataDir;
   if (!list || !dataDir) return [];
   const dir = join(dataDir, list.name);
   const leases = [];

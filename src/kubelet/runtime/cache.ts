@@ -35,6 +35,8 @@ export interface RuntimeCacheOptions {
   readonly log: Logger;
   /** Something about a pod has changed; `uid` may be of a pod that is nobody's any more. */
   readonly onChange: (uid: string) => void;
+  /** A pod was read anew, by whichever caller. */
+  readonly onRead?: (before: RuntimePod | undefined, after: RuntimePod | undefined) => void;
   readonly onRelist?: (startedAt: number) => void;
   /** Rejects reads of a pod whose containers the runtime has not loaded. */
   readonly recovery?: Pick<RecoveryGuard, 'read'>;
@@ -290,6 +292,7 @@ export class RuntimeCache {
   }
 
   #put(uid: string, pod: RuntimePod | undefined): void {
+    this.#options.onRead?.(this.#pods.get(uid), pod);
     if (hasNewExit(this.#pods.get(uid), pod)) this.#unreported.add(uid);
     for (const old of [...(this.#pods.get(uid)?.sandboxes ?? []), ...(this.#pods.get(uid)?.containers ?? [])]) {
       this.#owners.delete(old.id);

@@ -95,7 +95,14 @@ async function connectManaged(options: ManagedOptions, clock: Clock, log: Logger
     containerd.detach();
     clients.close();
   };
-  const features = runtimeFeatures(await clients.cri.features(), ['', ...containerd.handlers]);
+  const readFeatures = async () => runtimeFeatures(await clients.cri.features(), ['', ...containerd.handlers]);
+  const features = await readFeatures();
+  // A drop-in may have added handlers. Everyone holds this one object.
+  containerd.onRestart(() => {
+    criReady(clients.cri, clock)
+      .then(async () => Object.assign(features, await readFeatures()))
+      .catch((error: unknown) => log.warn({ err: error }, "cannot read containerd's runtime handlers"));
+  });
   const snapshotter = await configuredSnapshotter(dataDir);
   const allowUserNamespaces = async () => {
     for (const dir of [dirname(options.runDir), options.runDir]) await chmod(dir, (await stat(dir)).mode | 0o011);

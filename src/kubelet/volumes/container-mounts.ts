@@ -1,11 +1,14 @@
 import { lstat, stat } from 'node:fs/promises';
-import { isAbsolute, join } from 'node:path';
+import { isAbsolute, join, normalize, relative, resolve } from 'node:path';
 import type { Pod, VolumeMount } from '../../api/core/v1.gen.ts';
 import type { AnyContainer } from '../../api/pod-containers.ts';
 import { quote } from '../../schema/quote.ts';
+import { messageOf } from '../../utils/message-of.ts';
+import { isWithin } from '../../utils/mount-table.ts';
 import { containerSpec, podUid } from '../container/pod.ts';
 import { ContainerConfigError } from '../env/types.ts';
 import { expand } from '../util/expand.ts';
+import type { CompanionMount } from './host-path.ts';
 import type { MountedVolume } from './set-up.ts';
 import { bindWithin, makeDirectoryWithin } from './sub-path.ts';
 import type { ContainerDevice, ContainerMount } from './types.ts';
@@ -35,6 +38,11 @@ export async function containerMounts(
   if (!spec) throw new ContainerConfigError(`container ${input.container} not found`);
   const mounts: ContainerMount[] = [];
   for (const [i, mount] of (spec.volumeMounts ?? []).entries()) mounts.push(await oneMount(input, spec, mount, i));
+  for (const [i, { name, subPath, subPathExpr }] of (spec.volumeMounts ?? []).entries()) {
+    const parent = mounts[i];
+    if (!parent || subPath || subPathExpr) continue;
+    for (const companion of input.volumes.get(name)?.host?.companions ?? []) addCompanion(mounts, parent, companion);
+  }
   const devices = (spec.volumeDevices ?? []).map(({ name, devicePath }): ContainerDevice => {
     const volume = input.volumes.get(name);
     if (!volume?.isBlock)
@@ -42,6 +50,17 @@ export async function containerMounts(
     return { hostPath: volume.path, containerPath: devicePath, permissions: volume.readOnly ? 'r' : 'mrw' };
   });
   return { mounts, devices };
+}
+
+/** The container's own mounts take precedence. */
+function addCompanion(mounts: ContainerMount[], parent: ContainerMount, companion: CompanionMount): void {
+  // A mount inside a Bidirectional one would appear on the host.
+  if (parent.propagation === propagations.Bidirectional && !isAbsolute(companion.containerPath)) return;
+  const containerPath = resolve(parent.containerPath, companion.containerPath);
+  if (mounts.some((mount) => resolve(mount.containerPath) === containerPath)) return;
+  // Nested directories hold no mounts, and may be on a private one.
+  const propagation = isAbsolute(companion.containerPath) ? parent.propagation : propagations.None;
+  mounts.push({ ...parent, hostPath: companion.hostPath, containerPath, propagation });
 }
 
 async function oneMount(
@@ -58,11 +77,17 @@ async function oneMount(
   }
   const subPath = mount.subPathExpr ? expandStrictly(mount.subPathExpr, input.env) : (mount.subPath ?? '');
   const hostPath = subPath ? await mountSubPath(input, container, mount, volume, subPath, index) : volume.path;
+  const { mountPropagation: mode = 'None' } = mount;
+  if (mode !== 'None') {
+    await volume.host?.ensurePropagation(hostPath, mode).catch((error: unknown) => {
+      throw new ContainerConfigError(messageOf(error));
+    });
+  }
   return {
     hostPath,
     containerPath: containerPath(mount),
     readonly: (mount.readOnly ?? false) || volume.readOnly,
-    propagation: propagations[mount.mountPropagation ?? 'None'],
+    propagation: propagations[mode],
     ...(mount.recursiveReadOnly && { recursiveReadOnly: mount.recursiveReadOnly }),
     ...(volume.keepsHostIds && { keepsHostIds: true }),
     ...(volume.relabel && { relabel: true }),
@@ -84,10 +109,13 @@ async function mountSubPath(
   if (subPath.split('/').includes('..')) {
     throw new ContainerConfigError(`unable to provision SubPath \`${subPath}\`: must not contain '..'`);
   }
+  const nested = volume.host?.companions.find((one) => isWithin(one.containerPath, normalize(subPath)));
+  const [root, path] = nested ? [nested.hostPath, relative(nested.containerPath, subPath)] : [volume.path, subPath];
+  if (path === '') return root;
   const subject = `for volumeMount ${quote(mount.name)} of container ${quote(container.name)}`;
   try {
-    if (!(await lstat(join(volume.path, subPath)).catch(() => undefined))) {
-      await makeDirectoryWithin(volume.path, subPath, (await stat(volume.path)).mode & 0o7777);
+    if (!(await lstat(join(root, path)).catch(() => undefined))) {
+      await makeDirectoryWithin(root, path, (await stat(root)).mode & 0o7777);
     }
   } catch {
     // Why would tell a pod about the node's files.
@@ -95,7 +123,7 @@ async function mountSubPath(
   }
   const target = join(podsDir, podUid(pod), 'volume-subpaths', mount.name, container.name, String(index));
   try {
-    await bindWithin(mounter, volume.path, subPath, target);
+    await bindWithin(mounter, root, path, target);
   } catch {
     throw new ContainerConfigError(`failed to prepare subPath ${subject}`);
   }

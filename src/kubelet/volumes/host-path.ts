@@ -1,4 +1,5 @@
 import { appendFile, chmod, stat } from 'node:fs/promises';
+import { normalize } from 'node:path';
 import type { HostPathVolumeSource } from '../../api/core/v1.gen.ts';
 import { makeDirectories } from '../util/make-directories.ts';
 
@@ -40,9 +41,25 @@ const tryStat = (path: string) => stat(path).catch(() => undefined);
  */
 export type PathAliases = Readonly<Record<string, string>>;
 
+/** A further mount that a container gets with a hostPath volume. */
+export interface CompanionMount {
+  readonly hostPath: string;
+  /** Absolute, or the name of a directory in the volume. */
+  readonly containerPath: string;
+}
+
+/** What the host has to do for hostPath volumes. */
+export interface HostPathHooks {
+  /** `path` is as the pod wrote it. */
+  companions(path: string): readonly CompanionMount[];
+  /** `path` is resolved. Rejects with the remedy if that propagation is impossible. */
+  ensurePropagation(path: string, mode: 'HostToContainer' | 'Bidirectional'): Promise<void>;
+}
+
 /** The path on this node that a hostPath means. */
-export function resolveHostPath(path: string, places: PathAliases): string {
+export function resolveHostPath(written: string, places: PathAliases): string {
+  const path = normalize(written);
   for (const [expected, own] of Object.entries(places))
     if (path === expected || path.startsWith(`${expected}/`)) return own + path.slice(expected.length);
-  return path;
+  return written;
 }

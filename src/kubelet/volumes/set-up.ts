@@ -14,7 +14,13 @@ import { NotAttachedError } from './csi/attachment.ts';
 import { type CsiSource, inlineSource, persistentSource } from './csi/source.ts';
 import type { CsiVolumes } from './csi/volumes.ts';
 import type { ExclusiveVolumes } from './exclusive-volumes.ts';
-import { checkHostPath, type PathAliases, resolveHostPath } from './host-path.ts';
+import {
+  type CompanionMount,
+  checkHostPath,
+  type HostPathHooks,
+  type PathAliases,
+  resolveHostPath,
+} from './host-path.ts';
 import { setUpHostVolume, setUpNfs } from './host-volumes.ts';
 import { hugePagesFileSystem, isHugePagesMedium } from './huge-pages.ts';
 import { withCurrentPath } from './local-path-location.ts';
@@ -46,6 +52,8 @@ export interface MountedVolume {
   /** It may be given the pod's SELinux label. The host's own files and shared file systems may not. */
   readonly relabel?: boolean;
   readonly keepsHostIds?: boolean;
+  /** Set for a hostPath volume. */
+  readonly host?: { readonly companions: readonly CompanionMount[] } & Pick<HostPathHooks, 'ensurePropagation'>;
   readonly unenforcedOptions?: readonly string[];
 }
 
@@ -56,6 +64,7 @@ export interface SetUpOptions extends PayloadSources {
   readonly clock: Clock;
   readonly csi: CsiVolumes | undefined;
   readonly places: PathAliases;
+  readonly hostPathHooks: HostPathHooks | undefined;
   readonly localVolumesDir: string | undefined;
   readonly exclusive: ExclusiveVolumes;
 }
@@ -96,7 +105,8 @@ export class VolumeSetUp {
     if (volume.hostPath) {
       const path = resolveHostPath(volume.hostPath.path, this.#options.places);
       await checkHostPath({ ...volume.hostPath, path });
-      return mounted(path);
+      const hooks = this.#options.hostPathHooks;
+      return { ...mounted(path), host: hooks && { ...hooks, companions: hooks.companions(volume.hostPath.path) } };
     }
     if (volume.nfs) {
       const { readOnly = false } = volume.nfs;

@@ -13,7 +13,7 @@ import type { NodeAllocatable } from '../env/downward-api.ts';
 import { containerMounts } from './container-mounts.ts';
 import type { CsiVolumes } from './csi/volumes.ts';
 import { ExclusiveVolumes } from './exclusive-volumes.ts';
-import type { PathAliases } from './host-path.ts';
+import type { HostPathHooks, PathAliases } from './host-path.ts';
 import { MissingObjectError, ObjectCache } from './object-cache.ts';
 import { mayBeCsi, needsRefresh, referencedObjects, usedVolumes } from './references.ts';
 import { type MountedVolume, mounted, VolumeSetUp } from './set-up.ts';
@@ -39,6 +39,7 @@ export interface VolumeManagerOptions {
   /** Absent: the node has no volumes of CSI drivers. */
   readonly csi?: CsiVolumes;
   readonly places?: PathAliases;
+  readonly hostPathHooks?: HostPathHooks;
   /** Where this node keeps local-path volumes. */
   readonly localVolumesDir?: string;
 }
@@ -117,6 +118,7 @@ class NodeVolumes implements VolumeManager {
       tokens: this.#tokens,
       csi,
       places,
+      hostPathHooks: options.hostPathHooks,
       localVolumesDir: options.localVolumesDir,
       exclusive: this.#exclusive,
     });

@@ -1,0 +1,47 @@
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { beforeEach, expect, onTestFinished, test } from 'vitest';
+import { removeCniConfig, writeCniConfig } from './cni.ts';
+
+const options = { name: 'net', podCIDRs: ['10.244.0.0/24'], mtu: 1500, leasesDir: '/leases' };
+let dir: string;
+let file: string;
+const read = () => JSON.parse(readFileSync(file, 'utf8'));
+const chain = () => writeFileSync(file, JSON.stringify({ ...read(), plugins: [...read().plugins, { type: 'mesh' }] }));
+
+beforeEach(async () => {
+  dir = mkdtempSync(join(tmpdir(), 'skiff-cni-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  file = join(dir, '10-skiff.conflist');
+  await writeCniConfig(dir, options);
+});
+
+test("keeps a chained plugin, and the installer's formatting until its own part changes", async () => {
+  chain();
+  const text = readFileSync(file, 'utf8');
+  await writeCniConfig(dir, options);
+  expect(readFileSync(file, 'utf8')).toBe(text);
+  await writeCniConfig(dir, { ...options, mtu: 1300 });
+  expect(read().plugins).toMatchObject([{ type: 'ptp', mtu: 1300 }, { type: 'mesh' }]);
+});
+
+test('restores the chain after a teardown, but not after the file was deleted', async () => {
+  chain();
+  for (let i = 0; i < 2; i++) await removeCniConfig(dir);
+  expect(existsSync(file)).toBe(false);
+  await writeCniConfig(dir, options);
+  expect(read().plugins).toHaveLength(2);
+  rmSync(file);
+  await writeCniConfig(dir, options);
+  expect(read().plugins).toHaveLength(1);
+});
+
+test.each(['', '{"plugins": [', '{"plugins": [null]}'])('repairs %j once nobody is writing it', async (text) => {
+  writeFileSync(file, text);
+  const now = Date.now();
+  await writeCniConfig(dir, options, now);
+  expect(readFileSync(file, 'utf8')).toBe(text);
+  await writeCniConfig(dir, options, now + 60_000);
+  expect(read().plugins).toMatchObject([{ type: 'ptp' }]);
+});
