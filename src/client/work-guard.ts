@@ -37,6 +37,8 @@ export interface WorkGuard {
 export interface WorkRecord {
   /** The work now waits for I/O, so other code may be what runs. Does nothing after `end`. */
   suspend(): void;
+  /** Its code runs again. */
+  resume(): void;
   end(): void;
 }
 

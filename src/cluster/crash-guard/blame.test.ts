@@ -65,3 +65,8 @@ test('a crash with much work in progress does not displace a confirmed item', ()
   expect(suspects).toHaveLength(MAX_SUSPECTS);
   expect(verdicts(suspects).a).toBe('until changed');
 });
+
+test('a controller with one key is not blamed for the object that it has named', () => {
+  expect(verdicts(crash([], 'hung', 'loop!', 'a!'))).toEqual({ a: 'until changed' });
+  expect(verdicts(crash([], 'killed', 'loop!', 'a!', 'b'))).toEqual({ a: 10, b: 0 });
+});

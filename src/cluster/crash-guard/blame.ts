@@ -31,11 +31,19 @@ export const coversTemplate = ({ item, strikes }: Suspect): boolean =>
 
 export const idOf = ({ worker, key }: Pick<WorkItem, 'worker' | 'key'>): string => `${worker}\n${key}`;
 
+/** A controller with one key names the object that it is on with an item of its own, which then takes the blame. */
+function withoutEnclosing(work: Crash['work']): Crash['work'] {
+  const isOnObject = work.some(({ item, isRunning }) => isRunning && item.object);
+  return isOnObject ? work.filter(({ item, isRunning }) => item.object ?? !isRunning) : work;
+}
+
 /**
  * The suspects after a crash. An ordinary kill looks like a fast crash, so it costs an item seconds at most, and only
  * repetition adds up. An item is confirmed if its own code hung, or if it is the only candidate again.
  */
-export function blame(known: readonly Suspect[], { cause, work }: Crash): Suspect[] {
+export function blame(known: readonly Suspect[], crash: Crash): Suspect[] {
+  const { cause } = crash;
+  const work = withoutEnclosing(crash.work);
   const suspects = new Map(known.map((suspect) => [idOf(suspect.item), suspect]));
   const running = work.filter(({ isRunning }) => isRunning);
   const candidates = running.length > 0 ? running : work;

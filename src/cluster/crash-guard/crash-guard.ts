@@ -46,9 +46,10 @@ export function startCrashGuard({ paths, client, clock, log, hangSeconds = HANG_
     recordsEvents: crash !== undefined,
     skips: (item, resume) => quarantine.skips(item, resume),
     begin(item) {
-      const { suspend, end } = marker.begin(item);
+      const { suspend, resume, end } = marker.begin(item);
       return {
         suspend,
+        resume,
         end() {
           end();
           quarantine.completed(item);

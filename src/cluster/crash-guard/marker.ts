@@ -101,6 +101,9 @@ export class Marker {
       suspend: () => {
         if (position !== undefined) this.#file.write(slotStates.waiting, position);
       },
+      resume: () => {
+        if (position !== undefined) this.#file.write(slotStates.running, position);
+      },
       end: () => {
         if (position === undefined) return;
         this.#file.write(slotStates.free, position);

@@ -115,7 +115,7 @@ test('the suspect of an ordinary kill is retried, and cleared by three reconcile
 
 test('event handlers get a skipped object as new when it is released', async () => {
   const { cluster, quarantine, label } = await setUp({ item: itemOf('bad', 'the event handlers for pods') });
-  const begin = vi.fn(() => ({ suspend() {}, end() {} }));
+  const begin = vi.fn(() => ({ suspend() {}, resume() {}, end() {} }));
   installWorkGuard({ recordsEvents: true, skips: (one, resume) => quarantine.skips(one, resume), begin });
   const informer = new Informer(cluster.client.resource(pods), {}, { clock: cluster.clock, log });
   installWorkGuard(undefined);
