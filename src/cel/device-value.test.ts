@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Device } from '../api/resource/v1.gen.ts';
-import { deviceMatches } from './device-value.ts';
+import { beginDeviceMatch } from './device-value.ts';
 import { compileDeviceSelector } from './devices.ts';
 import { CelError } from './values.ts';
 
@@ -19,8 +19,8 @@ const gpu: Device = {
 function select(expression: string, device = gpu): boolean | string {
   const compiled = compileDeviceSelector(expression);
   if (!('program' in compiled)) throw new Error(JSON.stringify(compiled));
-  const result = deviceMatches(compiled.program, 'gpu.example.com', device);
-  return result instanceof CelError ? result.message : result;
+  const result = beginDeviceMatch(compiled.program, 'gpu.example.com', device)(Infinity);
+  return result instanceof CelError ? result.message : (result ?? 'paused');
 }
 
 test.each([
@@ -79,8 +79,23 @@ test.each([
 
 test('regular expressions that a selector computes are limited too', () => {
   const selector = compileDeviceSelector(`[${repeated(11, (i) => `'${i}'`)}].exists(s, 'b'.matches('a{999}' + s))`);
-  const answer = 'program' in selector ? deviceMatches(selector.program, 'example.com', gpu) : selector;
+  const answer = 'program' in selector ? beginDeviceMatch(selector.program, 'example.com', gpu)(Infinity) : selector;
   expect(answer).toMatchObject({ message: expect.stringContaining('more than 10000 elements') });
+});
+
+test('a large regular expression is not matched against long text', () => {
+  expect(select(`'${'ab'.repeat(30)}'.matches('(.?){1000}[cd]')`)).toBe(false);
+  expect(select(`'${'ab'.repeat(4000)}'.matches('(.?){1000}[cd]')`)).toContain('on less text');
+});
+
+test('an evaluation that runs out of time continues with the next call', () => {
+  const selector = compileDeviceSelector(`[${repeated(100, String)}].all(i, i < 100)`);
+  if (!('program' in selector)) throw new Error('not compiled');
+  const match = beginDeviceMatch(selector.program, 'example.com', gpu);
+  const answers = [match(-1)];
+  while (answers.at(-1) === undefined) answers.push(match(-1));
+  expect(answers.length).toBeGreaterThan(10);
+  expect(answers.at(-1)).toBe(true);
 });
 
 test('the cache of selectors counts the memory of their types', () => {

@@ -41,13 +41,15 @@ function attributeValue({ int, bool, string, version }: DeviceAttribute): Value 
   return semver instanceof CelError ? new CelError(`parse semantic version: ${semver.message}`) : semver;
 }
 
-/** Whether a selector takes a device; what went wrong where it cannot say. */
-export function deviceMatches(program: Program, driver: string, device: Device): boolean | CelError {
+/** Whether a selector takes a device, or its error. Undefined if it is not done within `ms`: call it again to continue. */
+export type DeviceMatch = (ms: number) => boolean | CelError | undefined;
+
+export function beginDeviceMatch(program: Program, driver: string, device: Device): DeviceMatch {
   const attributes = Object.entries(device.attributes ?? {}).map(
     ([name, attribute]) => [name, attributeValue(attribute)] as const,
   );
   for (const [name, value] of attributes) {
-    if (value instanceof CelError) return new CelError(`attribute ${name}: ${value.message}`);
+    if (value instanceof CelError) return () => new CelError(`attribute ${name}: ${value.message}`);
   }
   const capacity = Object.entries(device.capacity ?? {}).map(
     ([name, { value }]) => [name, new CelQuantity(parseQuantity(value))] as const,
@@ -58,8 +60,17 @@ export function deviceMatches(program: Program, driver: string, device: Device):
     ['attributes', byDomain(attributes, driver)],
     ['capacity', byDomain(capacity, driver)],
   ]);
-  const evaluate = () => program.evaluate((name) => (name === 'device' ? variable : undefined));
-  const { value } = withRegExpBudget(MAX_REGEXP_ELEMENTS, evaluate) ?? { value: new CelError(REGEXP_PROBLEM) };
+  const execution = program.begin((name) => (name === 'device' ? variable : undefined));
+  return (ms) => {
+    const advance = () => ({ evaluation: execution.advance(performance.now() + ms) });
+    const outcome = withRegExpBudget(MAX_REGEXP_ELEMENTS, advance);
+    return outcome
+      ? outcome.evaluation && asBoolean(outcome.evaluation.value)
+      : new CelError(`${REGEXP_PROBLEM}, on less text`);
+  };
+}
+
+function asBoolean(value: Value): boolean | CelError {
   if (typeof value === 'boolean' || value instanceof CelError) return value;
   return new CelError(`CEL result of type ${valueType(value).name} could not be converted to bool: ${display(value)}`);
 }

@@ -9,6 +9,8 @@ import { compileCost, expandsBeyond, withoutGroupNames } from './regexp-source.t
 import { CelError } from './values.ts';
 
 const MAX_ELEMENTS = 50_000;
+/** Characters times instructions, of all matches under one budget: the worst case of a match, some 40 ms. */
+const MAX_MATCH_STEPS = 2_000_000;
 const BYTES_PER_INSTRUCTION = 256;
 const BYTES_PER_UNICODE_INSTRUCTION = 8192;
 /** DFA states that a pattern keeps between matches. re2js alone would keep up to 8 MiB for each. */
@@ -22,6 +24,7 @@ export class LinearRegExp {
   }
 
   test(text: string): boolean {
+    if (this.#isOverBudget(text.length)) return false;
     const found = this.#compiled.test(text);
     this.#trimDfa();
     return found;
@@ -29,10 +32,19 @@ export class LinearRegExp {
 
   /** The first match at or after an index, in UTF-16 units. */
   exec(text: string, from = 0): { start: number; end: number } | undefined {
+    if (this.#isOverBudget(text.length - from)) return undefined;
     const matcher = this.#compiled.matcher(text);
     const match = matcher.find(from) ? { start: matcher.start(), end: matcher.end() } : undefined;
     this.#trimDfa();
     return match;
+  }
+
+  /** The answer then does not matter: `withRegExpBudget` drops the result. */
+  #isOverBudget(length: number): boolean {
+    if (!budget) return false;
+    budget.steps -= length * this.#compiled.programSize();
+    if (budget.steps < 0) budget.left = -1;
+    return budget.left < 0;
   }
 
   #trimDfa(): void {
@@ -46,12 +58,12 @@ const cache = new LruMap<string, LinearRegExp | CelError>(512);
 /** Also for the shortest pattern. */
 const MIN_COST = 40;
 
-let budget: { left: number; readonly charged: Set<string> } | undefined;
+let budget: { left: number; steps: number; readonly charged: Set<string> } | undefined;
 
-/** Runs synchronous code whose distinct patterns, cached or not, may have `elements` in total. Undefined beyond that. */
+/** Runs synchronous code whose distinct patterns, cached or not, may have `elements` in total. Undefined beyond that, or if matching takes too long. */
 export function withRegExpBudget<T>(elements: number, run: () => T): T | undefined {
   const outer = budget;
-  const own = { left: elements, charged: new Set<string>() };
+  const own = { left: elements, steps: MAX_MATCH_STEPS, charged: new Set<string>() };
   budget = own;
   try {
     const result = run();

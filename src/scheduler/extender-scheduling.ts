@@ -2,6 +2,7 @@ import type { Pod } from '../api/core/v1.gen.ts';
 import { Heap } from '../utils/heap.ts';
 import type { Binder } from './binder.ts';
 import type { Cache } from './cache/cache.ts';
+import type { Cycle, CycleRunner } from './cycle-runner.ts';
 import type { Extenders } from './extenders/extenders.ts';
 import type { FailureHandler } from './failure-handler.ts';
 import type { SchedulerMetrics } from './framework/metrics.ts';
@@ -14,6 +15,7 @@ export interface ExtenderSchedulingOptions {
   readonly extenders: Extenders;
   readonly cache: Cache;
   readonly queue: SchedulingQueue;
+  readonly cycles: CycleRunner;
   readonly binder: Binder;
   readonly failures: FailureHandler;
   readonly metrics: SchedulerMetrics | undefined;
@@ -32,11 +34,11 @@ interface GroupSteps {
   /** Takes the pods from the queue, when it is the group's turn. */
   members(): readonly QueuedPodInfo[];
   /** One of these two is called with the pods that still need a node, if there are any. */
-  place(items: readonly QueuedPodInfo[], answers: ReadonlyMap<Pod, ExtenderResults>): void;
-  fail(items: readonly QueuedPodInfo[], error: unknown): void;
+  place(items: readonly QueuedPodInfo[], answers: ReadonlyMap<Pod, ExtenderResults>): Cycle;
+  fail(items: readonly QueuedPodInfo[], error: unknown): Cycle;
 }
 
-interface Cycle {
+interface Turn {
   readonly item: QueuedPodInfo;
   run(): Promise<void>;
 }
@@ -48,7 +50,7 @@ interface Cycle {
  */
 export class ExtenderScheduling {
   readonly #options: ExtenderSchedulingOptions;
-  readonly #waiting: Heap<Cycle>;
+  readonly #waiting: Heap<Turn>;
   #isRunning = false;
   #isStopped = false;
 
@@ -80,19 +82,21 @@ export class ExtenderScheduling {
   scheduleGroup(first: QueuedPodInfo, profile: Framework, { members, place, fail }: GroupSteps): void {
     this.#enqueue(first, async () => {
       const items = members();
-      const withPending = (then: (left: readonly QueuedPodInfo[]) => void) => {
+      const { cycles } = this.#options;
+      const withPending = async (then: (left: readonly QueuedPodInfo[]) => Cycle) => {
         const left = items.filter((item) => this.#shouldContinue(item));
-        if (left.length > 0) then(left);
+        if (left.length > 0) await cycles.run(then(left));
       };
       const answers = new Map<Pod, ExtenderResults>();
       try {
         for (const { pod, info } of items) {
           if (this.extenders.areInterested(pod))
-            answers.set(info.pod, await this.extenders.ask(pod, profile.possibleNodes(info)));
+            answers.set(info.pod, await this.extenders.ask(pod, await cycles.run(profile.possibleNodes(info))));
         }
-        withPending((left) => place(left, answers));
+        await withPending((left) => place(left, answers));
       } catch (error) {
-        withPending((left) => fail(left, error));
+        // Rejects only if the scheduler stops meanwhile.
+        await withPending((left) => fail(left, error)).catch(() => {});
       }
     });
   }
@@ -102,7 +106,7 @@ export class ExtenderScheduling {
     this.extenders.close();
   }
 
-  #enqueue(item: QueuedPodInfo, run: Cycle['run']): void {
+  #enqueue(item: QueuedPodInfo, run: Turn['run']): void {
     this.#waiting.push({ item, run });
     if (!this.#isRunning) this.#options.track(this.#runAll());
   }
@@ -118,26 +122,39 @@ export class ExtenderScheduling {
   }
 
   async #place(attempt: Attempt): Promise<void> {
-    const { cache, binder, metrics } = this.#options;
-    const { item, profile, began } = attempt;
+    const { cache, cycles } = this.#options;
+    const { item, profile } = attempt;
     // Where room was made for it, it is looked for first.
     let only = cache.nominatedNode(item.pod.metadata.uid);
     for (let round = 1; round <= MAX_ROUNDS; round++) {
-      const answers = await this.extenders.ask(item.pod, profile.feasibleNodes(item.info, only));
+      const answers = await this.extenders.ask(item.pod, await cycles.run(profile.feasibleNodes(item.info, only)));
       if (!this.#shouldContinue(item)) return;
-      const decision = profile.decideWith(answers, item.info);
-      if (decision.node || (!only && answers.accepted.length === 0)) {
-        metrics?.chosen(performance.now() - began);
-        return decision.node ? binder.begin(attempt, decision.cycle) : this.#preempt(attempt, decision);
+      const unplaced = await cycles.run(this.#choose(attempt, answers));
+      if (!unplaced) return;
+      if (!only && answers.accepted.length === 0) {
+        this.#options.metrics?.chosen(performance.now() - attempt.began);
+        return this.#preempt(attempt, unplaced);
       }
       only = undefined;
     }
     throw new Error('the nodes that extenders accepted became infeasible while waiting for them');
   }
 
+  /** Takes the node before another cycle can. Undefined if the attempt is over. */
+  *#choose(attempt: Attempt, answers: ExtenderResults): Cycle<UnschedulableDecision | undefined> {
+    const { item, profile, began } = attempt;
+    const decision = yield* profile.decideWith(answers, item.info);
+    if (!this.#shouldContinue(item)) return undefined;
+    if (!decision.node) return decision;
+    this.#options.metrics?.chosen(performance.now() - began);
+    this.#options.binder.begin(attempt, decision.cycle);
+    return undefined;
+  }
+
   async #preempt(attempt: Attempt, decision: UnschedulableDecision): Promise<void> {
     const { item, profile } = attempt;
-    let result = profile.runPostFilter(item.info, decision);
+    let result = await this.#options.cycles.run(profile.runPostFilter(item.info, decision));
+    if (!this.#shouldContinue(item)) return;
     const { review } = result;
     if (review && this.extenders.reviewPreemption(item.pod)) {
       const agreed = await this.extenders.preempt(item.pod, review.candidates);

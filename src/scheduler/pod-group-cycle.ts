@@ -1,4 +1,5 @@
 import { messageOf } from '../utils/message-of.ts';
+import type { Steps } from '../utils/turns.ts';
 import type { Cache } from './cache/cache.ts';
 import type { Nomination, QueuedPodInfo, Status } from './framework/types.ts';
 import type { WaitingPods } from './framework/waiting-pods.ts';
@@ -12,6 +13,8 @@ export interface PodSteps extends Pick<Framework, 'decide' | 'runPostFilter'> {
   /** The place is taken, in the cache and by plugins; a status refuses it, and nothing is left of it. */
   take(cycle: BindingCycle): Status | undefined;
   giveUp(cycle: BindingCycle): void;
+  /** False once the pod is bound or deleted, which may happen during a pause. */
+  isWaiting(item: QueuedPodInfo): boolean;
 }
 
 export interface PlacedMember {
@@ -57,63 +60,81 @@ export class MemberError extends Error {
 }
 
 /**
- * Pods of one group, looked at in one turn of the event loop: each takes its place before the next one is looked at, and
+ * Pods of one group, looked at in one cycle: each takes its place before the next one is looked at, and
  * where there are too few places in the end, all are given back. Throws a MemberError.
  * https://github.com/kubernetes/enhancements/tree/master/keps/sig-scheduling/4671-gang-scheduling
  */
-export function schedulePodGroup(
+export function* schedulePodGroup(
   items: readonly QueuedPodInfo[],
   steps: PodSteps,
   cache: Pick<Cache, 'lift' | 'putBack'>,
   waitingPods: Pick<WaitingPods, 'get'>,
-): GroupDecision {
+): Steps<GroupDecision> {
   const placed: PlacedMember[] = [];
   const refused: RejectedMember[] = [];
-  const undo = () => {
-    for (const { cycle, room } of placed.toReversed()) {
-      steps.giveUp(cycle);
-      if (room) putBack(room);
-    }
+  /** Members whose places are taken. */
+  const held: PlacedMember[] = [];
+  const undoLast = (): boolean => {
+    const { cycle, room } = held.pop() ?? {};
+    if (cycle) steps.giveUp(cycle);
+    if (room) putBack(room);
+    return held.length > 0;
   };
   const putBack = ({ victims, nominated }: Nomination) => {
     for (const victim of victims.toReversed()) cache.putBack(victim, nominated.name);
   };
 
-  for (const item of items) {
+  function* place(item: QueuedPodInfo): Steps<void> {
     let lifted: Nomination | undefined;
     try {
-      let choice = steps.decide(item.info);
+      let choice = yield* steps.decide(item.info);
       if (!choice.node) {
-        const { message, room, coming } = steps.runPostFilter(item.info, choice);
+        const { message, room, coming } = yield* steps.runPostFilter(item.info, choice);
         lifted = room ?? coming;
         if (!lifted) {
           refused.push({ item, failure: choice.failure, message });
-          continue;
+          return;
         }
         // The others are to find things as they will be.
         for (const victim of lifted.victims) cache.lift(victim);
-        choice = steps.decide(item.info, lifted.nominated);
+        choice = yield* steps.decide(item.info, lifted.nominated);
       }
+      if (!steps.isWaiting(item)) return;
       const refusal = choice.node ? steps.take(choice.cycle) : choice.failure;
-      if (choice.node && !refusal) placed.push({ item, cycle: choice.cycle, ...(lifted && { room: lifted }) });
-      else {
-        if (lifted) putBack(lifted);
-        const failure = refusal && 'code' in refusal ? singleNodeFailure(refusal) : refusal;
-        if (failure) refused.push({ item, failure, message: failureMessage(failure) });
+      if (choice.node && !refusal) {
+        const member = { item, cycle: choice.cycle, ...(lifted && { room: lifted }) };
+        placed.push(member);
+        held.push(member);
+        lifted = undefined;
+        return;
       }
+      const failure = refusal && 'code' in refusal ? singleNodeFailure(refusal) : refusal;
+      if (failure) refused.push({ item, failure, message: failureMessage(failure) });
     } catch (error) {
-      if (lifted) putBack(lifted);
-      undo();
       throw new MemberError(item, error);
+    } finally {
+      if (lifted) putBack(lifted);
     }
   }
 
-  const isWaiting = ({ item }: PlacedMember) =>
+  const awaitsGang = ({ item }: PlacedMember) =>
     waitingPods.get(item.pod.metadata.uid)?.pendingPlugins.includes(GANG_SCHEDULING) === true;
-  const isEnough = placed.length > 0 && !placed.some(isWaiting);
-  const needsRoom = placed.some(({ room }) => room);
-  if (isEnough && !needsRoom) return { outcome: 'placed', placed, refused };
-  undo();
+  let isEnough: boolean;
+  try {
+    for (const item of items) {
+      yield* place(item);
+      yield;
+    }
+    isEnough = placed.length > 0 && !placed.some(awaitsGang);
+    if (isEnough && !placed.some(({ room }) => room)) {
+      held.length = 0;
+      return { outcome: 'placed', placed, refused };
+    }
+    while (undoLast()) yield;
+  } finally {
+    // After an error, or because the scheduler stops.
+    while (undoLast());
+  }
   if (!isEnough) return { outcome: 'unschedulable', placed, refused, message: UNSCHEDULABLE };
   const message = `${UNSCHEDULABLE}, pod group is waiting for preemption to complete`;
   return { outcome: 'waiting for room', placed, refused, message };

@@ -10,6 +10,7 @@ import { messageOf } from '../utils/message-of.ts';
 import type { Binder } from './binder.ts';
 import type { Cache } from './cache/cache.ts';
 import type { PodGroups } from './cache/pod-groups.ts';
+import { type Cycle, type CycleRunner, END_SLICE } from './cycle-runner.ts';
 import type { ExtenderScheduling } from './extender-scheduling.ts';
 import type { FailureHandler } from './failure-handler.ts';
 import type { GroupResult, SchedulerMetrics } from './framework/metrics.ts';
@@ -39,13 +40,17 @@ export interface PodGroupSchedulingOptions {
   readonly waitingPods: WaitingPods;
   readonly queue: SchedulingQueue;
   profileOf(pod: Pod): Framework | undefined;
+  readonly cycles: CycleRunner;
   readonly binder: Binder;
   readonly extenderScheduling: ExtenderScheduling | undefined;
   readonly failures: FailureHandler;
   track(work: Promise<void>): void;
 }
 
-/** Schedules whole groups where a single pod would be: all that wait of a group, in one turn. */
+/** The API writes for so many members start in one slice. */
+const WRITES_PER_SLICE = 64;
+
+/** Schedules whole groups where a single pod would be: all that wait of a group, in one cycle. */
 export class PodGroupScheduling {
   readonly #options: PodGroupSchedulingOptions;
 
@@ -54,7 +59,7 @@ export class PodGroupScheduling {
   }
 
   /** The pod was popped from the queue; the others are taken from there. */
-  schedule(first: QueuedPodInfo, profile: Framework): void {
+  *schedule(first: QueuedPodInfo, profile: Framework): Cycle {
     const { podGroups, extenderScheduling } = this.#options;
     const items = this.#withOthers(first.pod, [first]);
     const whole: Whole = { object: podGroups.of(first.pod)?.object, profile, began: performance.now() };
@@ -64,7 +69,7 @@ export class PodGroupScheduling {
         place: (left, answers) => this.#place(whole, left, answers),
         fail: (left, error) => this.#fail(whole, left, error),
       });
-    } else if (items.length > 0) this.#place(whole, items);
+    } else if (items.length > 0) yield* this.#place(whole, items);
   }
 
   /** Those taken already, and all of the member's group that wait in the queue, in the order in which they are placed. */
@@ -78,8 +83,8 @@ export class PodGroupScheduling {
     return items.sort((a, b) => priorityOf(b.info) - priorityOf(a.info) || a.added - b.added);
   }
 
-  #place(whole: Whole, items: readonly QueuedPodInfo[], answers?: ReadonlyMap<Pod, ExtenderResults>): void {
-    const { cache, waitingPods, binder, profileOf, extenderScheduling } = this.#options;
+  *#place(whole: Whole, items: readonly QueuedPodInfo[], answers?: ReadonlyMap<Pod, ExtenderResults>): Cycle {
+    const { queue, cache, waitingPods, binder, profileOf, extenderScheduling } = this.#options;
     const { profile } = whole;
     try {
       const stranger = items.find(({ pod }) => profileOf(pod) !== profile);
@@ -89,25 +94,26 @@ export class PodGroupScheduling {
           const said = answers?.get(info.pod);
           return said ? profile.decideWith(said, info, only) : profile.decide(info, only);
         },
-        runPostFilter(info, { failure, ...decision }) {
+        *runPostFilter(info, { failure, ...decision }) {
           // There is no asking an extender within the cycle, and nobody is preempted without its consent.
           if (extenderScheduling?.extenders.reviewPreemption(info.pod)) return { message: failureMessage(failure) };
           const accepted = new Set(answers?.get(info.pod)?.accepted ?? failure.resolvable);
           const resolvable = failure.resolvable.filter((node) => accepted.has(node));
-          return profile.runPostFilter(info, { ...decision, failure: { ...failure, resolvable } });
+          return yield* profile.runPostFilter(info, { ...decision, failure: { ...failure, resolvable } });
         },
         take: binder.take.bind(binder),
         giveUp: binder.giveUp.bind(binder),
+        isWaiting: ({ pod }) => queue.isInFlight(pod.metadata.uid),
       };
-      this.#conclude(whole, schedulePodGroup(items, steps, cache, waitingPods));
+      yield* this.#conclude(whole, yield* schedulePodGroup(items, steps, cache, waitingPods));
     } catch (error) {
-      this.#fail(whole, items, error);
+      yield* this.#fail(whole, items, error);
     }
   }
 
   /** Groups whose placing was interrupted go before all others, which might take what they need. */
   completeInterrupted(): void {
-    const { podGroups, queue, profileOf } = this.#options;
+    const { podGroups, queue, profileOf, cycles } = this.#options;
     for (const { object, pods, placed } of podGroups.values()) {
       const { minCount = 0 } = object?.spec.schedulingPolicy.gang ?? {};
       if (placed.size === 0 || placed.size >= minCount) continue;
@@ -115,22 +121,22 @@ export class PodGroupScheduling {
         const item = queue.take(uid);
         const profile = item && profileOf(item.pod);
         if (!profile) continue;
-        this.schedule(item, profile);
+        cycles.start(this.schedule(item, profile));
         break;
       }
     }
   }
 
-  #conclude(whole: Whole, decision: GroupDecision): void {
-    const { binder, failures, cache } = this.#options;
+  *#conclude(whole: Whole, decision: GroupDecision): Cycle {
+    const { binder, failures, cache, queue } = this.#options;
     const attempt = (item: QueuedPodInfo): Attempt => ({ ...whole, item });
     const { outcome, placed, refused } = decision;
     if (outcome === 'placed') {
-      for (const { item, cycle } of placed) binder.start(attempt(item), cycle);
-      for (const { item, failure, message } of refused) {
+      yield* writeEach(placed, ({ item, cycle }) => binder.start(attempt(item), cycle));
+      yield* writeEach(refused, ({ item, failure, message }) => {
         cache.withdraw(item.pod.metadata.uid);
         failures.refuse(attempt(item), failure, message);
-      }
+      });
       this.#report(whole, 'scheduled', { status: 'True', reason: 'Scheduled', message: '' });
       return;
     }
@@ -138,27 +144,28 @@ export class PodGroupScheduling {
     const plugins = new Set([GANG_SCHEDULING, ...refused.flatMap(({ failure }) => [...failure.plugins])]);
     const failure: Failure = { nodes: cache.nodes.length, reasons: new Map(), plugins, resolvable: [] };
     const hasRoom = outcome === 'waiting for room';
-    for (const { item, cycle, room } of placed) {
+    yield* writeEach(placed, ({ item, cycle, room }) => {
+      if (!queue.isInFlight(item.pod.metadata.uid)) return;
       if (hasRoom) cache.nominate(item.info, cycle.node.name);
       else cache.withdraw(item.pod.metadata.uid);
       failures.refuse(attempt(item), failure, hasRoom ? decision.message : MIN_COUNT_NOT_MET);
       if (hasRoom) room?.make();
-    }
-    for (const { item, message } of refused) {
+    });
+    yield* writeEach(refused, ({ item, message }) => {
       cache.withdraw(item.pod.metadata.uid);
       failures.refuse(attempt(item), failure, message);
-    }
+    });
     const result = hasRoom ? 'waiting_on_preemption' : 'unschedulable';
     this.#report(whole, result, { status: 'False', reason: 'Unschedulable', message: decision.message });
   }
 
-  #fail(whole: Whole, items: readonly QueuedPodInfo[], error: unknown): void {
+  *#fail(whole: Whole, items: readonly QueuedPodInfo[], error: unknown): Cycle {
     const culprit = error instanceof MemberError ? error.member : undefined;
     const why = messageOf(error);
     const message = culprit ? `failed to schedule other pod from a pod group: ${why}` : why;
-    for (const item of items) {
-      this.#options.failures.retry({ ...whole, item }, item === culprit ? error : new Error(message));
-    }
+    yield* writeEach(items, (item) =>
+      this.#options.failures.retry({ ...whole, item }, item === culprit ? error : new Error(message)),
+    );
     this.#report(whole, 'error', { status: 'False', reason: 'SchedulerError', message });
   }
 
@@ -187,6 +194,13 @@ export class PodGroupScheduling {
     } catch (error) {
       log.warn({ err: error, podGroup: `${namespace}/${name}` }, 'failed to update the PodGroup status');
     }
+  }
+}
+
+function* writeEach<T>(members: readonly T[], write: (member: T) => void): Cycle {
+  for (const [i, member] of members.entries()) {
+    if (i > 0 && i % WRITES_PER_SLICE === 0) yield END_SLICE;
+    write(member);
   }
 }
 

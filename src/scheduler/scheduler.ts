@@ -15,6 +15,7 @@ import { Binder } from './binder.ts';
 import { Cache } from './cache/cache.ts';
 import { PodGroups } from './cache/pod-groups.ts';
 import { defaultConfiguration, type SchedulerConfiguration } from './config/read.ts';
+import { type Cycle, CycleRunner, SLICE_MS } from './cycle-runner.ts';
 import { EventHandlers } from './event-handlers.ts';
 import { ExtenderScheduling } from './extender-scheduling.ts';
 import { Extenders } from './extenders/extenders.ts';
@@ -47,9 +48,6 @@ export interface RunningScheduler {
   stop(): Promise<void>;
 }
 
-/** Other work of the process gets its turn after so many milliseconds of scheduling. */
-const sliceMs = 8;
-
 /** Finds a node for every pod that has none. Call it before the informers are started or after; both work. */
 export function startScheduler(options: SchedulerOptions): RunningScheduler {
   return new Scheduler(options);
@@ -66,6 +64,7 @@ class Scheduler implements RunningScheduler {
   readonly #handlers: EventHandlers;
   readonly #binder: Binder;
   readonly #failures: FailureHandler;
+  readonly #cycles = new CycleRunner(() => this.#wake());
   readonly #writes = new Set<Promise<void>>();
   /** Absent where pods are placed each for itself. */
   readonly #groupScheduling: PodGroupScheduling | undefined;
@@ -154,7 +153,7 @@ class Scheduler implements RunningScheduler {
       },
       onFreed: (pod) => this.#handlers.onPlaced('AssignedPod/Delete', pod, undefined),
     });
-    const steps = { ...shared, binder: this.#binder, failures: this.#failures };
+    const steps = { ...shared, binder: this.#binder, failures: this.#failures, cycles: this.#cycles };
     this.#extenderScheduling =
       configuration.extenders.length > 0
         ? new ExtenderScheduling({ ...steps, less, extenders: new Extenders(configuration.extenders, clock, log) })
@@ -183,6 +182,7 @@ class Scheduler implements RunningScheduler {
 
   async stop(): Promise<void> {
     this.#stopped = true;
+    this.#cycles.stop();
     this.#queue.close();
     this.#handlers.stop();
     this.#ofPlugins.stop();
@@ -215,8 +215,8 @@ class Scheduler implements RunningScheduler {
   }
 
   #run(): void {
-    const end = performance.now() + sliceMs;
-    while (!this.#stopped && this.#binder.hasCapacity) {
+    const end = performance.now() + SLICE_MS;
+    while (!this.#stopped && this.#binder.hasCapacity && !this.#cycles.isBusy) {
       // An empty active queue does not mean an idle process: pods that back off get one attempt a turn.
       const isEarly = this.#queue.active === 0;
       const item = this.#queue.pop();
@@ -231,7 +231,7 @@ class Scheduler implements RunningScheduler {
 
   #scheduleGuarded(item: QueuedPodInfo): void {
     if (!this.#guarded) {
-      this.#schedule(item);
+      this.#cycles.start(this.#schedule(item));
       return;
     }
     const { pod } = item;
@@ -241,15 +241,11 @@ class Scheduler implements RunningScheduler {
       this.#queue.done(pod.metadata.uid);
       return;
     }
-    const record = this.#guarded.guard.begin(work);
-    try {
-      this.#schedule(item);
-    } finally {
-      record.end();
-    }
+    const { guard } = this.#guarded;
+    this.#cycles.start(this.#schedule(item), () => guard.begin(work));
   }
 
-  #schedule(item: QueuedPodInfo): void {
+  *#schedule(item: QueuedPodInfo): Cycle {
     const { pod, info } = item;
     const profile = this.#profileOf(pod);
     if (pod.metadata.deletionTimestamp || !profile) {
@@ -258,7 +254,7 @@ class Scheduler implements RunningScheduler {
     }
     if (pod.spec.schedulingGroup && this.#groupScheduling) {
       // What let it in may be gone: its group, or others of it.
-      if (profile.gateOf(pod) === undefined) this.#groupScheduling.schedule(item, profile);
+      if (profile.gateOf(pod) === undefined) yield* this.#groupScheduling.schedule(item, profile);
       else {
         this.#queue.done(pod.metadata.uid);
         this.#queue.add(pod);
@@ -271,10 +267,16 @@ class Scheduler implements RunningScheduler {
     }
     const attempt = { item, profile, began: performance.now() };
     try {
-      const decision = profile.decide(info);
+      const decision = yield* profile.decide(info);
       this.#metrics?.chosen(performance.now() - attempt.began);
-      if (decision.node) this.#binder.begin(attempt, decision.cycle);
-      else this.#failures.makeRoom(attempt, decision.failure, profile.runPostFilter(info, decision));
+      // A pod that is bound or deleted during a pause leaves the queue.
+      const isWaiting = () => this.#queue.isInFlight(pod.metadata.uid);
+      if (decision.node) {
+        if (isWaiting()) this.#binder.begin(attempt, decision.cycle);
+        return;
+      }
+      const result = yield* profile.runPostFilter(info, decision);
+      if (isWaiting()) this.#failures.makeRoom(attempt, decision.failure, result);
     } catch (error) {
       this.#failures.retry(attempt, error);
     }

@@ -11,8 +11,7 @@ import { PodCounts } from './pod-counts.ts';
 
 /**
  * What the scheduler knows of nodes and their pods. A pod it has just placed counts at once (assumed), before the API
- * server has said so; should binding fail it is forgotten again. One pod is placed in one turn of the event loop, so
- * the cache itself is the snapshot that kube-scheduler has to copy.
+ * server has said so; should binding fail it is forgotten again. Cycles read it directly, without a snapshot.
  */
 export class Cache implements NodeIndex {
   readonly #nodes = new Map<string, NodeInfo>();
@@ -21,6 +20,8 @@ export class Cache implements NodeIndex {
   readonly #assumed = new Set<string>();
   /** Nodes on which room is being made, by the uid of the pod. */
   readonly #nominations = new Map<string, string>();
+  /** Pods that a group's cycle treats as gone, by uid. Events may come before they are put back. */
+  readonly #lifted = new Map<string, PodInfo>();
   #list: NodeInfo[] | undefined;
   readonly #columns = new NodeColumns();
   readonly #offers = new ExtendedResourceIndex();
@@ -84,7 +85,7 @@ export class Cache implements NodeIndex {
 
   /** Binding failed. */
   forget(pod: Pod): void {
-    if (this.#assumed.delete(pod.metadata.uid)) this.#remove(pod.metadata.uid);
+    if (this.#assumed.has(pod.metadata.uid)) this.removePod(pod);
   }
 
   /** The API server shows a pod on its node. */
@@ -96,6 +97,10 @@ export class Cache implements NodeIndex {
     this.#assumed.delete(uid);
     const isSameSpec = known !== undefined && sameSpec(known.pod, pod);
     const info = withEffectiveRequests(isSameSpec ? { ...known, pod } : podInfo(pod));
+    if (this.#lifted.has(uid)) {
+      this.#lifted.set(uid, info);
+      return;
+    }
     // Most updates, the binding of an assumed pod too, change nothing that is counted here.
     if (node && isSameSpec && info.requests === known.requests && isSelectedTheSame(known.pod, pod)) {
       node.pods.set(uid, info);
@@ -109,6 +114,7 @@ export class Cache implements NodeIndex {
 
   removePod(pod: Pod): void {
     this.#assumed.delete(pod.metadata.uid);
+    this.#lifted.delete(pod.metadata.uid);
     this.#remove(pod.metadata.uid);
   }
 
@@ -136,13 +142,19 @@ export class Cache implements NodeIndex {
     this.#dropIfUnused(node);
   }
 
-  /** As if the pod were not there, until it is put back in the same turn. */
+  /** As if the pod were not there, until it is put back. */
   lift({ pod }: PodInfo): void {
-    this.#remove(pod.metadata.uid);
+    const { uid } = pod.metadata;
+    const info = this.#placed.get(uid)?.pods.get(uid);
+    if (info) this.#lifted.set(uid, info);
+    this.#remove(uid);
   }
 
-  putBack(info: PodInfo, nodeName: string): void {
-    this.#place(info, nodeName);
+  /** In its latest version, unless it was deleted meanwhile. */
+  putBack({ pod }: PodInfo, nodeName: string): void {
+    const info = this.#lifted.get(pod.metadata.uid);
+    this.#lifted.delete(pod.metadata.uid);
+    if (info) this.#place(info, info.pod.spec.nodeName || nodeName);
   }
 
   #place(info: PodInfo, nodeName: string): void {

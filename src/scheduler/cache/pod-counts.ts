@@ -3,6 +3,7 @@ import type { Labels } from '../../api/labels.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { getOrCreate } from '../../utils/get-or-create.ts';
 import { LruMap } from '../../utils/lru-map.ts';
+import { atOnce, type Steps } from '../../utils/turns.ts';
 import type { AffinityTerm } from '../model/affinity-terms.ts';
 import type { PodInfo } from '../model/pod-info.ts';
 import { type PodSelector, type Selectable, selectsPod } from '../model/pod-selector.ts';
@@ -16,6 +17,8 @@ const MAX_ENTRIES = 10_000;
 /** A selector costs memory, and time for each placed pod, in proportion to the groups and nodes that it counts. */
 const MAX_COUNTED_BYTES = 32 * 2 ** 20;
 const BYTES_PER_COUNT = 100;
+/** Counting may pause after so many comparisons of a selector with a group. */
+const MATCHES_PER_STEP = 2000;
 
 /** Pods that no selector tells apart. */
 interface PodGroup extends Selectable {
@@ -33,8 +36,6 @@ export interface PlacedTerm {
 
 interface Counted {
   readonly selectors: readonly PodSelector[];
-  /** The groups and nodes that it had at first. */
-  readonly size: number;
   readonly tally: PodTally;
 }
 
@@ -63,13 +64,24 @@ export class PodCounts {
 
   /** The pods that all of the selectors choose. */
   of(...selectors: readonly PodSelector[]): PodTally {
+    return atOnce(this.count(...selectors));
+  }
+
+  /** `of` in steps. Pods may come and go during a pause, but nobody else may ask for a count. */
+  *count(...selectors: readonly PodSelector[]): Steps<PodTally> {
     const key = selectors.length === 1 ? (selectors[0]?.key ?? '') : selectors.map((one) => one.key).join('&');
-    let counted = this.#counted.get(key);
-    if (!counted) {
-      counted = this.#count(selectors);
-      this.#counted.set(key, counted, key.length + counted.size * BYTES_PER_COUNT);
+    for (;;) {
+      const known = this.#counted.get(key);
+      if (known) return known.tally;
+      // Registered first, so that it follows the changes during a pause.
+      const counted = { selectors, tally: new PodTally() };
+      const [first] = selectors;
+      if (first) this.#bySelector.add(first, counted);
+      this.#counted.set(key, counted);
+      const groups = yield* this.#fill(counted);
+      if (this.#counted.get(key) !== counted) this.#forget(counted);
+      else this.#counted.set(key, counted, key.length + (groups + counted.tally.nodes) * BYTES_PER_COUNT);
     }
-    return counted.tally;
   }
 
   /** `makeFilter` gives what decides which nodes make domains; `key` tells such filters apart. */
@@ -167,19 +179,22 @@ export class PodCounts {
     this.termsVersion++;
   }
 
-  #count(selectors: readonly PodSelector[]): Counted {
-    const tally = new PodTally();
+  /** Returns how many groups it has added. */
+  *#fill({ selectors, tally }: Counted): Steps<number> {
     let groups = 0;
+    let matches = 0;
     for (const group of this.#groupsFor(selectors)) {
-      if (!selectors.every((selector) => this.#chooses(selector, group))) continue;
-      groups++;
-      group.tallies.add(tally);
-      for (const [node, pods] of group.nodes) tally.add(node, pods);
+      if (!group.tallies.has(tally) && selectors.every((selector) => this.#chooses(selector, group))) {
+        groups++;
+        group.tallies.add(tally);
+        for (const [node, pods] of group.nodes) tally.add(node, pods);
+      }
+      matches += selectors.length;
+      if (matches < MATCHES_PER_STEP) continue;
+      matches = 0;
+      yield;
     }
-    const counted = { selectors, tally, size: groups + tally.nodes };
-    const [first] = selectors;
-    if (first) this.#bySelector.add(first, counted);
-    return counted;
+    return groups;
   }
 
   #forget(counted: Counted): void {

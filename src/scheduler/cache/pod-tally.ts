@@ -97,6 +97,12 @@ export class DomainCounts {
     };
   }
 
+  /** Computes the sums now instead of on first use. */
+  refresh(): this {
+    this.#catchUp();
+    return this;
+  }
+
   add(node: NodeInfo, by: number): void {
     if (this.#version !== this.topology.version) return;
     const domain = this.topology.domainOf(node);

@@ -30,13 +30,13 @@ export class Topology {
 
   /** How many domains there are. */
   get size(): number {
-    this.#refresh();
+    this.refresh();
     return this.#domains;
   }
 
   /** Whether every domain is a single node, as those of kubernetes.io/hostname are. */
   get hasSingleNodes(): boolean {
-    this.#refresh();
+    this.refresh();
     return this.#domains === this.#nodes;
   }
 
@@ -49,7 +49,8 @@ export class Topology {
     return value !== undefined && info.node && (!this.#includes || this.#includes(info.node)) ? value : undefined;
   }
 
-  #refresh(): void {
+  /** Counts the domains now instead of on first use. */
+  refresh(): void {
     if (this.#version === this.version) return;
     this.#version = this.version;
     this.#nodes = 0;

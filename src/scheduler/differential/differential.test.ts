@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
 import { labelSet } from '../../api/labels.ts';
+import { atOnce } from '../../utils/turns.ts';
 import { explainPlacement } from '../explain.ts';
 import { podInfo } from '../model/pod-info.ts';
 import { balancedAllocation } from '../plugins/balanced-allocation.ts';
@@ -112,7 +113,7 @@ function compare(seed: number): Judgement[] {
 
     const scored = verdicts.filter((verdict) => 'total' in verdict);
     const best = scored.filter(({ total }) => total === scored[0]?.total).map(({ node }) => node);
-    const chosen = schedulePod(profile, info, cache.nodes, { next: 0 }, random, undefined, cache).node;
+    const chosen = atOnce(schedulePod(profile, info, cache.nodes, { next: 0 }, random, undefined, cache)).node;
     for (const node of [chosen, rankings.best(info, random) ?? chosen])
       expect(best.length > 0 ? best : [undefined], where).toContain(node?.name);
     cluster.step();

@@ -1,5 +1,5 @@
 import type { Device, DeviceSelector } from '../../api/resource/v1.gen.ts';
-import { deviceMatches } from '../../cel/device-value.ts';
+import { beginDeviceMatch, type DeviceMatch } from '../../cel/device-value.ts';
 import { compileDeviceSelector } from '../../cel/devices.ts';
 import { CelError } from '../../cel/values.ts';
 import { LruMap } from '../../utils/lru-map.ts';
@@ -11,22 +11,21 @@ export class AllocationError extends Error {}
 /** What a device said to an expression does not change as long as its slice is the same. */
 const answers = new WeakMap<Device, LruMap<string, boolean | CelError>>();
 const MAX_CACHED_RESULTS = 32;
+/** Evaluations that ran out of time, by expression. Few, because each may hold large lists. */
+const paused = new LruMap<string, { readonly device: Device; readonly match: DeviceMatch }>(8);
 
-/** Runs the evaluation of a selector whose result is not cached. May throw AllocationError instead. */
-export type Evaluate = <T>(evaluation: () => T) => T;
+/** Runs the evaluation of a selector whose result is not cached. Throws AllocationError if it runs out of time. */
+export type Evaluate = (evaluation: DeviceMatch) => boolean | CelError;
 
 /** Limits the time of one scheduling cycle's evaluations. Results are cached, so the next cycle gets further. */
 export function evaluateWithin(budgetMs: number, now: () => number): Evaluate {
   let spent = 0;
   return (evaluation) => {
-    if (spent > budgetMs)
-      throw new AllocationError('timed out evaluating device selectors; the next attempt continues');
     const began = now();
-    try {
-      return evaluation();
-    } finally {
-      spent += now() - began;
-    }
+    const answer = spent > budgetMs ? undefined : evaluation(budgetMs - spent);
+    spent += now() - began;
+    if (answer !== undefined) return answer;
+    throw new AllocationError('timed out evaluating device selectors; the next attempt continues');
   };
 }
 
@@ -51,11 +50,19 @@ function ask(expression: string, { pool, spec }: PoolDevice, which: string, eval
   const known = answers.get(spec) ?? new LruMap(MAX_CACHED_RESULTS);
   const before = known.get(expression);
   if (before !== undefined) return before;
-  const answer = evaluate(() => {
+  const begin = (): DeviceMatch => {
     const selector = compileDeviceSelector(expression);
-    if ('program' in selector) return deviceMatches(selector.program, pool.driver, spec);
+    if ('program' in selector) return beginDeviceMatch(selector.program, pool.driver, spec);
     const why = 'problem' in selector ? selector.problem : 'too complex';
     throw new AllocationError(`${which}: CEL compile error: ${why}`);
+  };
+  const answer = evaluate((ms) => {
+    const begun = paused.get(expression);
+    const match = begun?.device === spec ? begun.match : begin();
+    const result = match(ms);
+    if (result === undefined) paused.set(expression, { device: spec, match });
+    else if (match === begun?.match) paused.delete(expression);
+    return result;
   });
   known.set(expression, answer);
   answers.set(spec, known);

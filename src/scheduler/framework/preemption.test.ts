@@ -3,6 +3,7 @@ import type { Pod } from '../../api/core/v1.gen.ts';
 import { model } from '../../api/model.ts';
 import type { PodDisruptionBudget } from '../../api/policy/v1.gen.ts';
 import { decodeKind } from '../../schema/decode.ts';
+import { atOnce } from '../../utils/turns.ts';
 import { Cache } from '../cache/cache.ts';
 import { podInfo } from '../model/pod-info.ts';
 import { compileProfile, nodeFilterFor } from '../runtime/schedule-pod.ts';
@@ -45,14 +46,16 @@ function preempt(
   for (const text of running) cache.setPod(runningPod(text));
   const before = cache.nodes.map((node) => [node.name, node.requested.milliCpu, node.pods.size]);
   const pod = podInfo(makePod(wanted));
-  const { candidates, reasons } = findCandidates({
-    pod,
-    nodes: cache.nodes,
-    candidates: 100,
-    refusal: nodeFilterFor(profile, pod, cache.nodes),
-    budgets,
-    random: () => 0,
-  });
+  const { candidates, reasons } = atOnce(
+    findCandidates({
+      pod,
+      nodes: cache.nodes,
+      candidates: 100,
+      refusal: nodeFilterFor(profile, pod, cache.nodes),
+      budgets,
+      random: () => 0,
+    }),
+  );
   const found = bestCandidate(candidates) ?? reasons;
   // Whatever was tried, everybody is where they were.
   expect(cache.nodes.map((node) => [node.name, node.requested.milliCpu, node.pods.size])).toEqual(before);

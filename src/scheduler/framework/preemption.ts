@@ -1,5 +1,6 @@
 import { labelSelector } from '../../api/labels.ts';
 import type { PodDisruptionBudget } from '../../api/policy/v1.gen.ts';
+import type { Steps } from '../../utils/turns.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { PodInfo } from '../model/pod-info.ts';
 import type { Status } from './types.ts';
@@ -43,12 +44,13 @@ export interface PreemptionOptions {
 export class DryRunCache {
   readonly #known = new WeakMap<NodeInfo, { readonly generation: number; readonly trial: Trial }>();
 
-  get(node: NodeInfo, make: () => Trial): Trial {
+  get(node: NodeInfo): Trial | undefined {
     const known = this.#known.get(node);
-    if (known?.generation === node.generation) return known.trial;
-    const trial = make();
+    return known?.generation === node.generation ? known.trial : undefined;
+  }
+
+  set(node: NodeInfo, trial: Trial): void {
     this.#known.set(node, { generation: node.generation, trial });
-    return trial;
   }
 }
 
@@ -59,10 +61,10 @@ export type Reasons = ReadonlyMap<string, number>;
  * The nodes on which evicting lower-priority pods makes the pod fit, and why it does not help on the others.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/pod-priority-preemption/
  */
-export function findCandidates(options: PreemptionOptions): {
+export function* findCandidates(options: PreemptionOptions): Steps<{
   readonly candidates: readonly Candidate[];
   readonly reasons: Reasons;
-} {
+}> {
   const { pod, nodes, candidates, random } = options;
   const first = Math.floor(random() * nodes.length);
   const found: Candidate[] = [];
@@ -71,16 +73,21 @@ export function findCandidates(options: PreemptionOptions): {
   let keepsBudgets = false;
   for (let i = 0; i < nodes.length && !(keepsBudgets && found.length >= candidates); i++) {
     const node = nodes[(first + i) % nodes.length];
-    if (!node) continue;
+    if (!node?.node) continue;
     // Where room is being made for this very pod, the node says something else to it than to others.
     const trials = node.nominated.has(pod.pod.metadata.uid) ? undefined : options.trials;
-    const trial = trials ? trials.get(node, () => tryNode(node, options)) : tryNode(node, options);
+    let trial = trials?.get(node);
+    if (!trial) {
+      trial = tryNode(node, options);
+      trials?.set(node, trial);
+      yield;
+    }
     if ('victims' in trial) {
       found.push(trial);
       keepsBudgets ||= trial.violations === 0 && trial.victims.length > 0;
     } else for (const reason of trial) reasons.set(reason, (reasons.get(reason) ?? 0) + 1);
   }
-  return { candidates: found, reasons };
+  return { candidates: found.filter(({ node }) => node.node), reasons };
 }
 
 /** The cheapest. One without victims, a node that only an extender refused, makes no room. */

@@ -4,6 +4,7 @@ import type { InformerFactory } from '../../client/informer.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
+import type { Steps } from '../../utils/turns.ts';
 import type { Cache } from '../cache/cache.ts';
 import type { DefaultSelectors } from '../cache/default-selectors.ts';
 import type { NodeClasses, NodeIndex } from '../cache/node-index.ts';
@@ -109,6 +110,11 @@ interface Plugin {
    * where the plugin would say Skip at PreFilter and at PreScore.
    */
   classes?(state: CycleState, pod: PodInfo): NodeClasses | undefined;
+  /**
+   * Writes to the state, in steps between which the cycle may pause, what the other methods would otherwise compute at once.
+   * Undefined where that is little work.
+   */
+  prepare?(state: CycleState, pod: PodInfo, nodes: readonly NodeInfo[]): Steps<void> | undefined;
 }
 
 export interface PreEnqueuePlugin extends Plugin {
@@ -188,8 +194,8 @@ export interface UnschedulablePod {
 }
 
 export interface PostFilterPlugin extends Plugin {
-  /** Looks for room that can be made, or says why there is none. */
-  postFilter(pod: PodInfo, unplaced: UnschedulablePod): Nomination | NoNomination;
+  /** Looks for room that can be made, or says why there is none. A long search returns steps. */
+  postFilter(pod: PodInfo, unplaced: UnschedulablePod): Nomination | NoNomination | Steps<Nomination | NoNomination>;
 }
 
 /** Where a pod can be once others are gone. */

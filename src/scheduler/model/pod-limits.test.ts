@@ -3,6 +3,7 @@ import { ReadCounter, times } from '../../../test/support/read-counter.ts';
 import { testScheduler } from '../../../test/support/test-scheduler.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { Draft } from '../../api/resource.ts';
+import { atOnce } from '../../utils/turns.ts';
 import { NodeInfo } from '../cache/node-info.ts';
 import { compileProfile, schedulePod } from '../runtime/schedule-pod.ts';
 import { makeNode, makePod, nodeProfile } from '../testing.ts';
@@ -93,7 +94,7 @@ test('tolerations and host ports are not read again for each node', () => {
       if (i > 1) node.addPod(podInfo(makePod({ hostPort: 500 })));
       return node;
     });
-    const decide = () => schedulePod(compileProfile(nodeProfile()), pod, nodes, { next: 0 }, () => 0);
+    const decide = () => atOnce(schedulePod(compileProfile(nodeProfile()), pod, nodes, { next: 0 }, () => 0));
     expect(decide().node?.name).toBe('n0');
     return counter.reads;
   };

@@ -26,8 +26,12 @@ function countNodeRequirements({ nodeSelector = {}, affinity }: PodSpec): number
   return terms.reduce((sum, term) => sum + termSize(term), Object.keys(nodeSelector).length);
 }
 
+/** Whether checking it on thousands of nodes takes more than a few milliseconds. */
+export const hasLongNodeAffinity = (spec: PodSpec): boolean =>
+  (spec.nodeSelector ?? spec.affinity?.nodeAffinity) !== undefined && countNodeRequirements(spec) > 32;
+
 /**
- * Says which limit a pod exceeds, if any. A scheduling cycle cannot yield, and examines each of these on every node.
+ * Says which limit a pod exceeds, if any. A scheduling cycle examines each of these on every node, while other pods wait.
  * Other lists, such as tolerations, host ports and the values of a requirement, are indexed and need no limit.
  */
 export function exceededLimit(spec: PodSpec, extendedResources: number): string | undefined {

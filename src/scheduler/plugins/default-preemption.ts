@@ -4,6 +4,7 @@ import { evict } from '../../client/evict.ts';
 import { LruMap } from '../../utils/lru-map.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { settleInSlices } from '../../utils/time-slices.ts';
+import type { Steps } from '../../utils/turns.ts';
 import { writeNomination } from '../framework/nomination.ts';
 import {
   bestCandidate,
@@ -48,9 +49,9 @@ export class DefaultPreemption implements PostFilterPlugin {
     this.#budgets = handle.informers.informer(poddisruptionbudgets).store;
   }
 
-  postFilter(pod: PodInfo, unplaced: UnschedulablePod): Nomination | NoNomination {
+  *postFilter(pod: PodInfo, unplaced: UnschedulablePod): Steps<Nomination | NoNomination> {
     try {
-      return this.#preempt(pod, unplaced);
+      return yield* this.#preempt(pod, unplaced);
     } catch (error) {
       // A filter failed that was reached only with the victims gone. The pod is unschedulable all the same.
       const { namespace, name } = pod.pod.metadata;
@@ -59,7 +60,7 @@ export class DefaultPreemption implements PostFilterPlugin {
     }
   }
 
-  #preempt(pod: PodInfo, unplaced: UnschedulablePod): Nomination | NoNomination {
+  *#preempt(pod: PodInfo, unplaced: UnschedulablePod): Steps<Nomination | NoNomination> {
     const { random, metrics } = this.#handle;
     metrics?.preemption();
     const notEligible = 'preemption: not eligible due to';
@@ -72,7 +73,7 @@ export class DefaultPreemption implements PostFilterPlugin {
     const candidates = Math.max(share, minCandidateNodesAbsolute);
     const budgets = this.#budgets.list();
     const trials = sort === undefined ? undefined : this.#trialsOf(sort, budgets);
-    const found = findCandidates({ pod, nodes: resolvable, candidates, refusal, budgets, trials, random });
+    const found = yield* findCandidates({ pod, nodes: resolvable, candidates, refusal, budgets, trials, random });
     const choose = (among: readonly Candidate[]): Nomination | NoNomination => {
       const best = bestCandidate(among);
       if (best) return { nominated: best.node, victims: best.victims, make: () => void this.#makeRoom(pod, best) };

@@ -1,5 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { getOrCreate } from '../../utils/get-or-create.ts';
+import { atOnce, type Steps } from '../../utils/turns.ts';
 import type { NodeClasses } from '../cache/node-index.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { DomainCounts } from '../cache/pod-tally.ts';
@@ -27,18 +28,27 @@ export interface InterPodAffinityArgs {
   readonly ignorePreferredTermsOfExistingPods: boolean;
 }
 
-/** What the placed pods mean to one pod. */
-interface Neighbours {
-  readonly version: number;
+/** The pods that a pod's own terms select. */
+interface Selected {
   /** Pods that all terms of its affinity choose, by the places of each term. */
   readonly wanted: readonly DomainCounts[];
   /** Whether its affinity is to pods like itself. */
   readonly wantsItself: boolean;
   /** Pods that a term of its anti-affinity chooses. */
   readonly avoided: readonly DomainCounts[];
+  readonly scores: readonly { readonly pods: DomainCounts; readonly weight: number }[];
+}
+
+const selectedKey = `${name}/selected`;
+const noneSelected: Selected = { wanted: [], wantsItself: true, avoided: [], scores: [] };
+const countTerms = ({ affinity: { affinity, antiAffinity, preferred } }: PodInfo) =>
+  affinity.length + antiAffinity.length + preferred.length;
+
+/** What the placed pods mean to one pod. */
+interface Neighbours extends Selected {
+  readonly version: number;
   /** Pods with an anti-affinity to it. */
   readonly avoiding: readonly DomainCounts[];
-  readonly scores: readonly { readonly pods: DomainCounts; readonly weight: number }[];
 }
 
 /** https://kubernetes.io/docs/concepts/scheduling-eviction/assign-pod-node/#inter-pod-affinity-and-anti-affinity */
@@ -49,16 +59,37 @@ export function interPodAffinity(
     ignorePreferredTermsOfExistingPods: false,
   },
 ) {
-  function computeState(pod: PodInfo): Neighbours {
+  const over = (topologyKey: string) => counts.topology(topologyKey);
+
+  /** A selector that is not counted yet takes a pass over all pods. */
+  function* select(state: CycleState, pod: PodInfo): Steps<void> {
     const { affinity, antiAffinity, preferred } = pod.affinity;
-    const over = (topologyKey: string) => counts.topology(topologyKey);
-    const wanted = affinity.length > 0 ? counts.of(...affinity.map(({ pods }) => pods)) : undefined;
+    const wanted: DomainCounts[] = [];
+    const avoided: DomainCounts[] = [];
+    const scores: Selected['scores'][number][] = [];
+    const all = affinity.length > 0 ? yield* counts.count(...affinity.map(({ pods }) => pods)) : undefined;
+    for (const { topologyKey } of affinity) {
+      if (all) wanted.push(all.over(over(topologyKey)).refresh());
+      yield;
+    }
+    for (const { pods, topologyKey } of antiAffinity) {
+      avoided.push((yield* counts.count(pods)).over(over(topologyKey)).refresh());
+      yield;
+    }
+    for (const { pods, topologyKey, weight } of preferred) {
+      scores.push({ pods: (yield* counts.count(pods)).over(over(topologyKey)).refresh(), weight });
+      yield;
+    }
+    const wantsItself = affinity.every(({ pods }) => counts.chooses(pods, pod.pod));
+    state.write(selectedKey, { wanted, wantsItself, avoided, scores } satisfies Selected);
+  }
+
+  function computeState(state: CycleState, pod: PodInfo): Neighbours {
+    if (countTerms(pod) > 0 && !state.read(selectedKey)) atOnce(select(state, pod));
+    const own = state.read<Selected>(selectedKey) ?? noneSelected;
     const about = counts.termsAbout(pod);
-    const scores = preferred.map(({ pods, topologyKey, weight }) => ({
-      pods: counts.of(pods).over(over(topologyKey)),
-      weight,
-    }));
-    if (preferred.length > 0 || !ignorePreferredTermsOfExistingPods) {
+    const scores = [...own.scores];
+    if (own.scores.length > 0 || !ignorePreferredTermsOfExistingPods) {
       for (const { kind, term, tally } of about) {
         const weight = kind === 'affinity' ? hardPodAffinityWeight : term.weight;
         if (weight !== 0) scores.push({ pods: tally.over(over(term.topologyKey)), weight });
@@ -66,9 +97,9 @@ export function interPodAffinity(
     }
     return {
       version: counts.termsVersion,
-      wanted: wanted ? affinity.map(({ topologyKey }) => wanted.over(over(topologyKey))) : [],
-      wantsItself: affinity.every(({ pods }) => counts.chooses(pods, pod.pod)),
-      avoided: antiAffinity.map(({ pods, topologyKey }) => counts.of(pods).over(over(topologyKey))),
+      wanted: own.wanted,
+      wantsItself: own.wantsItself,
+      avoided: own.avoided,
       avoiding: about
         .filter(({ kind }) => kind === 'antiAffinity')
         .map(({ term, tally }) => tally.over(over(term.topologyKey))),
@@ -80,7 +111,7 @@ export function interPodAffinity(
   function neighbours(state: CycleState, pod: PodInfo): Neighbours {
     let found = state.read<Neighbours>(name);
     if (found?.version !== counts.termsVersion) {
-      found = computeState(pod);
+      found = computeState(state, pod);
       state.write(name, found);
     }
     return found;
@@ -111,6 +142,7 @@ export function interPodAffinity(
         affinityTerms(before).antiAffinity.some(({ pods }) => counts.chooses(pods, pod))
       );
     },
+    prepare: (state, pod) => (countTerms(pod) > 1 ? select(state, pod) : undefined),
     classes(state, pod) {
       const { wanted, avoided, avoiding, scores } = neighbours(state, pod);
       const all = [...wanted, ...avoided, ...avoiding, ...scores.map(({ pods }) => pods)];

@@ -1,13 +1,8 @@
 import type { NodeAffinity } from '../../api/core/v1.gen.ts';
-import {
-  compileNodeSelector,
-  compileNodeTerm,
-  type NodeMatcher,
-  nodesNamedBy,
-  requiredNodes,
-} from '../../api/node-affinity.ts';
+import { compileNodeSelector, compileNodeTerm, type NodeMatcher, nodesNamedBy } from '../../api/node-affinity.ts';
 import { type AnyPlugin, normalizeByMaximum, type Status } from '../framework/types.ts';
 import type { CycleState } from '../model/cycle-state.ts';
+import { requiredNodesOf } from '../model/required-nodes.ts';
 
 const name = 'NodeAffinity';
 const refusal: Status = {
@@ -54,7 +49,7 @@ export function nodeAffinity({ addedAffinity }: NodeAffinityArgs) {
     perNode: true,
     events: ['Node/Add', 'Node/UpdateLabel', 'Pod/Update'],
     preFilter(state: CycleState, { pod }) {
-      const matches = requiredNodes(pod.spec);
+      const matches = requiredNodesOf(pod.spec);
       if (!matches && !isAllowed) return 'Skip';
       state.write('NodeAffinity/filter', matches);
       const ofPod = pod.spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;

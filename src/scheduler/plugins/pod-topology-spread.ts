@@ -1,9 +1,9 @@
 import { hash } from 'node:crypto';
 import type { Pod, PodSpec, TopologySpreadConstraint } from '../../api/core/v1.gen.ts';
 import { labelSet, Selector } from '../../api/labels.ts';
-import { type NodeMatcher, requiredNodes } from '../../api/node-affinity.ts';
 import { untolerated } from '../../api/tolerations.ts';
 import { getOrCreate } from '../../utils/get-or-create.ts';
+import { atOnce, type Steps } from '../../utils/turns.ts';
 import type { NodeClasses } from '../cache/node-index.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { DomainCounts, PodTally } from '../cache/pod-tally.ts';
@@ -11,7 +11,9 @@ import { joinClasses } from '../framework/node-classes.ts';
 import { type AnyPlugin, type Handle, maxNodeScore, type Status } from '../framework/types.ts';
 import type { CycleState } from '../model/cycle-state.ts';
 import type { PodInfo } from '../model/pod-info.ts';
+import { hasLongNodeAffinity } from '../model/pod-limits.ts';
 import { podSelector, readSelector } from '../model/pod-selector.ts';
+import { requiredNodesOf } from '../model/required-nodes.ts';
 
 const name = 'PodTopologySpread';
 const uneven: Status = {
@@ -58,6 +60,8 @@ interface Spread {
 const weightsKey = `${name}/weights`;
 const IGNORED = -1;
 
+const unconstrained: Spread = { required: [], preferred: [], needsAllLabels: true };
+
 /** https://kubernetes.io/docs/concepts/scheduling-eviction/topology-spread-constraints/ */
 export function podTopologySpread(
   { counts, selectors }: Pick<Handle, 'counts' | 'selectors'>,
@@ -65,24 +69,28 @@ export function podTopologySpread(
 ) {
   const defaults = defaultConstraints ?? systemDefaults;
 
-  function compile(
+  /** A selector that is not counted yet takes a pass over all pods. */
+  function* compile(
     { pod }: PodInfo,
     constraints: readonly TopologySpreadConstraint[],
     selector: Selector | undefined,
     needsAllLabels: boolean,
-  ): readonly Constraint[] {
-    if (constraints.length === 0) return [];
+  ): Steps<readonly Constraint[]> {
+    const compiled: Constraint[] = [];
     const { namespace = '', labels } = pod.metadata;
     const topologyKeys = needsAllLabels ? constraints.map(({ topologyKey }) => topologyKey) : [];
-    return constraints.map((constraint) => {
+    for (const constraint of constraints) {
       const { topologyKey, maxSkew, minDomains = 1 } = constraint;
       const chosen = selector ?? selectorOf(constraint, pod);
       // One that selects everything counts nothing.
       const counted = chosen.everything ? readSelector(undefined) : chosen;
-      const pods = counts.of(podSelector({ namespaces: [namespace], selector: counted, staying: true }));
-      const domains = pods.over(topologyOf(constraint, pod.spec, topologyKeys));
-      return { maxSkew, minDomains, topologyKey, pods, domains, own: chosen.matches(labels) ? 1 : 0 };
-    });
+      const pods = yield* counts.count(podSelector({ namespaces: [namespace], selector: counted, staying: true }));
+      const domains = pods.over(topologyOf(constraint, pod.spec, topologyKeys)).refresh();
+      domains.topology.refresh();
+      compiled.push({ maxSkew, minDomains, topologyKey, pods, domains, own: chosen.matches(labels) ? 1 : 0 });
+      yield;
+    }
+    return compiled;
   }
 
   /** The nodes whose pods count: those with all labels, and those on which the pod might be, as far as it says so. */
@@ -103,11 +111,9 @@ export function podTopologySpread(
       byTaints && [keyOf(tolerations)],
     ]);
     return counts.topology(topologyKey, key, () => {
-      // Compiled on first use: most of many constraints name labels that no node has.
-      let matches: NodeMatcher | undefined;
+      const matches = (byAffinity && requiredNodesOf(spec)) || (() => true);
       return (node) => {
         if (!others.every((label) => node.metadata.labels?.[label] !== undefined)) return false;
-        matches ??= (byAffinity && requiredNodes(spec)) || (() => true);
         return matches(node) && !(byTaints && untolerated(node.spec.taints, tolerations, ['NoSchedule', 'NoExecute']));
       };
     });
@@ -121,23 +127,35 @@ export function podTopologySpread(
     return { constraints: selector ? defaults : [], selector };
   }
 
-  function computeState(info: PodInfo): Spread {
-    const { constraints, selector } = constraintsOf(info.pod);
+  function* computeState(info: PodInfo, { constraints, selector }: ReturnType<typeof constraintsOf>): Steps<Spread> {
     const needsAllLabels = selector === undefined || defaultConstraints !== undefined;
     const those = (when: TopologySpreadConstraint['whenUnsatisfiable']) =>
       constraints.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === when);
     return {
-      required: compile(info, those('DoNotSchedule'), selector, true),
-      preferred: compile(info, those('ScheduleAnyway'), selector, needsAllLabels),
+      required: yield* compile(info, those('DoNotSchedule'), selector, true),
+      preferred: yield* compile(info, those('ScheduleAnyway'), selector, needsAllLabels),
       needsAllLabels,
     };
+  }
+
+  function* prepare(state: CycleState, info: PodInfo, nodes: readonly NodeInfo[]): Steps<void> {
+    const given = constraintsOf(info.pod);
+    const { spec } = info.pod;
+    // Each topology asks about all nodes at once, and then finds the answers remembered.
+    const matches = given.constraints.length > 0 && hasLongNodeAffinity(spec) && requiredNodesOf(spec);
+    for (const { node } of matches ? nodes : []) {
+      if (node && matches) matches(node);
+      yield;
+    }
+    state.write(name, yield* computeState(info, given));
   }
 
   /** Looked up once a cycle. */
   function spread(state: CycleState, pod: PodInfo): Spread {
     let found = state.read<Spread>(name);
     if (!found) {
-      found = computeState(pod);
+      const given = constraintsOf(pod.pod);
+      found = given.constraints.length > 0 ? atOnce(computeState(pod, given)) : unconstrained;
       state.write(name, found);
     }
     return found;
@@ -165,6 +183,11 @@ export function podTopologySpread(
         const isCounted = (other?: Pod) => other !== undefined && chosen.matches(other.metadata.labels);
         return isCounted(before) !== isCounted(after);
       });
+    },
+    prepare(state, info, nodes) {
+      const { spec } = info.pod;
+      const isLarge = (spec.topologySpreadConstraints?.length ?? 0) > 1 || hasLongNodeAffinity(spec);
+      return isLarge ? prepare(state, info, nodes) : undefined;
     },
     classes(state, pod) {
       const { required, preferred } = spread(state, pod);

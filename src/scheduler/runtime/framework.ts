@@ -1,5 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
+import type { Steps } from '../../utils/turns.ts';
 import type { Cache } from '../cache/cache.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { ProfileMetrics } from '../framework/metrics.ts';
@@ -17,6 +18,7 @@ import {
   failureMessage,
   feasibleNodes,
   nodeFilterFor,
+  prepare,
   type Rotation,
   schedulePod,
 } from './schedule-pod.ts';
@@ -38,6 +40,9 @@ export interface Attempt {
   readonly profile: Framework;
   readonly began: number;
 }
+
+/** How often a cycle starts again because its node became infeasible during a pause. */
+const MAX_RESTARTS = 3;
 
 export type UnschedulableDecision = Extract<Decision, { readonly node: undefined }>;
 
@@ -89,60 +94,75 @@ export class Framework {
   }
 
   /** Finds the pod a node, or says why there is none. `only`: the one that will do. */
-  decide(info: PodInfo, only?: NodeInfo): Decision {
+  *decide(info: PodInfo, only?: NodeInfo): Steps<Decision> {
     const { cache, random, rotation } = this.#options;
-    const { nodes } = cache;
-    const point = this.metrics?.point;
-    if (only) return this.#decideOn(only, this.#compiled, info);
+    const preparation = prepare(this.#compiled, info, cache.nodes);
+    const prepared = preparation && (yield* preparation);
+    if (only) return yield* this.#schedule(onlyOn(only, this.#compiled), info, { next: 0 }, prepared);
     // Where room was made for it, it is looked for first.
     const nominated = cache.nominatedNode(info.pod.metadata.uid);
     if (nominated?.node) {
-      const decision = this.#decideOn(nominated, this.#compiled, info);
+      const decision = yield* this.#schedule(onlyOn(nominated, this.#compiled), info, { next: 0 }, prepared);
       if (decision.node) return decision;
     }
-    const best = this.#rankings.best(info, random);
+    const best = this.#rankings.best(info, random, prepared);
     if (best) {
       // There is a ranking only where all plugins with a PreFilter that look further than one node have said Skip.
       const cycle = new BindingCycle(this.#compiled, new CycleState(), info, best, ({ preFilter }) => !preFilter);
       return { node: best, cycle };
     }
-    return schedulePod(this.#compiled, info, nodes, rotation, random, point, cache);
+    return yield* this.#schedule(this.#compiled, info, rotation, prepared);
   }
 
   /** The nodes that extenders are asked about: as many that pass all filters as would be scored. */
-  feasibleNodes(info: PodInfo, only?: NodeInfo): readonly NodeInfo[] {
+  *feasibleNodes(info: PodInfo, only?: NodeInfo): Steps<readonly NodeInfo[]> {
     const { cache, rotation } = this.#options;
-    if (!only) return feasibleNodes(this.#compiled, info, cache.nodes, rotation);
-    return only.node && !nodeFilterFor(this.#compiled, info, cache.nodes)(only) ? [only] : [];
+    const prepared = yield* this.#prepare(info);
+    if (!only) return yield* feasibleNodes(this.#compiled, info, cache.nodes, rotation, prepared);
+    return only.node && !nodeFilterFor(this.#compiled, info, cache.nodes, prepared)(only) ? [only] : [];
   }
 
   /** The same for a pod of a group: all nodes that may pass once others of the group are placed, or pods are preempted. */
-  possibleNodes(info: PodInfo): readonly NodeInfo[] {
+  *possibleNodes(info: PodInfo): Steps<readonly NodeInfo[]> {
     const { nodes } = this.#options.cache;
     const refusal = nodeFilterFor(this.#compiled.perNode, info, nodes);
-    return nodes.filter((node) => refusal(node)?.code !== 'UnschedulableAndUnresolvable');
+    const possible: NodeInfo[] = [];
+    for (const node of nodes) {
+      if (node.node && refusal(node)?.code !== 'UnschedulableAndUnresolvable') possible.push(node);
+      yield;
+    }
+    return possible;
   }
 
   /** As `decide`, among the nodes that extenders have accepted. */
-  decideWith(answers: ExtenderResults, info: PodInfo, only?: NodeInfo): Decision {
-    const { cache, random } = this.#options;
+  *decideWith(answers: ExtenderResults, info: PodInfo, only?: NodeInfo): Steps<Decision> {
     const profile = withExtenderResults(this.#compiled, answers);
-    if (only) return this.#decideOn(only, profile, info);
-    return schedulePod(profile, info, cache.nodes, { next: 0 }, random, this.metrics?.point, cache);
+    const prepared = yield* this.#prepare(info);
+    return yield* this.#schedule(only ? onlyOn(only, profile) : profile, info, { next: 0 }, prepared);
   }
 
-  /** Only one node is filtered, but PreFilter is shown all: it may look for pods on the others. */
-  #decideOn({ name }: NodeInfo, profile: CompiledProfile, info: PodInfo): Decision {
+  *#prepare(info: PodInfo): Steps<CycleState | undefined> {
+    const preparation = prepare(this.#compiled, info, this.#options.cache.nodes);
+    return preparation && (yield* preparation);
+  }
+
+  /** `schedulePod`, with the chosen node checked again if it changed during a pause. */
+  *#schedule(profile: CompiledProfile, info: PodInfo, rotation: Rotation, prepared?: CycleState): Steps<Decision> {
     const { cache, random } = this.#options;
-    const preFilter = [
-      ...profile.preFilter,
-      { name: 'NominatedNode', preFilter: () => ({ nodeNames: new Set([name]) }) },
-    ];
-    return schedulePod({ ...profile, preFilter }, info, cache.nodes, { next: 0 }, random, this.metrics?.point, cache);
+    const point = this.metrics?.point;
+    for (let restarts = 0; restarts <= MAX_RESTARTS; restarts++) {
+      const began = cache.changes.end;
+      const decision = yield* schedulePod(profile, info, cache.nodes, rotation, random, point, cache, prepared);
+      const { node } = decision;
+      if (!node) return decision;
+      if (node.node && (node.changed < began || !nodeFilterFor(profile, info, cache.nodes, prepared)(node)))
+        return decision;
+    }
+    throw new Error('the chosen nodes became infeasible during the scheduling cycle');
   }
 
   /** Asks the plugins that may make room (PostFilter), and says why the pod waits. */
-  runPostFilter(info: PodInfo, { failure, state }: UnschedulableDecision): PostFilterResult {
+  *runPostFilter(info: PodInfo, { failure, state }: UnschedulableDecision): Steps<PostFilterResult> {
     const { nodes } = this.#options.cache;
     const message = failureMessage(failure);
     if (nodes.length === 0 || info.exceededLimit) return { message };
@@ -150,14 +170,15 @@ export class Framework {
     const unplaced = {
       nodes,
       resolvable,
-      refusal: nodeFilterFor(this.#compiled, info, nodes),
+      refusal: nodeFilterFor(this.#compiled, info, nodes, state.prepared),
       state,
       refusedBy: preFilter === undefined ? undefined : [...plugins][0],
-      ...(this.#rankings.isNodeLocal(info) && { sort: info.sort }),
+      ...(this.#rankings.isNodeLocal(info, state.prepared) && { sort: info.sort }),
     };
     const results: (Nomination | NoNomination)[] = [];
     for (const plugin of this.#compiled.postFilter) {
-      const result = plugin.postFilter(info, unplaced);
+      const answer = plugin.postFilter(info, unplaced);
+      const result = Symbol.iterator in answer ? yield* answer : answer;
       if ('message' in result && result.isFinal) return combine(message, [result]);
       results.push(result);
       if ('nominated' in result) break;
@@ -165,6 +186,12 @@ export class Framework {
     return combine(message, results);
   }
 }
+
+/** Only one node is filtered, but PreFilter is shown all: it may look for pods on the others. */
+const onlyOn = ({ name }: NodeInfo, profile: CompiledProfile): CompiledProfile => ({
+  ...profile,
+  preFilter: [...profile.preFilter, { name: 'NominatedNode', preFilter: () => ({ nodeNames: new Set([name]) }) }],
+});
 
 function combine(why: string, results: readonly (Nomination | NoNomination)[]): PostFilterResult {
   const at = results.findIndex(({ review }) => review);

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { labelSet } from '../../api/labels.ts';
 import { seededRandom } from '../../utils/seeded-random.ts';
+import { atOnce } from '../../utils/turns.ts';
 import { Cache } from '../cache/cache.ts';
 import type { AnyPlugin } from '../framework/types.ts';
 import { CycleState } from '../model/cycle-state.ts';
@@ -66,7 +67,9 @@ it.each(Array.from({ length: 60 }, (_, seed) => seed))('finds what looking at ev
       const expected = bestOf(cache, pod, profile);
       const chosen = rankings.best(podInfo(pod), random);
       expect(chosen === undefined).toBe(expected.size === 0);
-      expect(schedulePod(profile, podInfo(pod), cache.nodes, { next: 0 }, random).node === undefined).toBe(!chosen);
+      expect(atOnce(schedulePod(profile, podInfo(pod), cache.nodes, { next: 0 }, random)).node === undefined).toBe(
+        !chosen,
+      );
       if (!chosen) continue;
       expect(expected).toContain(chosen.name);
       cache.assume(podInfo(pod), chosen.name);

@@ -6,6 +6,7 @@ import { joinClasses } from '../framework/node-classes.ts';
 import type { AnyPlugin, FilterPlugin } from '../framework/types.ts';
 import { CycleState } from '../model/cycle-state.ts';
 import type { PodInfo } from '../model/pod-info.ts';
+import { hasLongNodeAffinity } from '../model/pod-limits.ts';
 import {
   type CompiledProfile,
   type ExtensionPoints,
@@ -46,9 +47,10 @@ export class Rankings {
   }
 
   /** One of the best nodes for the pod; undefined where there is none, or where it takes the long way to find out. */
-  best(pod: PodInfo, random: () => number): NodeInfo | undefined {
-    if (pod.exceededLimit) return undefined;
-    const state = new CycleState();
+  best(pod: PodInfo, random: () => number, prepared?: CycleState): NodeInfo | undefined {
+    // A ranking is made without a pause.
+    if (pod.exceededLimit || hasLongNodeAffinity(pod.pod.spec)) return undefined;
+    const state = new CycleState(prepared);
     const divisions: NodeClasses[] = [];
     for (const plugin of this.#profile.others) {
       if (!plugin.classes) {
@@ -69,8 +71,8 @@ export class Rankings {
   }
 
   /** Whether a node takes the pod or not for nothing but what the pod asks for and what is on that node. */
-  isNodeLocal(pod: PodInfo): boolean {
-    const state = new CycleState();
+  isNodeLocal(pod: PodInfo, prepared?: CycleState): boolean {
+    const state = new CycleState(prepared);
     return this.#profile.others.every((plugin) =>
       plugin.classes ? !plugin.classes(state, pod) : this.#isSilent(plugin, state, pod),
     );

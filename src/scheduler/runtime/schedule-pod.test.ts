@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
 import { seededRandom } from '../../utils/seeded-random.ts';
+import { atOnce } from '../../utils/turns.ts';
 import { Cache } from '../cache/cache.ts';
 import { podInfo } from '../model/pod-info.ts';
 import { makeNode, makePod, nodeProfile } from '../testing.ts';
@@ -16,7 +17,7 @@ function cacheOf(nodes: readonly Node[], pods: readonly Pod[] = []): Cache {
 }
 
 const decide = (cache: Cache, pod: Pod, random = seededRandom(1)) =>
-  schedulePod(profile, podInfo(pod), cache.nodes, { next: 0 }, random, undefined, cache);
+  atOnce(schedulePod(profile, podInfo(pod), cache.nodes, { next: 0 }, random, undefined, cache));
 
 function messageOf(cache: Cache, pod: Pod): string {
   const decision = decide(cache, pod);
@@ -154,14 +155,14 @@ describe('one scheduling cycle', () => {
     expect([50, 1000, 5000].map((nodes) => numFeasibleNodesToFind(nodes, 70))).toEqual([50, 700, 3500]);
     const rotation = { next: 0 };
     const pod = podInfo(makePod({}));
-    schedulePod(profile, pod, cache.nodes, rotation, seededRandom(1));
+    atOnce(schedulePod(profile, pod, cache.nodes, rotation, seededRandom(1)));
     expect(rotation.next).toBe(420);
-    for (let i = 0; i < 2; i++) schedulePod(profile, pod, cache.nodes, rotation, seededRandom(1));
+    for (let i = 0; i < 2; i++) atOnce(schedulePod(profile, pod, cache.nodes, rotation, seededRandom(1)));
     expect(rotation.next).toBe(260);
     // A pod of a DaemonSet does not send the others back to the first node.
     const nodeSelectorTerms = [{ matchFields: [{ key: 'metadata.name', operator: 'In' as const, values: ['n7'] }] }];
     const affinity = { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } };
-    schedulePod(profile, podInfo(makePod({ spec: { affinity } })), cache.nodes, rotation, seededRandom(1));
+    atOnce(schedulePod(profile, podInfo(makePod({ spec: { affinity } })), cache.nodes, rotation, seededRandom(1)));
     expect(rotation.next).toBe(261);
   });
 

@@ -1,3 +1,4 @@
+import { atOnce, type Steps } from '../../utils/turns.ts';
 import type { NodeIndex } from '../cache/node-index.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { ProfileMetrics } from '../framework/metrics.ts';
@@ -20,11 +21,14 @@ import type {
 } from '../framework/types.ts';
 import { CycleState } from '../model/cycle-state.ts';
 import type { PodInfo } from '../model/pod-info.ts';
+import { hasLongNodeAffinity } from '../model/pod-limits.ts';
 import { BindingCycle, type BindingPoints } from './binding-cycle.ts';
 
 /** Clusters up to this size are searched whole. */
 const minFeasibleNodes = 100;
 const minPercentage = 5;
+/** A cycle may pause after so many nodes. */
+const NODES_PER_STEP = 32;
 
 /**
  * How many feasible nodes are enough: all of small clusters, `percentageOfNodesToScore` of larger ones; where that is 0, 50 %
@@ -59,12 +63,33 @@ export interface Rotation {
   next: number;
 }
 
+/** The plugins' `prepare`, or undefined if none has anything to do. Returns the state to derive others from. */
+export function prepare(
+  profile: CompiledProfile,
+  pod: PodInfo,
+  nodes: readonly NodeInfo[],
+): Steps<CycleState> | undefined {
+  if (pod.exceededLimit) return undefined;
+  const state = new CycleState();
+  let all: Steps<void>[] | undefined;
+  for (const plugin of profile.others) {
+    const steps = plugin.prepare?.(state, pod, nodes);
+    if (steps) all = [...(all ?? []), steps];
+  }
+  return all && inTurn(all, state);
+}
+
+function* inTurn(all: readonly Steps<void>[], state: CycleState): Steps<CycleState> {
+  for (const steps of all) yield* steps;
+  return state;
+}
+
 /**
  * One pod's scheduling cycle, without I/O: which nodes would take it (PreFilter, Filter), which of them is best
  * (PreScore, Score, normalise, weights), and by chance which of the equally good ones. With an index, those that cannot
  * take it are not looked at where that is plain.
  */
-export function schedulePod(
+export function* schedulePod(
   profile: CompiledProfile,
   pod: PodInfo,
   nodes: readonly NodeInfo[],
@@ -72,9 +97,10 @@ export function schedulePod(
   random: () => number,
   point?: ProfileMetrics['point'],
   index?: NodeIndex,
-): Decision {
+  prepared?: CycleState,
+): Steps<Decision> {
   const began = point ? performance.now() : 0;
-  const state = new CycleState();
+  const state = new CycleState(prepared);
   const { skipped, refusal, named } = preFilter(profile, state, pod, nodes);
   if (refusal) {
     point?.('PreFilter', performance.now() - began, 'Unschedulable');
@@ -91,9 +117,9 @@ export function schedulePod(
   const enough = (all: number) =>
     profile.score.length > 0 ? numFeasibleNodesToFind(all, profile.percentageOfNodesToScore) : 1;
   const searchNodes = (some: readonly NodeInfo[]) => search(filters, state, pod, some, rotation, enough(some.length));
-  let found = few && searchNodes(few);
+  let found = few && (yield* searchNodes(few));
   // Only a look at each tells why none would do.
-  if (!found?.feasible.length) found = searchNodes(eligible);
+  if (!found?.feasible.length) found = yield* searchNodes(eligible);
   rotation.next %= nodes.length || 1;
   const { feasible } = found;
   const [only] = feasible;
@@ -105,25 +131,26 @@ export function schedulePod(
     cycle: new BindingCycle(profile, state, pod, node, ({ name }) => !skipped.has(name)),
   });
   if (feasible.length === 1) return decided(only);
-  const totals = scoreNodes(scorersFor(profile, state, pod, feasible), state, pod, feasible);
+  const totals = yield* scoreInSteps(scorersFor(profile, state, pod, feasible), state, pod, feasible);
   point?.('Score', performance.now() - scoring, 'Success');
   return decided(best(feasible, totals, random));
 }
 
 /** The first half of a cycle alone: enough nodes that would take the pod. */
-export function feasibleNodes(
+export function* feasibleNodes(
   profile: CompiledProfile,
   pod: PodInfo,
   nodes: readonly NodeInfo[],
   rotation: Rotation,
-): readonly NodeInfo[] {
-  const state = new CycleState();
+  prepared: CycleState | undefined,
+): Steps<readonly NodeInfo[]> {
+  const state = new CycleState(prepared);
   const { skipped, refusal, named } = preFilter(profile, state, pod, nodes);
   if (refusal) return [];
   const filters = profile.filter.filter(({ name }) => !skipped.has(name));
   const eligible = named ? nodesNamed(named.nodeNames, nodes, undefined) : nodes;
   const enough = numFeasibleNodesToFind(eligible.length, profile.percentageOfNodesToScore);
-  return search(filters, state, pod, eligible, rotation, enough).feasible;
+  return (yield* search(filters, state, pod, eligible, rotation, enough)).feasible;
 }
 
 interface Named extends NamedNodes {
@@ -191,29 +218,35 @@ interface Found {
 }
 
 /** Looks at nodes until there are enough that would do. */
-function search(
+function* search(
   filters: readonly FilterPlugin[],
   state: CycleState,
   pod: PodInfo,
   nodes: readonly NodeInfo[],
   rotation: Rotation,
   wanted: number,
-): Found {
+): Steps<Found> {
   const feasible: NodeInfo[] = [];
   const refusals: Status[] = [];
   const resolvable: NodeInfo[] = [];
   let evaluated = 0;
   let at = nodes.length ? rotation.next % nodes.length : 0;
-  for (; evaluated < nodes.length && feasible.length < wanted; evaluated++) {
-    const node = nodes[at] as NodeInfo;
-    if (++at === nodes.length) at = 0;
-    const status = firstFilterFailure(filters, state, pod, node);
-    if (!status) feasible.push(node);
-    else {
-      refusals.push(status);
-      if (status.code === 'Unschedulable') resolvable.push(node);
+  const isOpen = () => evaluated < nodes.length && feasible.length < wanted;
+  const step = () => {
+    for (const end = evaluated + NODES_PER_STEP; evaluated < end && isOpen(); evaluated++) {
+      const node = nodes[at] as NodeInfo;
+      if (++at === nodes.length) at = 0;
+      // Deleted during a pause.
+      if (!node.node) continue;
+      const status = firstFilterFailure(filters, state, pod, node);
+      if (!status) feasible.push(node);
+      else {
+        refusals.push(status);
+        if (status.code === 'Unschedulable') resolvable.push(node);
+      }
     }
-  }
+  };
+  for (step(); isOpen(); step()) yield;
   rotation.next += evaluated;
   return { feasible, refusals, resolvable, evaluated };
 }
@@ -223,8 +256,9 @@ export function nodeFilterFor(
   profile: ExtensionPoints,
   pod: PodInfo,
   nodes: readonly NodeInfo[],
+  prepared?: CycleState,
 ): (node: NodeInfo) => Status | undefined {
-  const state = new CycleState();
+  const state = new CycleState(prepared);
   const { skipped, refusal } = preFilter(profile, state, pod, nodes);
   if (refusal) return () => refusal;
   const filters = profile.filter.filter(({ name }) => !skipped.has(name));
@@ -301,20 +335,33 @@ export function scorersFor(
 }
 
 /** The weighted sum of the plugins' scores, by position in `nodes`. */
-export function scoreNodes(
+export const scoreNodes = (...input: Parameters<typeof scoreInSteps>): Float64Array => atOnce(scoreInSteps(...input));
+
+function* scoreInSteps(
   scorers: readonly Scorer[],
   state: CycleState,
   pod: PodInfo,
   nodes: readonly NodeInfo[],
-): Float64Array {
+): Steps<Float64Array> {
   const totals = new Float64Array(nodes.length);
   const scores = new Float64Array(nodes.length);
+  const isSlow = hasLongNodeAffinity(pod.pod.spec);
   for (const { plugin, weight } of scorers) {
-    plugin.score(state, pod, nodes, scores);
+    if (isSlow && plugin.name === 'NodeAffinity') {
+      for (let from = 0; from < nodes.length; from += NODES_PER_STEP) {
+        const to = from + NODES_PER_STEP;
+        plugin.score(state, pod, nodes.slice(from, to), scores.subarray(from, to));
+        yield;
+      }
+    } else plugin.score(state, pod, nodes, scores);
     plugin.normalize?.(scores);
-    for (let i = 0; i < totals.length; i++) totals[i] = (totals[i] ?? 0) + weight * (scores[i] ?? 0);
+    addWeighted(totals, scores, weight);
   }
   return totals;
+}
+
+function addWeighted(totals: Float64Array, scores: Float64Array, weight: number): void {
+  for (let i = 0; i < totals.length; i++) totals[i] = (totals[i] ?? 0) + weight * (scores[i] ?? 0);
 }
 
 /** The node with the highest total; each of several has the same chance. */

@@ -1,0 +1,57 @@
+import { expect, test } from 'vitest';
+import { type Cycle, CycleRunner, END_SLICE, SLICE_MS } from './cycle-runner.ts';
+
+function setUp() {
+  const log: string[] = [];
+  let now = 0;
+  const runner = new CycleRunner(
+    () => log.push('idle'),
+    () => now,
+  );
+  function* cycle(name: string, steps: number, stepMs: number): Cycle<string> {
+    try {
+      for (let i = 0; i < steps; i++) {
+        log.push(name);
+        now += stepMs;
+        yield;
+      }
+      return name;
+    } finally {
+      log.push(`${name} ended`);
+    }
+  }
+  return { log, runner, cycle };
+}
+
+test('a short cycle ends within the call', () => {
+  const { log, runner, cycle } = setUp();
+  void runner.run(cycle('a', 3, 1));
+  expect([log, runner.isBusy]).toEqual([['a', 'a', 'a', 'a ended'], false]);
+});
+
+test('a long cycle lets the event loop run, but no other cycle', async () => {
+  const { log, runner, cycle } = setUp();
+  setImmediate(() => log.push('request'));
+  const results = await Promise.all([runner.run(cycle('a', 3, SLICE_MS + 1)), runner.run(cycle('b', 1, 0))]);
+  expect(results).toEqual(['a', 'b']);
+  expect(log).toEqual(['a', 'a', 'request', 'a', 'a ended', 'b', 'b ended', 'idle']);
+});
+
+test('the crash guard sees a paused cycle as waiting', async () => {
+  const { log, runner } = setUp();
+  const note = (text: string) => () => void log.push(text);
+  function* writes(): Cycle {
+    yield END_SLICE;
+  }
+  runner.start(writes(), () => ({ suspend: note('suspend'), resume: note('resume'), end: note('end') }));
+  await new Promise(setImmediate);
+  expect(log).toEqual(['suspend', 'resume', 'end', 'idle']);
+});
+
+test('stopping ends a paused cycle and starts no other', async () => {
+  const { log, runner, cycle } = setUp();
+  const results = Promise.allSettled([runner.run(cycle('a', 9, SLICE_MS + 1)), runner.run(cycle('b', 1, 0))]);
+  runner.stop();
+  expect((await results).map(({ status }) => status)).toEqual(['rejected', 'rejected']);
+  expect(log).toEqual(['a', 'a', 'a ended']);
+});

@@ -1,0 +1,98 @@
+import type { WorkRecord } from '../client/work-guard.ts';
+import { setImmediate } from '../utils/event-loop.ts';
+import { turns } from '../utils/turns.ts';
+
+/** Other work of the process gets its turn after so many milliseconds of scheduling. */
+export const SLICE_MS = 8;
+
+/** Yielded after starting API writes, whose cost comes after the step and so escapes the clock. */
+export const END_SLICE = 'end of slice';
+
+/** Scheduling work that may pause at each `yield`. */
+export type Cycle<T = void> = Generator<unknown, T, void>;
+
+interface Entry {
+  readonly cycle: Cycle<unknown>;
+  /** Tells the crash guard that the cycle begins. */
+  readonly begin?: () => WorkRecord;
+  record?: WorkRecord;
+  cancel?(): void;
+}
+
+/**
+ * Runs scheduling cycles one at a time, and pauses a long one so that requests are served. Events reach the cache during a
+ * pause, but no other pod is placed, so what a cycle has found free is not taken by another.
+ */
+export class CycleRunner {
+  readonly #entries: Entry[] = [];
+  readonly #onResumedIdle: () => void;
+  readonly #now: () => number;
+  #isStopped = false;
+
+  /** `onResumedIdle`: the last cycle has ended, after a pause. */
+  constructor(onResumedIdle: () => void, now = () => performance.now()) {
+    this.#onResumedIdle = onResumedIdle;
+    this.#now = now;
+  }
+
+  get isBusy(): boolean {
+    return this.#entries.length > 0;
+  }
+
+  /** A short cycle has ended when this returns, unless the runner is busy. The cycle must handle its own errors. */
+  start(cycle: Cycle, begin?: Entry['begin']): void {
+    this.#add({ cycle, begin });
+  }
+
+  /** Rejects with the cycle's error, or if the runner stops first. */
+  run<T>(cycle: Cycle<T>): Promise<T> {
+    const { promise, resolve, reject } = Promise.withResolvers<T>();
+    function* settle(): Cycle {
+      try {
+        resolve(yield* cycle);
+      } catch (error) {
+        reject(error);
+      }
+    }
+    this.#add({ cycle: settle(), cancel: () => reject(new Error('the scheduler has stopped')) });
+    return promise;
+  }
+
+  /** A paused cycle runs only its `finally` blocks. */
+  stop(): void {
+    this.#isStopped = true;
+    for (const { cycle, record, cancel } of this.#entries.splice(0)) {
+      cycle.return(undefined);
+      record?.end();
+      cancel?.();
+    }
+  }
+
+  #add(entry: Entry): void {
+    if (this.#isStopped) entry.cancel?.();
+    else if (this.#entries.push(entry) === 1) this.#advance();
+  }
+
+  #advance(): void {
+    let until: number | undefined;
+    for (let entry = this.#entries[0]; entry; entry = this.#entries[0]) {
+      if (entry.record) entry.record.resume();
+      else entry.record = entry.begin?.();
+      for (let step = entry.cycle.next(); !step.done; step = entry.cycle.next()) {
+        const now = this.#now();
+        until ??= now + SLICE_MS;
+        if (step.value !== END_SLICE && (turns.isUntimed || now <= until)) continue;
+        entry.record?.suspend();
+        setImmediate(this.#resume);
+        return;
+      }
+      entry.record?.end();
+      this.#entries.shift();
+    }
+  }
+
+  readonly #resume = (): void => {
+    this.#advance();
+    if (!this.isBusy) this.#onResumedIdle();
+  };
+}

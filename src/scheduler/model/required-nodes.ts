@@ -1,0 +1,20 @@
+import type { Node, PodSpec } from '../../api/core/v1.gen.ts';
+import { type NodeMatcher, requiredNodes } from '../../api/node-affinity.ts';
+import { getOrCreate } from '../../utils/get-or-create.ts';
+import { hasLongNodeAffinity } from './pod-limits.ts';
+
+const matchers = new WeakMap<PodSpec, NodeMatcher | undefined>();
+
+/**
+ * `requiredNodes`, compiled once for a spec. A long one also remembers its answers: each spread constraint and each step of
+ * a preemption asks about the same node again.
+ */
+export function requiredNodesOf(spec: PodSpec): NodeMatcher | undefined {
+  if (!spec.nodeSelector && !spec.affinity?.nodeAffinity) return undefined;
+  return getOrCreate(matchers, spec, () => {
+    const matches = requiredNodes(spec);
+    if (!matches || !hasLongNodeAffinity(spec)) return matches;
+    const answers = new WeakMap<Node, boolean>();
+    return (node) => getOrCreate(answers, node, () => matches(node));
+  });
+}
