@@ -1,3 +1,4 @@
+import { atOnce, type Steps } from '../utils/turns.ts';
 import type { Fragment } from './fragment.ts';
 
 /** The names in a table as the kernel has it. */
@@ -12,6 +13,9 @@ export interface Plan {
   readonly text: string;
   commit(): void;
 }
+
+/** Of owners or elements. */
+const PER_STEP = 256;
 
 interface Claim {
   readonly owner: string;
@@ -45,6 +49,12 @@ export class TableModel {
 
   /** The transaction that gives each owner its new fragment (undefined: none). */
   plan(changes: ReadonlyMap<string, Fragment | undefined>): Plan {
+    return atOnce(this.planInSteps(changes));
+  }
+
+  /** `plan` for large changes. Nothing may be committed during a pause. */
+  *planInSteps(changes: ReadonlyMap<string, Fragment | undefined>): Steps<Plan> {
+    let done = 0;
     const script = new Script(this.#prefix);
     for (const line of this.#garbage) script.line(line);
     const touched = new Map<string, Claim[]>();
@@ -68,8 +78,12 @@ export class TableModel {
         if (!next?.sets.has(name)) garbage.push(`delete ${set.kind} ${this.#prefix} ${name}`);
       }
       this.#claim(touched, owner, last, next);
+      if (++done % PER_STEP === 0 || (next?.elements.size ?? 0) > PER_STEP) yield;
     }
-    for (const [key, claims] of touched) script.element(key, this.#claims.get(key)?.[0]?.value, claims[0]?.value);
+    for (const [key, claims] of touched) {
+      script.element(key, this.#claims.get(key)?.[0]?.value, claims[0]?.value);
+      if (++done % PER_STEP === 0) yield;
+    }
     return {
       text: script.text(),
       commit: () => {
@@ -91,10 +105,14 @@ export class TableModel {
    * Connections notice nothing: it is atomic, and sets that remember clients keep what they remember.
    */
   replace(changes: ReadonlyMap<string, Fragment | undefined>, existing: TableListing | undefined): Plan {
+    return atOnce(this.replaceInSteps(changes, existing));
+  }
+
+  *replaceInSteps(changes: ReadonlyMap<string, Fragment | undefined>, existing: TableListing | undefined): Steps<Plan> {
     const model = new TableModel(this.#prefix);
     const wanted = new Map<string, Fragment | undefined>(this.#fragments);
     for (const [owner, fragment] of changes) wanted.set(owner, fragment);
-    const inner = model.plan(wanted);
+    const inner = yield* model.planInSteps(wanted);
     const head = [`add table ${this.#prefix}`];
     const garbage: string[] = [];
     if (existing) {

@@ -15,6 +15,7 @@ import { podIdentity, selects } from './endpoint.ts';
 import { NodeTable } from './node-table.ts';
 import { type PeerWatch, watchPeers } from './peer-watch.ts';
 import { PolicyCache } from './policy-cache.ts';
+import { TooManyElementsError } from './ruleset.ts';
 import { watchTable } from './table-watcher.ts';
 import { firstLine, TableWriter } from './table-writer.ts';
 
@@ -187,6 +188,10 @@ export class Enforcer {
       await table.sync(policies);
     } catch (error) {
       this.#table = undefined;
+      if (error instanceof TooManyElementsError) {
+        for (const policy of error.policies) this.#policies.refuse(policy, error.message);
+        return this.#enforce();
+      }
       return isRewrite ? this.#recover(table, error) : this.#enforce();
     }
     this.#setFailure(undefined);

@@ -1,6 +1,7 @@
 import type { Run } from '../dataplane/run.ts';
 import { deepEqual } from '../schema/equal.ts';
 import { familyOfRange, type IPFamily } from '../utils/ip.ts';
+import { paced } from '../utils/turns.ts';
 import type { AddressBook } from './address-book.ts';
 import { FAMILIES } from './base-rules.ts';
 import { clusterDnsParty, DNS_NAMESPACE, podIdentity } from './endpoint.ts';
@@ -52,7 +53,7 @@ export class NodeTable {
     const { book, writer } = this.#options;
     const changed = book.takeChanged();
     const endpoints = await this.#endpoints(this.#written ? changed : book.addresses());
-    const changes = this.#ruleset.update({ policies, endpoints, dns: this.#changedDns() });
+    const changes = await paced(this.#ruleset.update({ policies, endpoints, dns: this.#changedDns() }));
     await (this.#written ? writer.update(changes) : writer.replace(changes));
     this.#written = true;
   }

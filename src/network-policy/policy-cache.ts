@@ -51,7 +51,7 @@ export class PolicyCache {
     return [...this.#policies.values()];
   }
 
-  /** Replaces a policy that nft has refused by one that allows nothing, until its spec changes. */
+  /** Replaces a policy that cannot be programmed by one that allows nothing, until its spec changes. */
   refuse(policy: Policy, error: string): void {
     const key = keyOf({ metadata: policy });
     if (this.#policies.get(key) === policy) this.#policies.set(key, failClosed(policy, error));

@@ -1,6 +1,8 @@
 import { hash } from 'node:crypto';
 import { type Chain, elementKey, type Fragment } from '../dataplane/fragment.ts';
+import { getOrCreate } from '../utils/get-or-create.ts';
 import { addressText, familyOf, type IPFamily } from '../utils/ip.ts';
+import type { Steps } from '../utils/turns.ts';
 import { SYNTAX } from './base-rules.ts';
 import { isPeer, type PodIdentity, portsNamed } from './endpoint.ts';
 import type { Interval } from './intervals.ts';
@@ -18,6 +20,8 @@ import {
 export interface PodSet {
   readonly name: string;
   readonly fragment: Fragment;
+  /** Some labels that every member has, as "key=value". */
+  readonly labels: readonly string[];
   /** Keys of the elements that a pod contributes for one of its addresses. */
   elements(pod: PodIdentity, address: string): readonly string[];
 }
@@ -34,7 +38,12 @@ export const digest = (text: string): string => hash('sha256', text, 'hex').slic
 
 const NONE: readonly string[] = [];
 
-export function policyRules(policy: Policy, families: readonly IPFamily[]): PolicyRules {
+/** Of a selector's labels. */
+const MAX_INDEXED = 8;
+
+export function* policyRules(policy: Policy, families: readonly IPFamily[]): Steps<PolicyRules> {
+  const peerSets = new Map<PodPeer, PodSet>();
+  const setOf = (peer: PodPeer) => getOrCreate(peerSets, peer, () => peerSet(peer, families));
   const podSets = new Map<string, PodSet>();
   const use = (set: PodSet, family: IPFamily) => {
     podSets.set(set.name, set);
@@ -44,7 +53,7 @@ export function policyRules(policy: Policy, families: readonly IPFamily[]): Poli
     if (!peers) return [`meta nfproto ${family.toLowerCase()}`];
     const field = `${SYNTAX[family].ip} ${direction === 'ingress' ? 'saddr' : 'daddr'}`;
     return [
-      ...peers.pods.map((peer) => `${field} ${use(peerSet(peer, families), family)}`),
+      ...peers.pods.map((peer) => `${field} ${use(setOf(peer), family)}`),
       ...intervalMatch(field, peers.addresses[family], (value) => addressText(value, family)),
     ];
   };
@@ -63,12 +72,20 @@ export function policyRules(policy: Policy, families: readonly IPFamily[]): Poli
   const names = new Map<Direction, string>();
   const chains = new Map<string, Chain>();
   for (const direction of DIRECTIONS) {
-    const rules = (policy[direction] ?? []).flatMap((rule) =>
-      families.flatMap((family) => {
+    const rules: string[] = [];
+    for (const rule of policy[direction] ?? []) {
+      // Digests are the costly part, so they are made first, in steps.
+      for (const peer of rule.peers?.pods ?? []) {
+        setOf(peer);
+        yield;
+      }
+      for (const family of families) {
         const ports = portMatches(rule, family);
-        return peerMatches(rule, direction, family).flatMap((peer) => ports.map((port) => `${peer}${port} accept`));
-      }),
-    );
+        for (const peer of peerMatches(rule, direction, family))
+          for (const port of ports) rules.push(`${peer}${port} accept`);
+        yield;
+      }
+    }
     if (rules.length === 0) continue;
     const name = `policy-${direction}-${digest(`${policy.namespace}/${policy.name}`)}`;
     names.set(direction, name);
@@ -85,9 +102,14 @@ function intervalMatch(field: string, intervals: readonly Interval[], text: (val
 function peerSet(peer: PodPeer, families: readonly IPFamily[]): PodSet {
   const { namespaces, pods } = peer;
   const identity = [typeof namespaces === 'string' ? namespaces : namespaces.requirements, pods.requirements];
-  return podSet(`pods-${digest(JSON.stringify(identity))}`, '', families, (pod, address) =>
+  const set = podSet(`pods-${digest(JSON.stringify(identity))}`, '', families, (pod, address) =>
     isPeer(peer, pod) ? [address] : NONE,
   );
+  const labels = pods.requirements.slice(0, MAX_INDEXED).flatMap(({ key }) => {
+    const value = pods.exact(key);
+    return value === undefined ? [] : `${key}=${value}`;
+  });
+  return { ...set, labels };
 }
 
 function portSet(port: NamedPort, families: readonly IPFamily[]): PodSet {
@@ -103,6 +125,7 @@ function podSet(name: string, typeTail: string, families: readonly IPFamily[], m
   });
   return {
     name,
+    labels: NONE,
     fragment: { chains: new Map(), sets: new Map(declarations), elements: new Map() },
     elements(pod, address) {
       const found = members(pod, address);

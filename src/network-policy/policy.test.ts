@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { NetworkPolicySpec } from '../api/networking/v1.gen.ts';
+import { atOnce } from '../utils/turns.ts';
 import { parsePolicy } from './policy.ts';
 import { policyRules } from './policy-rules.ts';
 
@@ -11,7 +12,7 @@ const parse = (spec: Partial<NetworkPolicySpec>) =>
     spec: { podSelector: {}, ...spec },
   });
 const rules = (spec: Partial<NetworkPolicySpec>) =>
-  [...policyRules(parse(spec), ['IPv4']).fragment.chains.values()].flatMap((chain) => chain.rules);
+  [...atOnce(policyRules(parse(spec), ['IPv4'])).fragment.chains.values()].flatMap((chain) => chain.rules);
 
 test.each([
   [{ cidr: '10.1.2.3/16' }, '10.1.0.0-10.1.255.255'],

@@ -5,6 +5,7 @@ import type { Run } from '../dataplane/run.ts';
 import { TableModel } from '../dataplane/table.ts';
 import type { IPFamily } from '../utils/ip.ts';
 import { messageOf } from '../utils/message-of.ts';
+import { paced } from '../utils/turns.ts';
 import type { Policy } from './policy.ts';
 import { policyRules } from './policy-rules.ts';
 import type { FragmentChanges } from './ruleset.ts';
@@ -24,7 +25,7 @@ export class TableWriter {
   }
 
   async update(changes: FragmentChanges): Promise<void> {
-    const plan = this.#model.plan(changes);
+    const plan = await paced(this.#model.planInSteps(changes));
     if (plan.text !== '') await this.#apply(plan.text);
     plan.commit();
   }
@@ -33,13 +34,13 @@ export class TableWriter {
   async replace(fragments: FragmentChanges): Promise<void> {
     this.#model = new TableModel(this.#table);
     const existing = await this.#nft.list(this.#table);
-    let plan = this.#model.replace(fragments, existing);
+    let plan = await paced(this.#model.replaceInSteps(fragments, existing));
     try {
       await this.#apply(plan.text);
     } catch (error) {
       if (!existing) throw error;
       // A set or hook of another type cannot be changed in place.
-      plan = this.#model.replace(fragments, undefined);
+      plan = await paced(this.#model.replaceInSteps(fragments, undefined));
       await this.#apply(deleteTableScript(this.#table) + plan.text);
     }
     plan.commit();
@@ -62,11 +63,11 @@ export class TableWriter {
   async #dryRun(policies: readonly Policy[], families: readonly IPFamily[]): Promise<string | undefined> {
     const fragments = new Map<string, Fragment>();
     for (const [index, policy] of policies.entries()) {
-      const { fragment, podSets } = policyRules(policy, families);
+      const { fragment, podSets } = await paced(policyRules(policy, families));
       fragments.set(String(index), fragment);
       for (const set of podSets) fragments.set(set.name, set.fragment);
     }
-    const { text } = new TableModel(`${this.#table}-check`).replace(fragments, undefined);
+    const { text } = await paced(new TableModel(`${this.#table}-check`).replaceInSteps(fragments, undefined));
     return checkScript(this.#run, text);
   }
 
