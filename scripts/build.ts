@@ -107,6 +107,7 @@ const { metafile } = await build({
     client: 'src/client/public/index.ts',
     scheduler: 'src/scheduler/index.ts',
     testing: 'src/testing/index.ts',
+    'manifests-worker': 'src/cluster/manifests/manifests-worker.ts',
     'ownership-worker': 'src/apiserver/registry/ownership-worker.ts',
     'yaml-worker': 'src/apiserver/http/encoding/yaml-worker.ts',
   },

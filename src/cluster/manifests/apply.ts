@@ -10,6 +10,7 @@ import type { ResourceCatalog } from '../../component-base/resource-catalog.ts';
 import { isJsonObject } from '../../schema/json.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { messageOf } from '../../utils/message-of.ts';
+import { timeSlices } from '../../utils/time-slices.ts';
 import { setAddon } from '../addons/commands.ts';
 import { findConfigMap } from '../addons/controller.ts';
 import { ADDON_SETTINGS } from '../addons/state.ts';
@@ -39,16 +40,20 @@ export const objectKey = ({ object }: Manifest): string =>
  */
 export async function applyManifests(context: ApplyContext, manifests: readonly Manifest[]): Promise<void> {
   const crds = manifests.filter(isCrd);
-  const definedGroups = crds.map(({ object }) =>
-    'spec' in object && isJsonObject(object.spec) ? object.spec.group : undefined,
+  const definedGroups = new Set(
+    crds.map(({ object }) => ('spec' in object && isJsonObject(object.spec) ? object.spec.group : undefined)),
   );
-  const needsHelm = (one: Manifest) => groupOf(one.object) === HELM_GROUP && !definedGroups.includes(HELM_GROUP);
-  const isCustom = (one: Manifest) => needsHelm(one) || definedGroups.includes(groupOf(one.object));
+  const needsHelm = (one: Manifest) => groupOf(one.object) === HELM_GROUP && !definedGroups.has(HELM_GROUP);
+  const isCustom = (one: Manifest) => needsHelm(one) || definedGroups.has(groupOf(one.object));
   const each = async (some: readonly Manifest[], work: (manifest: Manifest) => Promise<unknown>) => {
-    for (const manifest of some)
+    for (const manifest of some) {
+      // Dry runs do no I/O.
+      if (timeSlices.over) await timeSlices.enter();
       await work(manifest).catch((error: unknown) => Promise.reject(refusalOf(manifest, error)));
+    }
   };
-  const check = (one: Manifest) => dryRun(context, one, manifests);
+  const prerequisites = manifests.filter((one) => isNamespace(one) || POD_PREREQUISITES.includes(one.object.kind));
+  const check = (one: Manifest) => dryRun(context, one, prerequisites);
   await each(
     manifests.filter((one) => !isCustom(one)),
     check,

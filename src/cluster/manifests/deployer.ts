@@ -6,6 +6,7 @@ import { ResourceCatalog } from '../../component-base/resource-catalog.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import { fileProblem } from '../../utils/text-file.ts';
+import { timeSlices } from '../../utils/time-slices.ts';
 import { type ApplyContext, applyManifests, objectKey } from './apply.ts';
 import { ManifestError, problemAt, readManifests } from './read.ts';
 import { writeReport } from './report.ts';
@@ -28,6 +29,8 @@ export class Deployer {
   readonly #context: ApplyContext;
   /** By path: the version that was applied, and its objects. */
   readonly #applied = new Map<string, { readonly version: string; readonly objects: ReadonlySet<string> }>();
+  /** The applied file that defines each object. */
+  readonly #definedIn = new Map<string, string>();
   #problems: ReadonlyMap<string, string> = new Map();
   #stopped = false;
 
@@ -44,19 +47,26 @@ export class Deployer {
   async sync({ files, problems: unreadable }: Scan): Promise<boolean> {
     const { dir, reportFile } = this.#options;
     await this.#context.catalog.hasSynced;
-    for (const [path, { version }] of this.#applied) if (files.get(path) !== version) this.#applied.delete(path);
+    for (const [path, { version, objects }] of this.#applied) {
+      if (files.get(path) === version) continue;
+      this.#applied.delete(path);
+      for (const key of objects) this.#definedIn.delete(key);
+    }
     const problems = new Map(unreadable);
     // A file may need the namespace or CRD of a later one.
     for (let before = -1; before < this.#applied.size; ) {
       before = this.#applied.size;
       for (const [path, version] of files) {
+        if (timeSlices.over) await timeSlices.enter();
         if (this.#stopped) return false;
         if (this.#applied.has(path)) continue;
         problems.delete(path);
-        await this.#applyFile(path, version).catch((error: unknown) =>
+        await this.#applyFile(path, version).catch(async (error: unknown) =>
           problems.set(
             path,
-            error instanceof ManifestError ? `${path}:${error.line}: ${error.message}` : fileProblem(path, error),
+            error instanceof ManifestError
+              ? `${path}:${await error.findLine()}: ${error.message}`
+              : fileProblem(path, error),
           ),
         );
       }
@@ -73,17 +83,18 @@ export class Deployer {
   }
 
   async #applyFile(path: string, version: string): Promise<void> {
-    const manifests = readManifests(path);
+    const manifests = await readManifests(path);
     const objects = new Set<string>();
     for (const manifest of manifests) {
       const key = objectKey(manifest);
-      const other = objects.has(key) ? path : [...this.#applied].find(([, file]) => file.objects.has(key))?.[0];
+      const other = objects.has(key) ? path : this.#definedIn.get(key);
       if (other)
         throw problemAt(manifest, 'metadata.name', `${other} defines this object already; remove one of the two`);
       objects.add(key);
     }
     await applyManifests(this.#context, manifests);
     this.#applied.set(path, { version, objects });
+    for (const key of objects) this.#definedIn.set(key, path);
     this.#options.log.info({ file: path, objects: objects.size }, 'applied manifest');
   }
 

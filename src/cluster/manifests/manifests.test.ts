@@ -163,3 +163,11 @@ test('a problem becomes an event, and ends when the file is corrected', async ()
   write('My_App.yaml', configMap('corrected'));
   expect(await sync()).toEqual([expect.stringContaining('1 file applied')]);
 });
+
+test('a long file is parsed and located in a worker thread, with the same results', async () => {
+  const padding = '# a comment that makes the document long\n'.repeat(2000);
+  write('long.yaml', padding + configMap('long'));
+  write('wrong.yaml', `${padding}${configMap('wrong')}colour: red\n`);
+  expect(await sync()).toEqual([expect.stringMatching(/^wrong\.yaml:2006: ConfigMap wrong: .*colour/)]);
+  expect(await dataOf('long')).toBe('one');
+});

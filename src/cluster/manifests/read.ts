@@ -1,9 +1,21 @@
 import { ApiError } from '../../api/errors.ts';
-import { type Manifest, manifestsIn } from '../../api/manifests.ts';
-import { lineInStream, locateError, splitDocuments } from '../../schema/yaml/documents.ts';
-import { YamlError } from '../../schema/yaml/error.ts';
+import { isManifest, type Manifest } from '../../api/manifests.ts';
+import { parseExactJson } from '../../schema/json.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { readBounded } from '../../utils/text-file.ts';
+import { mapInSlices } from '../../utils/time-slices.ts';
+import { WorkerLimitError, WorkerQueue } from '../../utils/worker-queue.ts';
+import { findLine, type Parsed, type Place, parseStream } from './parse.ts';
+
+/** Longer text is parsed in a worker thread. Locating a field uses a slower parser, several times. */
+const MAX_PARSED_HERE = 64 * 1024;
+const MAX_LOCATED_HERE = 4 * 1024;
+
+/** The build puts the worker beside the bundle. */
+const program = new URL(`./manifests-worker.${import.meta.url.endsWith('.ts') ? 'ts' : 'mjs'}`, import.meta.url);
+const limits = { heapMb: 180, timeoutMs: 60_000, waiting: Number.POSITIVE_INFINITY };
+const parser = new WorkerQueue<string, Parsed>(program, limits);
+const locator = new WorkerQueue<Place, number>(program, limits);
 
 /** How decoding and server-side apply name a field in their messages. */
 const FIELD_PATTERNS = [/unknown field "([^"]+)"/, /struct field \w*\.(\S+) of type/, /[:\n] +\.(\S+): /];
@@ -11,24 +23,39 @@ const FIELD_PATTERNS = [/unknown field "([^"]+)"/, /struct field \w*\.(\S+) of t
 /** A problem at a line of a manifest file. */
 export class ManifestError extends Error {
   override name = 'ManifestError';
-  readonly line: number;
+  readonly #at: number | Place;
 
-  constructor(line: number, message: string) {
+  constructor(at: number | Place, message: string) {
     super(message);
-    this.line = line;
+    this.#at = at;
+  }
+
+  async findLine(): Promise<number> {
+    const at = this.#at;
+    if (typeof at === 'number') return at;
+    if (at.document.text.length <= MAX_LOCATED_HERE) return findLine(at);
+    return locator.run(() => at).catch(() => at.document.line);
+  }
+}
+
+async function parse(text: string): Promise<Parsed> {
+  if (text.length <= MAX_PARSED_HERE) return parseStream(text);
+  try {
+    return await parser.run(() => text);
+  } catch (error) {
+    throw error instanceof WorkerLimitError ? new ManifestError(1, `parsing ${error.message}; split the file`) : error;
   }
 }
 
 /** Throws a ManifestError, or the error of reading the file. */
-export function readManifests(path: string): Manifest[] {
-  const manifests = splitDocuments(readBounded(path)).flatMap((document) => {
-    try {
-      return manifestsIn(document);
-    } catch (error) {
-      if (!(error instanceof YamlError)) throw error;
-      const { line, message } = locateError(error, document);
-      throw new ManifestError(line, message);
-    }
+export async function readManifests(file: string): Promise<Manifest[]> {
+  const parsed = await parse(readBounded(file));
+  if ('message' in parsed) throw new ManifestError(parsed.line, parsed.message);
+  const found = parsed.documents.flatMap(({ document, objects }) => objects.map((one) => ({ ...one, document })));
+  const manifests = await mapInSlices(found, ({ json, path, document }): Manifest => {
+    const object = parseExactJson(json);
+    if (!isManifest(object)) throw new ManifestError(document.line, 'the document cannot be converted to JSON');
+    return { object, document, path };
   });
   const unnamed = manifests.find(({ object }) => !object.metadata.name);
   if (unnamed)
@@ -37,8 +64,10 @@ export function readManifests(path: string): Manifest[] {
 }
 
 export function problemAt({ object, document, path }: Manifest, field: string, message: string): ManifestError {
-  const line = lineInStream(document, path + field) ?? lineInStream(document, `${path}kind`) ?? document.line;
-  return new ManifestError(line, `${object.kind} ${object.metadata.name ?? ''}`.trim().concat(': ', message));
+  return new ManifestError(
+    { document, path, field },
+    `${object.kind} ${object.metadata.name ?? ''}`.trim().concat(': ', message),
+  );
 }
 
 /** The API server's refusal of an object, at the line of the field that it names. */
