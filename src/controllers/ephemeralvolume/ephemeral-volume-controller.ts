@@ -3,6 +3,7 @@ import { newControllerRef } from '../../api/owner-references.ts';
 import { claimNameOf, ephemeralClaimProblem } from '../../api/persistent-volumes.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import { messageOf } from '../../utils/message-of.ts';
+import { timeSlices } from '../../utils/time-slices.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { indexByClaim, podsUsing } from '../shared/pods-by-claim.ts';
 import { startReconciler } from '../shared/start.ts';
@@ -80,6 +81,7 @@ export function startEphemeralVolumeController(context: ControllerContext): Cont
       for (const volume of pod.spec.volumes ?? []) {
         const claim = volume.ephemeral && claimNameOf(pod, volume);
         if (!claim) continue;
+        if (timeSlices.over) await timeSlices.enter();
         try {
           await ensureClaim(pod, volume, claim);
         } catch (error) {

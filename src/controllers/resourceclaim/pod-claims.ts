@@ -19,11 +19,14 @@ import { controlledBy } from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import { messageOf } from '../../utils/message-of.ts';
+import { timeSlices } from '../../utils/time-slices.ts';
 import { claimFromTemplate } from './generated-claim.ts';
 import type { ResourceClaimMetrics } from './metrics.ts';
+import type { PendingClaims } from './pending-claims.ts';
 
 export interface PodClaimsOptions {
   readonly client: Client;
+  readonly pending: PendingClaims;
   readonly recorder: EventRecorder;
   readonly metrics: ResourceClaimMetrics | undefined;
   /** Must have gone through `indexByController`. */
@@ -59,19 +62,38 @@ export class PodClaims {
       return;
     }
     const made = new Map<string, string>();
-    for (const entry of pod.spec.resourceClaims ?? []) {
-      try {
-        const name = await this.#ensure(pod, entry);
-        if (name !== undefined && name !== resourceClaimNameOf(pod, entry)) made.set(entry.name, name);
-      } catch (error) {
-        const message = `PodResourceClaim ${entry.name}: ${messageOf(error)}`;
-        this.#options.recorder.event(pod, 'Warning', 'FailedResourceClaimCreation', message);
-        throw error;
+    let release: (() => void) | undefined;
+    try {
+      for (const entry of pod.spec.resourceClaims ?? []) {
+        try {
+          release ??= this.#options.pending.reserve(pod.metadata.namespace ?? '', this.#missingTemplates(pod));
+          const name = await this.#ensure(pod, entry);
+          if (name !== undefined && name !== resourceClaimNameOf(pod, entry)) made.set(entry.name, name);
+        } catch (error) {
+          const message = `PodResourceClaim ${entry.name}: ${messageOf(error)}`;
+          this.#options.recorder.event(pod, 'Warning', 'FailedResourceClaimCreation', message);
+          throw error;
+        }
       }
+    } finally {
+      release?.();
     }
     const current = made.size > 0 ? await this.#writeNames(pod, made) : pod;
     // Of pods that have no node yet the scheduler takes care.
     if (current.spec.nodeName) await this.#reserve(current);
+  }
+
+  /** One for each entry that has no claim yet. */
+  #missingTemplates(pod: Pod): ResourceClaimTemplate[] {
+    const { claims, templates } = this.#options;
+    const served = new Set(
+      controlledBy(claims, pod).map(({ metadata }) => metadata.annotations?.[podClaimNameAnnotation]),
+    );
+    return (pod.spec.resourceClaims ?? []).flatMap((entry) => {
+      const { name, resourceClaimTemplateName: template } = entry;
+      if (template === undefined || served.has(name) || resourceClaimNameOf(pod, entry) === '') return [];
+      return templates.store.get(pod.metadata.namespace ?? '', template) ?? [];
+    });
   }
 
   /** The name of the claim that was made for an entry; undefined where none is to be made. */
@@ -85,6 +107,7 @@ export class PodClaims {
       const resource = { group: resourceclaimtemplates.group, resource: 'resourceclaimtemplate' };
       throw new Error(`resource claim template "${templateName}": ${errors.notFound(resource, templateName).message}`);
     }
+    if (timeSlices.over) await timeSlices.enter();
     return this.#create(pod, entry, template);
   }
 

@@ -9,6 +9,7 @@ import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { indexByResourceClaim, podsWithClaim, usesResourceClaims } from '../shared/pods-by-resource-claim.ts';
 import { startReconciler } from '../shared/start.ts';
 import { ResourceClaimMetrics } from './metrics.ts';
+import { PendingClaims } from './pending-claims.ts';
 import { PodClaims } from './pod-claims.ts';
 import { isPodDone, releaseClaim } from './release.ts';
 
@@ -28,7 +29,9 @@ export function startResourceClaimController(context: ControllerContext): Contro
   );
   const claims = indexByController(informers.informer(resourceclaims));
   const templates = informers.informer(resourceclaimtemplates);
+  const pending = new PendingClaims();
   const podClaims = new PodClaims({
+    pending,
     client,
     recorder: context.recorder.as('resource_claim'),
     metrics: context.metrics && new ResourceClaimMetrics(context.metrics, claims.store),
@@ -62,9 +65,19 @@ export function startResourceClaimController(context: ControllerContext): Contro
         },
       }),
       claims.addHandler({
-        onAdd: claimChanged,
-        onUpdate: (_, claim) => claimChanged(claim),
-        onDelete: (claim) => lookAtAll(podsWithClaim(allPods, claim)),
+        onAdd: (claim) => {
+          pending.count(claim, 1);
+          claimChanged(claim);
+        },
+        onUpdate: (before, claim) => {
+          pending.count(before, -1);
+          pending.count(claim, 1);
+          claimChanged(claim);
+        },
+        onDelete: (claim) => {
+          pending.count(claim, -1);
+          lookAtAll(podsWithClaim(allPods, claim));
+        },
       }),
       templates.addHandler({ onAdd: templateChanged, onUpdate: (_, template) => templateChanged(template) }),
     ];

@@ -6,6 +6,7 @@ import type { Client } from '../../client/client.ts';
 import type { Informer } from '../../client/informer.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import { messageOf } from '../../utils/message-of.ts';
+import { timeSlices } from '../../utils/time-slices.ts';
 import { claimName, ordinalOf, podNameOf } from './identity.ts';
 import { ownershipOf } from './retention.ts';
 
@@ -42,6 +43,7 @@ export class Claims {
       const there = this.#claims.store.get(set.metadata.namespace ?? '', name);
       if (there?.metadata.deletionTimestamp) problems.push(`pvc ${name} is being deleted`);
       if (there) continue;
+      if (timeSlices.over) await timeSlices.enter();
       try {
         await this.#create(set, template, name, ordinal);
       } catch (error) {

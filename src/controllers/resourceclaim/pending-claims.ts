@@ -1,0 +1,45 @@
+import type { ResourceClaim, ResourceClaimTemplate } from '../../api/resource/v1.gen.ts';
+import { podClaimNameAnnotation } from '../../api/resource-claims.ts';
+import { jsonSize } from '../../schema/json-size.ts';
+import { memoized } from '../../utils/lookup.ts';
+
+const MAX_PENDING_MIB = 100;
+
+type Copied = Pick<ResourceClaimTemplate['spec'], 'metadata' | 'spec'>;
+
+const bytesOf = memoized(
+  ({ metadata, spec }: Copied): number =>
+    jsonSize(spec) + jsonSize(metadata?.annotations ?? {}) + jsonSize(metadata?.labels ?? {}),
+);
+
+/**
+ * The size of each namespace's generated claims that are not allocated. A template of a megabyte is copied for every entry of
+ * every pod, and the limit on an owner's unready pods does not see it. Allocated claims are bounded by the nodes.
+ */
+export class PendingClaims {
+  readonly #bytes = new Map<string, number>();
+
+  /** The informer has added (1) or removed (-1) this version of a claim. */
+  count(claim: ResourceClaim, sign: 1 | -1): void {
+    const { namespace = '', annotations } = claim.metadata;
+    if (annotations?.[podClaimNameAnnotation] !== undefined && !claim.status.allocation)
+      this.#add(namespace, sign * bytesOf(claim));
+  }
+
+  /** Sets aside room for all of a pod's missing claims, until the result is called. Throws if there is none. */
+  reserve(namespace: string, templates: readonly ResourceClaimTemplate[]): () => void {
+    const bytes = templates.reduce((sum, { spec }) => sum + bytesOf(spec), 0);
+    if (bytes > 0 && (this.#bytes.get(namespace) ?? 0) + bytes > MAX_PENDING_MIB * 2 ** 20)
+      throw new Error(
+        `the namespace's generated claims that are not allocated would exceed ${MAX_PENDING_MIB} MiB; use smaller ResourceClaimTemplates or fewer pods`,
+      );
+    this.#add(namespace, bytes);
+    return () => this.#add(namespace, -bytes);
+  }
+
+  #add(namespace: string, bytes: number): void {
+    const total = (this.#bytes.get(namespace) ?? 0) + bytes;
+    if (total === 0) this.#bytes.delete(namespace);
+    else this.#bytes.set(namespace, total);
+  }
+}
