@@ -7,6 +7,8 @@ import type { Problem } from '../../src/addons/ingress/model/model.ts';
 import { routeRequest } from '../../src/addons/ingress/model/route-request.ts';
 import { groupListeners, socketKey } from '../../src/addons/ingress/model/sockets.ts';
 import type { Condition } from '../../src/api/meta/v1.gen.ts';
+import { ObjectGuard } from '../../src/client/object-guard.ts';
+import { atOnce } from '../../src/utils/turns.ts';
 import { skiffClass } from './gateway-api.ts';
 
 /** Fixtures are partial, and of every kind. */
@@ -54,7 +56,7 @@ export function run(given: Fixture[], options: { cache?: RouteCache; problems?: 
     return { ...object, metadata: { uid, generation: 1, creationTimestamp, ...object.metadata } };
   });
   const lookups: string[] = [];
-  const translation = translate(inputOf(objects, lookups), cache);
+  const translation = atOnce(translate(inputOf(objects, lookups), cache, new ObjectGuard('test', () => {})));
   const { listeners } = translation;
   const addresses = ['10.0.0.1'];
   const node = { node: 'one', addresses, internalAddresses: addresses, sockets: listeners.map(socketKey), problems };

@@ -1,5 +1,6 @@
 import { namespaces } from '../../../api/core/v1.gen.ts';
 import type { KubeObject, ResourceType } from '../../../api/resource.ts';
+import { ObjectGuard } from '../../../client/object-guard.ts';
 import { deepEqual } from '../../../schema/equal.ts';
 import type { RouteSource, SourceContext } from '../model/source.ts';
 import { crdInformer, OptionalInformer, onAnyChange } from './api/optional-informer.ts';
@@ -44,8 +45,9 @@ export async function startGatewaySource(context: SourceContext): Promise<RouteS
       return crd ? [crd.metadata.annotations?.[api.BUNDLE_VERSION_ANNOTATION] ?? 'unknown'] : [];
     });
   const cache = new RouteCache();
+  const guard = new ObjectGuard('ingress', changed);
   return {
-    translate(references) {
+    *translate(references) {
       const input = {
         classes: classes.list(),
         gateways: gateways.list(),
@@ -57,7 +59,7 @@ export async function startGatewaySource(context: SourceContext): Promise<RouteS
         namespaceLabels: (name: string) => namespaceInformer.store.get('', name)?.metadata.labels,
         references,
       };
-      const translation = translate(input, cache);
+      const translation = yield* translate(input, cache, guard);
       return {
         listeners: translation.listeners,
         writeStatus(reports) {

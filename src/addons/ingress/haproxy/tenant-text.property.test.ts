@@ -5,6 +5,7 @@ import { afterAll, expect, test } from 'vitest';
 import { freePort } from '../../../../test/support/free-port.ts';
 import { hasHaproxy, send, startEchoBackend, startTestProxy } from '../../../../test/support/haproxy.ts';
 import { ingressOf, serviceOf } from '../../../../test/support/ingress-fixtures.ts';
+import { atOnce } from '../../../utils/turns.ts';
 import type { Filter, HttpRule, VirtualHost } from '../model/model.ts';
 import { normalizePath } from '../model/paths.ts';
 import { quoteRegex } from '../model/regex.ts';
@@ -192,7 +193,7 @@ withProxy('no host, path, annotation or htpasswd file of an Ingress affects anot
       data: { auth: Buffer.from(users).toString('base64') },
     } as const;
     const references = { service: () => serviceOf('a'), secret: () => secret, configMap: () => undefined };
-    const { entries } = translateIngress(ingress, references, settings);
+    const { entries } = atOnce(translateIngress(ingress, references, settings));
     return entries[0] ? { hostname: entries[0].hostname, rules: entries.map(({ http }) => http) } : [];
   });
   const { problems } = await serve([bystander, ...hosts]);

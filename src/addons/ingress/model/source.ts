@@ -2,6 +2,7 @@ import type { ConfigMap, Secret, Service } from '../../../api/core/v1.gen.ts';
 import type { PolicyRule } from '../../../api/rbac/v1.gen.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
 import type { Running } from '../../../component-base/component.ts';
+import type { Steps } from '../../../utils/turns.ts';
 import type { Listener, Problem } from './model.ts';
 
 /** Describes an API that defines routes. Every process loads this, so `start` imports its implementation dynamically. */
@@ -29,7 +30,7 @@ export interface RouteSource extends Running {
    * Must give the same listeners on the leader and on every node, and must not throw for a bad object.
    * `later` has the listeners of the sources after this one.
    */
-  translate(references: References, later: readonly Listener[]): Translation;
+  translate(references: References, later: readonly Listener[]): Steps<Translation>;
 }
 
 export interface Translation {

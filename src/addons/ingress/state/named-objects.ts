@@ -27,6 +27,7 @@ export class NamedObjects<T extends KubeObject> {
   readonly #type: ResourceType<T>;
   readonly #context: SourceContext;
   readonly #entries = new Map<string, Entry<T>>();
+  #loadingSince = 0;
 
   constructor(type: ResourceType<T>, context: SourceContext) {
     this.#type = type;
@@ -40,6 +41,7 @@ export class NamedObjects<T extends KubeObject> {
     const entry = this.#entries.get(key) ?? this.#watch(namespace, name);
     this.#entries.set(key, entry);
     entry.used = true;
+    if (!entry.informer.synced) this.#loadingSince = Math.max(this.#loadingSince, entry.since);
     return entry.informer.store.get(namespace, name);
   }
 
@@ -47,11 +49,14 @@ export class NamedObjects<T extends KubeObject> {
     return [...this.#entries.values()];
   }
 
-  /** When the newest watch that has not loaded yet began; 0 if all have. */
-  get loadingSince(): number {
-    return this.#entries
-      .values()
-      .reduce((latest, { informer, since }) => (informer.synced ? latest : Math.max(latest, since)), 0);
+  /**
+   * When the newest watch began that `get` has found still loading since the last call; 0 if none. It may have loaded during
+   * a pause of the translation, which lacks its object all the same.
+   */
+  takeLoadingSince(): number {
+    const since = this.#loadingSince;
+    this.#loadingSince = 0;
+    return since;
   }
 
   /** Ends the watches that `get` has not asked for since the last call. */

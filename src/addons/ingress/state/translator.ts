@@ -2,6 +2,7 @@ import { type ConfigMap, configmaps, type Secret, type Service, secrets, service
 import { type Informer, InformerFactory } from '../../../client/informer.ts';
 import { getOrCreate } from '../../../utils/get-or-create.ts';
 import { messageOf } from '../../../utils/message-of.ts';
+import { paced } from '../../../utils/turns.ts';
 import { readSettings, type Settings } from '../model/settings.ts';
 import type { References, RouteSource, SourceContext, SourceDefinition, Translation } from '../model/source.ts';
 import { NamedObjects } from './named-objects.ts';
@@ -84,12 +85,12 @@ export class Translator {
     const translations: [string, Translation][] = [];
     for (const { name } of this.#definitions.toReversed()) {
       const later = translations.flatMap(([, { listeners }]) => listeners);
-      const translation = this.#slots.get(name)?.source?.translate(references, later);
-      if (translation) translations.unshift([name, translation]);
+      const steps = this.#slots.get(name)?.source?.translate(references, later);
+      if (steps) translations.unshift([name, await paced(steps)]);
     }
     const bySource = new Map(translations);
     const settings = readSettings(references);
-    const since = Math.max(this.secrets.loadingSince, this.configMaps.loadingSince);
+    const since = Math.max(this.secrets.takeLoadingSince(), this.configMaps.takeLoadingSince());
     const wait = since && Math.max(patience, since + LOAD_WAIT_MS - clock.now());
     if (wait > 0) return void changed(wait);
     this.secrets.sweep();

@@ -3,6 +3,7 @@ import { tlsSecret } from '../../../../test/support/haproxy.ts';
 import { type IngressOptions, ingressOf, serviceOf } from '../../../../test/support/ingress-fixtures.ts';
 import { testAuthority } from '../../../../test/support/x509-testing.ts';
 import type { Ingress } from '../../../api/networking/v1.gen.ts';
+import { atOnce } from '../../../utils/turns.ts';
 import type { Listener } from '../model/model.ts';
 import { routeRequest } from '../model/route-request.ts';
 import { readSettings } from '../model/settings.ts';
@@ -36,7 +37,7 @@ function serve(
   { shareHosts = false, owners = new Map<string, string>(), more = [] as Listener[] } = {},
 ) {
   const settings = { ...readSettings(references), shareHosts };
-  const translated = ingresses.map((one) => translateIngress(one, references, settings));
+  const translated = ingresses.map((one) => atOnce(translateIngress(one, references, settings)));
   const { listeners, conflicts, owners: decided } = mergeIngresses(translated, references, settings, owners, more);
   const { sockets, problems } = groupListeners([...listeners, ...more]);
   /** The Ingress that gets the request, or the status with which the proxy answers. */

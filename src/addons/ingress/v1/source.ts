@@ -1,4 +1,5 @@
 import { type Ingress, ingressclasses, ingresses } from '../../../api/networking/v1.gen.ts';
+import { ObjectGuard } from '../../../client/object-guard.ts';
 import { readSettings } from '../model/settings.ts';
 import type { RouteSource, SourceContext } from '../model/source.ts';
 import { ownershipTest } from './class.ts';
@@ -15,7 +16,7 @@ export async function startIngressSource(context: SourceContext): Promise<RouteS
   const { informers, changed } = context;
   const [ingressInformer, classInformer] = [informers.informer(ingresses), informers.informer(ingressclasses)];
   await Promise.all([ingressInformer.hasSynced, classInformer.hasSynced]);
-  const cache = new TranslationCache();
+  const cache = new TranslationCache(new ObjectGuard('ingress', changed));
   let writer: StatusWriter | undefined;
   const removers = [
     classInformer.addHandler({ onAdd: changed, onUpdate: changed, onDelete: changed }),
@@ -27,10 +28,10 @@ export async function startIngressSource(context: SourceContext): Promise<RouteS
     }),
   ];
   return {
-    translate(references, later) {
+    *translate(references, later) {
       const settings = readSettings(references);
       const own = ingressInformer.store.list().filter(ownershipTest(classInformer.store.list())).sort(oldestFirst);
-      const translated = cache.translate(own, references, settings);
+      const translated = yield* cache.translate(own, references, settings);
       const recorded = recordedOwners(references);
       const merged = mergeIngresses(translated, references, settings, recorded, later);
       return {

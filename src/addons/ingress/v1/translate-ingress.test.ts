@@ -4,6 +4,7 @@ import { type IngressOptions, ingressOf, serviceOf } from '../../../../test/supp
 import { testAuthority } from '../../../../test/support/x509-testing.ts';
 import type { Secret, Service } from '../../../api/core/v1.gen.ts';
 import type { Ingress } from '../../../api/networking/v1.gen.ts';
+import { atOnce } from '../../../utils/turns.ts';
 import { explainRoute } from '../explain/explain-route.ts';
 import { formatExplanation } from '../explain/format.ts';
 import { readSettings } from '../model/settings.ts';
@@ -43,7 +44,8 @@ const references: References = {
   configMap: () => undefined,
 };
 const settings = readSettings(references);
-const translate = (options: IngressOptions) => translateIngress(ingressOf('web', options), references, settings);
+const translate = (options: IngressOptions) =>
+  atOnce(translateIngress(ingressOf('web', options), references, settings));
 const ruleWith = (annotations: Record<string, string>, more: IngressOptions = {}) => {
   const { entries, warnings } = translate({ annotations, ...more });
   expect(warnings).toEqual([]);
@@ -52,7 +54,7 @@ const ruleWith = (annotations: Record<string, string>, more: IngressOptions = {}
 
 function explain(ingresses: Ingress[], url: string) {
   const { listeners } = mergeIngresses(
-    ingresses.map((one) => translateIngress(one, references, settings)),
+    ingresses.map((one) => atOnce(translateIngress(one, references, settings))),
     references,
     settings,
   );
@@ -89,7 +91,7 @@ describe('routing', () => {
   });
 
   test('the younger of two Ingresses with one path is told', () => {
-    const translated = ingresses.map((one) => translateIngress(one, references, settings));
+    const translated = ingresses.map((one) => atOnce(translateIngress(one, references, settings)));
     const { conflicts } = mergeIngresses(translated, references, settings);
     expect([...conflicts].map(([{ name }, [warning]]) => `${name}: ${warning?.message}`)).toEqual([
       'late: Path /app/ of a.example is served by the older Ingress default/short.',

@@ -1,4 +1,5 @@
 import type { Ingress, IngressBackend, IngressRule } from '../../../api/networking/v1.gen.ts';
+import type { Steps } from '../../../utils/turns.ts';
 import { findPort } from '../model/endpoints.ts';
 import { readKeyPair } from '../model/key-pair.ts';
 import type { Backend, Certificate, Filter, Hostname, HttpRule, ObjectRef, PathMatch } from '../model/model.ts';
@@ -44,14 +45,32 @@ export interface TranslatedIngress {
 
 const NONE: readonly never[] = [];
 const MAX_WARNINGS = 20;
+const PATHS_PER_STEP = 8;
 const H2_PROTOCOLS = ['kubernetes.io/h2c', 'h2c', 'grpc'];
 
 const hostnameOf = (host: string | undefined): Hostname | undefined => host?.replace(/^\*/, '?') || undefined;
 const hostnamesOf = (rules: readonly IngressRule[]) => new Set(rules.map(({ host }) => hostnameOf(host)));
 const unavailable = (reason: string): Filter[] => [{ type: 'Respond', status: 503, reason }];
 
+/** For an Ingress that must not be read: it may be restricted, so its hosts answer 503 and stay its namespace's. */
+export function closeIngress({ metadata, spec }: Ingress, reason: string): TranslatedIngress {
+  const { namespace = '', name, creationTimestamp: created } = metadata;
+  const source = { kind: 'Ingress', namespace, name };
+  const rule = { source, match: { path: ROOT }, filters: unavailable(reason), backends: NONE };
+  const hostnames = hostnamesOf(spec.rules?.filter(({ http }) => http) ?? []);
+  const entries = Array.from(
+    hostnames,
+    (hostname): IngressEntry => ({ hostname, role: 'closes-host', http: rule, https: rule }),
+  );
+  return { source, created, entries, certificates: NONE, warnings: NONE };
+}
+
 /** Translates one Ingress, without regard to others. */
-export function translateIngress(ingress: Ingress, references: References, settings: Settings): TranslatedIngress {
+export function* translateIngress(
+  ingress: Ingress,
+  references: References,
+  settings: Settings,
+): Steps<TranslatedIngress> {
   const { namespace = '', name, creationTimestamp: created, annotations } = ingress.metadata;
   const { rules = [], tls = [], defaultBackend } = ingress.spec;
   const source = { kind: 'Ingress', namespace, name };
@@ -137,9 +156,11 @@ export function translateIngress(ingress: Ingress, references: References, setti
   };
 
   const budget = new RegexBudget();
+  let paths = 0;
   for (const { host, http } of rules) {
     const hostname = hostnameOf(host);
     for (const { path: written = '/', pathType, backend } of http?.paths ?? []) {
+      if (++paths % PATHS_PER_STEP === 0) yield;
       const path = written || '/';
       const { match, rewrite, problem } = toPathMatch(path, pathType === 'Exact', options, budget);
       if (problem) {

@@ -1,8 +1,11 @@
-import type { Ingress } from '../../../api/networking/v1.gen.ts';
+import { type Ingress, ingresses as ingressType } from '../../../api/networking/v1.gen.ts';
+import type { ObjectGuard } from '../../../client/object-guard.ts';
+import { keyOf } from '../../../client/store.ts';
 import { deepEqual } from '../../../schema/equal.ts';
+import type { Steps } from '../../../utils/turns.ts';
 import type { Settings } from '../model/settings.ts';
 import type { References } from '../model/source.ts';
-import { type TranslatedIngress, translateIngress } from './translate-ingress.ts';
+import { closeIngress, type TranslatedIngress, translateIngress } from './translate-ingress.ts';
 
 interface Entry {
   ingress: Ingress;
@@ -16,30 +19,44 @@ export class TranslationCache {
   /** By UID. */
   #entries = new Map<string, Entry>();
   #settings: Settings | undefined;
+  readonly #guard: ObjectGuard;
+
+  constructor(guard: ObjectGuard) {
+    this.#guard = guard;
+  }
 
   static isSame(a: Ingress, b: Ingress): boolean {
     return a === b || (deepEqual(a.spec, b.spec) && deepEqual(a.metadata.annotations, b.metadata.annotations));
   }
 
-  translate(ingresses: readonly Ingress[], references: References, settings: Settings): TranslatedIngress[] {
+  *translate(ingresses: readonly Ingress[], references: References, settings: Settings): Steps<TranslatedIngress[]> {
     const previous = deepEqual(settings, this.#settings) ? this.#entries : undefined;
     this.#settings = settings;
     this.#entries = new Map();
-    return ingresses.map((ingress) => {
+    const translated: TranslatedIngress[] = [];
+    for (const ingress of ingresses) {
       const known = previous?.get(ingress.metadata.uid);
       const isCurrent =
         known &&
         TranslationCache.isSame(known.ingress, ingress) &&
         known.lookups.every(([kind, namespace, name, result]) => references[kind](namespace, name) === result);
-      const entry = isCurrent ? known : translateRecording(ingress, references, settings);
+      if (!isCurrent && this.#guard.skips(ingressType, keyOf(ingress))) {
+        translated.push(closeIngress(ingress, 'The server crashed or hung on this Ingress; see "skiff status".'));
+        continue;
+      }
+      const entry = isCurrent
+        ? known
+        : yield* this.#guard.runSteps(ingressType, keyOf(ingress), translateRecording(ingress, references, settings));
       entry.ingress = ingress;
       this.#entries.set(ingress.metadata.uid, entry);
-      return entry.translated;
-    });
+      translated.push(entry.translated);
+      if (!isCurrent) yield;
+    }
+    return translated;
   }
 }
 
-function translateRecording(ingress: Ingress, references: References, settings: Settings): Entry {
+function* translateRecording(ingress: Ingress, references: References, settings: Settings): Steps<Entry> {
   const lookups: Entry['lookups'][number][] = [];
   const recording =
     <T>(kind: keyof References, lookup: (namespace: string, name: string) => T) =>
@@ -54,5 +71,5 @@ function translateRecording(ingress: Ingress, references: References, settings: 
     configMap: recording('configMap', references.configMap),
   };
   // A copy, because an array that has grown keeps room for more.
-  return { ingress, translated: translateIngress(ingress, recorder, settings), lookups: lookups.slice() };
+  return { ingress, translated: yield* translateIngress(ingress, recorder, settings), lookups: lookups.slice() };
 }

@@ -1,5 +1,5 @@
 import { getOrCreate } from '../../../utils/get-or-create.ts';
-import { History, Pass, type Tree } from './pass.ts';
+import { type Examine, History, Pass, type Tree } from './pass.ts';
 import { Queue } from './queue.ts';
 import { buildForest, type TreeNode } from './tree.ts';
 import type { Config, Decision, Entry } from './types.ts';
@@ -70,9 +70,9 @@ export class Admitter {
     this.treeOf(queue).dueAt = 0;
   }
 
-  decide(now: number): Decision[] {
+  decide(now: number, examine: Examine = (_, search) => search()): Decision[] {
     return [...this.#trees.values()].flatMap((tree) =>
-      tree.dueAt <= now ? new Pass(tree, this.history, now).run() : [],
+      tree.dueAt <= now ? new Pass(tree, this.history, now, examine).run() : [],
     );
   }
 }

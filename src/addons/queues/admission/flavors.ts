@@ -1,3 +1,4 @@
+import { memoized } from '../../../utils/lookup.ts';
 import { borrowingLevels, type Charges } from './account.ts';
 import type { TreeNode } from './tree.ts';
 import type { Assignment, Config, FlavorPolicy, PodSetRequest, QueueConfig } from './types.ts';
@@ -18,6 +19,12 @@ export interface Menu {
   readonly problems: readonly string[];
 }
 
+/** The resources with a quota, by flavor. */
+const quotasOf = memoized(({ quotas }: QueueConfig) => {
+  const byFlavor = Map.groupBy(quotas, ({ flavor }) => flavor);
+  return new Map([...byFlavor].map(([flavor, own]) => [flavor, new Set(own.map(({ resource }) => resource))]));
+});
+
 export function menuOf(podSets: readonly PodSetRequest[], queue: QueueConfig, labels: Config['nodeLabels']): Menu {
   const choices: Option[][] = [];
   const problems = new Set<string>();
@@ -32,10 +39,7 @@ export function menuOf(podSets: readonly PodSetRequest[], queue: QueueConfig, la
       const wanted = [...amounts].filter(([resource, amount]) => amount > 0 && resources.includes(resource));
       if (wanted.length === 0) continue;
       const whyNot = (flavor: string) => {
-        const [missing] =
-          wanted.find(
-            ([resource]) => !queue.quotas.some((one) => one.flavor === flavor && one.resource === resource),
-          ) ?? [];
+        const [missing] = wanted.find(([resource]) => !quotasOf(queue).get(flavor)?.has(resource)) ?? [];
         return excluded.get(flavor) ?? (missing && `has no quota for ${missing} in ClusterQueue ${queue.name}`);
       };
       const options = flavors

@@ -6,6 +6,9 @@ import type { Queue, Shape } from './queue.ts';
 import type { TreeNode } from './tree.ts';
 import { compareEntries, type Decision, type Waiting } from './types.ts';
 
+/** Runs the search for one workload's flavors and victims, so that a crash in it can be traced to that workload. */
+export type Examine = <T>(key: string, search: () => T) => T;
+
 /** Queues that share quota. */
 export interface Tree {
   readonly root: TreeNode;
@@ -58,12 +61,14 @@ export class Pass {
   readonly #tree: Tree;
   readonly #history: History;
   readonly #now: number;
+  readonly #examine: Examine;
   readonly #lines = new Map<TreeNode, Line>();
   readonly #holds: Charges[] = [];
   readonly #decisions: Decision[] = [];
   #step = 0;
 
-  constructor(tree: Tree, history: History, now: number) {
+  constructor(tree: Tree, history: History, now: number, examine: Examine) {
+    this.#examine = examine;
     this.#tree = tree;
     this.#history = history;
     this.#now = now;
@@ -107,10 +112,13 @@ export class Pass {
     for (let first = line.shapes.peek(); first; first = line.shapes.peek()) {
       const { shape, entry } = first;
       const mayPreempt = line.failures < MAX_PREEMPTION_ATTEMPTS && this.#chainLength(entry) < MAX_CHAIN_LENGTH;
-      const selection = selectFlavors(shape.menu, queue.node, queue.config.flavorPolicy, (charges) => {
-        if (fits(charges, 'planned')) return isHeld(charges) ? undefined : [];
-        return mayPreempt ? findVictims({ entry, queue, queues: this.#tree.queues }, charges) : undefined;
-      });
+      const search = () =>
+        selectFlavors(shape.menu, queue.node, queue.config.flavorPolicy, (charges) => {
+          if (fits(charges, 'planned')) return isHeld(charges) ? undefined : [];
+          return mayPreempt ? findVictims({ entry, queue, queues: this.#tree.queues }, charges) : undefined;
+        });
+      // The others are only compared with the quota, and there may be thousands of them.
+      const selection = line.failures < MAX_PREEMPTION_ATTEMPTS ? this.#examine(entry.key, search) : search();
       const turn = selection ? { selection } : this.#whenBlocked(queue, shape, entry);
       if (turn) {
         line.proposal = { line, shape, entry, step: this.#step, ...turn };

@@ -1,13 +1,15 @@
 import { unlessNotFound } from '../../../api/errors.ts';
 import { controllerOf } from '../../../api/owner-references.ts';
 import type { KubeObject } from '../../../api/resource.ts';
-import { runController } from '../../../client/controller.ts';
+import { type ControllerOptions, runController } from '../../../client/controller.ts';
+import { ObjectGuard } from '../../../client/object-guard.ts';
 import { ExponentialLimiter } from '../../../client/rate-limiter.ts';
 import { keyOf, splitKey } from '../../../client/store.ts';
 import { WorkQueue } from '../../../client/work-queue.ts';
 import { deepEqual } from '../../../schema/equal.ts';
 import { turns } from '../../../utils/turns.ts';
 import { Admitter } from '../admission/admitter.ts';
+import type { Examine } from '../admission/pass.ts';
 import type { Cause, Decision, PreemptionReason } from '../admission/types.ts';
 import { SOURCE_ANNOTATION } from '../api/names.ts';
 import { type Workload, workloads } from '../api/resources.ts';
@@ -23,6 +25,11 @@ const DECIDE = 'decide';
 const WRITERS = 64;
 /** A slower pass is followed by a pause of twice its length, so that the server stays responsive. */
 const QUICK_PASS_MS = 5;
+
+const QUARANTINED: Cause = {
+  reason: 'Inadmissible',
+  message: 'the server crashed or hung while working on it; see "skiff status"',
+};
 
 const PREEMPTED_FOR: Readonly<Record<PreemptionReason, string>> = {
   InClusterQueue: 'which goes first in the same ClusterQueue',
@@ -41,6 +48,7 @@ export class AdmissionController {
   readonly #passes: WorkQueue;
   readonly #writes: WorkQueue;
   readonly #intents = new Intents();
+  readonly #guard = new ObjectGuard('queues-admission', () => this.#onConfiguration());
   #admitter: Admitter;
   #reconfigure = true;
 
@@ -63,10 +71,11 @@ export class AdmissionController {
     // Holds outlast a restart.
     for (const workload of informers.workloads.store.list().filter(isHolding))
       this.#admitter.history.blockedSince.set(keyOf(workload), 0);
-    const run = (queue: WorkQueue, workers: number, reconcile: (key: string) => Promise<void>) =>
-      manager.add(queue.name, runController({ name: queue.name, queue, workers, reconcile, log }));
-    run(this.#writes, WRITERS, (key) => this.#write(key));
-    run(this.#passes, 1, () => this.#decide());
+    const run = (options: Omit<ControllerOptions, 'name' | 'log'>) =>
+      manager.add(options.queue.name, runController({ ...options, name: options.queue.name, log }));
+    const objectOf = (key: string) => ({ type: workloads, key });
+    run({ queue: this.#writes, workers: WRITERS, reconcile: (key) => this.#write(key), objectOf });
+    run({ queue: this.#passes, workers: 1, reconcile: () => this.#decide() });
     this.#passes.add(DECIDE);
   }
 
@@ -86,10 +95,7 @@ export class AdmissionController {
   #watch(): void {
     const context = this.#context;
     const { informers } = context;
-    const reconfigure = () => {
-      this.#reconfigure = true;
-      this.#passes.add(DECIDE);
-    };
+    const reconfigure = () => this.#onConfiguration();
     const edited = ({ metadata: a }: KubeObject, { metadata: b }: KubeObject) =>
       a.generation !== b.generation || !deepEqual(a.annotations, b.annotations);
     watch(context, informers.resourceflavors, reconfigure, edited);
@@ -103,6 +109,21 @@ export class AdmissionController {
     watch(context, informers.limitranges, ({ metadata }) => observeAll(metadata.namespace));
     watch(context, informers.localqueues, ({ metadata }) => observeAll(metadata.namespace), edited);
     watch(context, informers.workloads, (workload) => this.#observe(keyOf(workload)));
+  }
+
+  readonly #examine: Examine = (key, work) => this.#guard.run(workloads, key, work);
+
+  #onConfiguration(): void {
+    this.#reconfigure = true;
+    this.#passes.add(DECIDE);
+  }
+
+  /** An admitted workload is never skipped: its quota would be given away, and its pod templates are not read. */
+  #entryOf(workload: Workload): ReturnType<typeof entryOf> {
+    if (workload.status?.admission) return entryOf(workload, this.#setup);
+    const key = keyOf(workload);
+    if (this.#guard.skips(workloads, key)) return QUARANTINED;
+    return this.#guard.run(workloads, key, () => entryOf(workload, this.#setup));
   }
 
   #stored(key: string): Workload | undefined {
@@ -121,8 +142,8 @@ export class AdmissionController {
       this.#intents.add(stored, { eviction });
       workload = this.#intents.apply(stored, now);
     }
-    const entry = workload && entryOf(workload, this.#setup);
-    if (entry && 'key' in entry) this.#admitter.set(entry);
+    const entry = workload && this.#entryOf(workload);
+    if (entry && 'key' in entry) this.#examine(key, () => this.#admitter.set(entry));
     else this.#admitter.delete(key);
     if (entry && !('usage' in entry)) this.unreported.add(key);
     else this.unreported.delete(key);
@@ -141,7 +162,7 @@ export class AdmissionController {
       for (const workload of informers.workloads.store.list()) this.#observe(keyOf(workload));
       this.#reconfigure = false;
     }
-    for (const decision of this.#admitter.decide(started)) this.#carryOut(decision);
+    for (const decision of this.#admitter.decide(started, this.#examine)) this.#carryOut(decision);
     const now = clock.now();
     if (now - started > QUICK_PASS_MS) this.#passes.pause(DECIDE, Math.min(2 * (now - started), 1000));
     const { dueAt } = this.#admitter;
@@ -166,7 +187,7 @@ export class AdmissionController {
   #newCause(workload: Workload): Cause | undefined {
     if (workload.status?.admission) return undefined;
     const key = keyOf(workload);
-    const entry = this.#admitter.queueOf(key) ? undefined : entryOf(workload, this.#setup);
+    const entry = this.#admitter.queueOf(key) ? undefined : this.#entryOf(workload);
     const cause = entry && 'reason' in entry ? entry : whyWaiting(this.#admitter, key);
     const { reason, message } = conditionOf(workload, 'QuotaReserved') ?? {};
     return deepEqual(cause, { reason, message }) ? undefined : cause;

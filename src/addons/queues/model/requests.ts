@@ -2,7 +2,8 @@ import type { Container, LimitRange, PodSpec } from '../../../api/core/v1.gen.ts
 import type { RuntimeClass } from '../../../api/node/v1.gen.ts';
 import { compileRequirement } from '../../../api/node-affinity.ts';
 import { containerTotals, podTotals, type ResourceList } from '../../../api/pod-resources.ts';
-import { untolerated } from '../../../api/tolerations.ts';
+import { tolerated } from '../../../api/tolerations.ts';
+import { memoized } from '../../../utils/lookup.ts';
 import type { Amounts } from '../admission/types.ts';
 import type { ResourceFlavor } from '../api/resources.ts';
 import { amountOf } from './amounts.ts';
@@ -54,18 +55,30 @@ export function requestsOf(
   );
 }
 
+/** A pod's lists may be long, and are compared with every flavor. So each is indexed by key, once. */
+const tolerationsByKey = memoized((pod: PodSpec) => Map.groupBy(pod.tolerations ?? [], ({ key }) => key || ''));
+const termsOf = memoized(({ affinity }: PodSpec) =>
+  affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms.map(
+    ({ matchExpressions = [] }) => matchExpressions.map((test) => ({ key: test.key, test: compileRequirement(test) })),
+  ),
+);
+
 /** Why pods cannot run on a flavor's nodes, to follow "flavor NAME". Only the flavor's own labels are compared. */
 export function flavorMismatch(pod: PodSpec, { spec = {} }: ResourceFlavor): string | undefined {
-  const tolerations = [...(pod.tolerations ?? []), ...(spec.tolerations ?? [])];
-  const taint = untolerated(spec.nodeTaints, tolerations, ['NoSchedule', 'NoExecute']);
+  const own = tolerationsByKey(pod);
+  const taint = spec.nodeTaints?.find(
+    (one) =>
+      one.effect !== 'PreferNoSchedule' &&
+      ![spec.tolerations, own.get(one.key), own.get('')].some((tolerations) => tolerated(one, tolerations)),
+  );
   if (taint) return `has the untolerated taint ${taint.key}`;
   const labels = new Map(Object.entries(spec.nodeLabels ?? {}));
   if (labels.size === 0) return undefined;
-  if (Object.entries(pod.nodeSelector ?? {}).some(([key, value]) => (labels.get(key) ?? value) !== value))
+  const { nodeSelector = {} } = pod;
+  if ([...labels].some(([key, value]) => Object.hasOwn(nodeSelector, key) && nodeSelector[key] !== value))
     return 'does not match the node selector';
-  const terms = pod.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
-  const matches = terms?.some(({ matchExpressions = [] }) =>
-    matchExpressions.every((test) => !labels.has(test.key) || compileRequirement(test)(labels.get(test.key))),
+  const matches = termsOf(pod)?.some((term) =>
+    term.every(({ key, test }) => !labels.has(key) || test(labels.get(key))),
   );
   return matches === false ? 'does not match the node affinity' : undefined;
 }

@@ -1,6 +1,10 @@
+import type { ObjectGuard } from '../../../../client/object-guard.ts';
+import { keyOf } from '../../../../client/store.ts';
 import { getOrCreate } from '../../../../utils/get-or-create.ts';
+import type { Steps } from '../../../../utils/turns.ts';
 import { hostnameCovers } from '../../model/hostnames.ts';
 import { type Hostname, refKey } from '../../model/model.ts';
+import { routeTypes } from '../api/resources.ts';
 import type { ParentReference, Route } from '../api/types.ts';
 import type { BackendTlsPolicies } from './backend-tls.ts';
 import { type Failure, failed, type Resolved } from './conditions.ts';
@@ -37,20 +41,22 @@ interface Parent {
   readonly rejected?: Failure;
 }
 
-export function attachRoutes(
+export function* attachRoutes(
   input: Input,
   gateways: readonly ResolvedGateway[],
   policies: BackendTlsPolicies,
   cache: RouteCache,
-): Attachments {
+  guard: ObjectGuard,
+): Steps<Attachments> {
   const parents = indexParents(gateways);
   const byListener = new Map<ResolvedListener, Map<Route, Attachment>>();
   const outcomes = new Map<Route, ParentOutcome[]>();
-  for (const route of oldestFirst(input.routes)) {
+  function* attach(route: Route): Steps<void> {
     const translations = new Map<string, TranslatedRoute>();
     for (const ref of route.spec.parentRefs ?? []) {
       const parent = parents.get(parentKey(ref, namespaceOf(route)));
       if (!parent) continue;
+      if (translations.size > 0) yield;
       const { gateway } = parent;
       const translate = (decrypted: boolean) => {
         const key = `${route.metadata.uid}/${gateway.object.metadata.uid}/${decrypted}`;
@@ -70,6 +76,11 @@ export function attachRoutes(
       const outcome = failure ? { ref, rejected: failure, unresolved } : { ref, rejected, partial, unresolved };
       getOrCreate(outcomes, route, () => []).push(outcome);
     }
+  }
+  for (const route of oldestFirst(input.routes)) {
+    const type = routeTypes.find(({ kind }) => kind === route.kind);
+    if (type && !guard.skips(type, keyOf(route))) yield* guard.runSteps(type, keyOf(route), attach(route));
+    yield;
   }
   return { byListener, outcomes };
 }

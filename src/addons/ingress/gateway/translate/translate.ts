@@ -1,3 +1,5 @@
+import type { ObjectGuard } from '../../../../client/object-guard.ts';
+import type { Steps } from '../../../../utils/turns.ts';
 import type { Listener } from '../../model/model.ts';
 import { type Attachments, attachRoutes } from './attachments.ts';
 import { BackendTlsPolicies } from './backend-tls.ts';
@@ -19,17 +21,18 @@ export interface GatewayTranslation {
 }
 
 /** Does no I/O. The cache changes only the identity of results. */
-export function translate(input: Input, cache: RouteCache): GatewayTranslation {
+export function* translate(input: Input, cache: RouteCache, guard: ObjectGuard): Steps<GatewayTranslation> {
   cache.startTranslation();
   const gateways = resolveGateways(input);
   const placements = placeGateways(input, gateways);
   const policies = new BackendTlsPolicies(input);
-  const attachments = attachRoutes(input, gateways, policies, cache);
+  const attachments = yield* attachRoutes(input, gateways, policies, cache, guard);
   const sockets = new Map<ResolvedListener, Listener[]>();
   for (const placement of placements) {
     for (const listener of servedListeners(placement.gateway)) {
       const attached = [...(attachments.byListener.get(listener)?.values() ?? [])];
       sockets.set(listener, modelListeners(placement, listener, attached));
+      yield;
     }
   }
   const listeners = [...sockets.values()].flat();
