@@ -7,7 +7,7 @@ const { values } = parseArgs({
   options: {
     only: { type: 'string', default: '' },
     verbs: { type: 'string', default: allVerbs.join() },
-    addons: { type: 'string', default: 'federation,queues,grid,helm,gateway' },
+    addons: { type: 'string', default: 'federation,queues,grid,helm,ingress,gateway' },
     items: { type: 'string', default: '1000000' },
     shard: { type: 'string', default: '0/1' },
     sample: { type: 'string', default: '0' },

@@ -15,6 +15,7 @@ const meter = options.counts ? await countingMeter() : cpuMeter(options.idleMs);
 const { startGrowthCluster } = await import('./cluster.ts');
 const { largestSize, runCombination, runScenario } = await import('./scenario.ts');
 const { combinations } = await import('./combinations.ts');
+const { addonCombinations } = await import('./addon-combinations.ts');
 const { siteName, sitesOf } = await import('./sites.ts');
 
 const { send, kinds } = await startGrowthCluster(options.addons);
@@ -30,7 +31,7 @@ const generated = kinds.flatMap((kind) =>
     run: (size: number) => runScenario(bench, kind, site, size),
   })),
 );
-const written = Object.entries(combinations).map(([name, combination]) => ({
+const written = Object.entries({ ...combinations, ...addonCombinations }).map(([name, combination]) => ({
   id: `${name}:combination`,
   largest: () => Math.min(combination.size, options.items),
   run: (size: number) => runCombination(bench, combination, size),
