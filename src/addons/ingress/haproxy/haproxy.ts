@@ -1,5 +1,6 @@
 import type { Logger } from '../../../utils/log.ts';
 import { messageOf } from '../../../utils/message-of.ts';
+import { paced } from '../../../utils/turns.ts';
 import { createCertificate, generateKey, privateKeyPem } from '../../../utils/x509.ts';
 import type { EndpointLookup } from '../model/endpoints.ts';
 import type { Problem } from '../model/model.ts';
@@ -66,13 +67,13 @@ export class Haproxy {
     }
     const { accessLog, endpoints } = input;
     const options = { ipv6, accessLog, jail: this.#process.settings.jail, fallbackPem: this.#fallbackPem };
-    const planWithout = (rejected: ReadonlySet<string>) => planProxy(sockets, { ...options, rejected });
-    let plan = planWithout(this.#rejected);
+    const planWithout = async (rejected: ReadonlySet<string>) => paced(planProxy(sockets, { ...options, rejected }));
+    let plan = await planWithout(this.#rejected);
     for (const fragment of this.#rejected) if (!plan.fragments.has(fragment)) this.#rejected.delete(fragment);
     if (!(await this.#update(plan, endpoints))) {
       await this.#reload(plan, endpoints).catch(async (error: unknown) => {
         if (!(await this.#rejectFaulty(plan, planWithout))) throw error;
-        plan = planWithout(this.#rejected);
+        plan = await planWithout(this.#rejected);
         await this.#reload(plan, endpoints);
       });
     }
@@ -125,9 +126,9 @@ export class Haproxy {
   }
 
   /** Finds by bisection what HAProxy refuses, so that it cannot hold up other routes. Returns whether it found any. */
-  async #rejectFaulty(plan: Plan, planWithout: (rejected: ReadonlySet<string>) => Plan): Promise<boolean> {
-    const accepts = (fragments: readonly string[]) => {
-      const partial = planWithout(new Set(without(plan.fragments, new Set(fragments))));
+  async #rejectFaulty(plan: Plan, planWithout: (rejected: ReadonlySet<string>) => Promise<Plan>): Promise<boolean> {
+    const accepts = async (fragments: readonly string[]) => {
+      const partial = await planWithout(new Set(without(plan.fragments, new Set(fragments))));
       return this.#process.check(LiveState.create(partial, () => [], this.#process.settings).files);
     };
     const search = async (fragments: readonly string[]): Promise<string[]> => {

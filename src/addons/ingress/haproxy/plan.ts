@@ -1,4 +1,5 @@
 import { getOrCreate } from '../../../utils/get-or-create.ts';
+import type { Steps } from '../../../utils/turns.ts';
 import { specificity } from '../model/hostnames.ts';
 import { type HttpRule, type KeyPair, type ObjectRef, type Problem, refKey, type StreamRoute } from '../model/model.ts';
 import { normalizePath, prefixOf } from '../model/paths.ts';
@@ -48,6 +49,8 @@ interface CompiledRule {
   readonly matchId?: string;
 }
 
+const RULES_PER_STEP = 32;
+
 const compiledRules = new WeakMap<HttpRule, CompiledRule>();
 const keyPairIds = new WeakMap<KeyPair, string>();
 
@@ -64,9 +67,10 @@ function compileRule(rule: HttpRule): CompiledRule {
   };
 }
 
-export function planProxy(sockets: readonly Socket[], options: PlanOptions): Plan {
+export function* planProxy(sockets: readonly Socket[], options: PlanOptions): Steps<Plan> {
   const planner = new Planner(options);
-  const frontends = sockets.map((socket) => planner.addSocket(socket)).join('');
+  let frontends = '';
+  for (const socket of sockets) frontends += yield* planner.addSocket(socket);
   const { files, hosts, paths, targets, certificates, fragments } = planner;
   const wildcards = planner.wildcards
     .sort((a, b) => b.specificity - a.specificity)
@@ -95,13 +99,14 @@ class Planner {
   readonly fragments = new Set<string>();
   readonly problems = new Map<string, Problem>();
   readonly #options: PlanOptions;
+  #rules = 0;
 
   constructor(options: PlanOptions) {
     this.#options = options;
   }
 
   /** Returns the socket's frontends. */
-  addSocket(socket: Socket): string {
+  *addSocket(socket: Socket): Steps<string> {
     const conditions: string[] = [];
     const [first] = socket.listeners;
     if (first?.protocol === 'TCP' && first.route) this.paths.set(`${socket.key}@`, this.#streamRoute(first.route));
@@ -109,7 +114,7 @@ class Planner {
     for (const host of hostsOf(socket).values()) {
       const vhost = this.#addHost(socket, host);
       const { listener, route } = host;
-      if (listener.protocol === 'HTTP') this.#addRules(vhost, host.rules, conditions);
+      if (listener.protocol === 'HTTP') yield* this.#addRules(vhost, host.rules, conditions);
       else if (route) this.paths.set(`${vhost}${listener.tls ? '@stream@' : '@hello@'}`, this.#streamRoute(route));
       if (splitsTls && listener.tls && (route || listener.protocol === 'HTTP')) {
         this.paths.set(`${vhost}@hello@`, TERMINATE[listener.protocol]);
@@ -145,9 +150,10 @@ class Planner {
     return vhost;
   }
 
-  #addRules(vhost: string, rules: readonly HttpRule[], conditions: string[]): void {
+  *#addRules(vhost: string, rules: readonly HttpRule[], conditions: string[]): Steps<void> {
     let rank = 0;
     for (const rule of rules) {
+      if (++this.#rules % RULES_PER_STEP === 0) yield;
       const { target, matchProblem, pathKey, matchId } = getOrCreate(compiledRules, rule, compileRule);
       if (matchProblem) this.#report(rule.source, matchProblem);
       if (matchProblem || (matchId && !this.#admit(matchId, rule.source, 'a match'))) {

@@ -7,13 +7,20 @@ import { type Hostname, refKey } from '../../model/model.ts';
 import { routeTypes } from '../api/resources.ts';
 import type { ParentReference, Route } from '../api/types.ts';
 import type { BackendTlsPolicies } from './backend-tls.ts';
-import { type Failure, failed, type Resolved } from './conditions.ts';
+import { type Failure, failed, failure as failureOf, type Resolved } from './conditions.ts';
 import { parentKey, type ResolvedGateway } from './gateways.ts';
 import { type Input, namespaceOf, oldestFirst, refOf } from './input.ts';
 import type { ResolvedListener } from './listeners.ts';
 import { allowsNamespace } from './references.ts';
 import type { RouteCache } from './route-cache.ts';
 import { type TranslatedRoute, translateRoute } from './rules.ts';
+
+/** Of one route. Every node's proxy configuration has each match once for each hostname and listener. */
+const MAX_EXPANDED_MATCHES = 20_000;
+const TOO_LARGE = failureOf(
+  'UnsupportedValue',
+  `the route's matches times its hostnames and listeners exceed ${MAX_EXPANDED_MATCHES}; split it, or name a sectionName`,
+);
 
 /** A route on a listener. */
 export interface Attachment {
@@ -53,6 +60,7 @@ export function* attachRoutes(
   const outcomes = new Map<Route, ParentOutcome[]>();
   function* attach(route: Route): Steps<void> {
     const translations = new Map<string, TranslatedRoute>();
+    let expanded = 0;
     for (const ref of route.spec.parentRefs ?? []) {
       const parent = parents.get(parentKey(ref, namespaceOf(route)));
       if (!parent) continue;
@@ -65,15 +73,22 @@ export function* attachRoutes(
       };
       const { value: matches = [], failure } = selectListeners(input, route, ref, parent);
       const variants = new Map<boolean, TranslatedRoute>();
-      for (const { listener, hostnames } of matches) {
+      const attachments = matches.flatMap(({ listener, hostnames }) => {
         const decrypted = listener.tls !== undefined || listener.spec.protocol.startsWith('HTTP');
         const translated = getOrCreate(variants, decrypted, () => translate(decrypted));
-        if (translated.rejected && translated.rules.length === 0) continue;
-        const attachment = { route: translated, created: route.metadata.creationTimestamp, hostnames };
+        if (translated.rejected && translated.rules.length === 0) return [];
+        return { listener, attachment: { route: translated, created: route.metadata.creationTimestamp, hostnames } };
+      });
+      const size = attachments
+        .filter(({ listener }) => !byListener.get(listener)?.has(route))
+        .reduce((sum, { attachment }) => sum + attachment.hostnames.length * attachment.route.rules.length, 0);
+      const fits = expanded + size <= MAX_EXPANDED_MATCHES;
+      if (fits) expanded += size;
+      for (const { listener, attachment } of fits ? attachments : [])
         getOrCreate(byListener, listener, () => new Map()).set(route, attachment);
-      }
       const [{ rejected, partial, unresolved } = translate(false)] = variants.values();
-      const outcome = failure ? { ref, rejected: failure, unresolved } : { ref, rejected, partial, unresolved };
+      const refusal = fits ? failure : TOO_LARGE;
+      const outcome = refusal ? { ref, rejected: refusal, unresolved } : { ref, rejected, partial, unresolved };
       getOrCreate(outcomes, route, () => []).push(outcome);
     }
   }

@@ -29,6 +29,23 @@ const grant = (namespace: string, fromKind: string, to: object) =>
   });
 
 describe('HTTP routing', () => {
+  test('rejects the parents with which matches times hostnames and listeners exceed the limit', () => {
+    const times = <T>(count: number, make: (i: number) => T) => Array.from({ length: count }, (_, i) => make(i));
+    const listeners = times(8, (i) => ({ ...httpListener, name: `l${i}`, port: 8000 + i }));
+    const rules = times(128, (i) => ({ ...prefix(`/${i}`), ...toService('a') }));
+    const spec = { parentRefs: [{ name: 'main' }, { name: 'second' }], hostnames: times(16, (i) => `h${i}.test`) };
+    const { status, attachments } = run([
+      gateway('main', listeners),
+      gateway('second', listeners),
+      route('HTTPRoute', 'web', rules, spec),
+    ]);
+    expect(status('web').parents?.map(({ conditions }) => conditions?.[0])).toMatchObject([
+      { type: 'Accepted', status: 'True' },
+      { type: 'Accepted', status: 'False', message: expect.stringContaining('exceed 20000') },
+    ]);
+    expect(attachments.byListener.size).toBe(8);
+  });
+
   test('orders rules by path type, length, method, headers and age', () => {
     const { backendFor } = run([
       gateway('main'),
