@@ -1,10 +1,10 @@
 import { setImmediate } from './event-loop.ts';
 
 /**
- * Long work cut into pieces, of all requests together one in a turn of the event loop: however many lists are printed
- * at a time, whoever asks for a little waits for one piece at most, not for one of each.
+ * Runs long requests in slices, one slice per event loop iteration across all of them. A small request then waits for
+ * at most one slice, however many lists are being encoded.
  */
-/** What work may take of a turn, in milliseconds. */
+/** Length of a slice. */
 const SHARE_MS = 5;
 /** A large write takes fewer turns than this, so one ends before the next starts. */
 const START_EVERY = 32;
@@ -28,7 +28,7 @@ class Turns {
     return () => void this.#untimed--;
   }
 
-  /** Whether anybody waits for a turn. */
+  /** Whether any caller is waiting for a turn. */
   get busy(): boolean {
     return this.#waiting.length + this.#starting.length > 0;
   }
@@ -45,7 +45,7 @@ class Turns {
 
   #wait(queue: (() => void)[]): Promise<void> {
     return new Promise((resolve) => {
-      // The first immediate after a read from the network comes before the network is looked at again.
+      // An immediate queued from an I/O callback runs before the next poll, so wait for a second one.
       if (!this.busy) setImmediate(setImmediate, this.#give);
       queue.push(resolve);
     });
@@ -62,7 +62,7 @@ class Turns {
 
 export const turns = new Turns();
 
-/** One piece of work's share of turns: it asks `over` between its parts, and rests where it is. */
+/** The time budget of one task: check `over` between steps, and call `rest` if it is true. */
 export class Pacer {
   #until = performance.now() + SHARE_MS;
 
@@ -73,7 +73,7 @@ export class Pacer {
     return pace;
   }
 
-  /** Until when it may work, on performance.now()'s clock. */
+  /** The deadline, in `performance.now()` time. */
   get until(): number {
     return turns.isUntimed ? Number.POSITIVE_INFINITY : this.#until;
   }

@@ -9,7 +9,7 @@ import { indexByClaim, podsUsing } from '../shared/pods-by-claim.ts';
 import { startReconciler } from '../shared/start.ts';
 
 /**
- * Makes the claims of pods' generic ephemeral volumes. They are the pods', so that the garbage collector removes them.
+ * Creates the PVCs of generic ephemeral volumes. Pods own them, so the garbage collector deletes them.
  * https://kubernetes.io/docs/concepts/storage/ephemeral-volumes/#generic-ephemeral-volumes
  */
 export function startEphemeralVolumeController(context: ControllerContext): ControllerHandle {
@@ -68,7 +68,7 @@ export function startEphemeralVolumeController(context: ControllerContext): Cont
       };
       return [
         allPods.addHandler({ onAdd: enqueue }),
-        // Somebody deleted a claim that a pod still needs.
+        // Recreate a deleted claim that a pod still needs.
         claims.addHandler({
           onDelete: ({ metadata }) => podsUsing(allPods, metadata.namespace ?? '', metadata.name).forEach(enqueue),
         }),

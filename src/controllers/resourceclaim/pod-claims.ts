@@ -29,28 +29,28 @@ export interface PodClaimsOptions {
   readonly pending: PendingClaims;
   readonly recorder: EventRecorder;
   readonly metrics: ResourceClaimMetrics | undefined;
-  /** Must have gone through `indexByController`. */
+  /** Indexed with `indexByController`. */
   readonly claims: Informer<ResourceClaim>;
   readonly templates: Informer<ResourceClaimTemplate>;
 }
 
-/** Gives pods the claims that they ask for by template, each once. */
+/** Creates each pod's ResourceClaims from their templates, exactly once. */
 export class PodClaims {
   readonly #options: PodClaimsOptions;
-  /** Claims that were made, or may have been, and that the informer has not shown yet, by pod and entry. */
+  /** Claims that may have been created but are not in the informer yet, by pod UID and entry. */
   readonly #making = new Set<string>();
 
   constructor(options: PodClaimsOptions) {
     this.#options = options;
   }
 
-  /** The informer shows a claim. */
+  /** Call when the informer delivers a claim. */
   seen(claim: ResourceClaim): void {
     const entry = claim.metadata.annotations?.[podClaimNameAnnotation];
     if (entry !== undefined) this.#making.delete(`${controllerOf(claim)?.uid}/${entry}`);
   }
 
-  /** A pod is gone. */
+  /** Call when a pod is deleted. */
   forget({ metadata, spec }: Pod): void {
     for (const { name } of spec.resourceClaims ?? []) this.#making.delete(`${metadata.uid}/${name}`);
   }
@@ -79,7 +79,7 @@ export class PodClaims {
       release?.();
     }
     const current = made.size > 0 ? await this.#writeNames(pod, made) : pod;
-    // Of pods that have no node yet the scheduler takes care.
+    // The scheduler reserves claims for unscheduled pods.
     if (current.spec.nodeName) await this.#reserve(current);
   }
 
@@ -96,7 +96,7 @@ export class PodClaims {
     });
   }
 
-  /** The name of the claim that was made for an entry; undefined where none is to be made. */
+  /** Returns the name of an entry's generated claim; undefined if it needs none. */
   async #ensure(pod: Pod, entry: PodResourceClaim): Promise<string | undefined> {
     const templateName = entry.resourceClaimTemplateName;
     if (templateName === undefined || resourceClaimNameOf(pod, entry) === '') return undefined;
@@ -111,7 +111,7 @@ export class PodClaims {
     return this.#create(pod, entry, template);
   }
 
-  /** The claim that was made for an entry, also where its name did not reach the pod's status. */
+  /** Finds an entry's generated claim, even if its name never reached the pod's status. */
   async #find(pod: Pod, entry: PodResourceClaim): Promise<ResourceClaim | undefined> {
     const known = resourceClaimNameOf(pod, entry);
     const isIt = (claim: ResourceClaim) =>
@@ -134,7 +134,7 @@ export class PodClaims {
       metrics?.created('success', template.spec.spec);
       return claim.metadata.name;
     } catch (error) {
-      // Where no answer came, it may be there all the same.
+      // After a server or connection error, the claim may have been created anyway.
       if (error instanceof ApiError && error.code < 500) this.#making.delete(making);
       metrics?.created('failure', template.spec.spec);
       throw new Error(`create ResourceClaim : ${messageOf(error)}`, { cause: error });
@@ -155,7 +155,7 @@ export class PodClaims {
     return this.#options.client.resource(pods).patch(namespace, name, { type: 'apply', body }, options);
   }
 
-  /** Pods that came to their node without the scheduler still need their claims reserved. */
+  /** Reserves claims for pods that were bound without the scheduler. */
   async #reserve(pod: Pod): Promise<void> {
     const { namespace = '', name, uid } = pod.metadata;
     for (const entry of pod.spec.resourceClaims ?? []) {

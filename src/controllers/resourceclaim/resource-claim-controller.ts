@@ -17,7 +17,7 @@ const WORKERS = 10;
 const TEMPLATE = 'resource claim template';
 
 /**
- * Makes the ResourceClaims that pods ask for by template, and gives devices back when no pod uses them any more.
+ * Creates ResourceClaims from pods' templates, and deallocates claims that no pod uses.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/
  */
 export function startResourceClaimController(context: ControllerContext): ControllerHandle {
@@ -101,7 +101,7 @@ export function startResourceClaimController(context: ControllerContext): Contro
   });
 }
 
-/** The templates that a pod asks for, by key. */
+/** Keys of the templates that a pod references. */
 const templatesOf = ({ metadata, spec }: Pod): string[] =>
   (spec.resourceClaims ?? []).flatMap(({ resourceClaimTemplateName: name }) =>
     name === undefined ? [] : `${metadata.namespace}/${name}`,

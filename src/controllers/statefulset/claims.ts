@@ -10,7 +10,7 @@ import { timeSlices } from '../../utils/time-slices.ts';
 import { claimName, ordinalOf, podNameOf } from './identity.ts';
 import { ownershipOf } from './retention.ts';
 
-/** After so many failures the other claims of a pod wait for the retry. */
+/** After this many failures, a pod's remaining claims wait for the retry. */
 const MAX_PROBLEMS = 10;
 
 /** The volume claims of a StatefulSet's pods. https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#stable-storage */
@@ -25,7 +25,9 @@ export class Claims {
     this.#recorder = recorder;
   }
 
-  /** A claim still belongs to an earlier pod of the ordinal and goes with it; a new pod must not get hold of it. */
+  /**
+   * Whether a claim is still owned by an earlier pod of this ordinal. It will be deleted, so a new pod must not use it.
+   */
   isStale(set: StatefulSet, ordinal: number): boolean {
     if (set.spec.persistentVolumeClaimRetentionPolicy?.whenScaled !== 'Delete') return false;
     const pod = podNameOf(set, ordinal);
@@ -34,7 +36,7 @@ export class Claims {
     );
   }
 
-  /** Makes the claims of an ordinal that are not there. Throws when a pod could not use all of them. */
+  /** Creates an ordinal's missing claims. Throws if any claim is unusable. */
   async ensure(set: StatefulSet, ordinal: number): Promise<void> {
     const problems: string[] = [];
     for (const template of set.spec.volumeClaimTemplates ?? []) {
@@ -84,7 +86,7 @@ export class Claims {
     return this.#of(set, ordinalOf(set, pod)).every((claim) => !ownershipOf(claim, set, pod).references);
   }
 
-  /** Makes claims go with their pod or the set, or stay, as the retention policy says. */
+  /** Sets the claims' owner references according to the retention policy. */
   async retain(set: StatefulSet, pod: Pod): Promise<void> {
     for (const claim of this.#of(set, ordinalOf(set, pod))) {
       const { references, conflict } = ownershipOf(claim, set, pod);
