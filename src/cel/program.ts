@@ -105,7 +105,7 @@ export function cachedBytes(source: string, result: Program | string): number {
   return result.ast.types.values().reduce((sum, type) => sum + compositeTypes(type) * BYTES_PER_TYPE, bytes);
 }
 
-/** Parses, checks and plans an expression. The latest of an environment are kept, so use it for environments that last. */
+/** Parses, checks and plans an expression. Results are cached per environment, so use it for long-lived ones. */
 export function compile(source: string, env: Environment): Compiled {
   const cache = getOrCreate(caches, env, () => new LruMap<string, Compiled>(CACHE_LIMIT));
   const known = cache.get(source);

@@ -8,7 +8,7 @@ import type { Request } from '../request/request.ts';
 /** Takes over the connection of a node. */
 export type AcceptTunnel = (node: string, socket: WebSocket, from: string) => void;
 
-/** Serves nodes/NAME/tunnel. Whoever holds a tunnel receives the node's traffic, so only the node itself may. */
+/** Serves nodes/NAME/tunnel. A tunnel receives the node's traffic, so only the node itself may open one. */
 export async function serveNodeTunnel(request: Request, authorizer: Authorizer, accept: AcceptTunnel): Promise<void> {
   const { exchange, info, user } = request;
   // A node that may set its status addresses can already direct this traffic anywhere.
