@@ -42,12 +42,12 @@ test.each([
   expect(select(expression)).toBe(expected);
 });
 
-test('what a device does not have is an error, of any domain', () => {
+test('a missing attribute is an error, whether or not its domain exists', () => {
   expect(select('device.attributes["none.example.com"].model == "A100"')).toBe('no such key: model');
   expect(select('device.attributes["gpu.example.com"].size > 3')).toBe('no such key: size');
 });
 
-test('what is neither true nor false is an error', () => {
+test('a non-boolean result is an error', () => {
   expect(select('device.attributes["gpu.example.com"].model')).toBe(
     'CEL result of type string could not be converted to bool: A100',
   );
@@ -58,7 +58,7 @@ const repeated = (count: number, make: (i: number) => string) => Array.from({ le
 test.each([
   `[1]${'.map(x, {x: x})'.repeat(40)}.size() > 0`,
   `cel.bind(a, 1, ${'cel.bind(a, {a: a}, '.repeat(40)}a && a${')'.repeat(41)}`,
-])('a selector whose types double at each step is refused', (expression) => {
+])('rejects a selector whose types double at each step', (expression) => {
   expect(compileDeviceSelector(expression)).toEqual({ problem: expect.stringContaining('too large to check') });
 });
 
@@ -73,7 +73,7 @@ test.each([
 test.each([
   repeated(11, (i) => `device.driver.matches('a{999}${i}')`).join(' || '),
   `device.driver.find(r'(?i)${'[B-\\x{1e942}]'.repeat(6)}') == ''`,
-])('the regular expressions of a selector are limited together', (expression) => {
+])("limits the total size of a selector's regular expressions", (expression) => {
   expect(compileDeviceSelector(expression)).toEqual({ problem: expect.stringContaining('more than 10000 elements') });
 });
 

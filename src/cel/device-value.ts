@@ -1,4 +1,4 @@
-/** Devices as selectors see them, and whether one matches. */
+/** The `device` variable of CEL device selectors, and their evaluation. */
 
 import type { Device, DeviceAttribute } from '../api/resource/v1.gen.ts';
 import { comparable } from '../schema/int64.ts';
@@ -11,7 +11,7 @@ import { CelError, display, EntryMap, type Value, valueType } from './values.ts'
 
 const nothing = EntryMap.of([]);
 
-/** Attributes or capacity by domain. Of a domain that a device does not have, it has nothing: no error before a name is asked for. */
+/** Attributes or capacity by domain. An unknown domain yields an empty map, so only the lookup of a name fails. */
 class Domains extends EntryMap {
   override get(key: Value): Value {
     return super.get(key) ?? nothing;
@@ -21,7 +21,7 @@ class Domains extends EntryMap {
   }
 }
 
-/** Names without a domain are in the driver's own. */
+/** Unqualified names belong to the driver's domain. */
 function byDomain(entries: readonly (readonly [string, Value])[], driver: string): Domains {
   const domains = new Map<string, [string, Value][]>();
   for (const [name, value] of entries) {
@@ -41,7 +41,10 @@ function attributeValue({ int, bool, string, version }: DeviceAttribute): Value 
   return semver instanceof CelError ? new CelError(`parse semantic version: ${semver.message}`) : semver;
 }
 
-/** Whether a selector takes a device, or its error. Undefined if it is not done within `ms`: call it again to continue. */
+/**
+ * Whether a selector matches a device, or its error. Undefined if it is not done within `ms`: call it again to
+ * continue.
+ */
 export type DeviceMatch = (ms: number) => boolean | CelError | undefined;
 
 export function beginDeviceMatch(program: Program, driver: string, device: Device): DeviceMatch {

@@ -9,7 +9,9 @@ import { compileCost, expandsBeyond, withoutGroupNames } from './regexp-source.t
 import { CelError } from './values.ts';
 
 const MAX_ELEMENTS = 50_000;
-/** Characters times instructions, of all matches under one budget: the worst case of a match, some 40 ms. */
+/**
+ * Limit on characters times instructions (a match's worst case), summed over all matches under one budget. About 40 ms.
+ */
 const MAX_MATCH_STEPS = 2_000_000;
 const BYTES_PER_INSTRUCTION = 256;
 const BYTES_PER_UNICODE_INSTRUCTION = 8192;
@@ -39,7 +41,7 @@ export class LinearRegExp {
     return match;
   }
 
-  /** The answer then does not matter: `withRegExpBudget` drops the result. */
+  /** Once over budget the result is irrelevant: `withRegExpBudget` drops it. */
   #isOverBudget(length: number): boolean {
     if (!budget) return false;
     budget.steps -= length * this.#compiled.programSize();
@@ -55,7 +57,7 @@ export class LinearRegExp {
 
 const cache = new LruMap<string, LinearRegExp | CelError>(512);
 
-/** Also for the shortest pattern. */
+/** The cost of even the shortest pattern. */
 const MIN_COST = 40;
 
 let budget: { left: number; steps: number; readonly charged: Set<string> } | undefined;

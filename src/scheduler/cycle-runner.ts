@@ -2,10 +2,10 @@ import type { WorkRecord } from '../client/work-guard.ts';
 import { setImmediate } from '../utils/event-loop.ts';
 import { turns } from '../utils/turns.ts';
 
-/** Other work of the process gets its turn after so many milliseconds of scheduling. */
+/** Milliseconds of scheduling after which the runner yields to the event loop. */
 export const SLICE_MS = 8;
 
-/** Yielded after starting API writes, whose cost comes after the step and so escapes the clock. */
+/** Yielded after starting API writes: their cost comes after the step, so the slice timer would miss it. */
 export const END_SLICE = 'end of slice';
 
 /** Scheduling work that may pause at each `yield`. */
@@ -29,7 +29,7 @@ export class CycleRunner {
   readonly #now: () => number;
   #isStopped = false;
 
-  /** `onResumedIdle`: the last cycle has ended, after a pause. */
+  /** `onResumedIdle` is called when the last cycle ends after a pause. */
   constructor(onResumedIdle: () => void, now = () => performance.now()) {
     this.#onResumedIdle = onResumedIdle;
     this.#now = now;

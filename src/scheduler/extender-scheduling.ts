@@ -19,19 +19,19 @@ export interface ExtenderSchedulingOptions {
   readonly binder: Binder;
   readonly failures: FailureHandler;
   readonly metrics: SchedulerMetrics | undefined;
-  /** The order of the queue. */
+  /** The queue's sort order. */
   readonly less: (a: QueuedPodInfo, b: QueuedPodInfo) => boolean;
-  /** The pod as it is now; undefined where it needs no node any more. */
+  /** The latest version of the pod, or undefined if it no longer needs a node. */
   readonly pending: (pod: Pod) => Pod | undefined;
-  /** Takes work that the scheduler waits for when it stops. */
+  /** Registers work that the scheduler awaits on shutdown. */
   readonly track: (work: Promise<void>) => void;
 }
 
-/** How often extenders are asked in one attempt, where other pods keep taking the nodes that they accept. */
+/** Maximum rounds of extender calls per attempt, when other pods keep filling the accepted nodes. */
 const MAX_ROUNDS = 3;
 
 interface GroupSteps {
-  /** Takes the pods from the queue, when it is the group's turn. */
+  /** Pops the group's pods from the queue when its turn comes. */
   members(): readonly QueuedPodInfo[];
   /** One of these two is called with the pods that still need a node, if there are any. */
   place(items: readonly QueuedPodInfo[], answers: ReadonlyMap<Pod, ExtenderResults>): Cycle;
@@ -44,9 +44,9 @@ interface Turn {
 }
 
 /**
- * The scheduling cycles of pods that extenders are interested in. They run one at a time, as extenders expect, while other
- * pods are placed. So the cache changes during a call, and the node is chosen after the last one: by a whole cycle without I/O,
- * in which the answers are one more plugin.
+ * Scheduling cycles for pods that extenders are interested in. They run one at a time, as extenders expect, while other
+ * pods are placed. The cache therefore changes during a call, so the node is chosen after the last call, by a full
+ * cycle without I/O that treats the extenders' results as one more plugin.
  */
 export class ExtenderScheduling {
   readonly #options: ExtenderSchedulingOptions;
@@ -66,7 +66,7 @@ export class ExtenderScheduling {
     return this.#options.extenders;
   }
 
-  /** The pod was popped from the queue. */
+  /** Schedules a pod that was popped from the queue. */
   schedule(item: QueuedPodInfo, profile: Framework): void {
     this.#enqueue(item, async () => {
       const attempt = { item, profile, began: performance.now() };
@@ -78,7 +78,7 @@ export class ExtenderScheduling {
     });
   }
 
-  /** Asks about each pod of a group before any is placed, since the group's cycle cannot wait. */
+  /** Calls the extenders for every pod of a group before placing any, since the group's cycle cannot wait for I/O. */
   scheduleGroup(first: QueuedPodInfo, profile: Framework, { members, place, fail }: GroupSteps): void {
     this.#enqueue(first, async () => {
       const items = members();
@@ -115,7 +115,7 @@ export class ExtenderScheduling {
     this.#isRunning = true;
     for (let cycle = this.#waiting.pop(); cycle && !this.#isStopped; cycle = this.#waiting.pop()) {
       await cycle.run();
-      // A cycle without feasible nodes calls nobody, and a thousand of them must not hold up the process.
+      // A cycle without feasible nodes does no I/O, and a thousand of them must not block the event loop.
       await new Promise(setImmediate);
     }
     this.#isRunning = false;
@@ -124,7 +124,7 @@ export class ExtenderScheduling {
   async #place(attempt: Attempt): Promise<void> {
     const { cache, cycles } = this.#options;
     const { item, profile } = attempt;
-    // Where room was made for it, it is looked for first.
+    // Try the nominated node first.
     let only = cache.nominatedNode(item.pod.metadata.uid);
     for (let round = 1; round <= MAX_ROUNDS; round++) {
       const answers = await this.extenders.ask(item.pod, await cycles.run(profile.feasibleNodes(item.info, only)));
@@ -140,7 +140,7 @@ export class ExtenderScheduling {
     throw new Error('the nodes that extenders accepted became infeasible while waiting for them');
   }
 
-  /** Takes the node before another cycle can. Undefined if the attempt is over. */
+  /** Reserves the node before another cycle can. Undefined if the attempt is over. */
   *#choose(attempt: Attempt, answers: ExtenderResults): Cycle<UnschedulableDecision | undefined> {
     const { item, profile, began } = attempt;
     const decision = yield* profile.decideWith(answers, item.info);

@@ -8,9 +8,9 @@ import type { BindingCycle } from './runtime/binding-cycle.ts';
 import type { Framework } from './runtime/framework.ts';
 import { type Failure, failureMessage, singleNodeFailure } from './runtime/schedule-pod.ts';
 
-/** What is done for a single pod, too. */
+/** The scheduling steps for a single pod. */
 export interface PodSteps extends Pick<Framework, 'decide' | 'runPostFilter'> {
-  /** The place is taken, in the cache and by plugins; a status refuses it, and nothing is left of it. */
+  /** Assumes the pod and runs the plugins that reserve for it. A status means it was rejected and rolled back. */
   take(cycle: BindingCycle): Status | undefined;
   giveUp(cycle: BindingCycle): void;
   /** False once the pod is bound or deleted, which may happen during a pause. */
@@ -20,7 +20,7 @@ export interface PodSteps extends Pick<Framework, 'decide' | 'runPostFilter'> {
 export interface PlacedMember {
   readonly item: QueuedPodInfo;
   readonly cycle: BindingCycle;
-  /** Others have to go first. */
+  /** The preemption that the placement depends on. */
   readonly room?: Nomination;
 }
 
@@ -30,7 +30,7 @@ export interface RejectedMember {
   readonly message: string;
 }
 
-/** Placed: their places are taken, and they can be bound. Else nothing is left of the attempt. */
+/** If placed, the members are assumed and can be bound. Otherwise the attempt was rolled back. */
 export type GroupDecision =
   | {
       readonly outcome: 'placed';
@@ -38,17 +38,17 @@ export type GroupDecision =
       readonly refused: readonly RejectedMember[];
     }
   | {
-      /** Whether there would be enough places once others are gone. */
+      /** 'waiting for room' if enough members would fit after preemption. */
       readonly outcome: 'waiting for room' | 'unschedulable';
       readonly placed: readonly PlacedMember[];
       readonly refused: readonly RejectedMember[];
-      /** Of the group as a whole. */
+      /** The message for the whole group. */
       readonly message: string;
     };
 
 const UNSCHEDULABLE = 'pod group is unschedulable';
 
-/** Something went wrong with one of the pods, so none of them is placed. */
+/** An error in one member's cycle, which fails the whole group. */
 export class MemberError extends Error {
   readonly member: QueuedPodInfo;
 
@@ -60,8 +60,8 @@ export class MemberError extends Error {
 }
 
 /**
- * Pods of one group, looked at in one cycle: each takes its place before the next one is looked at, and
- * where there are too few places in the end, all are given back. Throws a MemberError.
+ * Schedules a pod group in one cycle. Each member is assumed before the next is scheduled, and all are rolled back if
+ * too few fit. Throws a MemberError.
  * https://github.com/kubernetes/enhancements/tree/master/keps/sig-scheduling/4671-gang-scheduling
  */
 export function* schedulePodGroup(
@@ -72,7 +72,7 @@ export function* schedulePodGroup(
 ): Steps<GroupDecision> {
   const placed: PlacedMember[] = [];
   const refused: RejectedMember[] = [];
-  /** Members whose places are taken. */
+  /** Members that are currently assumed. */
   const held: PlacedMember[] = [];
   const undoLast = (): boolean => {
     const { cycle, room } = held.pop() ?? {};
@@ -95,7 +95,7 @@ export function* schedulePodGroup(
           refused.push({ item, failure: choice.failure, message });
           return;
         }
-        // The others are to find things as they will be.
+        // Later members must see the cluster as it will be after preemption.
         for (const victim of lifted.victims) cache.lift(victim);
         choice = yield* steps.decide(item.info, lifted.nominated);
       }
@@ -140,5 +140,5 @@ export function* schedulePodGroup(
   return { outcome: 'waiting for room', placed, refused, message };
 }
 
-/** Why a pod waits that had a place, and others of its gang had none. */
+/** The message for a pod that fit while other members of its gang did not. */
 export const MIN_COUNT_NOT_MET = `${UNSCHEDULABLE}, waiting for minCount pods from a gang to be scheduled`;

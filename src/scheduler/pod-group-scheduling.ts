@@ -47,10 +47,10 @@ export interface PodGroupSchedulingOptions {
   track(work: Promise<void>): void;
 }
 
-/** The API writes for so many members start in one slice. */
+/** The number of members whose API writes start in one time slice. */
 const WRITES_PER_SLICE = 64;
 
-/** Schedules whole groups where a single pod would be: all that wait of a group, in one cycle. */
+/** Schedules all pending pods of a group in one cycle. */
 export class PodGroupScheduling {
   readonly #options: PodGroupSchedulingOptions;
 
@@ -58,7 +58,7 @@ export class PodGroupScheduling {
     this.#options = options;
   }
 
-  /** The pod was popped from the queue; the others are taken from there. */
+  /** `first` was popped from the queue; the group's other pods are taken from it here. */
   *schedule(first: QueuedPodInfo, profile: Framework): Cycle {
     const { podGroups, extenderScheduling } = this.#options;
     const items = this.#withOthers(first.pod, [first]);
@@ -72,7 +72,7 @@ export class PodGroupScheduling {
     } else if (items.length > 0) yield* this.#place(whole, items);
   }
 
-  /** Those taken already, and all of the member's group that wait in the queue, in the order in which they are placed. */
+  /** The pods already taken plus the group's queued pods, in scheduling order. */
   #withOthers(member: Pod, taken: readonly QueuedPodInfo[]): readonly QueuedPodInfo[] {
     const { podGroups, queue } = this.#options;
     const others = [...(podGroups.of(member)?.pods.keys() ?? [])].flatMap((uid) => queue.take(uid) ?? []);
@@ -95,7 +95,7 @@ export class PodGroupScheduling {
           return said ? profile.decideWith(said, info, only) : profile.decide(info, only);
         },
         *runPostFilter(info, { failure, ...decision }) {
-          // There is no asking an extender within the cycle, and nobody is preempted without its consent.
+          // Extenders cannot be called within the cycle, and preemption needs their approval.
           if (extenderScheduling?.extenders.reviewPreemption(info.pod)) return { message: failureMessage(failure) };
           const accepted = new Set(answers?.get(info.pod)?.accepted ?? failure.resolvable);
           const resolvable = failure.resolvable.filter((node) => accepted.has(node));
@@ -111,7 +111,7 @@ export class PodGroupScheduling {
     }
   }
 
-  /** Groups whose placing was interrupted go before all others, which might take what they need. */
+  /** Schedules partially placed gangs first, before other pods take the resources they need. */
   completeInterrupted(): void {
     const { podGroups, queue, profileOf, cycles } = this.#options;
     for (const { object, pods, placed } of podGroups.values()) {
@@ -140,7 +140,7 @@ export class PodGroupScheduling {
       this.#report(whole, 'scheduled', { status: 'True', reason: 'Scheduled', message: '' });
       return;
     }
-    // Whatever helps one of them helps all.
+    // An event that may help one member requeues them all.
     const plugins = new Set([GANG_SCHEDULING, ...refused.flatMap(({ failure }) => [...failure.plugins])]);
     const failure: Failure = { nodes: cache.nodes.length, reasons: new Map(), plugins, resolvable: [] };
     const hasRoom = outcome === 'waiting for room';
@@ -178,7 +178,7 @@ export class PodGroupScheduling {
   async #writeCondition({ metadata, status }: PodGroup, now: Outcome): Promise<void> {
     const { client, clock, log } = this.#options;
     const old = status.conditions?.find(({ type }) => type === 'PodGroupScheduled');
-    // What is said once a group is placed is not about pods that come later.
+    // Once the group is scheduled, later pods do not reset the condition.
     if (old?.status === 'True' && now.status !== 'True') return;
     if (old?.status === now.status && old.reason === now.reason && old.message === now.message) return;
     const { namespace = '', name, generation } = metadata;

@@ -38,9 +38,9 @@ export interface SchedulerOptions {
   /** In [0, 1). */
   readonly random?: () => number;
   readonly configuration?: SchedulerConfiguration;
-  /** Features that are on; default: none that is off by itself. */
+  /** Defaults to each gate's default. */
   readonly gates?: FeatureGates;
-  /** Where what is done is counted; absent: it is not. */
+  /** No metrics are recorded if absent. */
   readonly metrics?: Registry;
 }
 
@@ -48,12 +48,12 @@ export interface RunningScheduler {
   stop(): Promise<void>;
 }
 
-/** Finds a node for every pod that has none. Call it before the informers are started or after; both work. */
+/** Starts scheduling unassigned pods. May be called before or after the informers are started. */
 export function startScheduler(options: SchedulerOptions): RunningScheduler {
   return new Scheduler(options);
 }
 
-/** Puts the parts together, and takes one pod after the other from the queue through its scheduling cycle. */
+/** Wires up the scheduler and runs a scheduling cycle for each pod in the queue. */
 class Scheduler implements RunningScheduler {
   readonly #cache = new Cache();
   /** By scheduler name. */
@@ -66,9 +66,9 @@ class Scheduler implements RunningScheduler {
   readonly #failures: FailureHandler;
   readonly #cycles = new CycleRunner(() => this.#wake());
   readonly #writes = new Set<Promise<void>>();
-  /** Absent where pods are placed each for itself. */
+  /** Absent if pods are only scheduled individually. */
   readonly #groupScheduling: PodGroupScheduling | undefined;
-  /** Absent where there are no extenders. */
+  /** Absent without extenders. */
   readonly #extenderScheduling: ExtenderScheduling | undefined;
   readonly #guarded: GuardedWork | undefined;
   #scheduled = false;
@@ -94,12 +94,12 @@ class Scheduler implements RunningScheduler {
       metrics: this.#metrics,
       cache: this.#cache,
       waitingPods,
-      // Plugins may call it before there is a queue, or in the middle of the queue's own work.
+      // Deferred because plugins may call it before the queue exists, or from within a queue operation.
       activate: (pod: Pod, { afterError = false } = {}) => queueMicrotask(() => this.#activate(pod, afterError)),
       ...(gates.has('GangScheduling') && { podGroups }),
     };
     this.#ofPlugins = createHandle(given, informers, (event, concerns) => {
-      // Informers that run already tell of what they have at once, before there is a queue or a pod in it.
+      // Running informers replay their objects synchronously, before the queue exists.
       if (this.#queue) this.#queue.onEvent(event, concerns);
     });
     const rotation = { next: 0 };
@@ -118,7 +118,7 @@ class Scheduler implements RunningScheduler {
         return [schedulerName, framework];
       }),
     );
-    // All profiles have the same order.
+    // All profiles share one queue sort order.
     const [first] = this.#profiles.values();
     const less = (a: QueuedPodInfo, b: QueuedPodInfo) => first?.less(a, b) ?? a.timestamp < b.timestamp;
     this.#queue = new SchedulingQueue({
@@ -168,7 +168,7 @@ class Scheduler implements RunningScheduler {
       hasGroups,
       onGone: (pod) => this.#binder.abort(pod.metadata.uid),
     });
-    // Until all are known every node would look empty, or there would seem to be none.
+    // Before the informers sync, nodes would look empty or be missing.
     void Promise.all([this.#handlers.hasSynced, this.#ofPlugins.hasSynced()]).then(
       () => {
         if (this.#stopped) return;
@@ -217,7 +217,7 @@ class Scheduler implements RunningScheduler {
   #run(): void {
     const end = performance.now() + SLICE_MS;
     while (!this.#stopped && this.#binder.hasCapacity && !this.#cycles.isBusy) {
-      // An empty active queue does not mean an idle process: pods that back off get one attempt a turn.
+      // An empty active queue does not mean an idle process: pods in backoff get one attempt per event loop turn.
       const isEarly = this.#queue.active === 0;
       const item = this.#queue.pop();
       if (!item) return;
@@ -253,7 +253,7 @@ class Scheduler implements RunningScheduler {
       return;
     }
     if (pod.spec.schedulingGroup && this.#groupScheduling) {
-      // What let it in may be gone: its group, or others of it.
+      // Rerun PreEnqueue: the group or other members may have been deleted since.
       if (profile.gateOf(pod) === undefined) yield* this.#groupScheduling.schedule(item, profile);
       else {
         this.#queue.done(pod.metadata.uid);

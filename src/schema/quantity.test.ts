@@ -44,7 +44,7 @@ describe('the canonical form', () => {
     ['7.002n', '8n'],
     ['-7.002n', '-8n'],
     ['0.000000000005Ki', '6n'],
-    // A cheap look says that these are canonical, so they stay as they were written.
+    // These pass Kubernetes' quick check for canonical form, so they stay as written.
     ['2.125', '2.125'],
     ['1.5', '1500m'],
     ['412.875k', '412.875k'],
@@ -52,11 +52,11 @@ describe('the canonical form', () => {
     ['2G', '2G'],
   ])('%s is written %s', (text, canonical) => expect(canonicalQuantity(text)).toBe(canonical));
 
-  it.each(['', 'abc', '1.2.3', '1 Gi', '0x10'])('refuses %j', (text) => {
+  it.each(['', 'abc', '1.2.3', '1 Gi', '0x10'])('rejects %j', (text) => {
     expect(() => parseQuantity(text)).toThrow(/^quantities must match the regular expression/);
   });
 
-  it.each(['1Gii', '1mm', '1ee3', '1e', '1-', '--1'])('refuses the suffix of %s', (text) => {
+  it.each(['1Gii', '1mm', '1ee3', '1e', '1-', '--1'])('rejects the suffix of %s', (text) => {
     expect(() => parseQuantity(text)).toThrow("unable to parse quantity's suffix");
   });
 });
@@ -70,7 +70,7 @@ describe('values', () => {
     expect(quantityNumber('250m')).toBe(0.25);
   });
 
-  it('keeps the family of the first summand', () => {
+  it('keeps the format of the first summand', () => {
     expect(formatQuantity(addQuantities('1Gi', '1024M'))).toBe('2048576Ki');
     expect(formatQuantity(addQuantities('1Gi', '1Gi'))).toBe('2Gi');
     expect(formatQuantity(addQuantities('0', '1Gi'))).toBe('1Gi');
@@ -84,7 +84,7 @@ const texts = fc
   .map(([sign, whole, fraction, unit]) => `${sign}${whole}${fraction === null ? '' : `.${fraction}`}${unit}`);
 
 describe('for any quantity', () => {
-  it('the canonical form is the same number, and canonical once its family is settled', () => {
+  it('the canonical form has the same value, and is stable once its format is', () => {
     fc.assert(
       fc.property(texts, (text) => {
         const canonical = canonicalQuantity(text);
@@ -98,7 +98,7 @@ describe('for any quantity', () => {
     );
   });
 
-  it('what is added can be taken away', () => {
+  it('subtraction undoes addition', () => {
     fc.assert(
       fc.property(texts, texts, (a, b) => {
         expect(compareQuantities(subtractQuantities(addQuantities(a, b), b), a)).toBe(0);
@@ -106,7 +106,7 @@ describe('for any quantity', () => {
     );
   });
 
-  it('order is that of numbers', () => {
+  it('comparison is numeric', () => {
     fc.assert(
       fc.property(fc.integer(), fc.integer(), (a, b) => {
         expect(compareQuantities(`${a}m`, `${b}m`)).toBe(Math.sign(a - b) || 0);

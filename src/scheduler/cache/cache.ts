@@ -10,30 +10,30 @@ import { NodeInfo } from './node-info.ts';
 import { PodCounts } from './pod-counts.ts';
 
 /**
- * What the scheduler knows of nodes and their pods. A pod it has just placed counts at once (assumed), before the API
- * server has said so; should binding fail it is forgotten again. Cycles read it directly, without a snapshot.
+ * The scheduler's view of nodes and their pods. A newly placed pod counts at once (assumed), before the API server
+ * confirms it, and is forgotten if binding fails. Cycles read the cache directly, without a snapshot.
  */
 export class Cache implements NodeIndex {
   readonly #nodes = new Map<string, NodeInfo>();
   /** Node of every counted pod, by uid. */
   readonly #placed = new Map<string, NodeInfo>();
   readonly #assumed = new Set<string>();
-  /** Nodes on which room is being made, by the uid of the pod. */
+  /** Nominated node names, by pod uid. */
   readonly #nominations = new Map<string, string>();
-  /** Pods that a group's cycle treats as gone, by uid. Events may come before they are put back. */
+  /** Pods that a pod group's cycle treats as removed, by uid. Events may arrive before they are put back. */
   readonly #lifted = new Map<string, PodInfo>();
   #list: NodeInfo[] | undefined;
   readonly #columns = new NodeColumns();
   readonly #offers = new ExtendedResourceIndex();
   /** Nodes that changed, or whose pods did. */
   readonly changes = new ChangeLog();
-  /** Changes when any node says something else that scheduling looks at. */
+  /** Incremented when any node changes in a way that affects scheduling. */
   version = 0;
-  /** Changes when a node comes, goes, or has other labels or taints. */
+  /** Incremented when a node is added or removed, or its labels or taints change. */
   placesVersion = 0;
   readonly counts = new PodCounts(this);
 
-  /** The nodes that are there, zone by zone in turn so that neighbours in the list are far apart. */
+  /** Existing nodes, interleaved by zone so that adjacent entries are in different zones. */
   get nodes(): readonly NodeInfo[] {
     if (!this.#list) {
       this.#list = interleaveZones([...this.#nodes.values()].filter((n) => n.node !== undefined));
@@ -83,12 +83,12 @@ export class Cache implements NodeIndex {
     this.#place(info, nodeName);
   }
 
-  /** Binding failed. */
+  /** Removes an assumed pod whose binding failed. */
   forget(pod: Pod): void {
     if (this.#assumed.has(pod.metadata.uid)) this.removePod(pod);
   }
 
-  /** The API server shows a pod on its node. */
+  /** Adds or updates a pod that the API server reports as bound. */
   setPod(pod: Pod): void {
     const { uid } = pod.metadata;
     const nodeName = pod.spec.nodeName ?? '';
@@ -101,10 +101,10 @@ export class Cache implements NodeIndex {
       this.#lifted.set(uid, info);
       return;
     }
-    // Most updates, the binding of an assumed pod too, change nothing that is counted here.
+    // Most updates, including the binding of an assumed pod, change no totals.
     if (node && isSameSpec && info.requests === known.requests && isSelectedTheSame(known.pod, pod)) {
       node.pods.set(uid, info);
-      // Who runs for longer is more important, where room has to be made.
+      // Start time affects the choice of preemption victims.
       if (known.pod.status.startTime !== pod.status.startTime || !known.pod.spec.nodeName) node.generation++;
       return;
     }
@@ -118,7 +118,7 @@ export class Cache implements NodeIndex {
     this.#remove(pod.metadata.uid);
   }
 
-  /** Room is being made for the pod: those that are no more important find none there. */
+  /** Nominates a node for the pod, which reserves its resources against pods of equal or lower priority. */
   nominate(info: PodInfo, nodeName: string): void {
     const { uid } = info.pod.metadata;
     this.withdraw(uid);
@@ -133,7 +133,7 @@ export class Cache implements NodeIndex {
     return name === undefined ? undefined : this.#nodes.get(name);
   }
 
-  /** The pod is placed, gone, or goes elsewhere. */
+  /** Clears the pod's nomination. */
   withdraw(uid: string): void {
     const node = this.nominatedNode(uid);
     if (!this.#nominations.delete(uid) || !node) return;
@@ -142,7 +142,7 @@ export class Cache implements NodeIndex {
     this.#dropIfUnused(node);
   }
 
-  /** As if the pod were not there, until it is put back. */
+  /** Removes the pod temporarily, until `putBack`. */
   lift({ pod }: PodInfo): void {
     const { uid } = pod.metadata;
     const info = this.#placed.get(uid)?.pods.get(uid);
@@ -150,7 +150,7 @@ export class Cache implements NodeIndex {
     this.#remove(uid);
   }
 
-  /** In its latest version, unless it was deleted meanwhile. */
+  /** Restores the latest version of the pod, unless it was deleted meanwhile. */
   putBack({ pod }: PodInfo, nodeName: string): void {
     const info = this.#lifted.get(pod.metadata.uid);
     this.#lifted.delete(pod.metadata.uid);
@@ -189,19 +189,19 @@ export class Cache implements NodeIndex {
   }
 }
 
-/** Selectors look at the labels, and at whether the pod has begun to go. */
+/** Pod selection depends on the labels and on whether the pod is terminating. */
 function isSelectedTheSame({ metadata: a }: Pod, { metadata: b }: Pod): boolean {
   const goes = (a.deletionTimestamp === undefined) !== (b.deletionTimestamp === undefined);
   return !goes && deepEqual(a.labels, b.labels);
 }
 
-/** But for the node: generations count the changes of the spec, and to be bound is none. */
+/** Ignores nodeName: the generation counts spec changes, but binding does not increment it. */
 const sameSpec = (a: Pod, b: Pod): boolean => a.spec === b.spec || a.metadata.generation === b.metadata.generation;
 
 const isPlacedTheSame = (a: Node, b: Node): boolean =>
   deepEqual(a.metadata.labels, b.metadata.labels) && deepEqual(a.spec.taints, b.spec.taints);
 
-/** Heartbeats, most updates of nodes by far, change nothing that is looked at here. */
+/** Most node updates are heartbeats, which do not affect scheduling. */
 function isIrrelevantUpdate(a: Node, b: Node): boolean {
   return (
     deepEqual(a.metadata.labels, b.metadata.labels) &&

@@ -4,9 +4,9 @@ import type { Topology } from './topology.ts';
 
 let made = 0;
 
-/** Some of the cluster's pods, counted: how many of them each node has. */
+/** Per-node counts of a subset of the cluster's pods. */
 export class PodTally {
-  /** Another for every tally. */
+  /** Unique per tally. */
   readonly id = ++made;
   readonly #onNodes = new Map<NodeInfo, number>();
   readonly #inDomains = new Map<Topology, DomainCounts>();
@@ -15,7 +15,7 @@ export class PodTally {
     return this.#onNodes.size === 0;
   }
 
-  /** How many nodes have any. */
+  /** The number of nodes with a nonzero count. */
   get nodes(): number {
     return this.#onNodes.size;
   }
@@ -24,7 +24,7 @@ export class PodTally {
     return this.#onNodes.get(node) ?? 0;
   }
 
-  /** The same pods, by the domains of a topology. */
+  /** The same counts, summed by topology domain. */
   over(topology: Topology): DomainCounts {
     let counts = this.#inDomains.get(topology);
     if (!counts) {
@@ -42,14 +42,14 @@ export class PodTally {
   }
 }
 
-/** How many pods of a tally are in each domain of a topology. Sums are kept, and made anew after changes of nodes. */
+/** A tally's pod counts per topology domain. The sums are cached and recomputed after node changes. */
 export class DomainCounts {
   readonly #id = ++made;
   readonly topology: Topology;
   readonly #onNodes: ReadonlyMap<NodeInfo, number>;
-  /** Domains that have any. */
+  /** Nonzero counts only. */
   readonly #pods = new Map<string, number>();
-  /** How many domains have a number of pods, and the least such number. */
+  /** The number of domains with each pod count, and the smallest such count. */
   readonly #domainsWith = new Map<number, number>();
   #least = 1;
   #version = -1;
@@ -59,32 +59,31 @@ export class DomainCounts {
     this.#onNodes = onNodes;
   }
 
-  /** Whether no domain has any. */
   get isEmpty(): boolean {
     this.#catchUp();
     return this.#pods.size === 0;
   }
 
-  /** What the domain with the fewest has; 0 where there is no domain. */
+  /** The minimum count over all domains; 0 if there are none. */
   get least(): number {
     this.#catchUp();
     return this.#pods.size < this.topology.size || this.#pods.size === 0 ? 0 : this.#least;
   }
 
-  /** How many are in the domain that the node's label names. */
+  /** The count in the node's domain. */
   around(node: NodeInfo): number {
     this.#catchUp();
     const value = this.topology.valueOf(node);
     return value === undefined ? 0 : (this.#pods.get(value) ?? 0);
   }
 
-  /** The domains that have any, with how many. */
+  /** Nonzero counts by domain. */
   get counts(): ReadonlyMap<string, number> {
     this.#catchUp();
     return this.#pods;
   }
 
-  /** Nodes of a domain are the same; where each node is one, those with as many are. */
+  /** Nodes in one domain are equivalent. If every domain is a single node, nodes with equal counts are. */
   get classes(): NodeClasses {
     const { hasSingleNodes } = this.topology;
     return {

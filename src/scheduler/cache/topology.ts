@@ -1,13 +1,13 @@
 import type { Node } from '../../api/core/v1.gen.ts';
 import type { NodeInfo } from './node-info.ts';
 
-/** The nodes there are, and a number that grows when one comes, goes or has other labels or taints. */
+/** The current nodes, and a version that increases when one is added or removed, or its labels or taints change. */
 export interface NodeSet {
   readonly nodes: readonly NodeInfo[];
   readonly placesVersion: number;
 }
 
-/** Divides nodes into domains, by their values of one label. */
+/** Groups nodes into topology domains by the value of one label. */
 export class Topology {
   readonly label: string;
   readonly #all: NodeSet;
@@ -16,25 +16,25 @@ export class Topology {
   #domains = 0;
   #nodes = 0;
 
-  /** Only nodes for which `includes` is true make domains, and only their pods count. */
+  /** Only nodes that pass `includes` form domains, and only their pods count. */
   constructor(all: NodeSet, label: string, includes?: (node: Node) => boolean) {
     this.#all = all;
     this.label = label;
     this.#includes = includes;
   }
 
-  /** Changes when any node may have come into another domain. */
+  /** Changes when any node may have moved to another domain. */
   get version(): number {
     return this.#all.placesVersion;
   }
 
-  /** How many domains there are. */
+  /** The number of domains. */
   get size(): number {
     this.refresh();
     return this.#domains;
   }
 
-  /** Whether every domain is a single node, as those of kubernetes.io/hostname are. */
+  /** Whether every domain is a single node, as with kubernetes.io/hostname. */
   get hasSingleNodes(): boolean {
     this.refresh();
     return this.#domains === this.#nodes;

@@ -23,7 +23,7 @@ import { ReferenceSpread } from './reference-spread.ts';
 const CLUSTERS = 2100;
 const STEPS = 4;
 
-/** Of a node: the plugins that refuse it, sorted; or else each plugin's weighted score, where it is not 0. */
+/** The result for one node: the sorted plugins that reject it, or else each plugin's nonzero weighted score. */
 type Judgement = readonly string[] | Readonly<Record<string, number>>;
 
 const randomArgs = (c: RandomCluster) => ({
@@ -117,17 +117,17 @@ function compare(seed: number): Judgement[] {
     for (const node of [chosen, rankings.best(info, random) ?? chosen])
       expect(best.length > 0 ? best : [undefined], where).toContain(node?.name);
     cluster.step();
-    // The same pod again gets its node from a ranking that has to catch up.
+    // Repeating the pod exercises a cached ranking that has to catch up.
     if (random() < 0.5) pod = cluster.newPod();
   }
   return all;
 }
 
 test.each([0, 1, 2])(
-  "feasible nodes, each plugin's score and the chosen node are those of the plain rules (part %i)",
+  'feasible nodes, per-plugin scores and the chosen node match the reference implementation (part %i)',
   (part) => {
     const judgements = Array.from({ length: CLUSTERS / 3 }, (_, i) => compare(3 * i + part)).flat();
-    // The clusters must give each of the eight filters and seven scores something to say.
+    // The random clusters must exercise all eight filters and seven scorers.
     const opinions = judgements.flatMap((one) =>
       Array.isArray(one) ? one.map((plugin) => `${plugin} refuses`) : Object.keys(one),
     );

@@ -5,10 +5,10 @@ import { CelError } from '../../cel/values.ts';
 import { LruMap } from '../../utils/lru-map.ts';
 import type { PoolDevice } from './pools.ts';
 
-/** Ends an attempt: nothing that is tried afterwards could make it right. */
+/** Aborts the allocation attempt: no other choice of devices could fix it. */
 export class AllocationError extends Error {}
 
-/** What a device said to an expression does not change as long as its slice is the same. */
+/** A selector's result for a device is valid until the device's ResourceSlice changes. */
 const answers = new WeakMap<Device, LruMap<string, boolean | CelError>>();
 const MAX_CACHED_RESULTS = 32;
 /** Evaluations that ran out of time, by expression. Few, because each may hold large lists. */
@@ -29,7 +29,7 @@ export function evaluateWithin(budgetMs: number, now: () => number): Evaluate {
   };
 }
 
-/** Whether all selectors take a device. Throws AllocationError; `whose` names the class or claim that has them. */
+/** Whether all selectors match a device. Throws AllocationError; `whose` names the class or claim that has them. */
 export function selects(
   selectors: readonly DeviceSelector[] = [],
   device: PoolDevice,

@@ -12,7 +12,10 @@ import { bestCandidate, findCandidates } from './preemption.ts';
 
 const profile = compileProfile(nodeProfile());
 
-/** "a-10-1000": on node a, of priority 10, wants 1000 thousandths of a core; ".../3" started three seconds after 2026 did. */
+/**
+ * "a_10_1000" is a pod on node a with priority 10 that requests 1000m CPU. A "/3" suffix makes it start 3 seconds
+ * later.
+ */
 function runningPod(text: string): Pod {
   const [what = '', second = '0'] = text.split('/');
   const [nodeName, priority, cpu] = what.split('_');
@@ -29,7 +32,6 @@ function budget(name: string, disruptionsAllowed: number): PodDisruptionBudget {
     spec: { selector: { matchLabels: { name } } },
     status: { disruptionsAllowed },
   };
-  // Decoded over the kind's schema.
   return decodeKind(schema, { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget' }, value, { defaults: true })
     .object as unknown as PodDisruptionBudget;
 }
@@ -57,36 +59,41 @@ function preempt(
     }),
   );
   const found = bestCandidate(candidates) ?? reasons;
-  // Whatever was tried, everybody is where they were.
+  // Dry runs must leave the cache unchanged.
   expect(cache.nodes.map((node) => [node.name, node.requested.milliCpu, node.pods.size])).toEqual(before);
   if ('victims' in found) return found.victims.map((victim) => victim.pod.metadata.name);
   return Object.fromEntries(found);
 }
 
 test.each([
-  ['the least important pod that is enough', ['a_1_500', 'a_2_500'], { priority: 9, cpu: '500m' }, ['a_1_500']],
-  ['all that are needed', ['a_1_500', 'a_2_500'], { priority: 9, cpu: '1' }, ['a_2_500', 'a_1_500']],
+  ['the lowest-priority pod that frees enough', ['a_1_500', 'a_2_500'], { priority: 9, cpu: '500m' }, ['a_1_500']],
+  ['as many pods as needed', ['a_1_500', 'a_2_500'], { priority: 9, cpu: '1' }, ['a_2_500', 'a_1_500']],
   [
-    'the node whose most important victim matters least',
+    'on the node whose highest-priority victim has the lowest priority',
     ['a_5_1000', 'b_3_1000'],
     { priority: 9, cpu: '1' },
     ['b_3_1000'],
   ],
-  ['the node with fewer victims', ['a_3_500', 'a_3_500/1', 'b_3_1000'], { priority: 9, cpu: '1' }, ['b_3_1000']],
-  ['who started last', ['a_3_1000/1', 'b_3_1000/5', 'c_3_1000/2'], { priority: 9, cpu: '1' }, ['b_3_1000/5']],
-  ['on one node who started last', ['a_3_500/1', 'a_3_500/5'], { priority: 9, cpu: '500m' }, ['a_3_500/5']],
-] as const)('takes the place of %s', (_, running, wanted, victims) => {
+  ['on the node with fewer victims', ['a_3_500', 'a_3_500/1', 'b_3_1000'], { priority: 9, cpu: '1' }, ['b_3_1000']],
+  [
+    'on the node whose victim started last',
+    ['a_3_1000/1', 'b_3_1000/5', 'c_3_1000/2'],
+    { priority: 9, cpu: '1' },
+    ['b_3_1000/5'],
+  ],
+  ['the pod on a node that started last', ['a_3_500/1', 'a_3_500/5'], { priority: 9, cpu: '500m' }, ['a_3_500/5']],
+] as const)('preempts %s', (_, running, wanted, victims) => {
   expect(preempt(running, wanted)).toEqual(victims);
 });
 
-test('nobody of the same priority, and nobody where that is not enough', () => {
+test('does not preempt pods of equal priority, or when that would not free enough', () => {
   expect(preempt(['a_9_1000', 'b_8_200', 'b_9_800'], { priority: 9, cpu: '1' })).toEqual({
     'No preemption victims found for incoming pod': 1,
     'Insufficient cpu': 1,
   });
 });
 
-test('breaks a disruption budget only where there is no other way', () => {
+test('violates a PodDisruptionBudget only as a last resort', () => {
   const wanted = { priority: 9, cpu: '1' };
   const running = ['a_1_1000', 'b_5_1000'];
   expect(preempt(running, wanted, [budget('a_1_1000', 0)])).toEqual(['b_5_1000']);

@@ -8,11 +8,11 @@ import type { Status } from './types.ts';
 /** A node on which the pod fits once the victims are evicted. */
 export interface Candidate {
   readonly node: NodeInfo;
-  /** The most important one first. */
+  /** Most important first. */
   readonly victims: readonly PodInfo[];
-  /** How many of them a disruption budget protects. */
+  /** The number of victims whose eviction violates a PodDisruptionBudget. */
   readonly violations: number;
-  /** To be compared number by number: the one with less is better. */
+  /** Compared lexicographically; lower is better. */
   readonly cost: readonly number[];
 }
 
@@ -22,19 +22,19 @@ export function candidate(node: NodeInfo, victims: readonly PodInfo[], violation
 
 export const NO_VICTIMS = 'No preemption victims found for incoming pod';
 
-/** A candidate, or why there is no room to be made on the node. */
+/** A candidate, or the reasons why preemption does not help on the node. */
 type Trial = Candidate | readonly string[];
 
 export interface PreemptionOptions {
   readonly pod: PodInfo;
-  /** Nodes that refused the pod for a reason that fewer pods might do away with. */
+  /** Nodes that rejected the pod for a reason that evicting pods might resolve. */
   readonly nodes: readonly NodeInfo[];
-  /** On how many of them a way to make room is found before the best is taken. */
+  /** How many candidates to find before choosing the best. */
   readonly candidates: number;
-  /** Why a node would not take the pod, with the pods that it has now. */
+  /** Runs the filters against the node's current pods. */
   readonly refusal: (node: NodeInfo) => Status | undefined;
   readonly budgets: readonly PodDisruptionBudget[];
-  /** What was found for pods that are alike, where it depends on nothing but the node. */
+  /** Dry runs cached for pods with the same signature, if the result depends only on the node. */
   readonly trials?: DryRunCache;
   /** In [0, 1). */
   readonly random: () => number;
@@ -54,7 +54,7 @@ export class DryRunCache {
   }
 }
 
-/** How many nodes each reason spoke against. */
+/** The number of nodes rejected for each reason. */
 export type Reasons = ReadonlyMap<string, number>;
 
 /**
@@ -69,12 +69,12 @@ export function* findCandidates(options: PreemptionOptions): Steps<{
   const first = Math.floor(random() * nodes.length);
   const found: Candidate[] = [];
   const reasons = new Map<string, number>();
-  // The search goes on for as long as all that was found would break a budget.
+  // Keep searching while every candidate so far violates a PodDisruptionBudget.
   let keepsBudgets = false;
   for (let i = 0; i < nodes.length && !(keepsBudgets && found.length >= candidates); i++) {
     const node = nodes[(first + i) % nodes.length];
     if (!node?.node) continue;
-    // Where room is being made for this very pod, the node says something else to it than to others.
+    // A node nominated for this pod filters it differently from other pods, so bypass the cache.
     const trials = node.nominated.has(pod.pod.metadata.uid) ? undefined : options.trials;
     let trial = trials?.get(node);
     if (!trial) {
@@ -90,14 +90,14 @@ export function* findCandidates(options: PreemptionOptions): Steps<{
   return { candidates: found.filter(({ node }) => node.node), reasons };
 }
 
-/** The cheapest. One without victims, a node that only an extender refused, makes no room. */
+/** The cheapest candidate. Skips those without victims (nodes that only an extender rejected), which free nothing. */
 export function bestCandidate(candidates: readonly Candidate[]): Candidate | undefined {
   let best: Candidate | undefined;
   for (const one of candidates) if (one.victims.length > 0 && (!best || isBetter(one, best))) best = one;
   return best;
 }
 
-/** The victims on one node. The most valuable pods are offered their place first, and keep it if the preemptor still fits. */
+/** Selects the victims on one node. Pods are reprieved, most important first, as long as the preemptor still fits. */
 function tryNode(node: NodeInfo, { pod, refusal, budgets }: PreemptionOptions): Trial {
   const evictable = [...node.pods.values()].filter((other) => other.priority < pod.priority).sort(byImportance);
   if (evictable.length === 0) return [NO_VICTIMS];
@@ -144,11 +144,11 @@ function beyondBudget(
     .slice(Math.max(0, status?.disruptionsAllowed ?? 0));
 }
 
-/** Budgets broken, the most important victim, the victims' priorities, their number, and how long they have run. */
+/** PDB violations, highest victim priority, sum of victim priorities, number of victims, and how long they have run. */
 const costOf = (victims: readonly PodInfo[], violations: number): readonly number[] => [
   violations,
   Math.max(...victims.map(priorityOf)),
-  // So that many victims of negative priority do not count as none.
+  // The offset keeps negative priorities from lowering the sum.
   victims.reduce((sum, victim) => sum + priorityOf(victim) + 2 ** 31, 0),
   victims.length,
   -earliestStart(victims),
@@ -159,7 +159,7 @@ function isBetter({ cost: a }: Candidate, { cost: b }: Candidate): boolean {
   return false;
 }
 
-/** Of the most important victims. Milliseconds since the epoch. */
+/** The earliest start among the highest-priority victims, in milliseconds since the epoch. */
 function earliestStart(victims: readonly PodInfo[]): number {
   const highest = Math.max(...victims.map(priorityOf));
   return Math.min(...victims.filter((victim) => priorityOf(victim) === highest).map(startOf));
@@ -167,9 +167,9 @@ function earliestStart(victims: readonly PodInfo[]): number {
 
 export const priorityOf = ({ priority }: PodInfo): number => priority;
 
-/** Those that do not run yet count as the youngest. */
+/** Pods that have not started count as the youngest. */
 const startOf = ({ pod }: PodInfo): number =>
   pod.status.startTime ? Date.parse(pod.status.startTime) : Number.MAX_SAFE_INTEGER;
 
-/** The most important first: higher priority, then who has run for longer. */
+/** Most important first: higher priority, then earlier start. */
 const byImportance = (a: PodInfo, b: PodInfo): number => priorityOf(b) - priorityOf(a) || startOf(a) - startOf(b);

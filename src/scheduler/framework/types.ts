@@ -57,62 +57,65 @@ export type Code =
   /** Unschedulable, and evicting other pods would not help. */
   | 'UnschedulableAndUnresolvable';
 
-/** Why not. Success is the absence of a status, so that the many successes cost nothing. */
+/** A rejection. Success is the absence of a status, so the common case allocates nothing. */
 export interface Status {
   readonly code: Code;
   readonly plugin: string;
   readonly reasons: readonly string[];
 }
 
-/** What plugins are given that have to know more than pods and nodes, or to write. */
+/** The framework handle, for plugins that need more than pods and nodes or that write to the API. */
 export interface Handle {
-  /** The profile's, for which the plugin was made. */
+  /** The scheduler name of the plugin's profile. */
   readonly schedulerName: string;
   readonly client: Client;
-  /** No pod is scheduled before those have synced that are asked for when the plugin is made. */
+  /** Scheduling waits for the informers requested during plugin construction to sync. */
   readonly informers: Pick<InformerFactory, 'informer'>;
   readonly clock: Clock;
   readonly log: Logger;
-  /** Speaks as the scheduler of that name. */
+  /** Records events under `schedulerName`. */
   readonly recorder: EventRecorder;
   readonly metrics: Pick<SchedulerMetrics, 'preemption' | 'preempted'> | undefined;
   /** In [0, 1). */
   readonly random: () => number;
-  /** All nodes with their pods, those that are being bound too. */
+  /** All nodes with their pods, including assumed pods. */
   readonly cache: Cache;
   readonly volumes: VolumeCache;
   readonly devices: DeviceCache;
   readonly counts: PodCounts;
   readonly selectors: Pick<DefaultSelectors, 'of'>;
   readonly waitingPods: Pick<WaitingPods, 'get' | 'values'>;
-  /** Has a waiting pod tried again without an event. `afterError`: not before the end of a backoff, however idle the scheduler. */
+  /**
+   * Retries a queued pod without a cluster event. With `afterError` it waits out its backoff even if the scheduler is
+   * idle.
+   */
   activate(pod: Pod, options?: { readonly afterError?: boolean }): void;
-  /** Absent where pods are placed each for itself (feature gate GangScheduling). */
+  /** Absent unless the GangScheduling feature gate is on. */
   readonly podGroups?: Pick<PodGroups, 'of'>;
 }
 
 interface Plugin {
   readonly name: string;
-  /** Events after which a pod that this plugin refused is worth another look; absent: any event. */
+  /** Events that requeue a pod rejected by this plugin. If absent, any event does. */
   readonly events?: readonly ClusterEvent[];
   /**
-   * After events of placed pods: whether this one may help a pod that the plugin refused (a queueing hint). `before` is
-   * absent where it is new on its node, `after` where it is gone.
+   * Queueing hint for assigned pod events: whether the event may help a pod that the plugin rejected. `before` is
+   * absent for an add, `after` for a delete.
    */
   isHelpedBy?(pod: Pod, before: Pod | undefined, after: Pod | undefined): boolean;
   /**
-   * What it says depends on the pod's spec and on one node with its pods; scores that compare nodes, on the nodes without
-   * their pods. Such answers are kept for pods that are alike, as long as all other plugins say Skip for them.
+   * The plugin's result depends only on the pod's spec and on one node with its pods (for scores that compare nodes: on
+   * the nodes without their pods). Such results are cached by pod signature, as long as all other plugins return Skip.
    */
   readonly perNode?: true;
   /**
-   * For plugins that look further: which nodes are the same to them, so that one of them can stand for all. Undefined
-   * where the plugin would say Skip at PreFilter and at PreScore.
+   * For plugins that read more than one node: equivalence classes of nodes, so that one node can represent its class.
+   * Undefined if the plugin would return Skip at both PreFilter and PreScore.
    */
   classes?(state: CycleState, pod: PodInfo): NodeClasses | undefined;
   /**
-   * Writes to the state, in steps between which the cycle may pause, what the other methods would otherwise compute at once.
-   * Undefined where that is little work.
+   * Precomputes into the state, in steps between which the cycle may pause, what the other methods would otherwise
+   * compute at once. Undefined if that is cheap.
    */
   prepare?(state: CycleState, pod: PodInfo, nodes: readonly NodeInfo[]): Steps<void> | undefined;
 }
@@ -123,28 +126,28 @@ export interface PreEnqueuePlugin extends Plugin {
 }
 
 export interface QueueSortPlugin extends Plugin {
-  /** Whether a is to be scheduled before b. */
+  /** Whether `a` is scheduled before `b`. */
   less(a: QueuedPodInfo, b: QueuedPodInfo): boolean;
 }
 
 export interface QueuedPodInfo {
   readonly pod: Pod;
   readonly info: PodInfo;
-  /** When it first could be scheduled, ms. */
+  /** When it first became eligible for scheduling, in ms. */
   readonly added: number;
   /** When it was last added to the queue, ms. */
   timestamp: number;
   attempts: number;
-  /** Plugins that refused it the last time. */
+  /** Plugins that rejected it in the last attempt. */
   unschedulablePlugins: ReadonlySet<string>;
-  /** Its latest backoff: length and end in ms, and how often it may still be tried before the end. */
+  /** Its latest backoff: duration and end in ms, and the attempts still allowed before the end. */
   backoff?: { readonly ms: number; readonly end: number; readonly earlyAttempts: number };
 }
 
-/** Skip: this plugin has nothing to say about this pod, its Filter is left out. A status speaks for all nodes. */
+/** Skip omits this plugin's Filter for the pod. A status rejects all nodes. */
 export type PreFilterResult = Status | NamedNodes | 'Skip' | undefined;
 
-/** No other nodes are looked at. */
+/** Restricts filtering to these nodes. */
 export interface NamedNodes {
   readonly nodeNames: ReadonlySet<string>;
 }
@@ -160,7 +163,7 @@ export interface FilterPlugin extends Plugin, Partial<Pick<PreFilterPlugin, 'pre
 }
 
 export interface PreScorePlugin extends Plugin {
-  /** `sizes`: how many nodes each of them stands for; absent: only for itself. */
+  /** `sizes` is the number of nodes that each entry of `nodes` represents; 1 each if absent. */
   preScore(state: CycleState, pod: PodInfo, nodes: readonly NodeInfo[], sizes?: readonly number[]): 'Skip' | undefined;
 }
 
@@ -172,74 +175,79 @@ export interface ScorePlugin extends Plugin {
    * since hundreds are scored for every pod.
    */
   score(state: CycleState, pod: PodInfo, nodes: readonly NodeInfo[], scores: Float64Array): void;
-  /** Scores depend on which other nodes there are; always so where they are normalised. */
+  /** Scores depend on the other nodes, as normalised scores always do. */
   readonly compares?: true;
-  /** Brings the scores of all nodes, in place, into 0..maxNodeScore. */
+  /** Scales the scores of all nodes to 0..maxNodeScore in place. */
   normalize?(scores: Float64Array): void;
 }
 
-/** A pod that no node would take. */
+/** A pod that fits no node. */
 export interface UnschedulablePod {
   readonly nodes: readonly NodeInfo[];
-  /** Nodes that might take it if they had fewer pods. */
+  /** Nodes where preemption might help. */
   readonly resolvable: readonly NodeInfo[];
-  /** Why a node would not take it as the cache is now. */
+  /** Runs the filters on a node against the current cache. */
   readonly refusal: (node: NodeInfo) => Status | undefined;
-  /** What plugins noted when they were asked about nodes; those that were not asked noted nothing. */
+  /** The state written during filtering. Plugins that did not run wrote nothing. */
   readonly state: CycleState;
-  /** The plugin that kept it from all nodes before any was looked at. */
+  /** The plugin that rejected the pod at PreFilter. */
   readonly refusedBy: string | undefined;
-  /** Pods of one sort are refused alike by a node that does not change; absent where other nodes have a say in it. */
+  /**
+   * The pod's signature: pods that share it get the same result from an unchanged node. Absent if the result depends on
+   * other nodes.
+   */
   readonly sort?: number;
 }
 
 export interface PostFilterPlugin extends Plugin {
-  /** Looks for room that can be made, or says why there is none. A long search returns steps. */
+  /** Nominates a node, or says why it cannot. A long search returns steps. */
   postFilter(pod: PodInfo, unplaced: UnschedulablePod): Nomination | NoNomination | Steps<Nomination | NoNomination>;
 }
 
-/** Where a pod can be once others are gone. */
+/** A node where the pod fits once the victims are gone. */
 export interface Nomination {
   readonly nominated: NodeInfo;
   readonly victims: readonly PodInfo[];
-  /** Sends them away, beside other work. */
+  /** Starts evicting the victims in the background. */
   make(): void;
   readonly review?: Review<Nomination | NoNomination>;
 }
 
-/** Lets extenders have their say before room is made. */
+/** Lets extenders review the candidates before preemption. */
 export interface Review<Result> {
-  /** All that the plugin chose from. */
+  /** All candidates that the plugin considered. */
   readonly candidates: readonly Candidate[];
-  /** Chooses again, from what they made of these. */
+  /** Chooses again from the candidates that the extenders returned. */
   choose(candidates: readonly Candidate[]): Result;
 }
 
 export interface NoNomination {
   readonly message: string;
-  /** No other plugin is asked, and what others have said is dropped. */
+  /** Skips the remaining plugins and discards earlier plugins' messages. */
   readonly isFinal?: boolean;
-  /** The node that was nominated for the pod is of no use to it any more. */
+  /** The pod's nominated node is no longer useful. */
   readonly clearsNomination?: boolean;
-  /** Room that is being made already. */
+  /** A preemption that is already in progress. */
   readonly coming?: Nomination;
   readonly review?: Review<Nomination | NoNomination>;
 }
 
-/** Reserve, Permit and PreBind come after the choice of a node, and are left out where the plugin's PreFilter said Skip. */
+/** Reserve, Permit and PreBind run after a node is chosen, and are omitted if the plugin's PreFilter returned Skip. */
 export interface ReservePlugin extends Plugin {
-  /** Sets aside in memory what the pod needs on its node, before the next pod is looked at; a status refuses after all. */
+  /** Reserves in memory what the pod needs on its node, before the next pod is scheduled. A status rejects the pod. */
   reserve(state: CycleState, pod: PodInfo, node: NodeInfo): Status | undefined;
-  /** The pod does not come after all. Also called where `reserve` refused, or was not asked since another one did. */
+  /**
+   * Undoes `reserve`. Also called if `reserve` rejected the pod, or did not run because an earlier plugin rejected it.
+   */
   unreserve(state: CycleState, pod: PodInfo, node: NodeInfo): void;
 }
 
 export interface PermitPlugin extends Plugin {
-  /** The last word before the pod is bound, while its place is kept: yes, no, or wait (`Handle.waitingPods`). */
+  /** Allows, rejects or delays (`Handle.waitingPods`) the binding, while the pod stays assumed. */
   permit(state: CycleState, pod: PodInfo, node: NodeInfo): Status | Wait | undefined;
 }
 
-/** The pod is refused unless the plugin allows it in time; 15 minutes at most. */
+/** The pod is rejected unless the plugin allows it within the timeout, 15 minutes at most. */
 export interface Wait {
   readonly code: 'Wait';
   readonly timeoutMs: number;
@@ -247,16 +255,16 @@ export interface Wait {
 
 export interface PreBindPlugin extends Plugin {
   /**
-   * Does what has to be done before the pod is bound; other pods are scheduled meanwhile. The signal aborts when the pod is
-   * gone. Rejects where it cannot be, and the pod is scheduled anew.
+   * Runs before binding, while other pods are scheduled. The signal aborts when the pod is deleted. On rejection the
+   * pod is requeued.
    */
   preBind(state: CycleState, pod: PodInfo, node: NodeInfo, signal: AbortSignal): Promise<void>;
-  /** Skip: `preBind` has nothing to do for the pod, which is then not nominated for the time that it would take. */
+  /** Skip means that `preBind` has nothing to do, so the pod needs no nominatedNodeName while it runs. */
   preBindPreFlight?(state: CycleState): 'Skip' | undefined;
 }
 
 export interface BindPlugin extends Plugin {
-  /** Skip leaves the pod to the next one. Rejects where it cannot be, and the pod is scheduled anew. */
+  /** Skip passes the pod to the next Bind plugin. On rejection the pod is requeued. */
   bind(state: CycleState, pod: PodInfo, node: NodeInfo): Promise<'Skip' | undefined>;
 }
 
@@ -280,21 +288,21 @@ export type AnyPlugin = Plugin &
       PostBindPlugin
   >;
 
-/** How pods of one scheduler name are placed. */
+/** The plugins and settings for one scheduler name. */
 export interface Profile {
   readonly schedulerName: string;
   /** See `numFeasibleNodesToFind`. */
   readonly percentageOfNodesToScore: number;
-  /** Those that are asked at each extension point, in this order. */
+  /** The plugins at each extension point, in call order. */
   readonly plugins: Readonly<Record<ExtensionPoint, readonly AnyPlugin[]>>;
-  /** How much each one's score counts; 1 for those not named. */
+  /** Score weights by plugin name; the default is 1. */
   readonly weights: Readonly<Record<string, number>>;
 }
 
 export const hasPoint = (plugin: AnyPlugin, point: ExtensionPoint): boolean =>
   plugin[point === 'queueSort' ? 'less' : point] !== undefined;
 
-/** Scales scores so that the best gets `maxNodeScore`; reversed, so that the worst does. */
+/** Scales scores so that the highest becomes `maxNodeScore`, or 0 with `reverse`. */
 export function normalizeByMaximum(scores: Float64Array, reverse: boolean): void {
   let most = 0;
   for (const score of scores) if (score > most) most = score;
@@ -304,5 +312,5 @@ export function normalizeByMaximum(scores: Float64Array, reverse: boolean): void
   }
 }
 
-/** Makes a plugin for one profile. */
+/** Creates a plugin for one profile. */
 export type PluginFactory = (handle: Handle) => AnyPlugin;

@@ -20,16 +20,15 @@ import type { PodInfo } from '../model/pod-info.ts';
 const MAX_CACHED_SIGNATURES = 16;
 const PREEMPTED = 'PreemptionByScheduler';
 
-/** Room is looked for until so many nodes could be had, of which the best is taken: the larger of the two numbers. */
+/** Preemption stops searching after the larger of these two numbers of candidate nodes, and picks the best. */
 export interface DefaultPreemptionArgs {
-  /** Of the nodes that would do with fewer pods. */
+  /** A percentage of the nodes where preemption might help. */
   readonly minCandidateNodesPercentage: number;
   readonly minCandidateNodesAbsolute: number;
 }
 
 /**
- * Makes room for important pods: others of lower priority are deleted, and the pod comes once they are gone. The deleting
- * goes on beside the scheduling of other pods.
+ * Deletes lower-priority pods so that a pod fits once they are gone. The deletions run while other pods are scheduled.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/pod-priority-preemption/
  */
 export class DefaultPreemption implements PostFilterPlugin {
@@ -37,9 +36,9 @@ export class DefaultPreemption implements PostFilterPlugin {
   readonly #handle: Handle;
   readonly #args: DefaultPreemptionArgs;
   readonly #budgets;
-  /** Victims whose deletion is on its way, by uid. */
+  /** Victims whose deletion is in flight, by uid. */
   readonly #leaving = new Set<string>();
-  /** By the pods' sort; for as long as the budgets stay as they are. */
+  /** Dry runs by pod signature, valid until a PodDisruptionBudget changes. */
   #trials = new LruMap<number, DryRunCache>(MAX_CACHED_SIGNATURES);
   #triedWith: readonly PodDisruptionBudget[] = [];
 
@@ -53,7 +52,7 @@ export class DefaultPreemption implements PostFilterPlugin {
     try {
       return yield* this.#preempt(pod, unplaced);
     } catch (error) {
-      // A filter failed that was reached only with the victims gone. The pod is unschedulable all the same.
+      // A filter threw that runs only once the victims are removed. The pod is still unschedulable.
       const { namespace, name } = pod.pod.metadata;
       this.#handle.log.warn({ err: error, pod: `${namespace}/${name}` }, 'preemption failed');
       return { message: `preemption: ${messageOf(error)}`, isFinal: true };
@@ -117,7 +116,7 @@ export class DefaultPreemption implements PostFilterPlugin {
     const { cache, client, clock, recorder, log, schedulerName, waitingPods, metrics } = this.#handle;
     metrics?.preempted(victims.length);
     for (const other of node.nominated.values()) {
-      // What was promised to less important pods holds no more.
+      // Lower-priority pods lose their nomination.
       if (priorityOf(other) >= priorityOf(preemptor)) continue;
       cache.withdraw(other.pod.metadata.uid);
       void writeNomination(this.#handle, other.pod, null);
@@ -129,14 +128,14 @@ export class DefaultPreemption implements PostFilterPlugin {
     await settleInSlices(victims, async ({ pod }) => {
       try {
         const waiting = waitingPods.get(pod.metadata.uid);
-        // It has no place yet that it could be evicted from.
+        // A pod waiting at Permit is not bound yet, so it is rejected instead of evicted.
         waiting?.reject(this.name, 'preempted');
         const gone = waiting ?? (await evict(client, clock, pod, { reason: PREEMPTED, message }));
         if (gone) recorder.event(pod, 'Normal', 'Preempted', `Preempted by pod ${uid} on node ${node.name}`, details);
       } catch (error) {
         const { namespace = '', name } = pod.metadata;
         log.warn({ err: error, pod: `${namespace}/${name}` }, 'a pod could not be preempted');
-        // No deletion will wake it.
+        // No delete event will requeue the preemptor.
         this.#handle.activate(preemptor.pod, { afterError: true });
       } finally {
         this.#leaving.delete(pod.metadata.uid);

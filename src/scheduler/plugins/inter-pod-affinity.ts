@@ -17,24 +17,24 @@ const notNear = refusal('UnschedulableAndUnresolvable', "node(s) didn't match po
 const tooNear = refusal('Unschedulable', "node(s) didn't match pod anti-affinity rules");
 const unwanted = refusal('Unschedulable', "node(s) didn't satisfy existing pods anti-affinity rules");
 
-/** With more terms than these, nodes are not asked about each term. */
+/** With more terms than this, they are not evaluated one by one for each node. */
 const FEW_TERMS = 16;
 const eachNode: NodeClasses = { key: 'each node', of: (node) => node.name };
 
 export interface InterPodAffinityArgs {
-  /** What the required affinity of a placed pod adds to the score of places near it; 0 to 100. */
+  /** The score weight of an existing pod's required affinity terms; 0 to 100. */
   readonly hardPodAffinityWeight: number;
-  /** Pods that prefer nothing themselves are not scored by what placed pods prefer. */
+  /** Ignores existing pods' preferences when scoring a pod that has no preferred terms itself. */
   readonly ignorePreferredTermsOfExistingPods: boolean;
 }
 
 /** The pods that a pod's own terms select. */
 interface Selected {
-  /** Pods that all terms of its affinity choose, by the places of each term. */
+  /** Pods that match all of its affinity terms, counted by each term's topology. */
   readonly wanted: readonly DomainCounts[];
-  /** Whether its affinity is to pods like itself. */
+  /** Whether the pod matches its own affinity terms. */
   readonly wantsItself: boolean;
-  /** Pods that a term of its anti-affinity chooses. */
+  /** Pods that match each of its anti-affinity terms. */
   readonly avoided: readonly DomainCounts[];
   readonly scores: readonly { readonly pods: DomainCounts; readonly weight: number }[];
 }
@@ -44,10 +44,10 @@ const noneSelected: Selected = { wanted: [], wantsItself: true, avoided: [], sco
 const countTerms = ({ affinity: { affinity, antiAffinity, preferred } }: PodInfo) =>
   affinity.length + antiAffinity.length + preferred.length;
 
-/** What the placed pods mean to one pod. */
+/** The existing pods that affect one pod. */
 interface Neighbours extends Selected {
   readonly version: number;
-  /** Pods with an anti-affinity to it. */
+  /** Pods whose anti-affinity matches it. */
   readonly avoiding: readonly DomainCounts[];
 }
 
@@ -107,7 +107,7 @@ export function interPodAffinity(
     };
   }
 
-  /** Looked up once a cycle, unless pods with other terms come and go within it, as when room is made. */
+  /** Computed once per cycle, unless pods with other terms are added or removed during it, as in preemption. */
   function neighbours(state: CycleState, pod: PodInfo): Neighbours {
     let found = state.read<Neighbours>(name);
     if (found?.version !== counts.termsVersion) {
@@ -133,7 +133,7 @@ export function interPodAffinity(
         other !== undefined && affinity.every(({ pods }) => counts.chooses(pods, other));
       const isAvoided = (other?: Pod) =>
         other !== undefined && antiAffinity.some(({ pods }) => counts.chooses(pods, other));
-      // Where the last one goes that it wants to be near, it may be the first of its group.
+      // Removing the last matching pod can help too: this one may then be the first of its group.
       if (affinity.length > 0 && isWanted(before) !== isWanted(after)) return true;
       if (isAvoided(before) && !isAvoided(after)) return true;
       return (
@@ -161,7 +161,7 @@ export function interPodAffinity(
           if (pods.topology.valueOf(node) === undefined) return notNear;
           if (pods.around(node) === 0) together = false;
         }
-        // The first of a group that wants to be together has nobody to go to.
+        // The first pod of a group with self-affinity has no pod to match yet.
         if (!together && !(wantsItself && wanted.every(({ isEmpty }) => isEmpty))) return notNear;
       }
       if (isNear(avoided, node)) return tooNear;
@@ -180,7 +180,7 @@ export function interPodAffinity(
         });
         return;
       }
-      // Placed pods may bring thousands of terms, so they are summed by domain first.
+      // Existing pods may have thousands of terms, so they are summed by domain first.
       const sums = new Map<Topology, Map<string, number>>();
       for (const { pods, weight } of terms) {
         for (const [domain, count] of pods.counts) {
@@ -197,7 +197,7 @@ export function interPodAffinity(
         scores[i] = sum;
       });
     },
-    /** The lowest gets 0, the highest all; all get 0 where they are the same. */
+    /** Scales linearly from the lowest score (0) to the highest (maxNodeScore). Equal scores all become 0. */
     normalize(scores) {
       let [least, most] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
       for (const score of scores) {

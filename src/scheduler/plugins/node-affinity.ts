@@ -24,7 +24,7 @@ const conflict: Status = {
 };
 
 export interface NodeAffinityArgs {
-  /** Holds for every pod, beside what it says itself. */
+  /** Applies to every pod in addition to its own node affinity. */
   readonly addedAffinity?: NodeAffinity;
 }
 

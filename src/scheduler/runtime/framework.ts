@@ -29,12 +29,12 @@ export interface FrameworkOptions {
   readonly random: () => number;
   /** Shared by all profiles. */
   readonly rotation: Rotation;
-  /** Speaks as the profile's scheduler. */
+  /** Records events under the profile's scheduler name. */
   readonly recorder: EventRecorder;
   readonly metrics: ProfileMetrics | undefined;
 }
 
-/** What is known of an attempt to place a pod, from when it was taken from the queue (milliseconds of `performance`). */
+/** One scheduling attempt. `began` is the `performance.now()` at which the pod was popped from the queue. */
 export interface Attempt {
   readonly item: QueuedPodInfo;
   readonly profile: Framework;
@@ -46,13 +46,13 @@ const MAX_RESTARTS = 3;
 
 export type UnschedulableDecision = Extract<Decision, { readonly node: undefined }>;
 
-/** What all PostFilter plugins together made of a pod; the message says why it waits. */
+/** The combined result of all PostFilter plugins. The message says why the pod is pending. */
 export interface PostFilterResult extends Pick<NoNomination, 'message' | 'coming' | 'clearsNomination'> {
   readonly room?: Nomination;
   readonly review?: Review<PostFilterResult>;
 }
 
-/** The plugins of one profile at work: all that is decided about its pods, without I/O. */
+/** Runs one profile's plugins to make scheduling decisions, without I/O. */
 export class Framework {
   readonly schedulerName: string;
   readonly recorder: EventRecorder;
@@ -73,33 +73,33 @@ export class Framework {
     this.#plugins = new Map(all.map((plugin) => [plugin.name, plugin]));
   }
 
-  /** Whether the first is to be scheduled before the second. */
+  /** Whether `a` is scheduled before `b`. */
   less(a: QueuedPodInfo, b: QueuedPodInfo): boolean {
     return this.#options.profile.plugins.queueSort[0]?.less?.(a, b) ?? a.timestamp < b.timestamp;
   }
 
-  /** The plugin that says that the pod may not be looked at yet. */
+  /** The name of the PreEnqueue plugin that gates the pod. */
   gateOf(pod: Pod): string | undefined {
     return this.#options.profile.plugins.preEnqueue.find((plugin) => plugin.preEnqueue?.(pod))?.name;
   }
 
-  /** After which events a pod that a plugin refused is worth another look, by plugin; any for those not named. */
+  /** The events that requeue a rejected pod, by plugin. Any event does for plugins not listed. */
   get events(): ReadonlyMap<string, ReadonlySet<ClusterEvent>> {
     return new Map([...this.#plugins].flatMap(([name, { events }]) => (events ? [[name, new Set(events)]] : [])));
   }
 
-  /** Whether what became of a pod on its node may help another one that the plugin refused. */
+  /** The plugin's queueing hint for an assigned pod event. */
   isHelpedBy(plugin: string, pod: Pod, before: Pod | undefined, after: Pod | undefined): boolean {
     return this.#plugins.get(plugin)?.isHelpedBy?.(pod, before, after) ?? true;
   }
 
-  /** Finds the pod a node, or says why there is none. `only`: the one that will do. */
+  /** Chooses a node for the pod, or says why none fits. `only` restricts the choice to one node. */
   *decide(info: PodInfo, only?: NodeInfo): Steps<Decision> {
     const { cache, random, rotation } = this.#options;
     const preparation = prepare(this.#compiled, info, cache.nodes);
     const prepared = preparation && (yield* preparation);
     if (only) return yield* this.#schedule(onlyOn(only, this.#compiled), info, { next: 0 }, prepared);
-    // Where room was made for it, it is looked for first.
+    // Try the nominated node first.
     const nominated = cache.nominatedNode(info.pod.metadata.uid);
     if (nominated?.node) {
       const decision = yield* this.#schedule(onlyOn(nominated, this.#compiled), info, { next: 0 }, prepared);
@@ -107,14 +107,14 @@ export class Framework {
     }
     const best = this.#rankings.best(info, random, prepared);
     if (best) {
-      // There is a ranking only where all plugins with a PreFilter that look further than one node have said Skip.
+      // A ranking is used only if every PreFilter plugin that reads more than one node returned Skip.
       const cycle = new BindingCycle(this.#compiled, new CycleState(), info, best, ({ preFilter }) => !preFilter);
       return { node: best, cycle };
     }
     return yield* this.#schedule(this.#compiled, info, rotation, prepared);
   }
 
-  /** The nodes that extenders are asked about: as many that pass all filters as would be scored. */
+  /** The feasible nodes to send to extenders: as many as would be scored. */
   *feasibleNodes(info: PodInfo, only?: NodeInfo): Steps<readonly NodeInfo[]> {
     const { cache, rotation } = this.#options;
     const prepared = yield* this.#prepare(info);
@@ -122,7 +122,10 @@ export class Framework {
     return only.node && !nodeFilterFor(this.#compiled, info, cache.nodes, prepared)(only) ? [only] : [];
   }
 
-  /** The same for a pod of a group: all nodes that may pass once others of the group are placed, or pods are preempted. */
+  /**
+   * The same for a group member: all nodes that may become feasible after other members are placed or pods are
+   * preempted.
+   */
   *possibleNodes(info: PodInfo): Steps<readonly NodeInfo[]> {
     const { nodes } = this.#options.cache;
     const refusal = nodeFilterFor(this.#compiled.perNode, info, nodes);
@@ -161,7 +164,7 @@ export class Framework {
     throw new Error('the chosen nodes became infeasible during the scheduling cycle');
   }
 
-  /** Asks the plugins that may make room (PostFilter), and says why the pod waits. */
+  /** Runs the PostFilter plugins and builds the pod's unschedulable message. */
   *runPostFilter(info: PodInfo, { failure, state }: UnschedulableDecision): Steps<PostFilterResult> {
     const { nodes } = this.#options.cache;
     const message = failureMessage(failure);
@@ -187,7 +190,7 @@ export class Framework {
   }
 }
 
-/** Only one node is filtered, but PreFilter is shown all: it may look for pods on the others. */
+/** Filters only one node. PreFilter still sees all nodes, since it may count pods on the others. */
 const onlyOn = ({ name }: NodeInfo, profile: CompiledProfile): CompiledProfile => ({
   ...profile,
   preFilter: [...profile.preFilter, { name: 'NominatedNode', preFilter: () => ({ nodeNames: new Set([name]) }) }],

@@ -105,7 +105,7 @@ test.each([
   expect(atOnce(steps).node).toBeUndefined();
 });
 
-test('a count follows the pods that come and go during its pauses', () => {
+test('a count includes pods added and removed during its pauses', () => {
   const { cache } = setUp(1);
   const pods = times(100, (i) => makePod({ nodeName: 'n0', labels: { id: `${i}` } }));
   for (const pod of pods) cache.setPod(pod);
@@ -118,7 +118,7 @@ test('a count follows the pods that come and go during its pauses', () => {
   expect(cache.nodes.map((node) => tally.on(node))).toEqual([98]);
 });
 
-test("a group's victim that changes or goes while it is lifted comes back as it is now", () => {
+test('putBack reflects updates and deletions of a victim while it was lifted', () => {
   const { cache } = setUp(1);
   const [gone, changed] = [makePod({ nodeName: 'n0', cpu: '100m' }), makePod({ nodeName: 'n0', cpu: '200m' })];
   for (const pod of [gone, changed]) cache.setPod(pod);

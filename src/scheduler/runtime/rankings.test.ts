@@ -16,7 +16,7 @@ import { type CompiledProfile, compileProfile, schedulePod, scoreNodes, scorersF
 
 const profile = compileProfile(nodeProfile());
 
-/** The best total that any node has, worked out anew. */
+/** The nodes with the best total score, computed without a ranking. */
 function bestOf(cache: Cache, pod: Pod, profile: CompiledProfile) {
   const info = podInfo(pod);
   const state = new CycleState();
@@ -28,7 +28,7 @@ function bestOf(cache: Cache, pod: Pod, profile: CompiledProfile) {
   return new Set(feasible.filter((_, i) => totals[i] === best).map(({ name }) => name));
 }
 
-it.each(Array.from({ length: 60 }, (_, seed) => seed))('finds what looking at every node finds: cluster %i', (seed) => {
+it.each(Array.from({ length: 60 }, (_, seed) => seed))('agrees with scoring every node: cluster %i', (seed) => {
   const random = seededRandom(seed);
   const upTo = (n: number) => Math.floor(random() * n);
   const cache = new Cache();
@@ -79,7 +79,7 @@ it.each(Array.from({ length: 60 }, (_, seed) => seed))('finds what looking at ev
 });
 
 it.each(Array.from({ length: 50 }, (_, seed) => seed))(
-  'so it does where pods look at each other: clusters %i',
+  'agrees with scoring every node when pods depend on other pods: clusters %i',
   (seed) => {
     let [quick, all] = [0, 0];
     for (let i = 0; i < 5; i++) {
@@ -106,12 +106,12 @@ it.each(Array.from({ length: 50 }, (_, seed) => seed))(
         if (random() < 0.3) cluster.step();
       }
     }
-    // The others take the long way.
+    // The rest fall back to `schedulePod`.
     expect(quick / all).toBeGreaterThan(0.5);
   },
 );
 
-/** Nodes a, b, c and d in racks of their own, and pods that want one each. */
+/** Nodes a, b, c and d in separate racks, and pods with rack anti-affinity. */
 function racks() {
   const cache = new Cache();
   const { counts } = cache;
@@ -124,7 +124,7 @@ function racks() {
   return { cache, setNode, rankings, pod };
 }
 
-it('keeps nodes free on which room is being made for pods that want to be alone', () => {
+it('avoids a node nominated for a pod with anti-affinity', () => {
   const { cache, rankings, pod } = racks();
   cache.assume(pod(), 'd');
   expect(['a', 'b', 'c']).toContain(rankings.best(pod(), Math.random)?.name);
@@ -132,7 +132,7 @@ it('keeps nodes free on which room is being made for pods that want to be alone'
   for (const random of [0, 0.3, 0.6, 0.9]) expect(['b', 'c']).toContain(rankings.best(pod(), () => random)?.name);
 });
 
-it('keeps the room of the pod for which the ranking was made from others of its sort', () => {
+it("counts the nomination of the ranking's first pod against pods with the same signature", () => {
   const cache = new Cache();
   cache.setNode(makeNode({ name: 'n', cpu: '4' }));
   const rankings = new Rankings(profile, cache);
@@ -143,7 +143,7 @@ it('keeps the room of the pod for which the ranking was made from others of its 
   expect(rankings.best(pod(), Math.random)).toBeUndefined();
 });
 
-it('notices that two nodes have become one place', () => {
+it('notices when two nodes merge into one topology domain', () => {
   const { cache, setNode, rankings, pod } = racks();
   cache.assume(pod(), 'd');
   expect(['a', 'b', 'c']).toContain(rankings.best(pod(), Math.random)?.name);
@@ -153,7 +153,7 @@ it('notices that two nodes have become one place', () => {
   for (const random of [0, 0.4, 0.9]) expect(rankings.best(pod(), () => random)?.name).toBe('c');
 });
 
-it('keeps rankings for pods that no other plugin has anything to say about', () => {
+it('ranks only pods that all other plugins skip', () => {
   const cache = new Cache();
   cache.setNode(makeNode({ name: 'n' }));
   const picky: AnyPlugin = {

@@ -18,26 +18,28 @@ import {
   scorersFor,
 } from './schedule-pod.ts';
 
-/** Rankings that are kept, those asked for last. */
+/** The size of the LRU cache of rankings. */
 const MAX_RANKINGS = 16;
-/** With more classes than these it is quicker to look at nodes. */
+/** With more classes than this, evaluating nodes directly is faster. */
 const MAX_CLASSES = 200;
 const REFUSED = -1;
 const oneScore = new Float64Array(1);
 
 /**
- * Rankings of all nodes for pods that are alike, as those of one template are. Placing a pod changes one node, so the
- * next pod of its sort costs a look at that node and not at thousands. Holds for plugins that look at a pod's spec and
- * at one node at a time (`perNode`). Others may say which nodes are the same to them (`classes`), and are asked about the
- * best of each class. `schedulePod` is for all others, and for saying why no node would do.
+ * Caches a ranking of all nodes per pod signature, such as the pods of one template share. Placing a pod changes one
+ * node, so the next such pod re-evaluates that node instead of thousands.
+ *
+ * This works for plugins that read only the pod's spec and one node (`perNode`). Other plugins may define equivalence
+ * classes of nodes (`classes`) and are run on the best node of each. `schedulePod` handles all other cases, and
+ * explains why no node fits.
  */
 export class Rankings {
   readonly #profile: CompiledProfile;
   readonly #cache: Cache;
   readonly #kept = new LruMap<string, Ranking>(MAX_RANKINGS);
   /**
-   * How often there was no ranking to answer with. Making one takes a look at every node, where `schedulePod` is content
-   * with some: it is made once that would have looked at as many.
+   * Misses per ranking. Building one evaluates every node while `schedulePod` samples, so it is built once the samples
+   * would add up to as many nodes.
    */
   readonly #asked = new LruMap<string, number>(1000);
 
@@ -46,9 +48,9 @@ export class Rankings {
     this.#cache = cache;
   }
 
-  /** One of the best nodes for the pod; undefined where there is none, or where it takes the long way to find out. */
+  /** One of the best nodes for the pod. Undefined if none fits, or if it takes `schedulePod` to find out. */
   best(pod: PodInfo, random: () => number, prepared?: CycleState): NodeInfo | undefined {
-    // A ranking is made without a pause.
+    // Building a ranking cannot pause.
     if (pod.exceededLimit || hasLongNodeAffinity(pod.pod.spec)) return undefined;
     const state = new CycleState(prepared);
     const divisions: NodeClasses[] = [];
@@ -70,7 +72,7 @@ export class Rankings {
     );
   }
 
-  /** Whether a node takes the pod or not for nothing but what the pod asks for and what is on that node. */
+  /** Whether filter results depend only on the pod's spec and on each node with its own pods. */
   isNodeLocal(pod: PodInfo, prepared?: CycleState): boolean {
     const state = new CycleState(prepared);
     return this.#profile.others.every((plugin) =>
@@ -102,7 +104,7 @@ export class Rankings {
     );
   }
 
-  /** Asks the plugins that look at more than one node about the best of each class. */
+  /** Runs the plugins that read more than one node on the best node of each class. */
   #evaluateClasses(
     state: CycleState,
     pod: PodInfo,
@@ -112,7 +114,7 @@ export class Rankings {
     const { byClass } = this.#profile;
     const filters = filtersFor(byClass, state, pod, this.#cache.nodes);
     const accepted = leaders.filter(({ node }) => !firstFilterFailure(filters, state, pod, node));
-    // The others' scores are in proportion to all nodes that would do, and these are fewer now.
+    // Normalised scores depend on the set of feasible nodes, which just shrank.
     if (compares && accepted.length < leaders.length) return [];
     const nodes = accepted.map(({ node }) => node);
     const sizes = accepted.map(({ size }) => size);
@@ -126,14 +128,14 @@ interface Leaders {
   /** Any of them. */
   readonly node: NodeInfo;
   readonly total: number;
-  /** Where they are in `nodes`. */
+  /** Their indexes in `nodes`. */
   readonly rows: readonly number[];
   readonly nodes: readonly NodeInfo[];
-  /** How many nodes the class has. */
+  /** The number of nodes in the class. */
   readonly size: number;
 }
 
-/** A ranking serves all pods of a sort, so room that is being made for the first of them must not count as its own. */
+/** A ranking serves all pods with one signature, so the first pod's nomination must not be treated as its own. */
 const anonymous = (info: PodInfo): PodInfo => ({
   ...info,
   pod: { ...info.pod, metadata: { ...info.pod.metadata, uid: '' } },
@@ -141,7 +143,7 @@ const anonymous = (info: PodInfo): PodInfo => ({
 
 const isComparing = ({ plugin }: Scorer): boolean => plugin.compares || plugin.normalize !== undefined;
 
-/** Each of several equally good nodes has the same chance. */
+/** Picks uniformly among the nodes with the best score. */
 function choose(leaders: readonly Leaders[], random: () => number): NodeInfo | undefined {
   let most = REFUSED;
   let equals = 0;
@@ -162,7 +164,7 @@ function choose(leaders: readonly Leaders[], random: () => number): NodeInfo | u
   return undefined;
 }
 
-/** Nodes of one class by their totals. */
+/** The nodes of one class, bucketed by total score. */
 interface ScoreBuckets {
   readonly name: string;
   readonly rows: number[][];
@@ -170,7 +172,7 @@ interface ScoreBuckets {
   size: number;
 }
 
-/** All nodes by their class and their total score for one sort of pod. */
+/** All nodes by class and total score, for one pod signature. */
 class Ranking {
   readonly #profile: ExtensionPoints;
   readonly #cache: Cache;
@@ -178,21 +180,21 @@ class Ranking {
   readonly #nodes: readonly NodeInfo[];
   readonly #state = new CycleState();
   readonly #filters: readonly FilterPlugin[];
-  /** Those that look at nothing but one node. */
+  /** Scorers that read only one node. */
   readonly #scorers: readonly Scorer[];
-  /** What the others give a node, by row. */
+  /** The other scorers' totals, by row. */
   readonly #fixed: Float64Array;
-  /** By row; REFUSED where the node will not do. */
+  /** By row; REFUSED for infeasible nodes. */
   readonly #totals: Int32Array;
   readonly #classes: NodeClasses;
   readonly #shelves = new Map<string, ScoreBuckets>();
-  /** Where a row is: its shelf, and its place among those with the same total. */
+  /** Each row's class buckets, and its index within its bucket. */
   readonly #shelfOf: ScoreBuckets[] = [];
   readonly #places: Int32Array;
-  /** Whether there are others: their scores change with what any node says of itself, and with which nodes are left. */
+  /** Whether any scorer compares nodes. Such scores change with any node update and with the set of feasible nodes. */
   readonly compares: boolean;
   #version: number;
-  /** How far the cache's changes have been taken in. */
+  /** The position reached in the cache's change log. */
   #seen: number;
 
   constructor(profile: ExtensionPoints, cache: Cache, pod: PodInfo, classes: NodeClasses) {
@@ -220,19 +222,19 @@ class Ranking {
     });
   }
 
-  /** Takes in what has changed since; false where that takes a new ranking. */
+  /** Applies the cache's changes. False if the ranking must be rebuilt. */
   catchUp(): boolean {
     const { changes, nodes, version } = this.#cache;
     if (nodes !== this.#nodes) return false;
     if (version !== this.#version) {
-      // What a node says now may give those a say that had none.
+      // A node update may activate a scorer that was skipped.
       if (this.compares || this.#isCompared(nodes)) return false;
       this.#version = version;
     }
     for (; this.#seen < changes.end; this.#seen++) {
       const node = changes.at(this.#seen);
       if (!node) return false;
-      // One that changed again is looked at then.
+      // A node that changed again is handled at its last entry.
       if (!node.node || node.changed !== this.#seen) continue;
       const before = this.#totals[node.row] ?? REFUSED;
       const accepted = this.#accepts(node);
@@ -248,7 +250,7 @@ class Ranking {
     return this.#shelves.size;
   }
 
-  /** The best of each class. */
+  /** The best nodes of each class. */
   leaders(): Leaders[] {
     const leaders: Leaders[] = [];
     for (const shelf of this.#shelves.values()) {
@@ -260,7 +262,7 @@ class Ranking {
     return leaders;
   }
 
-  /** Whether plugins that compare nodes have a say about any of these. */
+  /** Whether any scorer that compares nodes applies to these. */
   #isCompared(nodes: readonly NodeInfo[]): boolean {
     return scorersFor(this.#profile, new CycleState(), this.#pod, nodes).some(isComparing);
   }
@@ -282,7 +284,7 @@ class Ranking {
 
   #insert(node: NodeInfo, total: number): void {
     const { row } = node;
-    // Where room is being made for others, they count as well.
+    // Nominated pods affect the filters, so such a node is a class of its own.
     const name = node.nominated.size === 0 ? this.#classes.of(node) : node.name;
     let shelf = this.#shelves.get(name);
     if (!shelf) {
@@ -307,7 +309,7 @@ class Ranking {
     const rows = shelf.rows[total] ?? [];
     const last = rows.pop();
     if (last === undefined || last === row) return;
-    // The last one takes the place that becomes free.
+    // Swap-remove: the last row moves into the freed slot.
     const place = this.#places[row] ?? 0;
     rows[place] = last;
     this.#places[last] = place;

@@ -25,7 +25,7 @@ function messageOf(cache: Cache, pod: Pod): string {
 }
 
 describe('one scheduling cycle', () => {
-  it('says for each reason how many nodes it kept out', () => {
+  it('reports how many nodes each reason excluded', () => {
     const cache = cacheOf([
       makeNode({ name: 'small', cpu: '1' }),
       makeNode({ name: 'smaller', cpu: '500m', memory: '100Mi' }),
@@ -56,7 +56,7 @@ describe('one scheduling cycle', () => {
     );
   });
 
-  it('prefers by weight, and away from soft taints', () => {
+  it('honours preference weights and avoids PreferNoSchedule taints', () => {
     const cache = cacheOf([
       makeNode({ name: 'a', labels: { zone: 'a' } }),
       makeNode({ name: 'b', labels: { zone: 'b' } }),
@@ -76,7 +76,7 @@ describe('one scheduling cycle', () => {
       expect(decide(cache, makePod({}), seededRandom(seed)).node?.name).not.toBe('c');
   });
 
-  it('tolerates what the pod tolerates', () => {
+  it('matches tolerations against taints', () => {
     const taint = { key: 'gpu', value: 'yes', effect: 'NoSchedule' as const };
     const cache = cacheOf([makeNode({ name: 'gpu', taints: [taint] })]);
     const tolerations = (t: object) => ({ tolerations: [t] });
@@ -89,7 +89,7 @@ describe('one scheduling cycle', () => {
     ).toBeUndefined();
   });
 
-  it('gives a host port to one pod a node', () => {
+  it('gives a host port to one pod per node', () => {
     const cache = cacheOf(
       [makeNode({ name: 'a' }), makeNode({ name: 'b' })],
       [makePod({ hostPort: 80, nodeName: 'a' })],
@@ -121,7 +121,7 @@ describe('one scheduling cycle', () => {
     expect(decide(cache, makePod({ spec: spec('901m', '100m', '1m') })).node).toBeUndefined();
   });
 
-  it('looks at no other node than those that a pod names, as those of DaemonSets do', () => {
+  it('evaluates only the nodes that a pod names, as DaemonSet pods do', () => {
     const cache = cacheOf([makeNode({ name: 'a', cpu: '1' }), makeNode({ name: 'b' }), makeNode({ name: 'c' })]);
     const on = (...names: string[]) => required({ key: 'metadata.name', operator: 'In', values: names }, 'matchFields');
     expect(decide(cache, makePod({ spec: on('b') })).node?.name).toBe('b');
@@ -130,7 +130,7 @@ describe('one scheduling cycle', () => {
     );
   });
 
-  it('looks at the nodes that have an extended resource first, and at all to say why none will do', () => {
+  it('tries nodes with the extended resource first, and all nodes to explain a failure', () => {
     const gpu = (name: string, count: string) => {
       const node = makeNode({ name });
       return { ...node, status: { ...node.status, allocatable: { ...node.status.allocatable, 'a.com/gpu': count } } };
@@ -147,7 +147,7 @@ describe('one scheduling cycle', () => {
     expect(decide(cache, wanting('5')).node?.name).toBe('none');
   });
 
-  it('looks at enough nodes, each in its turn', () => {
+  it('samples enough nodes, round-robin', () => {
     expect([50, 100, 1000, 5000, 10_000].map((nodes) => numFeasibleNodesToFind(nodes))).toEqual([
       50, 100, 420, 500, 500,
     ]);
@@ -159,14 +159,14 @@ describe('one scheduling cycle', () => {
     expect(rotation.next).toBe(420);
     for (let i = 0; i < 2; i++) atOnce(schedulePod(profile, pod, cache.nodes, rotation, seededRandom(1)));
     expect(rotation.next).toBe(260);
-    // A pod of a DaemonSet does not send the others back to the first node.
+    // A DaemonSet pod does not reset the start index.
     const nodeSelectorTerms = [{ matchFields: [{ key: 'metadata.name', operator: 'In' as const, values: ['n7'] }] }];
     const affinity = { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } };
     atOnce(schedulePod(profile, podInfo(makePod({ spec: { affinity } })), cache.nodes, rotation, seededRandom(1)));
     expect(rotation.next).toBe(261);
   });
 
-  it('forgets nothing and counts nothing twice, whatever the order of events', () => {
+  it('keeps cache totals correct for any order of events', () => {
     const random = seededRandom(7);
     const cache = cacheOf([makeNode({ name: 'a', cpu: '64' })]);
     const known = new Map<string, Pod>();

@@ -24,15 +24,15 @@ import type { PodInfo } from '../model/pod-info.ts';
 import { hasLongNodeAffinity } from '../model/pod-limits.ts';
 import { BindingCycle, type BindingPoints } from './binding-cycle.ts';
 
-/** Clusters up to this size are searched whole. */
+/** Clusters up to this size are searched in full. */
 const minFeasibleNodes = 100;
 const minPercentage = 5;
-/** A cycle may pause after so many nodes. */
+/** A cycle may pause after this many nodes. */
 const NODES_PER_STEP = 32;
 
 /**
- * How many feasible nodes are enough: all of small clusters, `percentageOfNodesToScore` of larger ones; where that is 0, 50 %
- * less one per 125 nodes.
+ * How many feasible nodes to find: all in small clusters, otherwise `percentageOfNodesToScore`. If that is 0, it is 50%
+ * minus one point per 125 nodes.
  */
 export function numFeasibleNodesToFind(nodes: number, percentageOfNodesToScore = 0): number {
   if (nodes < minFeasibleNodes) return nodes;
@@ -40,25 +40,25 @@ export function numFeasibleNodesToFind(nodes: number, percentageOfNodesToScore =
   return Math.max(Math.floor((nodes * percentage) / 100), minFeasibleNodes);
 }
 
-/** A node, with what comes next for the pod; or why there is none. */
+/** The chosen node with the pod's binding cycle, or why no node fits. */
 export type Decision =
   | { readonly node: NodeInfo; readonly cycle: BindingCycle }
-  /** With what plugins noted meanwhile. */
+  /** `state` is what the plugins wrote during the cycle. */
   | { readonly node: undefined; readonly failure: Failure; readonly state: CycleState };
 
-/** Why no node would do. */
+/** Why no node fits. */
 export interface Failure {
   readonly nodes: number;
-  /** How many nodes each reason kept out. */
+  /** The number of nodes rejected for each reason. */
   readonly reasons: ReadonlyMap<string, number>;
   readonly plugins: ReadonlySet<string>;
-  /** Nodes that might take it if they had fewer pods. */
+  /** Nodes where preemption might help. */
   readonly resolvable: readonly NodeInfo[];
-  /** What kept the pod from all nodes before any was looked at. */
+  /** The PreFilter rejection, if any. */
   readonly preFilter?: string;
 }
 
-/** Where the search for nodes begins, so that none is asked first every time. */
+/** The start index of the node search, which rotates so that every node gets considered. */
 export interface Rotation {
   next: number;
 }
@@ -85,9 +85,8 @@ function* inTurn(all: readonly Steps<void>[], state: CycleState): Steps<CycleSta
 }
 
 /**
- * One pod's scheduling cycle, without I/O: which nodes would take it (PreFilter, Filter), which of them is best
- * (PreScore, Score, normalise, weights), and by chance which of the equally good ones. With an index, those that cannot
- * take it are not looked at where that is plain.
+ * One pod's scheduling cycle, without I/O: PreFilter, Filter, PreScore, Score, normalisation and weights. Ties are
+ * broken at random. With an index, nodes that obviously do not fit are skipped.
  */
 export function* schedulePod(
   profile: CompiledProfile,
@@ -113,12 +112,12 @@ export function* schedulePod(
   const filters = profile.filter.filter((plugin) => !skipped.has(plugin.name));
   const eligible = named ? nodesNamed(named.nodeNames, nodes, index) : nodes;
   const few = named || !index ? undefined : fewestCandidates(filters, state, pod, index);
-  // Where nobody prefers one to another, the first will do.
+  // Without score plugins, the first feasible node is enough.
   const enough = (all: number) =>
     profile.score.length > 0 ? numFeasibleNodesToFind(all, profile.percentageOfNodesToScore) : 1;
   const searchNodes = (some: readonly NodeInfo[]) => search(filters, state, pod, some, rotation, enough(some.length));
   let found = few && (yield* searchNodes(few));
-  // Only a look at each tells why none would do.
+  // Explaining a failure takes filtering every node.
   if (!found?.feasible.length) found = yield* searchNodes(eligible);
   rotation.next %= nodes.length || 1;
   const { feasible } = found;
@@ -136,7 +135,7 @@ export function* schedulePod(
   return decided(best(feasible, totals, random));
 }
 
-/** The first half of a cycle alone: enough nodes that would take the pod. */
+/** The filtering half of a cycle: returns enough feasible nodes. */
 export function* feasibleNodes(
   profile: CompiledProfile,
   pod: PodInfo,
@@ -154,7 +153,7 @@ export function* feasibleNodes(
 }
 
 interface Named extends NamedNodes {
-  /** Who named them. */
+  /** The plugins that named them. */
   readonly plugins: readonly string[];
 }
 
@@ -163,7 +162,7 @@ export const limitRefusal = ({ exceededLimit }: PodInfo): Status | undefined =>
     ? undefined
     : { code: 'UnschedulableAndUnresolvable', plugin: 'PodLimits', reasons: [exceededLimit] };
 
-/** Asks each plugin what it thinks of the pod, until one refuses it. */
+/** Runs the PreFilter plugins until one rejects the pod. */
 export function preFilter(
   profile: ExtensionPoints,
   state: CycleState,
@@ -217,7 +216,7 @@ interface Found {
   readonly evaluated: number;
 }
 
-/** Looks at nodes until there are enough that would do. */
+/** Filters nodes until enough are feasible. */
 function* search(
   filters: readonly FilterPlugin[],
   state: CycleState,
@@ -251,7 +250,7 @@ function* search(
   return { feasible, refusals, resolvable, evaluated };
 }
 
-/** Says why a node would not take the pod, as things are whenever it is asked. */
+/** Returns a function that filters a node as it is at the time of the call. */
 export function nodeFilterFor(
   profile: ExtensionPoints,
   pod: PodInfo,
@@ -266,8 +265,8 @@ export function nodeFilterFor(
 }
 
 /**
- * Why the node will not do. Where room is being made on it for others, there must be room beside them, unless they are
- * less important; and without them too, since they may not come.
+ * The first filter rejection. The pod must fit both with the node's nominated pods of equal or higher priority and
+ * without them, since they may never arrive.
  */
 export function firstFilterFailure(
   filters: readonly FilterPlugin[],
@@ -309,7 +308,7 @@ function refusalAlone(
   return undefined;
 }
 
-/** The plugins that have something to say about which nodes will do; none of them refuses all at once. */
+/** The filters that PreFilter did not skip. Assumes that no PreFilter rejects the pod. */
 export function filtersFor(
   profile: ExtensionPoints,
   state: CycleState,
@@ -320,7 +319,7 @@ export function filtersFor(
   return profile.filter.filter(({ name }) => !skipped.has(name));
 }
 
-/** The plugins that have something to say about which of the nodes is best. */
+/** The scorers that PreScore did not skip. */
 export function scorersFor(
   profile: ExtensionPoints,
   state: CycleState,
@@ -364,7 +363,7 @@ function addWeighted(totals: Float64Array, scores: Float64Array, weight: number)
   for (let i = 0; i < totals.length; i++) totals[i] = (totals[i] ?? 0) + weight * (scores[i] ?? 0);
 }
 
-/** The node with the highest total; each of several has the same chance. */
+/** The node with the highest total. Ties are broken uniformly at random. */
 function best(nodes: readonly NodeInfo[], totals: Float64Array, random: () => number): NodeInfo {
   let most = Number.NEGATIVE_INFINITY;
   let equals = 0;
@@ -387,7 +386,7 @@ function best(nodes: readonly NodeInfo[], totals: Float64Array, random: () => nu
 function failureOf({ refusals, resolvable, evaluated }: Found, nodes: number, named: Named | undefined): Failure {
   const reasons = new Map<string, number>();
   const plugins = new Set<string>(named?.plugins);
-  // Plugins share their statuses, so that most come in long runs.
+  // Plugins reuse status objects, so most come in long runs.
   let run = 0;
   refusals.forEach((status, i) => {
     run++;
@@ -401,7 +400,7 @@ function failureOf({ refusals, resolvable, evaluated }: Found, nodes: number, na
   return { nodes, reasons, plugins, resolvable };
 }
 
-/** Why the one node that was chosen will not do after all. */
+/** The failure for a chosen node that was rejected afterwards. */
 export const singleNodeFailure = ({ reasons, plugin }: Status): Failure => ({
   nodes: 1,
   reasons: new Map(reasons.map((reason) => [reason, 1])),
@@ -417,7 +416,7 @@ export function failureMessage({ nodes, reasons, preFilter }: Failure): string {
   return `0/${nodes} nodes are available:${parts.length > 0 ? ` ${parts.join(', ')}.` : ''}`;
 }
 
-/** Plugins by what they are asked for each pod. */
+/** The plugins that run for each pod, by extension point. */
 export interface ExtensionPoints {
   readonly preFilter: readonly PreFilterPlugin[];
   readonly filter: readonly FilterPlugin[];
@@ -428,7 +427,7 @@ export interface ExtensionPoints {
 export interface CompiledProfile extends ExtensionPoints, BindingPoints {
   readonly percentageOfNodesToScore: number;
   readonly postFilter: readonly PostFilterPlugin[];
-  /** Those that look at one node at a time, those that look further and tell classes of nodes, and all but the first. */
+  /** Plugins that read one node at a time, those that define node classes, and all that are not `perNode`. */
   readonly perNode: ExtensionPoints;
   readonly byClass: ExtensionPoints;
   readonly others: readonly AnyPlugin[];
@@ -465,6 +464,6 @@ export function compileProfile({ plugins, weights, percentageOfNodesToScore }: P
   };
 }
 
-/** Without what PreFilter finds out for one pod, those that are asked about it again could not answer. */
+/** A plugin that needs its PreFilter state in Reserve, Permit or PreBind cannot be served from a ranking. */
 const isPerNode = ({ perNode, preFilter, reserve, permit, preBind }: AnyPlugin): boolean =>
   perNode === true && !(preFilter && (reserve ?? permit ?? preBind));
