@@ -17,6 +17,13 @@ export function withHostMounts(container: object, mounts: readonly HostMount[]) 
   };
 }
 
+export const daemonSet = (name: string, spec: object) => ({
+  apiVersion: 'apps/v1',
+  kind: 'DaemonSet',
+  metadata: { name },
+  spec: { selector: { matchLabels: { app: name } }, template: { metadata: { labels: { app: name } }, spec } },
+});
+
 const fromHost = { mountPropagation: 'HostToContainer' };
 
 /** A pod with the mounts of a log collector, a security agent, node-exporter and a service mesh's CNI installer. */

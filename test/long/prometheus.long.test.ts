@@ -1,6 +1,5 @@
-import { execFileSync } from 'node:child_process';
-import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
-import { basename, join, relative } from 'node:path';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import type { PodHistory } from '../../src/api/history/v1.gen.ts';
@@ -8,6 +7,7 @@ import { busyboxImageName as image } from '../e2e/busybox-image.ts';
 import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
 import { eventually, SkiffCluster } from '../e2e/skiff-cluster.ts';
 import { unpackDebianPackage } from './containerd-packages.ts';
+import { portableCommand } from './portable-command.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl();
 if (reason) console.log(`the Prometheus tests are skipped: ${reason}`);
@@ -21,16 +21,6 @@ function configuration(dir: string): string {
   const nodes = jobs.find(({ job_name }) => job_name === 'kubernetes-nodes');
   const probes = { ...nodes, job_name: 'kubernetes-probes', metrics_path: '/metrics/probes' };
   return JSON.stringify({ global: { ...example.global, scrape_interval: '2s' }, scrape_configs: [...jobs, probes] });
-}
-
-/** Unpacks Debian's package without installing it. Returns a command that runs it in a container with `dir` at /p. */
-function unpackPrometheus(dir: string): string[] {
-  // Debian 12 builds it without Kubernetes service discovery.
-  const program = join(unpackDebianPackage('prometheus', 'trixie', dir), 'prometheus');
-  const libraries = execFileSync('ldd', [program], { encoding: 'utf8' }).match(/\/\S+/g) ?? [];
-  for (const library of libraries) copyFileSync(library, join(dir, basename(library)));
-  const loader = libraries.map((path) => basename(path)).find((name) => name.startsWith('ld-'));
-  return [`/p/${loader}`, '--library-path', '/p', join('/p', relative(dir, program))];
 }
 
 const metadata = (name: string) => ({ name, namespace: 'default' });
@@ -85,7 +75,13 @@ describe.skipIf(reason !== undefined)('Prometheus in the cluster', () => {
   beforeAll(async () => {
     cluster = await SkiffCluster.create('prometheus');
     const dir = join(cluster.home, 'prometheus');
-    const command = [...unpackPrometheus(dir), '--config.file=/p/config.yml', '--storage.tsdb.path=/tmp/tsdb'];
+    // Debian 12 builds it without Kubernetes service discovery.
+    unpackDebianPackage('prometheus', 'trixie', dir);
+    const command = [
+      ...portableCommand(dir, 'usr/bin/prometheus'),
+      '--config.file=/p/config.yml',
+      '--storage.tsdb.path=/tmp/tsdb',
+    ];
     writeFileSync(join(dir, 'config.yml'), configuration(dir));
     await cluster.up();
     const documented = /```yaml\n(.*?)```/s.exec(

@@ -5,7 +5,7 @@ import { echoPod, echoService, list } from '../e2e/network-pods.ts';
 import { checkOutRelease } from '../e2e/package.ts';
 import { PrivateHost } from '../e2e/private-host.ts';
 import { releases, whyNoContainers, whyNoKubectl, whyNoProgram, whyNoRelease } from '../e2e/requirements.ts';
-import { chainPlugin, containerHost, nodeAgent, runPod, withHostMounts } from '../e2e/standard-node.ts';
+import { chainPlugin, containerHost, daemonSet, nodeAgent, runPod, withHostMounts } from '../e2e/standard-node.ts';
 import { unpackContainerd } from './containerd-packages.ts';
 
 const skip = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('apt-get', 'docker-registry', 'skopeo');
@@ -26,29 +26,18 @@ echo '{"cniVersion": "1.0.0", "name": "routed", "plugins": [{"type": "routed",
   "ipam": {"type": "host-local", "ranges": [[{"subnet": "RANGE"}]], "routes": [{"dst": "0.0.0.0/0"}]}}]}' >/etc/cni/net.d/.new
 mv /etc/cni/net.d/.new /etc/cni/net.d/10-routed.conflist; exec sleep 9999`;
 
-const networkDaemonSet = {
-  apiVersion: 'apps/v1',
-  kind: 'DaemonSet',
-  metadata: { name: 'network' },
-  spec: {
-    selector: { matchLabels: { app: 'network' } },
-    template: {
-      metadata: { labels: { app: 'network' } },
-      spec: {
-        hostNetwork: true,
-        tolerations: [{ operator: 'Exists' }],
-        ...withHostMounts(
-          {
-            command: ['sh', '-ec', installNetwork],
-            env: [{ name: 'IP', valueFrom: { fieldRef: { fieldPath: 'status.hostIP' } } }],
-            securityContext: { privileged: true },
-          },
-          ['/opt/cni/bin', '/etc/cni/net.d', '/var/lib/calico'].map((path) => [path, path, 'DirectoryOrCreate']),
-        ),
-      },
+const networkDaemonSet = daemonSet('network', {
+  hostNetwork: true,
+  tolerations: [{ operator: 'Exists' }],
+  ...withHostMounts(
+    {
+      command: ['sh', '-ec', installNetwork],
+      env: [{ name: 'IP', valueFrom: { fieldRef: { fieldPath: 'status.hostIP' } } }],
+      securityContext: { privileged: true },
     },
-  },
-};
+    ['/opt/cni/bin', '/etc/cni/net.d', '/var/lib/calico'].map((path) => [path, path, 'DirectoryOrCreate']),
+  ),
+});
 
 describe.skipIf(skip)('a standard node', { timeout: 400_000 }, () => {
   let host: PrivateHost;
@@ -163,7 +152,7 @@ runtime_type = "io.containerd.runc.v2"`);
         `[plugins."${plugin}"]\nmisspelled = true`,
         /50-test.toml: the installed containerd has no setting .*misspelled/,
       ],
-      [`[plugins."${plugin}"]\nenable_selinux = [1]`, /50-test.toml: .*(toml|decode)/i],
+      [`[plugins."${plugin}"]\nenable_selinux = [1]`, /50-test.toml: .*(Can't convert|cannot decode)/],
       ['[plugins."io.containerd.missing.v1.x"]\na = 1', /has no setting .*missing/],
     ] as const) {
       await dropIn(text);

@@ -88,7 +88,13 @@ export async function verifyDropIns(
   await writeFile(scratchFile, merged, { mode: 0o600 });
   const [loaded, defaults] = await Promise.all([print('dump'), print('default')])
     .catch((error: unknown) => {
-      const reason = messageOf(error).trim().split('\n').at(-1)?.slice(0, 500);
+      // A position would be one in the merged file.
+      const reason = messageOf(error)
+        .trim()
+        .split('\n')
+        .at(-1)
+        ?.replace(/\(\d+, \d+\): /, '')
+        .slice(0, 500);
       throw refusal(dropIns.map(({ file }) => file).join(' or '), `${reason}`);
     })
     .finally(() => rm(scratchFile, { force: true }));

@@ -1,0 +1,42 @@
+import { expect, test } from 'vitest';
+import type { VolumeMount } from '../../api/core/v1.gen.ts';
+import { pod } from '../container/fixtures.ts';
+import { containerMounts } from './container-mounts.ts';
+import { mounted } from './set-up.ts';
+import { systemMounter } from './util/mounter.ts';
+
+async function mountsOf(...volumeMounts: VolumeMount[]): Promise<string[]> {
+  const host = { companions: [{ hostPath: '/own/pods', containerPath: 'pods' }], ensurePropagation: async () => {} };
+  const { mounts } = await containerMounts({
+    pod: pod({ containers: [{ name: 'main', image: 'image', volumeMounts }] }),
+    podsDir: '/unused',
+    container: 'main',
+    env: new Map(),
+    volumes: new Map([
+      ['log', { ...mounted('/var/log'), host }],
+      ['other', mounted('/other')],
+    ]),
+    mounter: systemMounter,
+  });
+  return mounts.map(({ hostPath, containerPath, readonly }) => `${hostPath}:${containerPath}${readonly ? ':ro' : ''}`);
+}
+
+test("mounts the node's directory inside a volume of its parent, as read-only as that", async () => {
+  expect(await mountsOf({ name: 'log', mountPath: '/l', readOnly: true })).toEqual([
+    '/var/log:/l:ro',
+    '/own/pods:/l/pods:ro',
+  ]);
+});
+
+test("redirects a subPath to the node's directory", async () => {
+  expect(await mountsOf({ name: 'log', mountPath: '/l', subPath: './pods/' })).toEqual(['/own/pods:/l']);
+});
+
+test("leaves that place to the container's own mount", async () => {
+  const mounts = await mountsOf({ name: 'log', mountPath: '/l' }, { name: 'other', mountPath: '/l/pods/' });
+  expect(mounts).toEqual(['/var/log:/l', '/other:/l/pods/']);
+});
+
+test('mounts nothing inside a Bidirectional mount, from which it would reach the host', async () => {
+  expect(await mountsOf({ name: 'log', mountPath: '/l', mountPropagation: 'Bidirectional' })).toEqual(['/var/log:/l']);
+});
