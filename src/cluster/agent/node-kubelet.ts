@@ -27,11 +27,11 @@ import { standardCniDirs } from '../../network/cni.ts';
 import { cgroupName } from '../data-dir/cgroups.ts';
 import { recordExternalRuntime } from '../host/external-runtime.ts';
 import { findCniBinDir } from '../host/preflight.ts';
-import { startCniPlugins } from './cni-plugins.ts';
+import { runtimeDirs } from '../host/runtime-dirs.ts';
+import { startCniPlugins } from '../node-paths/cni-plugins.ts';
+import { companionMounts, hasOwnCniDirs, pluginStateDirs, standardPaths } from '../node-paths/standard-paths.ts';
 import type { AgentContext } from './context.ts';
 import type { NodeNetwork } from './node-network.ts';
-import { runtimeDirs } from './runtime-dirs.ts';
-import { companionMounts, hasOwnCniDirs, pluginStateDirs, standardPaths } from './standard-paths.ts';
 
 /** Starts the kubelet with its CSI and local-path volume plugins. */
 export async function startNodeKubelet(

@@ -24,15 +24,15 @@ import { messageOf } from '../../utils/message-of.ts';
 import { unmountBelow } from '../../utils/mount.ts';
 import { removeTree } from '../../utils/remove-tree.ts';
 import { untilAborted } from '../../utils/until-aborted.ts';
-import { runtimeDirs } from '../agent/runtime-dirs.ts';
-import { releaseMountPoints } from '../agent/standard-paths.ts';
 import { cgroupName, podProcesses, removeCgroups, stopSlices } from '../data-dir/cgroups.ts';
 import { removeCniCacheEntries } from '../data-dir/cni-cache.ts';
 import type { OwnershipRecord } from '../data-dir/ownership-record.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { removeRuntimeDirs } from '../data-dir/run-dir.ts';
+import { releaseMountPoints } from '../node-paths/standard-paths.ts';
 import { drainExternalRuntime } from './external-runtime.ts';
 import { unmountPodVolumes } from './pod-mounts.ts';
+import { runtimeDirs } from './runtime-dirs.ts';
 
 /** Between SIGTERM and SIGKILL for containers, whatever their pods' grace periods. */
 const GRACE_SECONDS = 5;

@@ -8,7 +8,7 @@ import { systemMounter } from './util/mounter.ts';
 async function mountsOf(...volumeMounts: VolumeMount[]): Promise<string[]> {
   const host = { companions: [{ hostPath: '/own/pods', containerPath: 'pods' }], ensurePropagation: async () => {} };
   const { mounts } = await containerMounts({
-    pod: pod({ containers: [{ name: 'main', image: 'image', volumeMounts }] }),
+    pod: pod({ containers: [{ name: 'main', image: 'image', resources: {}, volumeMounts }] }),
     podsDir: '/unused',
     container: 'main',
     env: new Map(),

@@ -4,9 +4,9 @@ import { dropInDirOf } from '../../kubelet/containerd/containerd.ts';
 import { standardCniDirs } from '../../network/cni.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { isWorkerDir } from '../data-dir/worker-dirs.ts';
-import { findCniBinDir } from '../host/preflight.ts';
-import { cniExecDir } from './cni-plugins.ts';
-import { hasOwnCniDirs } from './standard-paths.ts';
+import { cniExecDir } from '../node-paths/cni-plugins.ts';
+import { hasOwnCniDirs } from '../node-paths/standard-paths.ts';
+import { findCniBinDir } from './preflight.ts';
 
 /** The directories of the node's containerd, for the agent and for `skiff down`. */
 export function runtimeDirs(paths: ClusterPaths, externalPodNetwork: boolean) {
