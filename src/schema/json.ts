@@ -1,6 +1,7 @@
 /** Safe helpers for plain JSON objects: own keys only, `__proto__` as data, bounded depth. */
 
 import { endOfString, jsonParse } from '../utils/json-parse.ts';
+import { sortStrings } from '../utils/small-sort.ts';
 import { fromBigInt, type JsonNumber, LargeInt } from './int64.ts';
 
 export type JsonObject = { [key: string]: unknown };
@@ -158,7 +159,12 @@ export function cloneJson(value: unknown, depth = 0): unknown {
 export function inKeyOrder<T>(map: Record<string, T>): Record<string, T> {
   let last = '';
   for (const key in map) {
-    if (key < last) return Object.fromEntries(Object.entries(map).sort(([a], [b]) => (a < b ? -1 : 1)));
+    if (key < last) {
+      // Sorting entries with a comparator takes three times as long.
+      const sorted: Record<string, T> = {};
+      for (const name of sortStrings(Object.keys(map))) setOwn(sorted, name, map[name]);
+      return sorted;
+    }
     last = key;
   }
   return map;

@@ -59,8 +59,8 @@ export class WorkerQueue<Job, Result> {
         cause,
       });
     } finally {
-      // An error that was already on its way must not go unhandled.
-      void worker.on('error', () => {}).terminate();
+      // An error that was already on its way must not go unhandled. Waiting keeps two heaps from adding up.
+      await worker.on('error', () => {}).terminate();
     }
   }
 }

@@ -262,6 +262,39 @@ it('the CEL of a policy or webhook configuration has a total length limit', asyn
   expect(await messages(6)).toEqual(times(2, () => expect.stringContaining('more than 524288 characters in total')));
 });
 
+it('long address lists are checked to their ends, with errors and warnings in order', async () => {
+  const create = (...last: string[]) => {
+    const except = [...times(1200, (i) => `fd00::${(i + 1).toString(16)}/128`), ...last];
+    const from = [...times(600, () => ({ podSelector: {} })), { ipBlock: { cidr: 'fd00::/8', except } }];
+    const spec = { ingress: [{ from }], policyTypes: last.length > 1 ? ['Sideways'] : [] };
+    return server.ask('POST', '/apis/networking.k8s.io/v1/namespaces/default/networkpolicies?dryRun=All', {
+      metadata: { name: 'p' },
+      spec,
+    });
+  };
+  const at = 'spec.ingress[0].from[600].ipBlock.except';
+  const { causes } = (await create('bad', '10.0.0.0/24')).body.details;
+  expect(causes.map(({ field }: { field: string }) => field)).toEqual([
+    `${at}[1200]`,
+    `${at}[1201]`,
+    'spec.policyTypes[0]',
+  ]);
+  const { status, warnings } = await create('FD00::/64');
+  expect([status, ...warnings]).toEqual([201, expect.stringContaining(`${at}[1200]: IPv6 CIDR`)]);
+});
+
+it('a name that is repeated far apart in a long list is found', async () => {
+  const webhooks = times(1100, (i) => ({
+    name: `w${i % 1099}.example.com`,
+    clientConfig: { url: 'https://127.0.0.1:1/' },
+    sideEffects: 'None',
+    admissionReviewVersions: ['v1'],
+  }));
+  const path = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations?dryRun=All';
+  const { body } = await server.ask('POST', path, { metadata: { name: 'w' }, webhooks });
+  expect(body.message).toContain('webhooks[1099].name: Duplicate value');
+});
+
 it('a JSON patch can change managedFields, and otherwise leaves them alone', async () => {
   await server.done('POST', `${MAPS}?fieldManager=a`, { metadata: { name: 'fields' }, data: { x: '', y: '' } });
   const patch = async (operation: object) => {

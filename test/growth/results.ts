@@ -67,8 +67,10 @@ export function findingsOf({ id, size, small, large, failure }: Result, unit: 'c
     for (const phase of ['request', 'background'] as const) {
       const stall = step[`${phase}Stall`];
       if (stall > MAX_STALL_MS) found.push(`${phase} stalls ${Math.round(stall)} ms`);
-      if (before && step[phase] > noise[unit] && step[phase] > maxGrowth[unit] * Math.max(before[phase], 1))
-        found.push(`${phase} grows from ${Math.round(before[phase])} to ${Math.round(step[phase])}`);
+      // Controllers run while a large request yields, and after a small one.
+      const base = before ? before.request + before.background : Number.POSITIVE_INFINITY;
+      if (step[phase] > noise[unit] && step[phase] > maxGrowth[unit] * Math.max(base, 1))
+        found.push(`${phase} grows from ${Math.round(base)} to ${Math.round(step[phase])}`);
     }
     if (step.megabytes > MAX_MEGABYTES) found.push(`${Math.round(step.megabytes)} MB`);
     return found.length > 0 ? [`${id} x${size} ${step.verb} (${step.status}): ${found.join(', ')}`] : [];

@@ -1,5 +1,6 @@
 /** Runs cases until they are done or its heap is large. `supervisor.ts` starts it, and survives its crashes. */
 import { once } from 'node:events';
+import { turns } from '../../src/utils/turns.ts';
 import { Chance } from '../fuzz/chance.ts';
 import { countingMeter, cpuMeter } from './meter.ts';
 import { findingsOf, lowerOf, type Options, type Progress } from './results.ts';
@@ -11,6 +12,8 @@ const [options]: Options[] = await once(process, 'message');
 if (!options) throw new Error('no options');
 const tell = (progress: Progress) => new Promise((resolve) => process.send?.(progress, resolve));
 const meter = options.counts ? await countingMeter() : cpuMeter(options.idleMs);
+// A request that yields would be charged with the controllers' work.
+if (options.counts) turns.stopTiming();
 // Coverage counts blocks only in code that is loaded after it has started.
 const { startGrowthCluster } = await import('./cluster.ts');
 const { largestSize, runCombination, runScenario } = await import('./scenario.ts');

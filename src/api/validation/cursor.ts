@@ -17,6 +17,8 @@ export class Cursor {
   readonly errors: FieldError[] = [];
   /** What `unique` rules have seen in the innermost list; null if that list is too short for duplicates. */
   seen: Map<object, Set<unknown>> | null | undefined;
+  /** Items that `eachPaced` rules have met. */
+  pacedItems = 0;
   readonly #steps: Step[] = ['', '', '', '', '', '', '', '', '', '', '', ''];
   #depth = 0;
   #deferred: { readonly at: number; readonly steps: Steps<readonly FieldError[]> }[] | undefined;

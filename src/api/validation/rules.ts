@@ -101,7 +101,20 @@ export function pacedValidator<T>(
   build: Build<T, Write<T>, undefined>,
 ): (object: T, old?: T) => FieldError[] | Promise<FieldError[]> {
   const rule = define<T, Write<T>, undefined>(build);
-  return (object, old) => paced(validating(rule, object, { object, old }));
+  return (object, old) => validatePaced(rule, object, { object, old });
+}
+
+export function pacedUpdateValidator<T>(
+  build: Build<T, Update<T>, undefined>,
+): (object: T, old: T) => FieldError[] | Promise<FieldError[]> {
+  const rule = define<T, Update<T>, undefined>(build);
+  return (object, old) => validatePaced(rule, object, { object, old });
+}
+
+function validatePaced<T, C>(rule: Rule<T, C, undefined>, value: T, context: C): FieldError[] | Promise<FieldError[]> {
+  const cursor = new Cursor();
+  rule.run(value, undefined, context, cursor);
+  return cursor.finished ? cursor.errors : paced(cursor.finish());
 }
 
 export function updateValidator<T>(build: Build<T, Update<T>, undefined>): (object: T, old: T) => FieldError[] {
@@ -133,6 +146,39 @@ export function each<T, C, P>(...parts: readonly Nested<T, C, P>[]): Rule<readon
       cursor.leave();
     }
     cursor.seen = outer;
+  });
+}
+
+const ITEMS_PER_STEP = 500;
+
+/**
+ * `each` for items that are slow to check, such as addresses. Beyond a few hundred in one run, lists are deferred, so that a
+ * paced validator can yield. Use it for the enclosing lists too, and not before another part of a `firstError`.
+ */
+export function eachPaced<T, C, P>(...parts: readonly Nested<T, C, P>[]): Rule<readonly T[], C, P> {
+  const rule = rules<T, C, P>(...parts);
+  const inline = each<T, C, P>(rule);
+  function* later(items: readonly T[], parent: P, context: C, path: Path): Steps<FieldError[]> {
+    const seen = new Map<object, Set<unknown>>();
+    let found: FieldError[] = [];
+    for (let i = 0; i < items.length && !isFull(found); ) {
+      const cursor = new Cursor();
+      cursor.seen = seen;
+      cursor.enter(path);
+      for (; i < items.length && cursor.pacedItems++ < ITEMS_PER_STEP && !cursor.full; i++) {
+        cursor.enter(i);
+        rule.run(items[i], parent, context, cursor);
+        cursor.leave();
+      }
+      found = found.concat(yield* cursor.finish());
+      yield;
+    }
+    return found;
+  }
+  return new Rule((items, parent, context, cursor) => {
+    cursor.pacedItems += items.length;
+    if (cursor.pacedItems <= ITEMS_PER_STEP) inline.onValue(items, parent, context, cursor);
+    else cursor.defer(later(items, parent, context, cursor.path));
   });
 }
 

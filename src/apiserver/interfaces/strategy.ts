@@ -2,6 +2,7 @@ import type { FeatureGates } from '../../api/feature-gates.ts';
 import type { KubeObject, Mutable } from '../../api/resource.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import type { FieldError } from '../../schema/field-error.ts';
+import type { Steps } from '../../utils/turns.ts';
 import type { AuthorizerAttributes } from './authorizer.ts';
 
 type Found = readonly FieldError[] | Promise<readonly FieldError[]>;
@@ -26,7 +27,7 @@ export interface Strategy<T extends KubeObject = KubeObject> {
   /** Update hooks of subresources of the same kind: status, and a pod's ephemeralcontainers and resize. */
   readonly subresources?: Readonly<Record<string, SubresourceStrategy<T>>>;
   /** Warning headers (deprecated fields, risky values). */
-  readonly warnings?: (object: T, old: T | undefined) => readonly string[];
+  readonly warnings?: (object: T, old: T | undefined) => Warnings;
   /** PUT creates the object when it does not exist. */
   readonly allowCreateOnUpdate?: boolean;
   /** Allows PUT without a resourceVersion. Default: true, as for most kinds in Kubernetes. */
@@ -91,3 +92,6 @@ export interface StrategyContext {
   /** During validation: the errors already found in the metadata. */
   readonly metadataProblems?: readonly FieldError[];
 }
+
+/** Steps, where finding them can take long. */
+export type Warnings = readonly string[] | Steps<readonly string[]>;

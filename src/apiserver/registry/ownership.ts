@@ -42,7 +42,7 @@ const CHARACTERS_PER_FIELD = 12;
 
 /** Built, the worker is a file beside the bundle. */
 const program = new URL(`./ownership-worker.${import.meta.url.endsWith('.ts') ? 'ts' : 'mjs'}`, import.meta.url);
-const queue = new WorkerQueue<OwnershipJob, OwnershipResult>(program, { heapMb: 160, timeoutMs: 30_000, waiting: 32 });
+const queue = new WorkerQueue<OwnershipJob, OwnershipResult>(program, { heapMb: 104, timeoutMs: 30_000, waiting: 32 });
 
 const managerOf = ({ group, kind, schema }: OwnedKind, by: Writer): FieldManager => ({
   manager: by.manager,

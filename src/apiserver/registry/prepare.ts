@@ -1,10 +1,12 @@
 /** Sets the fields that the server owns, and validates. The result is a promise only if validation yields. */
+
 import { type ApiError, errors } from '../../api/errors.ts';
 import type { KubeObject, Mutable } from '../../api/resource.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import type { FieldError } from '../../schema/field-error.ts';
 import { formatTime } from '../../schema/time.ts';
-import type { StrategyContext } from '../interfaces/strategy.ts';
+import { paced } from '../../utils/turns.ts';
+import type { StrategyContext, Warnings } from '../interfaces/strategy.ts';
 import {
   createdMetadataProblems,
   orderedOnCreate,
@@ -22,6 +24,12 @@ export const invalidObject = ({ storage }: Write, name: string | undefined, foun
 const withProblems = (context: StrategyContext, metadataProblems: readonly FieldError[]): StrategyContext =>
   metadataProblems.length === 0 ? context : { ...context, metadataProblems };
 
+function warn(warnings: Warnings | undefined, context: StrategyContext): Promise<void> | void {
+  const found = warnings && 'next' in warnings ? paced(warnings) : warnings;
+  if (found instanceof Promise) return found.then((late) => warn(late, context));
+  if (found) for (const warning of found) context.warn(warning);
+}
+
 export function prepareCreate(
   write: Write,
   object: Mutable<KubeObject>,
@@ -35,10 +43,10 @@ export function prepareCreate(
   else defaultPrepareForCreate(storage, object);
   object.metadata = canonicalMetadata(object.metadata);
   const ofMetadata = createdMetadataProblems(write.target.resource, object.metadata);
-  const conclude = (found: readonly FieldError[]): void => {
+  const conclude = (found: readonly FieldError[]): Promise<void> | void => {
     if (ofMetadata.length + found.length > 0)
       throw invalidObject(write, object.metadata.name, orderedOnCreate(storage, ofMetadata, found));
-    if (strategy.warnings) for (const warning of strategy.warnings(object, undefined)) context.warn(warning);
+    return warn(strategy.warnings?.(object, undefined), context);
   };
   const found = strategy.validateCreate?.(object, withProblems(context, ofMetadata)) ?? [];
   return found instanceof Promise ? found.then(conclude) : conclude(found);
@@ -71,10 +79,10 @@ export function prepareUpdate(
   object.metadata = canonicalMetadata(meta);
   const { validateUpdate, warnings } = sub ?? strategy;
   const ofMetadata = updatedMetadataProblems(resource, subresource, object.metadata, old.metadata);
-  const conclude = (found: readonly FieldError[]): void => {
+  const conclude = (found: readonly FieldError[]): Promise<void> | void => {
     if (ofMetadata.length + found.length > 0)
       throw invalidObject(write, object.metadata.name, orderedOnUpdate(storage, subresource, ofMetadata, found));
-    if (warnings) for (const warning of warnings(object, old)) context.warn(warning);
+    return warn(warnings?.(object, old), context);
   };
   const found = validateUpdate?.(object, old, withProblems(context, ofMetadata)) ?? [];
   return found instanceof Promise ? found.then(conclude) : conclude(found);

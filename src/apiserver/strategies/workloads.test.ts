@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { atOnce } from '../../utils/turns.ts';
 import { conversionOf } from '../conversion/conversion.ts';
 import { create, resourceOf, type StrategyResult, table, update } from './testing.ts';
 
@@ -152,7 +153,8 @@ describe('warnings', () => {
     const resource = served(body);
     const before = old && create(resource, old).object;
     const { object } = before ? update(resource, body, before) : create(resource, body);
-    return resource.strategy.warnings?.(object, before)?.map((warning) => warning.split(': ')[0]);
+    const found = resource.strategy.warnings?.(object, before);
+    return (found && 'next' in found ? atOnce(found) : found)?.map((warning) => warning.split(': ')[0]);
   };
 
   test("a CronJob's name warning precedes its Job size warning", () => {

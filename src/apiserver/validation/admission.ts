@@ -11,6 +11,7 @@ import { labelSelector } from '../../api/validation/label-selector.ts';
 import {
   define,
   each,
+  eachPaced,
   firstError,
   optional,
   pacedValidator,
@@ -79,6 +80,6 @@ const webhook = define<MutatingWebhook, ReturnType<typeof exemptions>>(() => [
 export const validateWebhooks = pacedValidator<Configuration>(() => ({
   webhooks: firstError(
     limitedExpressions<Configuration, 'webhooks'>('webhooks'),
-    withContext(exemptions, each(webhook)),
+    withContext(exemptions, eachPaced(webhook)),
   ),
 }));

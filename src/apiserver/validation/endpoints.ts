@@ -30,12 +30,13 @@ import {
   define,
   derived,
   each,
+  eachPaced,
   firstError,
   optional,
   orEmpty,
+  pacedUpdateValidator,
+  pacedValidator,
   type Rule,
-  updateValidator,
-  validator,
   type Write,
   when,
   whenParent,
@@ -52,11 +53,11 @@ const target = define<string, Write<Endpoints | EndpointSlice>>(() =>
 );
 
 const addresses = define<readonly EndpointAddress[], Write<Endpoints>>(() =>
-  each({ ip: ipAddress, hostname: optional(dnsLabel), nodeName: dnsSubdomain }, { ip: target }),
+  eachPaced({ ip: ipAddress, hostname: optional(dnsLabel), nodeName: dnsSubdomain }, { ip: target }),
 );
 
-export const validateEndpoints = validator<Endpoints>(() => ({
-  subsets: each(
+export const validateEndpoints = pacedValidator<Endpoints>(() => ({
+  subsets: eachPaced(
     missingIf(
       (subset) => !subset.addresses?.length && !subset.notReadyAddresses?.length,
       'must specify `addresses` or `notReadyAddresses`',
@@ -109,7 +110,7 @@ const endpoint = define<Endpoint, Write<EndpointSlice>>(() => ({
   addresses: required(
     [
       maxItems(100),
-      each(
+      eachPaced(
         cases((_ip, _, { object }) => object.addressType, {
           FQDN: fullyQualified,
           IPv4: ofFamily(4, ipAddress),
@@ -132,11 +133,14 @@ const endpointSlice = define<EndpointSlice, Write<EndpointSlice>>(() => ({
     maxItems(20_000),
     each({ name: orEmpty(optional(dnsLabel), unique()), protocol, appProtocol: qualifiedName }),
   ),
-  endpoints: when((list, _, { old }) => !deepEqual(list, old?.endpoints), firstError(maxItems(1000), each(endpoint))),
+  endpoints: when(
+    (list, _, { old }) => !deepEqual(list, old?.endpoints),
+    firstError(maxItems(1000), eachPaced(endpoint)),
+  ),
 }));
 
-export const validateEndpointSlice = validator<EndpointSlice>(() => endpointSlice);
-export const validateEndpointSliceUpdate = updateValidator<EndpointSlice>(() => [
+export const validateEndpointSlice = pacedValidator<EndpointSlice>(() => endpointSlice);
+export const validateEndpointSliceUpdate = pacedUpdateValidator<EndpointSlice>(() => [
   endpointSlice,
   {
     addressType: immutable(({ old }) => old.addressType),

@@ -14,9 +14,10 @@ import { labelSelector } from '../../api/validation/label-selector.ts';
 import {
   define,
   each,
+  eachPaced,
   firstError,
-  updateValidator,
-  validator,
+  pacedUpdateValidator,
+  pacedValidator,
   type Write,
   when,
   whenParent,
@@ -72,7 +73,7 @@ const range = define<string, ReadonlySet<string>>(() =>
 );
 
 const peers = define<readonly NetworkPolicyPeer[], ReadonlySet<string>>(() =>
-  each(
+  eachPaced(
     {
       podSelector: labelSelector,
       namespaceSelector: labelSelector,
@@ -80,7 +81,7 @@ const peers = define<readonly NetworkPolicyPeer[], ReadonlySet<string>>(() =>
         cidr: required(range),
         except: whenParent(
           (block) => isCidr(block.cidr),
-          each(
+          eachPaced(
             range,
             invalidIf(
               (inner, block) => isCidr(inner) && !strictlyWithin(inner, block.cidr),
@@ -98,8 +99,8 @@ const peers = define<readonly NetworkPolicyPeer[], ReadonlySet<string>>(() =>
 const networkPolicy = define<NetworkPolicy, Write<NetworkPolicy>>(() => ({
   spec: withContext(storedRanges, {
     podSelector: labelSelector,
-    ingress: each({ ports, from: peers }),
-    egress: each({ ports, to: peers }),
+    ingress: eachPaced({ ports, from: peers }),
+    egress: eachPaced({ ports, to: peers }),
     policyTypes: firstError(
       invalidIf(({ length }) => length > 2, 'may not specify more than two policyTypes'),
       each(oneOf('Ingress', 'Egress')),
@@ -107,5 +108,5 @@ const networkPolicy = define<NetworkPolicy, Write<NetworkPolicy>>(() => ({
   }),
 }));
 
-export const validateNetworkPolicy = validator<NetworkPolicy>(() => networkPolicy);
-export const validateNetworkPolicyUpdate = updateValidator<NetworkPolicy>(() => networkPolicy);
+export const validateNetworkPolicy = pacedValidator<NetworkPolicy>(() => networkPolicy);
+export const validateNetworkPolicyUpdate = pacedUpdateValidator<NetworkPolicy>(() => networkPolicy);

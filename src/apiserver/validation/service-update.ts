@@ -16,6 +16,7 @@ import {
   firstError,
   optional,
   orElse,
+  pacedUpdateValidator,
   paired,
   type Rule,
   type Update,
@@ -78,7 +79,7 @@ function stackList(field: 'clusterIPs' | 'ipFamilies', noun: string): Rule<Servi
   );
 }
 
-export const validateServiceUpdate = updateValidator<Service>(() => [
+export const validateServiceUpdate = pacedUpdateValidator<Service>(() => [
   {
     spec: [
       when(

@@ -29,12 +29,13 @@ import {
   define,
   derived,
   each,
+  eachPaced,
   entry,
   firstError,
   optional,
   orEmpty,
+  pacedValidator,
   type Rule,
-  validator,
   type Write,
   when,
   whenParent,
@@ -127,7 +128,7 @@ const sourceRanges = define<ServiceSpec, Write<Service>, Service>(() =>
       loadBalancerSourceRanges: at(
         '../LoadBalancerSourceRanges',
         loadBalancersOnly,
-        each(sourceRange(({ spec }) => spec.loadBalancerSourceRanges)),
+        eachPaced(sourceRange(({ spec }) => spec.loadBalancerSourceRanges)),
       ),
     },
     at(
@@ -182,7 +183,7 @@ export const anyService = define<Service, Write<Service>>(() => ({
         ClientIP: { clientIP: { timeoutSeconds: between(1, 86_400, 'must be greater than 0 and less than 86400') } },
         None: forbidden('must not be set when session affinity is None'),
       }),
-      externalIPs: each(
+      externalIPs: eachPaced(
         firstError(
           when((ip, _, { old }) => !contains(old?.spec.externalIPs, ip), ipAddress),
           routableAddress,
@@ -220,4 +221,4 @@ export const anyService = define<Service, Write<Service>>(() => ({
   ],
 }));
 
-export const validateService = validator<Service>(() => anyService);
+export const validateService = pacedValidator<Service>(() => anyService);

@@ -11,6 +11,7 @@ import { parseApiVersion } from '../../api/resource.ts';
 import { DecodeError, decode } from '../../schema/decode.ts';
 import { isJsonObject } from '../../schema/json.ts';
 import { quote } from '../../schema/quote.ts';
+import { objectJson } from '../cache/stored-text.ts';
 import { admissionRequest } from '../policies/admission-request.ts';
 import type { Attributes } from '../policies/attributes.ts';
 import type { Invocation } from './invocation.ts';
@@ -21,7 +22,8 @@ const VERSIONS: ReadonlySet<string> = new Set(['v1', 'v1beta1']);
 export interface Review {
   readonly version: string;
   readonly uid: string;
-  readonly body: object;
+  /** JSON. */
+  readonly body: string;
 }
 
 /** The AdmissionReview for a webhook that accepts these versions; undefined if none is supported. */
@@ -33,13 +35,10 @@ export function reviewFor(
   const version = versions?.find((known) => VERSIONS.has(known));
   if (version === undefined) return undefined;
   const uid = randomUUID();
-  const request = {
-    ...admissionRequest(attributes, matched),
-    uid,
-    object: object ?? null,
-    oldObject: oldObject ?? null,
-  };
-  return { version, uid, body: { kind: 'AdmissionReview', apiVersion: `${GROUP}/${version}`, request } };
+  const request = { ...admissionRequest(attributes, matched), uid, object: undefined, oldObject: undefined };
+  const head = JSON.stringify({ kind: 'AdmissionReview', apiVersion: `${GROUP}/${version}`, request }).slice(0, -2);
+  const text = (one: Invocation['object']) => (one ? objectJson(one) : 'null');
+  return { version, uid, body: `${head},"object":${text(object)},"oldObject":${text(oldObject)}}}` };
 }
 
 /** A validated webhook response. `patch` is decoded text, or "". */

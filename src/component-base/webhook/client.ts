@@ -64,17 +64,17 @@ export class WebhookClient {
   }
 
   /**
-   * Posts a JSON body and returns the parsed response. Rejects with a WebhookCallError that has Go's message; the
+   * Posts a value, or its JSON text, and returns the parsed response. Rejects with a WebhookCallError that has Go's message; the
    * caller adds "failed calling webhook ...".
    */
-  async call(target: WebhookTarget, body: object, options: CallOptions): Promise<unknown> {
+  async call(target: WebhookTarget, body: object | string, options: CallOptions): Promise<unknown> {
     const client = this.#client(target);
     const query = `?timeout=${Math.max(1, Math.ceil(options.timeoutMs / 1000))}s`;
     const failed = (why: string) => new WebhookCallError(`Post ${JSON.stringify(client.address + query)}: ${why}`);
     const deadline = new AbortController();
     const timer = this.#clock.after(options.timeoutMs, () => deadline.abort());
     const signal = options.signal ? AbortSignal.any([deadline.signal, options.signal]) : deadline.signal;
-    const bytes = Buffer.from(JSON.stringify(body));
+    const bytes = Buffer.from(typeof body === 'string' ? body : JSON.stringify(body));
     let where = client.options;
     try {
       if (target.service) where = { ...where, ...(await this.#resolve(target.service)) };

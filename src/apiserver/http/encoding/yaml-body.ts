@@ -17,7 +17,7 @@ const SHALLOW = 64;
 /** Built, the worker is a file of its own beside the one that this module has become part of. */
 const program = new URL(import.meta.url.endsWith('.ts') ? './yaml-worker.ts' : './yaml-worker.mjs', import.meta.url);
 
-const queue = new WorkerQueue<string, YamlResult>(program, { heapMb: 128, timeoutMs: 15_000, waiting: 8 });
+const queue = new WorkerQueue<string, YamlResult>(program, { heapMb: 104, timeoutMs: 15_000, waiting: 8 });
 
 /** The text of a YAML body: UTF-8, or UTF-16 with a byte order mark. Throws YamlError for invalid bytes. */
 export function decodeYamlBody(bytes: Buffer): string {

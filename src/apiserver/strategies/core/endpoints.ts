@@ -26,15 +26,15 @@ function endpointsCell({ subsets }: Endpoints): string {
 }
 
 export const endpoints = define<Endpoints>({
-  validateCreate: validateEndpoints,
-  validateUpdate: validateEndpoints,
+  validateCreate: (object) => validateEndpoints(object),
+  validateUpdate: (object) => validateEndpoints(object),
   setDefaults: ({ subsets }) => {
     for (const { ports } of subsets ?? []) for (const port of ports ?? []) port.protocol ??= 'TCP';
   },
   prepareForCreate: () => {},
   prepareForUpdate: () => {},
   allowCreateOnUpdate: true,
-  warnings: ({ metadata, subsets }) => {
+  *warnings({ metadata, subsets }) {
     // Endpoints written by the controller need no warnings.
     if (metadata.labels?.['endpoints.kubernetes.io/managed-by'] === 'endpoint-controller') return [];
     const found: string[] = [];
@@ -42,6 +42,7 @@ export const endpoints = define<Endpoints>({
       for (const list of ['addresses', 'notReadyAddresses'] as const) {
         for (const [j, { ip }] of (subset[list] ?? []).entries()) {
           warnOfIp(ip, Path.of('subsets').index(i).child(list).index(j).child('ip'), found);
+          yield;
         }
       }
     }

@@ -2,6 +2,7 @@ import { isIP } from 'node:net';
 import type { Path } from '../../../schema/field-error.ts';
 import { quote } from '../../../schema/quote.ts';
 import { addressNumber, addressText, looseAddress } from '../../../utils/ip.ts';
+import type { Steps } from '../../../utils/turns.ts';
 
 /** Warns about IP forms that are allowed for compatibility but that programs parse differently (KEP-4858). */
 export function warnOfIp(value: string, path: Path, found: string[]): void {
@@ -40,5 +41,18 @@ export function warnOfCidr(value: string, path: Path, found: string[]): void {
   }
   if (found.length === before && width === 128 && range !== value) {
     found.push(`${path}: IPv6 CIDR value ${quote(value)} should be in RFC 5952 canonical format (${quote(range)})`);
+  }
+}
+
+/** Either of them for a list, which may be long. */
+export function* warnOfEach(
+  warn: typeof warnOfIp,
+  values: readonly string[] | undefined,
+  path: Path,
+  found: string[],
+): Steps<void> {
+  for (const [i, value] of (values ?? []).entries()) {
+    warn(value, path.index(i), found);
+    yield;
   }
 }

@@ -2,12 +2,13 @@ import type { Service, ServicePort } from '../../../api/core/v1.gen.ts';
 import type { Mutable } from '../../../api/resource.ts';
 import { deepEqual } from '../../../schema/equal.ts';
 import { Path } from '../../../schema/field-error.ts';
+import type { Steps } from '../../../utils/turns.ts';
 import { hasNodePorts } from '../../registry/service-node-ports.ts';
 import { isExternal, needsHealthCheck, type ServiceSpec, validateService } from '../../validation/service.ts';
 import { validateServiceStatusUpdate, validateServiceUpdate } from '../../validation/service-update.ts';
 import { age, labelsCell, NONE, UNKNOWN } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
-import { warnOfCidr, warnOfIp } from './ip-warnings.ts';
+import { warnOfCidr, warnOfEach, warnOfIp } from './ip-warnings.ts';
 
 const AFFINITY_SECONDS = 10_800;
 
@@ -53,15 +54,15 @@ function externalCell({ spec, status }: Service): string {
 }
 
 /** Warns about deprecated forms, and fields that this type of Service ignores. */
-function serviceWarnings({ metadata, spec }: Service): readonly string[] {
+function* serviceWarnings({ metadata, spec }: Service): Steps<string[]> {
   const found: string[] = [];
   if (metadata.annotations?.[HINTS] !== undefined) {
     found.push(`annotation ${HINTS} is deprecated, please use service.kubernetes.io/topology-mode instead`);
   }
   const headless = spec.type === 'ClusterIP' && spec.clusterIP === 'None';
-  const at = (field: string, i: number): Path => Path.of('spec', field).index(i);
   if (spec.type !== 'ExternalName' && !headless && spec.clusterIP) {
-    for (const [i, ip] of (spec.clusterIPs ?? []).entries()) warnOfIp(ip, at('clusterIPs', i), found);
+    for (const [i, ip] of (spec.clusterIPs ?? []).entries())
+      warnOfIp(ip, Path.of('spec', 'clusterIPs').index(i), found);
   }
   const externalIPs = spec.externalIPs ?? [];
   if (headless) {
@@ -69,14 +70,12 @@ function serviceWarnings({ metadata, spec }: Service): readonly string[] {
     if (externalIPs.length > 0) found.push('spec.externalIPs is ignored for headless services');
     if (spec.sessionAffinity !== 'None') found.push('spec.SessionAffinity is ignored for headless services');
   }
-  for (const [i, ip] of externalIPs.entries()) warnOfIp(ip, at('externalIPs', i), found);
+  yield* warnOfEach(warnOfIp, externalIPs, Path.of('spec', 'externalIPs'), found);
   if (externalIPs.length > 0 && !headless && spec.type !== 'ExternalName') {
     found.push('spec.externalIPs is deprecated and may no longer be implemented in some clusters');
   }
   if (spec.loadBalancerIP) warnOfIp(spec.loadBalancerIP, Path.of('spec', 'loadBalancerIP'), found);
-  for (const [i, cidr] of (spec.loadBalancerSourceRanges ?? []).entries()) {
-    warnOfCidr(cidr, at('loadBalancerSourceRanges', i), found);
-  }
+  yield* warnOfEach(warnOfCidr, spec.loadBalancerSourceRanges, Path.of('spec', 'loadBalancerSourceRanges'), found);
   if (spec.type === 'ExternalName' && externalIPs.length > 0) {
     found.push('spec.externalIPs is ignored when spec.type is "ExternalName"');
   }

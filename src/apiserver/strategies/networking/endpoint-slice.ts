@@ -3,8 +3,9 @@ import { dns1123SubdomainProblems } from '../../../api/names.ts';
 import type { Mutable } from '../../../api/resource.ts';
 import { deepEqual } from '../../../schema/equal.ts';
 import { Path } from '../../../schema/field-error.ts';
+import type { Steps } from '../../../utils/turns.ts';
 import { validateEndpointSlice, validateEndpointSliceUpdate } from '../../validation/endpoints.ts';
-import { warnOfIp } from '../core/ip-warnings.ts';
+import { warnOfEach, warnOfIp } from '../core/ip-warnings.ts';
 import { age, UNSET } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { incrementGeneration } from '../shared/spec-and-status.ts';
@@ -35,21 +36,21 @@ function dropTopology(slice: Mutable<EndpointSlice>, old: EndpointSlice | undefi
 const MANAGED_BY = 'endpointslice.kubernetes.io/managed-by';
 const controllers = ['endpointslice-controller.k8s.io', 'endpointslicemirroring-controller.k8s.io'];
 
-function warnings(slice: EndpointSlice, old: EndpointSlice | undefined): readonly string[] {
+function* warnings(slice: EndpointSlice, old: EndpointSlice | undefined): Steps<string[]> {
   const found: string[] = [];
   const manager = slice.metadata.labels?.[MANAGED_BY] ?? '';
   if (!old && slice.addressType === 'FQDN') found.push('spec.addressType: FQDN endpoints are deprecated');
   if (slice.addressType === 'FQDN' || controllers.includes(manager)) return found;
   for (const [i, { addresses }] of (slice.endpoints ?? []).entries()) {
     const at = Path.of('endpoints').index(i).child('addresses');
-    for (const [j, address] of (addresses ?? []).entries()) warnOfIp(address, at.index(j), found);
+    yield* warnOfEach(warnOfIp, addresses, at, found);
   }
   return found;
 }
 
 /** https://kubernetes.io/docs/concepts/services-networking/endpoint-slices/ */
 export const endpointSlice = define<EndpointSlice>({
-  validateCreate: validateEndpointSlice,
+  validateCreate: (slice) => validateEndpointSlice(slice),
   validateUpdate: validateEndpointSliceUpdate,
   prepareForCreate: (slice) => {
     slice.metadata.generation = 1;

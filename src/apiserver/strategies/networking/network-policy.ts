@@ -1,12 +1,13 @@
 import type { NetworkPolicy } from '../../../api/networking/v1.gen.ts';
 import { Path } from '../../../schema/field-error.ts';
+import type { Steps } from '../../../utils/turns.ts';
 import { validateNetworkPolicy, validateNetworkPolicyUpdate } from '../../validation/network-policy.ts';
-import { warnOfCidr } from '../core/ip-warnings.ts';
+import { warnOfCidr, warnOfEach } from '../core/ip-warnings.ts';
 import { age, selectorCell } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { countsChanges } from '../shared/spec-and-status.ts';
 
-function policyWarnings({ spec }: NetworkPolicy): readonly string[] {
+function* policyWarnings({ spec }: NetworkPolicy): Steps<string[]> {
   const found: string[] = [];
   const ways = [
     ...(spec.ingress ?? []).map(({ from }, i) => [from, Path.of('spec', 'ingress').index(i).child('from')] as const),
@@ -17,7 +18,8 @@ function policyWarnings({ spec }: NetworkPolicy): readonly string[] {
       if (!ipBlock) continue;
       const at = path.index(i).child('ipBlock');
       warnOfCidr(ipBlock.cidr, at.child('cidr'), found);
-      for (const [j, range] of (ipBlock.except ?? []).entries()) warnOfCidr(range, at.child('except').index(j), found);
+      yield;
+      yield* warnOfEach(warnOfCidr, ipBlock.except, at.child('except'), found);
     }
   }
   return found;
@@ -25,7 +27,7 @@ function policyWarnings({ spec }: NetworkPolicy): readonly string[] {
 
 /** https://kubernetes.io/docs/concepts/services-networking/network-policies/ */
 export const networkPolicy = define<NetworkPolicy>({
-  validateCreate: validateNetworkPolicy,
+  validateCreate: (policy) => validateNetworkPolicy(policy),
   validateUpdate: validateNetworkPolicyUpdate,
   warnings: policyWarnings,
   ...countsChanges,
