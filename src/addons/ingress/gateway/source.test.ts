@@ -1,12 +1,15 @@
 import { afterAll, expect, test, vi } from 'vitest';
 import { gateway, httpListener, route, smallCrd, toService } from '../../../../test/support/gateway-api.ts';
+import { ingressOf } from '../../../../test/support/ingress-fixtures.ts';
 import { memoryControlPlane } from '../../../../test/support/memory-control-plane.ts';
 import { customresourcedefinitions } from '../../../api/apiextensions/v1.gen.ts';
-import { services } from '../../../api/core/v1.gen.ts';
+import { configmaps, services } from '../../../api/core/v1.gen.ts';
+import { ingresses } from '../../../api/networking/v1.gen.ts';
 import type { KubeObject, ResourceType } from '../../../api/resource.ts';
 import { setAddon } from '../../../cluster/addons/commands.ts';
 import { realClock } from '../../../utils/clock.ts';
 import { ingress } from '../addon.ts';
+import { OWNERS } from '../v1/host-owners.ts';
 import { gateway as gatewayAddon } from './addon.ts';
 import { gatewayclasses, gateways, routeType } from './api/resources.ts';
 
@@ -39,6 +42,16 @@ test('starts when the CRDs appear, also with some missing or too old', async () 
   await eventually(async () => expect(await resolvedRefs()).toBe('BackendNotFound'));
   await create(services, { metadata: { namespace: 'default', name: 'web' }, spec: { ports: [{ port: 80 }] } });
   await eventually(async () => expect(await resolvedRefs()).toBe('ResolvedRefs'));
+});
+
+test("the leader records a route's host, which an older Ingress does not get by an edit", async () => {
+  const owners = async () => (await client.resource(configmaps).get(OWNERS.namespace, OWNERS.name)).data?.owners;
+  await create(ingresses, ingressOf('old'));
+  await patch(httproutes, 'web', { spec: { hostnames: ['shop.test'] } });
+  await eventually(async () => expect(await owners()).toContain('shop.test Gateway'));
+  await patch(ingresses, 'old', { spec: ingressOf('old', { host: 'shop.test' }).spec });
+  await eventually(async () => expect(await owners()).toBe('shop.test Gateway\n'));
+  await client.resource(ingresses).delete('default', 'old');
 });
 
 test("keeps the Gateway's Service, with others' labels, until the Gateway changes class", async () => {
