@@ -1,5 +1,5 @@
 // Bundles the command and the libraries into dist. Run with: npm run build
-import { chmodSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, cpSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { basename } from 'node:path';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
@@ -125,6 +125,7 @@ const made = new Set(Object.keys(metafile.outputs).map((file) => basename(file))
 for (const file of readdirSync('dist'))
   if (/^chunk-.*\.mjs(\.map)?$/.test(file) && !made.has(file)) rmSync(`dist/${file}`);
 chmodSync('dist/skiff.mjs', 0o755);
+cpSync('src/cluster/driver/image', 'dist/node-image', { recursive: true });
 
 const dashboard = await buildDashboard('dist/dashboard');
 

@@ -7,6 +7,7 @@ import { addCompletionCommands } from './commands/completion.ts';
 import { composeCommand } from './commands/compose.ts';
 import { dashboardCommand } from './commands/dashboard.ts';
 import { diagnosticsCommand } from './commands/diagnostics.ts';
+import { driverCommand } from './commands/driver.ts';
 import { envtestCommand } from './commands/envtest.ts';
 import { explainCommand } from './commands/explain.ts';
 import { federationCommand } from './commands/federation.ts';
@@ -25,6 +26,7 @@ import { serviceCommand } from './commands/service.ts';
 import { simulateCommand } from './commands/simulate.ts';
 import { tokenCommand } from './commands/token.ts';
 import { versionCommand, versionLine } from './commands/version.ts';
+import { addDriverRouting } from './driver/routing.ts';
 import { addClusterNameFlags } from './flags/cluster-name.ts';
 import { configure, runProgram } from './run-program.ts';
 
@@ -80,7 +82,9 @@ First steps:
   ]) {
     program.addCommand(command);
   }
+  program.addCommand(driverCommand(), { hidden: true });
   addClusterNameFlags(program);
+  addDriverRouting(program);
   addCompletionCommands(program);
   configure(program);
   return program;

@@ -1,7 +1,7 @@
 import { Command, CommanderError, Help } from 'commander';
 import { messageOf } from '../utils/message-of.ts';
 import { addClusterNameFlags } from './flags/cluster-name.ts';
-import { UsageError } from './flags/usage-error.ts';
+import { Handled, UsageError } from './flags/usage-error.ts';
 
 /** A program with only some of skiff's commands. */
 export function programWith(...commands: Command[]): Command {
@@ -48,6 +48,10 @@ export async function runProgram(createProgram: () => Command, argv: readonly st
   try {
     await createProgram().parseAsync([...argv]);
   } catch (error) {
+    if (error instanceof Handled) {
+      process.exitCode = error.exitCode;
+      return;
+    }
     if (error instanceof CommanderError) {
       process.exitCode = error.exitCode === 0 ? 0 : 2;
       return;

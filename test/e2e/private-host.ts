@@ -62,6 +62,8 @@ export class PrivateHost {
       CGROUPS: hierarchies.join(' '),
       REPO: join(import.meta.dirname, '../..'),
       KUBECTL: kubectl.find(existsSync) ?? kubectlProgram,
+      // Without root, `skiff up` would look for an engine.
+      SKIFF_DRIVER: 'native',
       HOME: join(this.dir, 'home'),
       PATH: `${this.dir}/bin:${dirname(process.execPath)}:${process.env.PATH}:/usr/sbin:/sbin`,
     };

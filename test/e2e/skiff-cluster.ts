@@ -25,7 +25,7 @@ export class SkiffCluster {
     this.namespace = namespace;
     this.home = home;
     this.dataDir = join(home, 'data');
-    this.env = { ...process.env, HOME: home, KUBECONFIG: join(home, '.kube', 'config') };
+    this.env = { ...process.env, HOME: home, KUBECONFIG: join(home, '.kube', 'config'), SKIFF_DRIVER: 'native' };
   }
 
   /** `name` goes into the names of the network namespace and the home directory. */

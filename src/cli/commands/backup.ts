@@ -5,6 +5,7 @@ import type { EtcdFlags } from '../../cluster/storage/open-etcd.ts';
 import { realClock } from '../../utils/clock.ts';
 import { isErrno } from '../../utils/errno.ts';
 import { messageOf } from '../../utils/message-of.ts';
+import { addDriverFlags } from '../flags/driver.ts';
 import { addEtcdFlags } from '../flags/etcd.ts';
 import { UsageError } from '../flags/usage-error.ts';
 import { consoleProgress } from '../output/progress.ts';
@@ -36,6 +37,7 @@ export function restoreCommand(): Command {
     .addOption(
       new Option('--embedded', 'Move a data directory from etcd to the embedded store').conflicts('etcdServers'),
     );
+  addDriverFlags(command, 'native on Linux, else an engine');
   return addEtcdLocation(command, 'Restore into etcd:').action(async (file: string, flags: Flags) => {
     const { restore } = await import('../../cluster/backup/restore.ts');
     await run(restore, file, flags);
@@ -50,9 +52,13 @@ function addEtcdLocation(command: Command, heading: string): Command {
   return command;
 }
 
+export function checkBackupFile(file: string): void {
+  if (file === '' || file === '-') throw new UsageError('name a file: a backup is read twice, so it cannot be a pipe');
+}
+
 /** The first SIGINT or SIGTERM lets the command remove its partial files; a second one ends it at once. */
 async function run(command: (options: CommandOptions) => Promise<void>, file: string, flags: Flags): Promise<void> {
-  if (file === '' || file === '-') throw new UsageError('name a file: a backup is read twice, so it cannot be a pipe');
+  checkBackupFile(file);
   if (!flags.etcdServers?.length && Object.keys(flags).some((name) => name.startsWith('etcd'))) {
     throw new UsageError('the --etcd-* flags need --etcd-servers with at least one URL');
   }

@@ -20,12 +20,17 @@ const setByUp = [
 ];
 const forJoining = ['server', 'join', 'token', 'token-file', 'ca-cert-hash', 'certificate-authority', 'kubeconfig'];
 
-/** Later starts have another working directory. An option's placeholder tells which part of its value is a path. */
-function withAbsolutePaths({ flags }: Option, value: string, baseDir: string): string {
-  const absolute = (path: string) => resolve(baseDir, path);
-  if (/<(file|dir)>/.test(flags)) return value === '-' ? value : absolute(value);
-  if (flags.endsWith('=file>')) return value.replace(/(?<==).+/, absolute);
-  if (flags.includes('<cert,key')) return value.replace(/^[^:]+/, (pair) => pair.split(',').map(absolute).join());
+/** An option's placeholder tells which part of its value is a path. */
+function mapPaths({ flags }: Option, value: string, map: (path: string) => string): string {
+  if (/<(file|dir)>/.test(flags)) return value === '-' ? value : map(value);
+  if (flags.endsWith('=file>')) return value.replace(/(?<==).+/, (path) => map(path));
+  if (flags.includes('<cert,key'))
+    return value.replace(/^[^:]+/, (pair) =>
+      pair
+        .split(',')
+        .map((path) => map(path))
+        .join(),
+    );
   return value;
 }
 
@@ -40,7 +45,8 @@ export function parseComponentFlag(component: Component, text: string, baseDir =
   if (setByUp.includes(name)) throw refusal('"skiff up" sets it itself');
   if (forJoining.includes(name)) throw refusal(`to join another cluster, run "skiff ${component}" with it`);
   if (flag === `${name}=`) return flag;
-  const value = withAbsolutePaths(option, flag.slice(name.length + 1), baseDir);
+  // Later starts have another working directory.
+  const value = mapPaths(option, flag.slice(name.length + 1), (path) => resolve(baseDir, path));
   try {
     option.parseArg?.(value, option.defaultValue);
   } catch (error) {
@@ -48,4 +54,11 @@ export function parseComponentFlag(component: Component, text: string, baseDir =
     throw new UsageError(message.includes(`--${name}`) ? message : `--${name}: ${message}`);
   }
   return `${name}=${value}`;
+}
+
+/** Replaces the paths in a flag from `parseComponentFlag`. */
+export function mapFlagPaths(component: Component, flag: string, map: (path: string) => string): string {
+  const [name = ''] = flag.split('=', 1);
+  const option = componentOptions(component).find(({ long }) => long === `--${name}`);
+  return option && flag !== `${name}=` ? `${name}=${mapPaths(option, flag.slice(name.length + 1), map)}` : flag;
 }

@@ -1,5 +1,6 @@
 // What the subcommands of "skiff compose" do. Loaded on demand.
 import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
+import { driverHost } from '../../cluster/data-dir/driver-host.ts';
 import { clusterPaths } from '../../cluster/data-dir/paths.ts';
 import { TransientVolumes } from '../../cluster/host/transient-volumes.ts';
 import { type Application, convertProject, toYaml } from '../../compose/convert/convert.ts';
@@ -22,6 +23,7 @@ import { realClock } from '../../utils/clock.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { table } from '../output/table.ts';
 import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
+import { checkSharedPaths, withDriverHost } from './compose-driver.ts';
 
 export interface ComposeFlags {
   readonly file?: readonly string[];
@@ -63,7 +65,10 @@ function load(flags: ComposeFlags, services: readonly string[], purpose: 'conver
   let application: Application;
   try {
     const blocked = purpose === 'convert' ? warn : refuse;
-    const project = loadProject({ ...loadOptions(flags), services }, realHost(), warn, blocked);
+    const driver = driverHost();
+    const host = driver ? withDriverHost(realHost(), driver) : realHost();
+    const project = loadProject({ ...loadOptions(flags), services }, host, warn, blocked);
+    if (driver) checkSharedPaths(project.services, host, driver, warn);
     checkImageNames(project.services, blocked);
     if (purpose === 'convert')
       for (const { at } of project.services.flatMap(({ networking }) => networking.gatewayHosts))

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { Command, Option } from 'commander';
 import { namedDataDirs } from '../../cluster/data-dir/cluster-name.ts';
+import { driverHost } from '../../cluster/data-dir/driver-host.ts';
 import { clusterPaths, defaultDataDir } from '../../cluster/data-dir/paths.ts';
 import type { ClusterImage, ClusterImages } from '../../cluster/host/images.ts';
 import { messageOf } from '../../utils/message-of.ts';
@@ -32,7 +33,7 @@ export function imageCommand(): Command {
   image
     .command('load')
     .description('Load docker or OCI archives (plain, gzip or zstd); loaded images are never garbage collected')
-    .argument('[file...]', 'Archives from "docker save", "podman save" or skopeo; "-" or none reads standard input')
+    .argument('[file...]', 'Archives, or names of images in Docker or Podman; "-" or none reads standard input')
     .addOption(
       repeatedOption(
         '--name <name>',
@@ -40,7 +41,10 @@ export function imageCommand(): Command {
       ),
     )
     .option(...dataDirOption)
-    .addHelpText('after', '\nExample:\n  docker save myapp:dev | sudo skiff image load - --name staging')
+    .addHelpText(
+      'after',
+      '\nExamples:\n  skiff image load myapp:dev\n  docker save myapp:dev | sudo skiff image load - --name staging',
+    )
     .action(load);
   image
     .command('ls')
@@ -82,7 +86,7 @@ interface BuildFlags {
 async function build(context: string, { dataDir, tag, file, target, buildArg = [], cache, pull }: BuildFlags) {
   const args = new Map<string, string>();
   for (const [name = '', ...parts] of buildArg.map((text) => text.split('='))) {
-    const value = parts.length > 0 ? parts.join('=') : process.env[name];
+    const value = parts.length > 0 ? parts.join('=') : (driverHost()?.env ?? process.env)[name];
     if (value !== undefined) args.set(name, value);
   }
   const request = { context: resolve(context), dockerfile: file && resolve(file), target, args, noCache: !cache, pull };
@@ -92,7 +96,7 @@ async function build(context: string, { dataDir, tag, file, target, buildArg = [
 }
 
 /** --name selects a cluster, as on every command, if one has that name. Any other value names the image. */
-function readLoadFlags(command: Command): { dataDir: string; name?: string } {
+export function readLoadFlags(command: Command): { dataDir: string; name?: string } {
   const clusters = namedDataDirs().map(({ name }) => name);
   const { name: values = [] } = command.opts<{ name?: string[] }>();
   const cluster = values.find((value) => clusters.includes(value));
@@ -105,13 +109,19 @@ function readLoadFlags(command: Command): { dataDir: string; name?: string } {
   return { dataDir: command.opts<{ dataDir: string }>().dataDir, name };
 }
 
-async function load(given: string[], _: unknown, command: Command): Promise<void> {
+export function readLoadArguments(command: Command): { dataDir: string; name?: string; files: ReadonlySet<string> } {
   const options = readLoadFlags(command);
-  const files = new Set(given.length > 0 ? given : ['-']);
+  const files = new Set(command.args.length > 0 ? command.args : ['-']);
   if (files.has('-') && process.stdin.isTTY) throw new UsageError('Name an archive, or pipe one to standard input.');
   if (options.name !== undefined && files.size > 1) throw new UsageError('--name takes a single archive.');
-  await forEachArgument(options.dataDir, files, async (images, file) => {
-    const { names, skipped } = await images.load(file, options.name);
+  return { ...options, files };
+}
+
+async function load(_files: unknown, _flags: unknown, command: Command): Promise<void> {
+  const { dataDir, name: given, files } = readLoadArguments(command);
+  const { withImageArchive } = await import('../../cluster/driver/engine-images.ts');
+  await forEachArgument(dataDir, files, async (images, argument) => {
+    const { names, skipped } = await withImageArchive(argument, (file, name) => images.load(file, given ?? name));
     for (const name of names) console.log(`Loaded ${name}`);
     for (const what of skipped) console.error(`Skipped ${what}`);
     if (names.some((name) => name.endsWith(':latest'))) {

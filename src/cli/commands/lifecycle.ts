@@ -1,12 +1,13 @@
 import { Command, Option } from 'commander';
 import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
+import { addDriverFlags } from '../flags/driver.ts';
 import { consoleProgress } from '../output/progress.ts';
 import { addUpFlags, readUpFlags } from './up-flags.ts';
 
 export const dataDirOption = ['--data-dir <dir>', 'Data directory', defaultDataDir] as const;
 
 export function upCommand(): Command {
-  const command = addUpFlags(new Command('up'));
+  const command = addDriverFlags(addUpFlags(new Command('up')), 'native as root on Linux, else an engine');
   return command.description('Start a cluster in the background and wait until it is ready').action(async () => {
     const { up } = await import('../../cluster/host/up.ts');
     await up({ ...readUpFlags(command), progress: consoleProgress() });
@@ -44,7 +45,8 @@ export function statusCommand(): Command {
     .option(...dataDirOption)
     .addOption(new Option('-o, --output <format>', 'Output format').choices(['text', 'json']).default('text'))
     .action(async (options: { dataDir: string; output: string }) => {
-      const { formatStatus, status } = await import('../../cluster/host/status.ts');
+      const { status } = await import('../../cluster/host/status.ts');
+      const { formatStatus } = await import('../../cluster/host/checks.ts');
       const report = await status(options.dataDir);
       const text = options.output === 'json' ? JSON.stringify(report, null, 2) : formatStatus(report);
       // A connection to a frozen server or runtime would keep the process alive.

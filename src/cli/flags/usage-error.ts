@@ -5,6 +5,16 @@ export class UsageError extends Error {
   override name = 'UsageError';
 }
 
+/** Thrown by a hook that has done the command's work, since commander has no other way to skip the action. */
+export class Handled extends Error {
+  readonly exitCode: number;
+
+  constructor(exitCode: number) {
+    super('handled');
+    this.exitCode = exitCode;
+  }
+}
+
 /** For commander's option parsers: a TCP port. */
 export function parsePort(text: string): number {
   const port = Number(text);

@@ -1,4 +1,4 @@
-import { accessSync, existsSync, statSync } from 'node:fs';
+import { accessSync, existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { dataFile } from '../../store/lmdb/environment.ts';
 import { openSnapshot } from '../../store/lmdb/snapshot.ts';
@@ -16,7 +16,8 @@ import { type EtcdFlags, openEtcd, usesEtcd } from '../storage/open-etcd.ts';
 import { checkDriver, explainDamage } from '../storage/state-check.ts';
 import { isInitialized, readStoreRecord } from '../storage/store-record.ts';
 import { listVolumes } from './pack-volumes.ts';
-import { BackupReader, describeContents } from './reader.ts';
+import { describeContents } from './reader.ts';
+import { checkReplaceable } from './replaceable.ts';
 import { finishInterruptedRestore } from './staging.ts';
 import { readClusterFiles, writeBackup } from './writer.ts';
 
@@ -82,18 +83,7 @@ async function prepareDestination(file: string, paths: ClusterPaths, withVolumes
     throw new ConfigurationError(`${file} is inside a volume, where a pod could read it: choose another path`);
   }
   makeDirectorySync(dirname(file), 0o700);
-  const stats = statSync(file, { throwIfNoEntry: false });
-  if (!stats || (stats.isFile() && stats.size === 0)) return;
-  await using existing = await BackupReader.open(file);
-  await existing.manifest().catch(() => {
-    throw new ConfigurationError(`${file} exists and is not a Skiff backup: choose another name, or delete it first`);
-  });
-  // A backup that is damaged before its first volume has none to lose.
-  if (!withVolumes && (await existing.hasVolumes().catch(() => false))) {
-    throw new ConfigurationError(
-      `${file} contains volumes and the new backup would not: add --volumes, choose another name, or delete it first`,
-    );
-  }
+  await checkReplaceable(file, withVolumes);
 }
 
 async function etcdSnapshot(flags: EtcdFlags, clock: Clock): Promise<Snapshot> {

@@ -58,6 +58,23 @@ export class Fields {
     return this.#values[key] !== undefined;
   }
 
+  keys(): string[] {
+    return Object.keys(this.#values);
+  }
+
+  isTrue(key: string): boolean {
+    return this.#values[key] === true;
+  }
+
+  isNull(key: string): boolean {
+    return this.#values[key] === null;
+  }
+
+  /** Empty if the field is missing. */
+  object(key: string): Fields {
+    return new Fields(this.#values[key]);
+  }
+
   string(key: string): string {
     const value = this.#values[key];
     if (typeof value !== 'string') throw new Error(`${key} must be a string`);

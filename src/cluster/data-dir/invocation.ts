@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { delimiter, dirname, join, relative } from 'node:path';
 import { namedDataDirs } from './cluster-name.ts';
+import { driverHost } from './driver-host.ts';
 import { resolveSymlinks } from './files.ts';
 import { type ClusterPaths, defaultDataDir } from './paths.ts';
 
@@ -23,6 +24,8 @@ const currentInvocation = (): Invocation => ({
 
 /** The shell command that runs this Skiff. Never `npx skiff`, which can fetch an unrelated package of that name. */
 export function skiffCommand({ node, script, cwd, env }: Invocation = currentInvocation()): string {
+  const onHost = driverHost(env)?.command;
+  if (onHost) return onHost;
   // npm adds node_modules/.bin to PATH only while it runs a command.
   const dirs = (env.PATH ?? '').split(delimiter).filter((dir) => dir !== '' && !dir.endsWith('node_modules/.bin'));
   const onPath = (name: string) => dirs.map((dir) => join(dir, name)).find(existsSync);
@@ -37,9 +40,13 @@ export function skiffCommand({ node, script, cwd, env }: Invocation = currentInv
   return `${sudo}${isOnPath('skiff', program) ? 'skiff' : shown}`;
 }
 
-/** A command for this cluster that can be pasted into a shell: `commandFor(paths, 'logs agent')`. */
-export function commandFor({ dataDir }: Pick<ClusterPaths, 'dataDir'>, subcommand: string): string {
-  if (dataDir === resolveSymlinks(defaultDataDir)) return `${skiffCommand()} ${subcommand}`;
+/** The flag that selects a cluster; "" for the default one. */
+export function clusterSelector({ dataDir }: Pick<ClusterPaths, 'dataDir'>): string {
+  if (dataDir === resolveSymlinks(defaultDataDir)) return driverHost()?.selector ?? '';
   const { name } = namedDataDirs().find((cluster) => resolveSymlinks(cluster.dataDir) === dataDir) ?? {};
-  return `${skiffCommand()} ${subcommand} ${name ? `--name ${name}` : `--data-dir ${shellQuote(dataDir)}`}`;
+  return name ? `--name ${name}` : `--data-dir ${shellQuote(dataDir)}`;
 }
+
+/** A command for this cluster that can be pasted into a shell: `commandFor(paths, 'logs agent')`. */
+export const commandFor = (paths: Pick<ClusterPaths, 'dataDir'>, subcommand: string): string =>
+  `${skiffCommand()} ${subcommand} ${clusterSelector(paths)}`.trimEnd();

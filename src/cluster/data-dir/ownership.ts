@@ -4,6 +4,7 @@ import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { isErrno } from '../../utils/errno.ts';
 import { makeDirectorySync } from '../../utils/make-directory.ts';
 import { messageOf } from '../../utils/message-of.ts';
+import { driverRecordFile } from './driver-record.ts';
 import { resolveSymlinks, unlessErrno } from './files.ts';
 import { type FoundEntry, isDirectory, matchesLayout, scanDataDir, type Writer } from './layout.ts';
 import { isLegacyDataDir, legacySpelling } from './legacy-data-dir.ts';
@@ -65,6 +66,8 @@ export function claimDataDir(paths: ClusterPaths, ...writers: readonly Writer[])
 
 function claim(paths: ClusterPaths, writers: readonly Writer[]): OwnershipRecord {
   const { dataDir } = paths;
+  if (existsSync(driverRecordFile(dataDir)))
+    throw new ConfigurationError(`The cluster in ${dataDir} runs in a container. Choose another --data-dir for this.`);
   const missing = missingPaths(dataDir);
   // Scan first: a component that starts concurrently writes its record before any other file.
   const found = scanDataDir(dataDir, () => true);

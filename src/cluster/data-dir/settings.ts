@@ -229,11 +229,11 @@ const DEFAULT_REGISTRY_PORT = 5001;
 /** Stored for `--registry` without a port, which depends on the cluster's ordinal. */
 export const AUTO_REGISTRY_FLAG = 'registry-port=auto';
 
-const resolveServerFlag = (flag: string, { ordinal = 0 }: ClusterSettings) =>
+const resolveServerFlag = (flag: string, { ordinal = 0 }: Pick<ClusterSettings, 'ordinal'>) =>
   flag === AUTO_REGISTRY_FLAG ? `registry-port=${DEFAULT_REGISTRY_PORT + ordinal}` : flag;
 
 /** Undefined for a cluster without a local registry. */
-export function registryPort(settings: ClusterSettings): number | undefined {
+export function registryPort(settings: Pick<ClusterSettings, 'serverFlags' | 'ordinal'>): number | undefined {
   const flag = settings.serverFlags?.findLast((one) => flagName(one) === 'registry-port');
   return flag === undefined ? undefined : Number(resolveServerFlag(flag, settings).split('=')[1]);
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { compareBuilds } from './build-check.ts';
-import { formatStatus } from './status.ts';
+import { formatStatus } from './checks.ts';
 
 const own = '0.2.0+aaaaaaaa';
 

@@ -86,3 +86,13 @@ export function summarizeNodes(checks: readonly CheckResult[]): readonly CheckRe
   if (failures.length === 0) return [passed('nodes', count)];
   return [failed('nodes', count, 'List them: kubectl get nodes'), ...failures.slice(0, MAX_LISTED_NODES)];
 }
+
+export function formatStatus({ checks }: { readonly checks: readonly CheckResult[] }): string {
+  const line = (mark: string, name: string, text: string) => `${mark} ${name.padEnd(14)} ${text}`;
+  return checks
+    .flatMap((check) => {
+      const [mark, remedy] = check.healthy ? [check.warning ? '!' : '✓', check.warning] : ['✗', check.remedy];
+      return [line(mark, check.name, check.message), ...(remedy ? [line(' ', '', remedy)] : [])];
+    })
+    .join('\n');
+}

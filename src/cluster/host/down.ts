@@ -1,5 +1,4 @@
 import { existsSync } from 'node:fs';
-import { createInterface } from 'node:readline/promises';
 import { areKernelNamesLocked } from '../../network/name-lock.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { messageOf } from '../../utils/message-of.ts';
@@ -17,6 +16,7 @@ import { refuseWorkerDataDir } from '../nodes/topology.ts';
 import { findInstallation, type Installation, nodeIdentity, startCommand } from '../supervisor/installation.ts';
 import { stopComponent } from '../supervisor/supervision.ts';
 import { hasUnit, removeUnits } from '../supervisor/systemd.ts';
+import { confirmReset } from './confirm-reset.ts';
 import { firstNodeNetwork, tearDownNode } from './node-teardown.ts';
 import { removeDataDir } from './remove-data-dir.ts';
 import { removeUserContexts } from './user-kubeconfig.ts';
@@ -48,7 +48,7 @@ export async function reset(options: StopOptions & { readonly confirmed: boolean
   const { progress } = options;
   const paths = clusterPaths(options.dataDir);
   refuseWorkerDataDir(paths);
-  if (findInstallation(paths) && !options.confirmed && !(await confirm(paths.dataDir))) {
+  if (findInstallation(paths) && !options.confirmed && !(await confirmReset(paths.dataDir))) {
     progress.say('Nothing was changed.');
     return;
   }
@@ -161,13 +161,4 @@ export async function stopInstallation(installation: Installation, progress: Pro
 async function runAll(tasks: readonly (() => Promise<void>)[]): Promise<void> {
   for (const result of await Promise.allSettled(tasks.map((task) => task())))
     if (result.status === 'rejected') throw result.reason;
-}
-
-async function confirm(dataDir: string): Promise<boolean> {
-  if (!process.stdin.isTTY)
-    throw new ConfigurationError('Cannot ask for confirmation without a terminal: add --yes to delete the cluster.');
-  const prompt = createInterface({ input: process.stdin, output: process.stdout });
-  const answer = await prompt.question(`Delete the cluster in ${dataDir} with its objects, images and volumes? [y/N] `);
-  prompt.close();
-  return /^y(es)?$/i.test(answer.trim());
 }

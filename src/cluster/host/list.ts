@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { namedDataDirs } from '../data-dir/cluster-name.ts';
+import { driverRecordFile } from '../data-dir/driver-record.ts';
 import { resolveSymlinks } from '../data-dir/files.ts';
 import { clusterPaths, defaultDataDir, systemDataDir } from '../data-dir/paths.ts';
 import { startedDataDirs } from '../data-dir/run-dir.ts';
@@ -17,6 +18,8 @@ export interface ClusterSummary {
   readonly state: 'running' | 'stopped' | 'unknown';
   /** Why the state is unknown. */
   readonly problem?: string;
+  /** Absent for a native cluster. */
+  readonly driver?: string;
   /** On this host. */
   readonly nodes?: number;
   readonly server?: string;
@@ -40,6 +43,7 @@ export async function listClusters(): Promise<ClusterSummary[]> {
 }
 
 async function summarize(cluster: Pick<ClusterSummary, 'name' | 'dataDir'>): Promise<ClusterSummary | undefined> {
+  if (existsSync(driverRecordFile(cluster.dataDir))) return undefined;
   const paths = clusterPaths(cluster.dataDir);
   const installation = findInstallation(paths);
   if (!installation || installation.components.length === 0) return undefined;

@@ -97,16 +97,6 @@ export async function status(dataDir: string): Promise<StatusReport> {
   return report('running', checks.flat());
 }
 
-export function formatStatus({ checks }: Pick<StatusReport, 'checks'>): string {
-  const line = (mark: string, name: string, text: string) => `${mark} ${name.padEnd(14)} ${text}`;
-  return checks
-    .flatMap((check) => {
-      const [mark, remedy] = check.healthy ? [check.warning ? '!' : '✓', check.warning] : ['✗', check.remedy];
-      return [line(mark, check.name, check.message), ...(remedy ? [line(' ', '', remedy)] : [])];
-    })
-    .join('\n');
-}
-
 function checkComponent(installation: Installation, component: Component, state: ComponentState): CheckResult {
   const { paths } = installation;
   return checkProcess(component, {

@@ -3,6 +3,7 @@ import { standardCniDirs } from '../../network/cni.ts';
 import { hasExternalPodNetwork } from '../../network/record.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { type Progress, silentProgress } from '../../utils/progress.ts';
+import { driverHost } from '../data-dir/driver-host.ts';
 import { commandFor, shellQuote } from '../data-dir/invocation.ts';
 import type { Component } from '../data-dir/layout.ts';
 import { logFile } from '../data-dir/log-files.ts';
@@ -39,7 +40,10 @@ export async function startInstallation(installation: Prepared, progress: Progre
   for (const disk of await checkDisks(paths))
     if (!disk.healthy) progress.say(`Warning: ${disk.message}. ${disk.remedy}`);
   const started = await startComponents(installation, progress);
-  const access = settings && `https://127.0.0.1:${settings.securePort}, ${configureKubectl(installation, started)}`;
+  // The container driver sets up kubectl on the user's machine.
+  const isForUser = !driverHost();
+  const access =
+    settings && isForUser && `https://127.0.0.1:${settings.securePort}, ${configureKubectl(installation, started)}`;
   if (started && components.includes('agent')) await progress.step('Pod network and DNS', () => waitForDataPath(paths));
   const failure = !started && components.includes('agent') && (await dataPathFailure(paths));
   if (failure) progress.say(`Warning: ${failure}`);
@@ -60,7 +64,7 @@ export async function startInstallation(installation: Prepared, progress: Progre
   );
   const port = registryPort(settings);
   if (port) progress.say(`The registry is at localhost:${port}, for example: docker push localhost:${port}/app`);
-  for (const paragraph of nextSteps(paths, started)) progress.say(`\n${paragraph}`);
+  for (const paragraph of isForUser ? nextSteps(paths, started) : []) progress.say(`\n${paragraph}`);
 }
 
 /** Returns whether anything had to be started. */

@@ -1,0 +1,39 @@
+import { Command } from 'commander';
+import { readDriverRecord } from '../../cluster/data-dir/driver-record.ts';
+import { realClock } from '../../utils/clock.ts';
+import { messageOf } from '../../utils/message-of.ts';
+
+/** The two ends of the container driver's port forwarding. `skiff up` starts them. */
+export function driverCommand(): Command {
+  const driver = new Command('driver').description('Processes of the container driver');
+  driver
+    .command('forward <data-dir>')
+    .description("Serve the node's localhost ports on this machine")
+    .action(async (dataDir: string) => {
+      const [{ runForwarder }, { driverCluster }] = await Promise.all([
+        import('../../cluster/driver/forwarder.ts'),
+        import('../../cluster/driver/container.ts'),
+      ]);
+      const tell = (message: string) =>
+        new Promise((sent) => (process.connected ? process.send?.(message, sent) : sent(null)));
+      try {
+        const record = readDriverRecord(dataDir);
+        if (!record) throw new Error(`${dataDir} has no cluster of the container driver`);
+        await runForwarder(driverCluster(dataDir, record), realClock, () => void tell('ready'));
+        process.exit(0);
+      } catch (error) {
+        console.error(`skiff: ${messageOf(error)}`);
+        await tell(messageOf(error));
+        process.exit(1);
+      }
+    });
+  driver
+    .command('relay')
+    .description("Connect the forwarder's streams to localhost")
+    .action(async () => {
+      const { serveTunnel } = await import('../../cluster/driver/stdio-tunnel.ts');
+      await serveTunnel(process.stdin, process.stdout);
+      process.exit(0);
+    });
+  return driver;
+}

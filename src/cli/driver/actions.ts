@@ -1,0 +1,74 @@
+// What commands do for a cluster of the container driver. Each returns its exit code.
+import type { Command } from 'commander';
+import { readDriverRecord } from '../../cluster/data-dir/driver-record.ts';
+import { type DriverCluster, driverCluster } from '../../cluster/driver/container.ts';
+import { execInNode, runningTarget } from '../../cluster/driver/exec.ts';
+import { forwarderStatus, startForwarder, stopForwarder } from '../../cluster/driver/forwarder-control.ts';
+import { copyKubeconfig } from '../../cluster/driver/host-dir.ts';
+import { down, reset, status } from '../../cluster/driver/lifecycle.ts';
+import { volumeTarget } from '../../cluster/driver/volume-target.ts';
+import { formatStatus } from '../../cluster/host/checks.ts';
+import { consoleProgress } from '../output/progress.ts';
+import { commandLine, lineage } from './command-line.ts';
+import { buildImage, loadImages, sharedPath, writeArchive } from './files.ts';
+
+type Action = (cluster: DriverCluster, command: Command) => Promise<number | undefined>;
+
+const inNode = (cluster: DriverCluster, command: Command) => [
+  'skiff',
+  ...commandLine(command, { path: (path) => sharedPath(cluster, path) }),
+];
+
+const ownActions: Readonly<Record<string, Action>> = {
+  down: (cluster, command) => down(cluster, command.getOptionValue('force') === true, consoleProgress()),
+  reset: (cluster, command) => reset(cluster, command.getOptionValue('yes') === true, consoleProgress()).then(() => 0),
+  async status(cluster, command) {
+    const report = await status(cluster);
+    console.log(command.getOptionValue('output') === 'json' ? JSON.stringify(report, null, 2) : formatStatus(report));
+    return report.healthy ? 0 : 1;
+  },
+  backup: writeArchive,
+  diagnostics: writeArchive,
+  'image load': loadImages,
+  'image build': buildImage,
+  'compose up': composeUp,
+  async 'certs rotate'(cluster, command) {
+    const target = await volumeTarget(cluster, consoleProgress());
+    const { code } = await execInNode(cluster, target, inNode(cluster, command));
+    await copyKubeconfig(cluster, target);
+    if (await forwarderStatus(cluster.dataDir))
+      await stopForwarder(cluster.dataDir).then(() => startForwarder(cluster.dataDir));
+    return code;
+  },
+};
+
+/** It builds images and fills volumes, so it runs on the node. With --kubeconfig it is meant for another cluster. */
+async function composeUp(cluster: DriverCluster, command: Command): Promise<number | undefined> {
+  if (command.getOptionValue('kubeconfig') !== undefined) return undefined;
+  const given = (key: string): string[] => lineage(command).flatMap((one) => one.getOptionValue(key) ?? []);
+  const readsInput = given('file').includes('-');
+  const usesCwd = given('projectDirectory').length === 0 && (given('file').length === 0 || readsInput);
+  const args = inNode(cluster, command);
+  const options = {
+    workdir: usesCwd ? sharedPath(cluster, '.') : undefined,
+    input: readsInput ? 0 : undefined,
+    passEnvironment: true,
+  };
+  const target = await runningTarget(cluster);
+  if (!(await forwarderStatus(cluster.dataDir))) await startForwarder(cluster.dataDir);
+  const { code } = await execInNode(cluster, target, args, options);
+  const problems = (await forwarderStatus(cluster.dataDir))?.problems ?? [];
+  for (const problem of problems) console.error(`Warning: ${problem}`);
+  return code || (problems.length > 0 && command.getOptionValue('strict') ? 1 : 0);
+}
+
+export async function runAction(name: string, route: 'node' | 'volume' | 'own', dataDir: string, command: Command) {
+  const record = readDriverRecord(dataDir);
+  if (!record) throw new Error(`No permission to read ${dataDir}: run this as its owner.`);
+  const cluster = driverCluster(dataDir, record);
+  const own = ownActions[name];
+  if (own) return own(cluster, command);
+  const target = await (route === 'volume' ? volumeTarget(cluster, consoleProgress()) : runningTarget(cluster));
+  const input = name === 'node exec' && !process.stdin.isTTY ? 0 : undefined;
+  return (await execInNode(cluster, target, inNode(cluster, command), { input })).code;
+}

@@ -1,0 +1,145 @@
+// A cluster's container and volume.
+import { posix } from 'node:path';
+import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
+import { messageOf } from '../../utils/message-of.ts';
+import { type DriverRecord, writeDriverRecord } from '../data-dir/driver-record.ts';
+import { Fields } from '../data-dir/files.ts';
+import { commandFor } from '../data-dir/invocation.ts';
+import { pathsToCarryOver } from './carry-over.ts';
+import {
+  CLUSTER_LABEL,
+  type ContainerSpec,
+  containerArgs,
+  IMAGE_LABEL,
+  PORTS_LABEL,
+  SPEC_LABEL,
+} from './container-spec.ts';
+import { Engine } from './engine.ts';
+import { type PublishedPort, parsePublish } from './ports.ts';
+import { nodePath } from './shared-paths.ts';
+
+export interface DriverCluster {
+  /** On the host. It holds the record and a kubeconfig. */
+  readonly dataDir: string;
+  readonly record: DriverRecord;
+  readonly engine: Engine;
+}
+
+export const driverCluster = (dataDir: string, record: DriverRecord): DriverCluster => ({
+  dataDir,
+  record,
+  engine: new Engine(record.driver),
+});
+
+export interface Container {
+  readonly id: string;
+  /** "running", "paused", "exited" and so on. */
+  readonly status: string;
+  readonly image: { readonly name: string; readonly id: string };
+  readonly digest: string;
+  readonly ports: readonly PublishedPort[];
+  readonly mounts: readonly string[];
+}
+
+/** Undefined if there is none. Throws if the name belongs to something without this cluster's label. */
+async function inspect({ engine, record }: DriverCluster, kind: 'container' | 'volume', name: string) {
+  const text = await engine.run([kind, 'inspect', '--format', '{{json .}}', name]).catch((error: unknown) => {
+    if (!/no such (container|volume|object)/i.test(messageOf(error))) throw error;
+  });
+  if (!text) return undefined;
+  const fields = new Fields(jsonParse(text));
+  const labels = (kind === 'container' ? fields.object('Config') : fields).object('Labels');
+  if (!labels.has(CLUSTER_LABEL) || labels.string(CLUSTER_LABEL) !== record.id)
+    throw new ConfigurationError(
+      `The ${engine.name} ${kind} ${name} was not created for this cluster. Rename or remove it yourself.`,
+    );
+  return { fields, labels };
+}
+
+export async function findContainer(
+  cluster: DriverCluster,
+  name = cluster.record.container,
+): Promise<Container | undefined> {
+  const found = await inspect(cluster, 'container', name);
+  if (!found) return undefined;
+  const { fields, labels } = found;
+  return {
+    id: fields.string('Id'),
+    status: fields.object('State').string('Status'),
+    image: { name: labels.string(IMAGE_LABEL), id: fields.string('Image') },
+    digest: labels.string(SPEC_LABEL),
+    ports: labels.string(PORTS_LABEL).split(' ').map(parsePublish),
+    mounts: fields.objects('Mounts').map((mount) => mount.string('Destination')),
+  };
+}
+
+export const hasVolume = async (cluster: DriverCluster): Promise<boolean> =>
+  (await inspect(cluster, 'volume', cluster.record.container)) !== undefined;
+
+/** An engine would create a missing volume silently, and the cluster would come back empty. */
+export async function ensureVolume(cluster: DriverCluster): Promise<DriverCluster> {
+  const { engine, record, dataDir } = cluster;
+  if (!(await hasVolume(cluster))) {
+    if (record.hasVolume)
+      throw new ConfigurationError(
+        `${engine.name} has no volume ${record.container}, which holds this cluster. If ${engine.name} is connected to another engine now, switch back. If the volume was removed, start anew: ${commandFor(cluster, 'reset')}`,
+      );
+    await engine.run(['volume', 'create', `--label=${CLUSTER_LABEL}=${record.id}`, record.container]);
+  }
+  const updated = { ...record, hasVolume: true };
+  writeDriverRecord(dataDir, updated);
+  return { ...cluster, record: updated };
+}
+
+/** A replacement has this name until it has the files of its predecessor, so an interruption loses none. */
+const nextName = ({ record }: DriverCluster) => `${record.container}-next`;
+
+/** Starts the stopped container, or a new one if its image or settings differ. */
+export async function startContainer(cluster: DriverCluster, old: Container | undefined, spec: ContainerSpec) {
+  const { engine, record } = cluster;
+  const { digest, args } = containerArgs(spec);
+  const create = (name: string) =>
+    engine.run(['create', `--name=${name}`, ...args], { env: { ...process.env, ...spec.variables } });
+  if (old?.digest !== digest) {
+    const leftover = await findContainer(cluster, nextName(cluster));
+    if (leftover && !old) {
+      await engine.run(['rename', leftover.id, record.container]);
+      return startContainer(cluster, leftover, spec);
+    }
+    if (leftover) await engine.run(['rm', leftover.id]);
+    if (old) {
+      const paths = pathsToCarryOver(await engine.run(['diff', old.id]), old.mounts, spec.mounts.map(nodePath));
+      const id = (await create(nextName(cluster))).trim();
+      for (const path of paths) await copyPath(engine, old.id, id, path);
+      await engine.run(['rm', old.id]);
+      await engine.run(['rename', id, record.container]);
+    } else await create(record.container);
+  }
+  await engine.run(['start', record.container]);
+}
+
+async function copyPath(engine: Engine, from: string, to: string, path: string): Promise<void> {
+  const reader = engine.spawn(['cp', `${from}:${path}`, '-'], { stdio: ['ignore', 'pipe', 'inherit'] });
+  // Without --archive=false, Podman gives the files to root. Docker has the opposite meaning and default.
+  const writer = engine.spawn(['cp', '--archive=false', '-', `${to}:${posix.dirname(path)}`], {
+    stdio: [reader.stdout, 'ignore', 'inherit'],
+  });
+  reader.stdout?.destroy();
+  if ((await Promise.all([engine.wait(reader), engine.wait(writer)])).some((code) => code !== 0))
+    throw new Error(
+      `Cannot copy ${path} into the cluster's new container; the old one is kept. Free some disk space, and try again.`,
+    );
+}
+
+/** Returns whether there was a volume. */
+export async function removeContainerAndVolume(cluster: DriverCluster): Promise<boolean> {
+  const { engine, record } = cluster;
+  for (const name of [record.container, nextName(cluster)]) {
+    const container = await findContainer(cluster, name);
+    if (container) await engine.run(['rm', '--force', container.id]);
+  }
+  if (!(await hasVolume(cluster))) return false;
+  await engine.run(['volume', 'rm', record.container]);
+  return true;
+}

@@ -1,0 +1,34 @@
+import { expect, it } from 'vitest';
+import { engineProblem, parseEngineInfo, unreachableRemedy } from './engine-info.ts';
+
+const docker = { OSType: 'linux', CgroupVersion: '2', CPUShares: true, MemoryLimit: true, SecurityOptions: null };
+const podman = (rootless: boolean, cgroupVersion: string, cgroupControllers: string[] | null) => ({
+  host: { os: 'linux', security: { rootless }, cgroupVersion, cgroupControllers },
+});
+const problem = (json: unknown) => engineProblem('engine', parseEngineInfo(json));
+
+it.each([docker, podman(false, 'v1', ['cpu', 'memory']), podman(true, 'v2', ['cpu', 'memory', 'pids'])])(
+  'accepts %j',
+  (json) => {
+    expect(problem(json)).toBeUndefined();
+  },
+);
+
+it.each([
+  [{ ...docker, OSType: 'windows' }, 'switch it to Linux containers'],
+  [{ ...docker, MemoryLimit: false }, 'cgroup_enable=memory'],
+  [{ ...docker, SecurityOptions: ['name=rootless'], CPUShares: false }, 'Delegate=yes'],
+  [podman(true, 'v1', null), 'systemd.unified_cgroup_hierarchy=1'],
+  [podman(true, 'v2', ['memory', 'pids']), 'Delegate=yes'],
+])('names the setting for %j', (json, setting) => {
+  expect(problem(json)).toContain(setting);
+});
+
+it('reports a Docker client without a daemon', () => {
+  const message = 'Cannot connect to the Docker daemon at unix:///var/run/docker.sock.';
+  expect(() => parseEngineInfo({ OSType: '', ServerErrors: [message] })).toThrow(message);
+  expect(unreachableRemedy('docker', message)).toContain('Start Docker');
+  expect(unreachableRemedy('docker', 'permission denied while trying to connect to the Docker daemon')).toContain(
+    'group "docker"',
+  );
+});

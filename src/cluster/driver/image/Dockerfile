@@ -1,0 +1,28 @@
+# The node image of "skiff up --driver". Its context is the root of the npm package:
+#   docker build --file dist/node-image/Dockerfile --tag skiff-node .
+# BASE_IMAGE is Debian 12 or later, with Node.js 22.12 or later and npm.
+ARG BASE_IMAGE=docker.io/library/node:24-trixie-slim
+FROM ${BASE_IMAGE}
+
+RUN apt-get update \
+  && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
+    buildah ca-certificates conntrack containerd containernetworking-plugins docker-registry haproxy iproute2 iptables \
+    netavark nftables procps runc tini util-linux \
+  && rm -rf /var/lib/apt/lists/*
+
+WORKDIR /usr/lib/skiff
+COPY package.json ./
+RUN npm pkg delete devDependencies scripts \
+  && npm install --ignore-scripts --no-audit --no-fund --no-package-lock \
+  && rm -rf /root/.npm
+COPY dist dist
+RUN chmod -R a+rX . \
+  && install dist/node-image/skiff-node /usr/local/bin/skiff-node \
+  && chmod +x dist/skiff.mjs && ln -s /usr/lib/skiff/dist/skiff.mjs /usr/local/bin/skiff \
+  && mkdir -p /var/cache/skiff/tmp
+
+# /root and /tmp may be directories of the host.
+ENV HOME=/var/cache/skiff TMPDIR=/var/cache/skiff/tmp
+WORKDIR /
+ENTRYPOINT ["tini", "--", "skiff-node"]
+CMD ["boot"]

@@ -1,0 +1,60 @@
+import { describe, expect, it } from 'vitest';
+import { chooseOrdinal, formatPort, type PortRequest, type PortState, parsePublish, planPorts } from './ports.ts';
+
+const probe = (states: Readonly<Record<number, PortState>>) => async (port: number) => states[port] ?? 'free';
+
+describe('parsePublish', () => {
+  it.each([
+    ['53/udp', '127.0.0.1:53:53/udp'],
+    ['8080:80', '127.0.0.1:8080:80/tcp'],
+    ['0.0.0.0:8080:80', '0.0.0.0:8080:80/tcp'],
+    ['[::1]:1:2/tcp', '[::1]:1:2/tcp'],
+  ])('reads %s', (text, full) => {
+    expect(formatPort(parsePublish(text))).toBe(full);
+    expect(parsePublish(full)).toEqual(parsePublish(text));
+  });
+
+  it.each(['0', '65536:80', 'host:1:2', '1.2.3:1:2', '80/sctp', '80-90', '1.2.3.4:80'])('refuses %s', (text) => {
+    expect(() => parsePublish(text)).toThrow(`--publish ${text}: expected`);
+  });
+});
+
+describe('planPorts', () => {
+  const request: PortRequest = { securePort: 6443, ordinal: 0, publish: [], named: false, rootless: false };
+  const plan = async (change: Partial<PortRequest>, states: Record<number, PortState> = {}) => {
+    const { ports, notes } = await planPorts({ ...request, ...change }, probe(states));
+    return { ports: ports.map(({ hostPort, nodePort }) => `${hostPort}:${nodePort}`).join(' '), notes };
+  };
+
+  it('gives the default cluster the standard ports, which an engine of root may publish for anybody', async () => {
+    expect(await plan({}, { 80: 'privileged' })).toEqual({ ports: '6443:6443 80:80 443:443', notes: [] });
+  });
+
+  it('leaves them to the default cluster', async () => {
+    expect((await plan({ named: true, ordinal: 2, securePort: 6445 })).ports).toBe('6445:6445 18082:80 18445:443');
+  });
+
+  it('says why the ingress gets other ports', async () => {
+    expect(await plan({ rootless: true }, { 80: 'privileged', 443: 'taken' })).toEqual({
+      ports: '6443:6443 18080:80 18443:443',
+      notes: [
+        expect.stringContaining('net.ipv4.ip_unprivileged_port_start=80'),
+        expect.stringContaining('443 on 127.0.0.1 is taken'),
+      ],
+    });
+  });
+
+  it("prefers the user's port", async () => {
+    expect((await plan({ publish: ['8080:80', '443/udp'] })).ports).toBe('6443:6443 8080:80 443:443 443:443');
+  });
+
+  it('names the flag for a port that is taken', async () => {
+    await expect(plan({}, { 6443: 'taken' })).rejects.toThrow('--secure-port PORT');
+    await expect(plan({}, { 80: 'taken', 18080: 'taken' })).rejects.toThrow('--publish PORT:80');
+  });
+});
+
+it('skips the ordinals of other clusters and of ports in use', async () => {
+  expect(await chooseOrdinal(false, [], probe({}))).toBe(0);
+  expect(await chooseOrdinal(true, [1], probe({ 6445: 'taken' }))).toBe(3);
+});

@@ -1,0 +1,13 @@
+import type { DriverRecord } from '../../src/cluster/data-dir/driver-record.ts';
+
+export const exampleRecord: DriverRecord = {
+  driver: 'docker',
+  id: 'abc123def',
+  container: 'skiff-abc123',
+  hostname: 'skiff',
+  ordinal: 0,
+  securePort: 6443,
+  mounts: ['/home/dev'],
+  publish: [],
+  hasVolume: true,
+};
