@@ -382,6 +382,9 @@ class Supervisor implements Containerd {
 }
 
 function hasSysResourceCapability(): boolean {
+  // The capability of a user namespace, as in a rootless container, does not count for OOM scores.
+  if (existsSync('/proc/self/uid_map') && !/^\s*0\s+0\s+4294967295$/m.test(readFileSync('/proc/self/uid_map', 'utf8')))
+    return false;
   const effective = /^CapEff:\s*([0-9a-f]+)$/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1];
   return (BigInt(`0x${effective ?? '0'}`) & (1n << 24n)) !== 0n;
 }
