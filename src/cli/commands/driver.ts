@@ -31,8 +31,8 @@ export function driverCommand(): Command {
     .command('relay')
     .description("Connect the forwarder's streams to localhost")
     .action(async () => {
-      const { serveTunnel } = await import('../../cluster/driver/stdio-tunnel.ts');
-      await serveTunnel(process.stdin, process.stdout);
+      const { nodeAddress, serveTunnel } = await import('../../cluster/driver/stdio-tunnel.ts');
+      await serveTunnel(process.stdin, process.stdout, await nodeAddress());
       process.exit(0);
     });
   return driver;

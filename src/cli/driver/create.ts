@@ -53,7 +53,8 @@ async function choose(given: string, name: string | undefined, flags: DriverFlag
     preferred: parseDriver('SKIFF_DRIVER', process.env.SKIFF_DRIVER),
     stored: readDriverRecord(dataDir)?.driver,
     hasNativeCluster: findOwnership(paths) !== undefined,
-    hasSystemCluster: existsSync(systemDataDir) && (given === defaultDataDir || given.startsWith(systemDataDir)),
+    hasSystemCluster:
+      given === defaultDataDir ? existsSync(systemDataDir) : given.startsWith(systemDataDir) && existsSync(given),
     canRunNatively,
   });
   const request = { dataDir, name, flags, progress: consoleProgress() };
@@ -85,7 +86,9 @@ export function nodeUpArgs(settings: RequestedSettings, path: (hostPath: string)
   const { securePort: _, serverFlags = [], agentFlags = [], ...plain } = settings;
   return [
     ...Object.entries(plain).map(([key, value]) => `--${key.replace(/[A-Z]/g, (c) => `-${c.toLowerCase()}`)}=${value}`),
-    ...serverFlags.filter((flag) => !flag.startsWith('registry-port=')).map((flag) => `--server-flag=${mapFlagPaths('server', flag, path)}`),
+    ...serverFlags
+      .filter((flag) => !flag.startsWith('registry-port='))
+      .map((flag) => `--server-flag=${mapFlagPaths('server', flag, path)}`),
     ...agentFlags.map((flag) => `--agent-flag=${mapFlagPaths('agent', flag, path)}`),
   ];
 }

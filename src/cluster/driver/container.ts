@@ -14,6 +14,7 @@ import {
   IMAGE_LABEL,
   PORTS_LABEL,
   SPEC_LABEL,
+  volumeFlag,
 } from './container-spec.ts';
 import { Engine } from './engine.ts';
 import { type PublishedPort, parsePublish } from './ports.ts';
@@ -121,7 +122,7 @@ export async function startContainer(cluster: DriverCluster, old: Container | un
 
 async function copyPath(engine: Engine, from: string, to: string, path: string): Promise<void> {
   const reader = engine.spawn(['cp', `${from}:${path}`, '-'], { stdio: ['ignore', 'pipe', 'inherit'] });
-  // Without --archive=false, Podman gives the files to root. Docker has the opposite meaning and default.
+  // With --archive, Podman's default, the files would belong to root.
   const writer = engine.spawn(['cp', '--archive=false', '-', `${to}:${posix.dirname(path)}`], {
     stdio: [reader.stdout, 'ignore', 'inherit'],
   });
@@ -130,6 +131,31 @@ async function copyPath(engine: Engine, from: string, to: string, path: string):
     throw new Error(
       `Cannot copy ${path} into the cluster's new container; the old one is kept. Free some disk space, and try again.`,
     );
+}
+
+/** Copies a directory of the volume to the host, if it exists. `image` is needed only if the container is gone. */
+export async function copyFromVolume(
+  cluster: DriverCluster,
+  dir: string,
+  destination: string,
+  image: () => Promise<string>,
+) {
+  const { engine, record } = cluster;
+  if (!(await hasVolume(cluster))) return;
+  const container = (await findContainer(cluster)) ?? (await findContainer(cluster, nextName(cluster)));
+  const create = async () =>
+    (
+      await engine.run(['create', `--label=${CLUSTER_LABEL}=${record.id}`, volumeFlag(record, false), await image()])
+    ).trim();
+  const id = container?.id ?? (await create());
+  try {
+    await engine.run(['cp', `${id}:${dir}/.`, destination]);
+  } catch (error) {
+    if (!/could not find the file|no such container:path|could not be found on container/i.test(messageOf(error)))
+      throw error;
+  } finally {
+    if (!container) await engine.run(['rm', id]);
+  }
 }
 
 /** Returns whether there was a volume. */

@@ -100,7 +100,7 @@ function dialer({ engine, record }: DriverCluster): (socket: Socket, port: numbe
     socket.on('error', () => {});
     current ??= open();
     current.then(
-      (tunnel) => (socket.destroyed ? undefined : joinSockets(socket, tunnel.open(`${LOOPBACK} ${port}`))),
+      (tunnel) => (socket.destroyed ? undefined : joinSockets(socket, tunnel.open(String(port)))),
       () => socket.destroy(),
     );
   };

@@ -3,7 +3,9 @@ import { connect, createServer, type Server } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
+import { makeService } from '../../../test/support/proxy-fixtures.ts';
 import type { Pod, Service } from '../../api/core/v1.gen.ts';
+import { makePod } from '../../scheduler/testing.ts';
 import { localhostPorts } from './localhost-ports.ts';
 import { PortListeners } from './port-listeners.ts';
 import { loopbackPort } from './ports.ts';
@@ -17,19 +19,15 @@ async function listen(server: Server): Promise<number> {
 }
 
 it('finds the ports of load balancers, node ports and the host ports of live pods', () => {
-  const metadata = { namespace: 'a', name: 'b' };
-  const service = (type: Service['spec']['type'], port: number, nodePort?: number): Service => ({
-    metadata,
-    spec: { type, ports: [{ port, nodePort }] },
-    status: {},
-  });
-  const pod = (phase: Pod['status']['phase'], hostPort: number): Pod => ({
-    metadata,
-    spec: {
-      containers: [{ name: 'c', ports: [{ containerPort: 1, hostPort, protocol: 'UDP' }, { containerPort: 2 }] }],
-    },
-    status: { phase },
-  });
+  const service = (type: Service['spec']['type'], port: number, nodePort?: number) =>
+    makeService('a', { type, ports: [{ port, nodePort, protocol: 'TCP', targetPort: 1 }] });
+  const pod = (phase: Pod['status']['phase'], hostPort: number): Pod => {
+    const ports = [
+      { containerPort: 1, hostPort, protocol: 'UDP' },
+      { containerPort: 2, protocol: 'TCP' },
+    ] as const;
+    return { ...makePod({ spec: { containers: [{ name: 'c', ports }] } }), status: { phase } };
+  };
   const found = localhostPorts(
     [
       service('ClusterIP', 1),
@@ -65,16 +63,16 @@ it("leaves another program's port alone, says why a port is missing, and closes 
   expect((await listeners.sync([])).ports).toEqual([]);
 });
 
-it('carries connections over a pair of pipes, to loopback only, until the pipes close', async () => {
+it("carries connections over a pair of pipes, to the node's own address only, until the pipes close", async () => {
   const port = await listen(createServer((socket) => socket.pipe(socket)));
   const [toNode, toHost] = [new PassThrough(), new PassThrough()];
-  const served = serveTunnel(toNode, toHost);
+  const served = serveTunnel(toNode, toHost, '127.0.0.1');
   const tunnel = await openTunnel(toHost, toNode);
   const data = Buffer.alloc(2 << 20, 'skiff');
-  const stream = tunnel.open(`127.0.0.1 ${port}`);
+  const stream = tunnel.open(String(port));
   stream.end(data);
   expect((await buffer(stream)).equals(data)).toBe(true);
-  await expect(buffer(tunnel.open(`127.0.0.2 ${port}`))).rejects.toThrow('address not allowed');
+  await expect(buffer(tunnel.open(`127.0.0.2 ${port}`))).rejects.toThrow('invalid port');
   toNode.end();
   await served;
 });

@@ -10,17 +10,24 @@ import { readDriverRecord } from '../data-dir/driver-record.ts';
 import { Fields, resolveSymlinks } from '../data-dir/files.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import { findOwnership } from '../data-dir/ownership.ts';
-import { clusterPaths } from '../data-dir/paths.ts';
+import { clusterPaths, systemDataDir } from '../data-dir/paths.ts';
 import { failed, passed } from '../host/checks.ts';
 import { confirmReset } from '../host/confirm-reset.ts';
 import type { ClusterSummary } from '../host/list.ts';
 import type { StatusReport } from '../host/status.ts';
 import { removeUserContexts } from '../host/user-kubeconfig.ts';
 import { withClient } from '../pki/connect.ts';
-import { type DriverCluster, driverCluster, findContainer, removeContainerAndVolume } from './container.ts';
+import {
+  copyFromVolume,
+  type DriverCluster,
+  driverCluster,
+  findContainer,
+  removeContainerAndVolume,
+} from './container.ts';
 import { execInNode } from './exec.ts';
 import { forwarderStatus, stopForwarder } from './forwarder-control.ts';
 import { driverDataDirs, removeHostDir } from './host-dir.ts';
+import { ensureNodeImage } from './node-image.ts';
 import { LOOPBACK } from './ports.ts';
 
 /** The stopped container is kept: it holds hostPath files, and keeps `docker volume prune` away from the volume. */
@@ -43,9 +50,11 @@ export async function reset(cluster: DriverCluster, confirmed: boolean, progress
   const { dataDir, record, engine } = cluster;
   if (!confirmed && !(await confirmReset(`the ${engine.name} volume ${record.container}`)))
     return progress.say('Nothing was changed.');
+  const paths = clusterPaths(dataDir);
+  const image = async () => (await ensureNodeImage(engine, record, progress)).id;
+  await copyFromVolume(cluster, `${systemDataDir}/backups`, paths.backups, image);
   await stopForwarder(dataDir);
   const hadVolume = await progress.step('Container and volume', () => removeContainerAndVolume(cluster));
-  const paths = clusterPaths(dataDir);
   const ownership = findOwnership(paths);
   try {
     if (ownership) removeUserContexts(paths, ownership, process.env);
@@ -54,6 +63,7 @@ export async function reset(cluster: DriverCluster, confirmed: boolean, progress
   } finally {
     removeHostDir(dataDir);
     progress.say('The cluster is deleted.');
+    if (existsSync(paths.backups)) progress.say(`Kept the backups in ${paths.backups}.`);
     if (!hadVolume && record.hasVolume)
       progress.say(`${engine.name} had no volume ${record.container}. If it is on another engine, remove it there.`);
   }

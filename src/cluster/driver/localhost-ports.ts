@@ -34,5 +34,5 @@ export function localhostPorts(services: readonly Service[], pods: readonly Pod[
     );
   const all = [...ofServices, ...ofPods].filter(({ port }) => port > 0);
   const unique = new Map(all.toReversed().map((one) => [`${one.port}/${one.protocol}`, one]));
-  return [...unique.values()].sort((a, b) => a.port - b.port);
+  return [...unique.values()].sort((a, b) => a.port - b.port || a.protocol.localeCompare(b.protocol));
 }

@@ -89,7 +89,10 @@ export async function planPorts(
       return `A rootless engine cannot publish port ${port} without the sysctl net.ipv4.ip_unprivileged_port_start=${port}`;
   };
   const ports: PublishedPort[] = [];
-  for (const [port, flag] of [[request.securePort, '--secure-port PORT'], [request.registryPort, '--registry=PORT']] as const) {
+  for (const [port, flag] of [
+    [request.securePort, '--secure-port PORT'],
+    [request.registryPort, '--registry=PORT'],
+  ] as const) {
     const reason = port && (await problem(port));
     if (reason) throw new ConfigurationError(`${reason}. Choose another port: skiff up ${flag}.`);
     if (port) ports.push(loopbackPort(port));

@@ -67,7 +67,9 @@ export function withFlags(stored: DriverRecord, flags: DriverFlags, running: boo
     mounts: mounts ? outermost(mounts) : stored.mounts,
     publish: flags.publish?.filter(Boolean).map(parsePublish).map(formatPort) ?? stored.publish,
     securePort: flags.securePort ?? stored.securePort,
-    registryPort: flags.serverFlags?.some(isRegistryPort) ? registryPort({ ...stored, ...flags }) || undefined : stored.registryPort,
+    registryPort: flags.serverFlags?.some(isRegistryPort)
+      ? registryPort({ ...stored, ...flags }) || undefined
+      : stored.registryPort,
   };
   if (record.image && flags.baseImage)
     throw new ConfigurationError('--base-image is for building the node image, but --image names one: add --image="".');

@@ -1,0 +1,200 @@
+import { chmodSync, copyFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { busyboxImage } from '../e2e/busybox-image.ts';
+import { installTarball, packTarball } from '../e2e/package.ts';
+import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
+import { BASE_IMAGE, EngineHost } from './engine-host.ts';
+
+const POLL = { timeout: 120_000, interval: 500 };
+
+const composeFile = `services:
+  site:
+    build: .
+    command: httpd -f -p 80 -h /html
+    restart: always
+    environment: { GREETING: "\${GREETING}" }
+    ports: ["127.0.0.1:8081:80", "5353:53/udp"]
+    volumes: ["./html:/html"]`;
+
+/** It needs a shared mount, and writes outside the data directory. */
+const hostPathPod = (script: string) =>
+  JSON.stringify({
+    spec: {
+      nodeName: 'skiff',
+      volumes: [{ name: 'data', hostPath: { path: '/mnt/data' } }],
+      containers: [
+        {
+          name: 'main',
+          image: 'busybox:1.36',
+          command: ['sh', '-c', script],
+          volumeMounts: [{ name: 'data', mountPath: '/data', mountPropagation: 'HostToContainer' }],
+        },
+      ],
+    },
+  });
+
+describe.skipIf(whyNoContainers() ?? whyNoKubectl())('the container driver', () => {
+  const dir = mkdtempSync(join(tmpdir(), 'skiff-driver-'));
+  const busybox = join(dir, 'busybox.tar');
+  let command: string;
+  beforeAll(async () => {
+    chmodSync(dir, 0o755);
+    const archive = await busyboxImage();
+    copyFileSync(archive, busybox);
+    rmSync(dirname(archive), { recursive: true });
+    chmodSync(busybox, 0o644);
+    command = await installTarball(await packTarball(dir), join(dir, 'project'));
+  });
+  afterAll(() => rmSync(dir, { recursive: true, force: true }));
+
+  describe.each(['docker', 'podman'] as const)('with %s', (engine) => {
+    let host: EngineHost;
+    // The command on the host must not need a native module.
+    const withFlags = (script: string) => `export NODE_OPTIONS=--no-addons; ${script}`;
+    const sh = (script: string) => host.sh(withFlags(script));
+    const attempt = (script: string) => host.attempt(withFlags(script));
+    const answers = (url: string) => expect.poll(() => sh(`curl -fsS -m 5 ${url}`), POLL);
+    const onNode = (name: string, script: string) =>
+      sh(`kubectl run ${name} --image=none --restart=Never --overrides='${hostPathPod(script)}' >/dev/null
+        kubectl wait pod/${name} --for=jsonpath={.status.phase}=Succeeded --timeout=120s >/dev/null
+        kubectl logs ${name}; kubectl delete pod ${name} >/dev/null`);
+    const create = `--base-image ${BASE_IMAGE} --driver ${engine}`;
+
+    beforeAll(async () => {
+      host = await EngineHost.create(engine, command);
+    }, 1_200_000);
+    afterAll(() => host?.machine.remove());
+
+    it("builds the node image and runs the README's first steps", async () => {
+      // Without root, the engine is the default.
+      const output = await sh(`skiff up --registry ${host.user === 'root' ? create : `--base-image ${BASE_IMAGE}`}`);
+      expect(output).toContain('✓ Node image');
+      expect(output).toContain('https://127.0.0.1:6443, context "skiff"');
+      await sh(`skiff image load ${busybox} --name busybox:1.36
+        skiff kubectl create deployment web --image=busybox:1.36 --replicas=3 -- httpd -f -p 8080 -h /etc
+        skiff kubectl expose deployment web --port=8080
+        skiff kubectl create ingress web --rule='web.localhost/*=web:8080'
+        skiff kubectl rollout status deployment web`);
+      await answers('web.localhost/hostname').toMatch(/^web-/);
+      expect(await sh('skiff status')).toMatch(/✓ container .* is running[^✗]+✓ localhost +ports 6443, 5001, 80, 443$/);
+      expect(await sh('skiff logs server')).toContain('"msg":"ready"');
+      expect(await sh('skiff addon list')).toMatch(/dns +enabled/);
+      expect(await sh('skiff diagnostics d.tar.gz; stat -c "%U %a" d.tar.gz')).toMatch(new RegExp(`${host.user} 600$`));
+      expect(await sh('timeout 5 skiff dashboard --no-open || true')).toContain('Dashboard for context "skiff"');
+    });
+
+    it('puts a new load balancer on localhost, and nothing on other addresses', async () => {
+      await sh('kubectl expose deployment web --name=lb --type=LoadBalancer --port=8080');
+      await answers('localhost:8080/hostname').toMatch(/^web-/);
+      for (const port of [80, 5001, 6443, 8080])
+        expect((await attempt(`curl -m 3 192.168.77.2:${port}`)).stderr).toContain('Failed to connect');
+    });
+
+    it("loads the engine's images, builds outside the shared directories, and has a registry", async () => {
+      await sh(`mkdir -p root/bin; cp /bin/busybox root/bin; tar -C root -c . | ${engine} import - mine:1`);
+      expect(await sh('skiff image load mine:1')).toBe('Loaded docker.io/library/mine:1');
+      await host.machine.sh(
+        `mkdir context; printf 'FROM busybox:1.36\\nARG WORD\\nRUN echo $WORD >/word\\n' >context/Dockerfile`,
+      );
+      await sh('WORD=hello skiff image build -t built:1 --build-arg WORD "$T/context"');
+      const run = (name: string, image: string, words: string) =>
+        sh(`kubectl run ${name} --image=${image} --restart=Never -- ${words} >/dev/null
+          kubectl wait pod/${name} --for=jsonpath={.status.phase}=Succeeded --timeout=120s >/dev/null; kubectl logs ${name}`);
+      expect(await run('built', 'built:1', 'cat /word')).toBe('hello');
+      await sh(
+        `${engine} tag mine:1 localhost:5001/mine:2; ${engine} push ${engine === 'podman' ? '--tls-verify=false' : ''} localhost:5001/mine:2`,
+      );
+      expect(await run('pushed', 'localhost:5001/mine:2', '/bin/busybox echo pulled')).toBe('pulled');
+    });
+
+    it('runs a Compose project with a build, a bind mount and a published port', async () => {
+      await sh(`mkdir -p app/html; cd app; echo first >html/index.html; echo 'FROM busybox:1.36' >Dockerfile
+        cat >compose.yaml <<'END'\n${composeFile}\nEND`);
+      const { code, stderr } = await attempt('cd app; GREETING=hi skiff compose up --wait');
+      expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringContaining('--publish 5353/udp') });
+      await answers('localhost:8081').toBe('first');
+      expect(await sh('echo second >app/html/index.html; curl -fsS localhost:8081')).toBe('second');
+      expect(await sh('kubectl -n app exec deploy/site -- printenv GREETING')).toBe('hi');
+      const unshared = await attempt('cd app; sed "s#./html#/srv/html#" compose.yaml | skiff compose -f - up');
+      expect(unshared.stderr).toMatch(/\/srv\/html is not shared with the cluster's container.* --mount \/srv\/html/);
+      await sh('cd app; skiff compose down');
+      await expect.poll(async () => (await attempt('curl -m 3 localhost:8081')).code, POLL).toBe(7);
+    });
+
+    it('adds nodes and a second cluster', async () => {
+      await sh('skiff node add');
+      expect(await sh(`skiff up --name b --nodes 2 ${create}`)).toContain('Ingress: http://localhost:18081');
+      expect(await sh('skiff list')).toMatch(
+        /default +running +2 .*\nb +running +2 +https:\/\/127.0.0.1:6444 +skiff-b /,
+      );
+      await sh('skiff reset --name b --yes');
+      expect(await sh('kubectl config current-context')).toBe('skiff');
+    });
+
+    it('keeps objects and hostPath files through a restart of the engine, down, and a new container', async () => {
+      await onNode('write', 'echo kept >/data/file; chown 1234 /data/file');
+      if (engine === 'docker') {
+        await host.stopDocker();
+        expect((await attempt('skiff status')).stdout).toContain('Start Docker');
+        await host.startDocker();
+      } else await sh('podman restart $(podman ps -q)');
+      await answers('web.localhost/hostname').toMatch(/^web-/);
+      await answers('localhost:8080/hostname').toMatch(/^web-/);
+      expect((await attempt('skiff up --publish 9090:8080')).stderr).toContain('stop it first');
+      await sh('skiff down');
+      expect(await sh(`${engine} ps -q; pgrep -f 'driver [f]orward' || true`)).toBe('');
+      expect((await attempt('skiff image ls')).stderr).toContain('The cluster is stopped');
+      // Another image, as after an upgrade of Skiff.
+      await sh(`printf 'FROM %s\\nLABEL next=1\\n' $(${engine} ps -a --format '{{.Label "dev.skiff.image"}}' 2>/dev/null ||
+          ${engine} ps -a --format '{{index .Labels "dev.skiff.image"}}') >root/Dockerfile
+        ${engine} build -t localhost/next root; skiff up --image localhost/next --publish 9090:8080`);
+      await answers('localhost:9090/hostname').toMatch(/^web-/);
+      expect(await onNode('read', 'cat /data/file; stat -c %u /data/file')).toBe('kept\n1234');
+    });
+
+    it('removes only its own container and volume, and restores a backup into a new cluster', async () => {
+      await sh(
+        `${engine} volume create skiff-other; kubectl create configmap saved; skiff backup cluster.tar.gz; skiff reset --yes`,
+      );
+      expect(await sh(`${engine} ps -aq; ${engine} volume ls -q; pgrep -f 'driver [f]orward' || true`)).toBe(
+        'skiff-other',
+      );
+      expect(await sh('ls -d .kube/config .local/share/skiff /var/lib/skiff 2>/dev/null || true')).toBe('');
+      await sh(`skiff restore cluster.tar.gz ${create}; skiff up`);
+      expect(await sh('kubectl get configmap saved -o name')).toBe('configmap/saved');
+    });
+
+    it('keeps scheduled backups through a reset, also without the container', async () => {
+      await sh(`skiff up --name c ${create}
+        ${engine} exec $(${engine} ps -qf name=skiff-c-) skiff backup /var/lib/skiff/backups/kept.tar.gz
+        ${engine} rm -f $(${engine} ps -qf name=skiff-c-)`);
+      const [, backups] = /Kept the backups in (.*)\.$/.exec(await sh('skiff reset --name c --yes')) ?? [];
+      expect(await sh(`ls ${backups}`)).toContain('kept.tar.gz');
+    });
+
+    it('does not start an empty cluster in place of a lost volume', async () => {
+      await sh(
+        `skiff down; ${engine} rm $(${engine} ps -aq); ${engine} volume prune -f ${engine === 'docker' ? '--all' : ''}`,
+      );
+      expect((await attempt('skiff up')).stderr).toMatch(/has no volume skiff-\w+, which holds this cluster/);
+      await sh('skiff reset --yes');
+    });
+
+    it.runIf(engine === 'docker')("loads the engine's images into a native cluster too", async () => {
+      await host.sh('skiff up', 'root');
+      expect(await host.sh('skiff image load mine:1; skiff reset --yes >/dev/null', 'root')).toBe(
+        'Loaded docker.io/library/mine:1',
+      );
+    });
+
+    it.runIf(engine === 'podman')('names the setting that rootless Podman lacks on cgroup v1', async (test) => {
+      if ((await host.attempt('test -e /sys/fs/cgroup/cgroup.controllers')).code === 0)
+        test.skip('this host has cgroup v2');
+      expect((await host.attempt('skiff up --driver podman', 'dev')).stderr).toContain(
+        'systemd.unified_cgroup_hierarchy=1',
+      );
+    });
+  });
+});
