@@ -38,7 +38,7 @@ export interface SchedulerOptions {
   /** In [0, 1). */
   readonly random?: () => number;
   readonly configuration?: SchedulerConfiguration;
-  /** Defaults to each gate's default. */
+  /** The enabled optional feature gates; none by default. */
   readonly gates?: FeatureGates;
   /** No metrics are recorded if absent. */
   readonly metrics?: Registry;
