@@ -24,22 +24,22 @@ export async function checkStatusEndpoints<T extends WithStatus>(
   const condition = (about: string) => ({
     type: about,
     status: 'True',
-    reason: 'E2E',
-    message: 'Set from e2e test',
+    reason: 'Inspected',
+    message: 'Written through the status subresource',
     lastTransitionTime: '2026-01-01T00:00:00Z',
   });
   const before = await read();
   expect(before.metadata.name).toBe(name);
-  const conditions = [...(before.status.conditions ?? []), condition('StatusUpdate')];
+  const conditions = [...(before.status.conditions ?? []), condition('AddedByPut')];
   await resource.updateStatus({ ...before, status: { ...before.status, conditions } });
   await cluster.quiet();
-  expect((await read()).status.conditions).toContainEqual(expect.objectContaining(condition('StatusUpdate')));
-  const body = { metadata: { annotations: { patched: 'yes' } }, status: { conditions: [condition('StatusPatched')] } };
+  expect((await read()).status.conditions).toContainEqual(expect.objectContaining(condition('AddedByPut')));
+  const body = { metadata: { annotations: { patched: 'yes' } }, status: { conditions: [condition('AddedByPatch')] } };
   await resource.patch(NAMESPACE, name, { type: 'merge', body }, { subresource: 'status' });
   await cluster.quiet();
   const after = await read();
   expect(after.metadata.annotations?.patched).toBe('yes');
-  expect(after.status.conditions).toContainEqual(expect.objectContaining(condition('StatusPatched')));
+  expect(after.status.conditions).toContainEqual(expect.objectContaining(condition('AddedByPatch')));
 }
 
 /** "MUST get and verify the scale subresource count, MUST update and verify, MUST patch and verify" it. */
@@ -69,9 +69,9 @@ export async function checkCollection<T extends KubeObject & { readonly spec: { 
   type: ResourceType<T>,
   drafts: readonly Draft<T>[],
 ): Promise<void> {
-  const labelSelector = 'collection=e2e';
+  const labelSelector = 'collection=doomed';
   for (const draft of drafts) {
-    const metadata = { ...draft.metadata, labels: { collection: 'e2e' } };
+    const metadata = { ...draft.metadata, labels: { collection: 'doomed' } };
     // A draft of T with other metadata is a draft of T.
     await cluster.create(type, { ...draft, metadata } as Draft<T>);
   }
