@@ -64,12 +64,12 @@ export class PodCounts {
 
   /** The pods that all of the selectors choose. */
   of(...selectors: readonly PodSelector[]): PodTally {
-    return atOnce(this.count(...selectors));
+    return this.#counted.get(keyOfAll(selectors))?.tally ?? atOnce(this.count(...selectors));
   }
 
   /** `of` in steps. Pods may come and go during a pause, but nobody else may ask for a count. */
   *count(...selectors: readonly PodSelector[]): Steps<PodTally> {
-    const key = selectors.length === 1 ? (selectors[0]?.key ?? '') : selectors.map((one) => one.key).join('&');
+    const key = keyOfAll(selectors);
     for (;;) {
       const known = this.#counted.get(key);
       if (known) return known.tally;
@@ -215,6 +215,9 @@ export class PodCounts {
     return selectsPod(selector, pod, (namespace) => this.#namespaces.get(namespace));
   }
 }
+
+const keyOfAll = (selectors: readonly PodSelector[]): string =>
+  selectors.length === 1 ? (selectors[0]?.key ?? '') : selectors.map((one) => one.key).join('&');
 
 const selectable = ({ metadata }: Pod): Selectable => ({
   namespace: metadata.namespace ?? '',

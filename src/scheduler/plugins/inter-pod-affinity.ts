@@ -1,15 +1,16 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { getOrCreate } from '../../utils/get-or-create.ts';
-import { atOnce, type Steps } from '../../utils/turns.ts';
+import type { Steps } from '../../utils/turns.ts';
 import type { NodeClasses } from '../cache/node-index.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
-import type { DomainCounts } from '../cache/pod-tally.ts';
+import type { DomainCounts, PodTally } from '../cache/pod-tally.ts';
 import type { Topology } from '../cache/topology.ts';
 import { joinClasses } from '../framework/node-classes.ts';
 import { type AnyPlugin, type Handle, maxNodeScore, type Status } from '../framework/types.ts';
 import { affinityTerms } from '../model/affinity-terms.ts';
 import type { CycleState } from '../model/cycle-state.ts';
 import type { PodInfo } from '../model/pod-info.ts';
+import type { PodSelector } from '../model/pod-selector.ts';
 
 const name = 'InterPodAffinity';
 const refusal = (code: Status['code'], reason: string): Status => ({ code, plugin: name, reasons: [reason] });
@@ -40,7 +41,8 @@ interface Selected {
 }
 
 const selectedKey = `${name}/selected`;
-const noneSelected: Selected = { wanted: [], wantsItself: true, avoided: [], scores: [] };
+/** The usual pods have no more terms, and are spared the cost of steps. */
+const MAX_UNPREPARED = 2;
 const countTerms = ({ affinity: { affinity, antiAffinity, preferred } }: PodInfo) =>
   affinity.length + antiAffinity.length + preferred.length;
 
@@ -61,32 +63,41 @@ export function interPodAffinity(
 ) {
   const over = (topologyKey: string) => counts.topology(topologyKey);
 
-  /** A selector that is not counted yet takes a pass over all pods. */
-  function* select(state: CycleState, pod: PodInfo): Steps<void> {
+  /** `tallies`: what `prepare` has counted, by selector; the required affinity's terms together are under `undefined`. */
+  function select(pod: PodInfo, tallies?: ReadonlyMap<PodSelector | undefined, PodTally>): Selected {
     const { affinity, antiAffinity, preferred } = pod.affinity;
-    const wanted: DomainCounts[] = [];
-    const avoided: DomainCounts[] = [];
-    const scores: Selected['scores'][number][] = [];
-    const all = affinity.length > 0 ? yield* counts.count(...affinity.map(({ pods }) => pods)) : undefined;
-    for (const { topologyKey } of affinity) {
-      if (all) wanted.push(all.over(over(topologyKey)).refresh());
+    const tallyOf = (pods: PodSelector) => tallies?.get(pods) ?? counts.of(pods);
+    const all = affinity.length > 0 && (tallies?.get(undefined) ?? counts.of(...affinity.map(({ pods }) => pods)));
+    return {
+      wanted: all ? affinity.map(({ topologyKey }) => all.over(over(topologyKey))) : [],
+      wantsItself: affinity.every(({ pods }) => counts.chooses(pods, pod.pod)),
+      avoided: antiAffinity.map(({ pods, topologyKey }) => tallyOf(pods).over(over(topologyKey))),
+      scores: preferred.map(({ pods, topologyKey, weight }) => ({
+        pods: tallyOf(pods).over(over(topologyKey)),
+        weight,
+      })),
+    };
+  }
+
+  /** A selector that is not counted yet takes a pass over all pods. */
+  function* prepare(state: CycleState, pod: PodInfo): Steps<void> {
+    const { affinity, antiAffinity, preferred } = pod.affinity;
+    const tallies = new Map<PodSelector | undefined, PodTally>();
+    if (affinity.length > 0) tallies.set(undefined, yield* counts.count(...affinity.map(({ pods }) => pods)));
+    for (const { pods } of [...antiAffinity, ...preferred]) {
       yield;
+      tallies.set(pods, yield* counts.count(pods));
     }
-    for (const { pods, topologyKey } of antiAffinity) {
-      avoided.push((yield* counts.count(pods)).over(over(topologyKey)).refresh());
+    const selected = select(pod, tallies);
+    for (const domains of [...selected.wanted, ...selected.avoided, ...selected.scores.map(({ pods }) => pods)]) {
       yield;
+      domains.refresh();
     }
-    for (const { pods, topologyKey, weight } of preferred) {
-      scores.push({ pods: (yield* counts.count(pods)).over(over(topologyKey)).refresh(), weight });
-      yield;
-    }
-    const wantsItself = affinity.every(({ pods }) => counts.chooses(pods, pod.pod));
-    state.write(selectedKey, { wanted, wantsItself, avoided, scores } satisfies Selected);
+    state.write(selectedKey, selected);
   }
 
   function computeState(state: CycleState, pod: PodInfo): Neighbours {
-    if (countTerms(pod) > 0 && !state.read(selectedKey)) atOnce(select(state, pod));
-    const own = state.read<Selected>(selectedKey) ?? noneSelected;
+    const own = state.read<Selected>(selectedKey) ?? select(pod);
     const about = counts.termsAbout(pod);
     const scores = [...own.scores];
     if (own.scores.length > 0 || !ignorePreferredTermsOfExistingPods) {
@@ -142,7 +153,7 @@ export function interPodAffinity(
         affinityTerms(before).antiAffinity.some(({ pods }) => counts.chooses(pods, pod))
       );
     },
-    prepare: (state, pod) => (countTerms(pod) > 1 ? select(state, pod) : undefined),
+    prepare: (state, pod) => (countTerms(pod) > MAX_UNPREPARED ? prepare(state, pod) : undefined),
     classes(state, pod) {
       const { wanted, avoided, avoiding, scores } = neighbours(state, pod);
       const all = [...wanted, ...avoided, ...avoiding, ...scores.map(({ pods }) => pods)];

@@ -3,7 +3,7 @@ import type { Pod, PodSpec, TopologySpreadConstraint } from '../../api/core/v1.g
 import { labelSet, Selector } from '../../api/labels.ts';
 import { untolerated } from '../../api/tolerations.ts';
 import { getOrCreate } from '../../utils/get-or-create.ts';
-import { atOnce, type Steps } from '../../utils/turns.ts';
+import type { Steps } from '../../utils/turns.ts';
 import type { NodeClasses } from '../cache/node-index.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { DomainCounts, PodTally } from '../cache/pod-tally.ts';
@@ -59,8 +59,10 @@ interface Spread {
 
 const weightsKey = `${name}/weights`;
 const IGNORED = -1;
+/** The usual pods have no more constraints, and are spared the cost of steps. */
+const MAX_UNPREPARED = 2;
 
-const unconstrained: Spread = { required: [], preferred: [], needsAllLabels: true };
+type Tallies = ReadonlyMap<TopologySpreadConstraint, PodTally>;
 
 /** https://kubernetes.io/docs/concepts/scheduling-eviction/topology-spread-constraints/ */
 export function podTopologySpread(
@@ -69,28 +71,22 @@ export function podTopologySpread(
 ) {
   const defaults = defaultConstraints ?? systemDefaults;
 
-  /** A selector that is not counted yet takes a pass over all pods. */
-  function* compile(
+  function compile(
     { pod }: PodInfo,
     constraints: readonly TopologySpreadConstraint[],
     selector: Selector | undefined,
     needsAllLabels: boolean,
-  ): Steps<readonly Constraint[]> {
-    const compiled: Constraint[] = [];
-    const { namespace = '', labels } = pod.metadata;
+    tallies: Tallies | undefined,
+  ): readonly Constraint[] {
+    if (constraints.length === 0) return [];
     const topologyKeys = needsAllLabels ? constraints.map(({ topologyKey }) => topologyKey) : [];
-    for (const constraint of constraints) {
+    return constraints.map((constraint) => {
       const { topologyKey, maxSkew, minDomains = 1 } = constraint;
       const chosen = selector ?? selectorOf(constraint, pod);
-      // One that selects everything counts nothing.
-      const counted = chosen.everything ? readSelector(undefined) : chosen;
-      const pods = yield* counts.count(podSelector({ namespaces: [namespace], selector: counted, staying: true }));
-      const domains = pods.over(topologyOf(constraint, pod.spec, topologyKeys)).refresh();
-      domains.topology.refresh();
-      compiled.push({ maxSkew, minDomains, topologyKey, pods, domains, own: chosen.matches(labels) ? 1 : 0 });
-      yield;
-    }
-    return compiled;
+      const pods = tallies?.get(constraint) ?? counts.of(countedBy(chosen, pod));
+      const domains = pods.over(topologyOf(constraint, pod.spec, topologyKeys));
+      return { maxSkew, minDomains, topologyKey, pods, domains, own: chosen.matches(pod.metadata.labels) ? 1 : 0 };
+    });
   }
 
   /** The nodes whose pods count: those with all labels, and those on which the pod might be, as far as it says so. */
@@ -127,35 +123,45 @@ export function podTopologySpread(
     return { constraints: selector ? defaults : [], selector };
   }
 
-  function* computeState(info: PodInfo, { constraints, selector }: ReturnType<typeof constraintsOf>): Steps<Spread> {
+  function computeState(info: PodInfo, tallies?: Tallies): Spread {
+    const { constraints, selector } = constraintsOf(info.pod);
     const needsAllLabels = selector === undefined || defaultConstraints !== undefined;
     const those = (when: TopologySpreadConstraint['whenUnsatisfiable']) =>
       constraints.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === when);
     return {
-      required: yield* compile(info, those('DoNotSchedule'), selector, true),
-      preferred: yield* compile(info, those('ScheduleAnyway'), selector, needsAllLabels),
+      required: compile(info, those('DoNotSchedule'), selector, true, tallies),
+      preferred: compile(info, those('ScheduleAnyway'), selector, needsAllLabels, tallies),
       needsAllLabels,
     };
   }
 
   function* prepare(state: CycleState, info: PodInfo, nodes: readonly NodeInfo[]): Steps<void> {
-    const given = constraintsOf(info.pod);
-    const { spec } = info.pod;
+    const { pod } = info;
+    const { constraints, selector } = constraintsOf(pod);
     // Each topology asks about all nodes at once, and then finds the answers remembered.
-    const matches = given.constraints.length > 0 && hasLongNodeAffinity(spec) && requiredNodesOf(spec);
+    const matches = constraints.length > 0 && hasLongNodeAffinity(pod.spec) && requiredNodesOf(pod.spec);
     for (const { node } of matches ? nodes : []) {
       if (node && matches) matches(node);
       yield;
     }
-    state.write(name, yield* computeState(info, given));
+    const tallies = new Map<TopologySpreadConstraint, PodTally>();
+    for (const constraint of constraints) {
+      tallies.set(constraint, yield* counts.count(countedBy(selector ?? selectorOf(constraint, pod), pod)));
+      yield;
+    }
+    const found = computeState(info, tallies);
+    for (const { domains } of [...found.required, ...found.preferred]) {
+      yield;
+      domains.refresh().topology.refresh();
+    }
+    state.write(name, found);
   }
 
   /** Looked up once a cycle. */
   function spread(state: CycleState, pod: PodInfo): Spread {
     let found = state.read<Spread>(name);
     if (!found) {
-      const given = constraintsOf(pod.pod);
-      found = given.constraints.length > 0 ? atOnce(computeState(pod, given)) : unconstrained;
+      found = computeState(pod);
       state.write(name, found);
     }
     return found;
@@ -186,7 +192,7 @@ export function podTopologySpread(
     },
     prepare(state, info, nodes) {
       const { spec } = info.pod;
-      const isLarge = (spec.topologySpreadConstraints?.length ?? 0) > 1 || hasLongNodeAffinity(spec);
+      const isLarge = (spec.topologySpreadConstraints?.length ?? 0) > MAX_UNPREPARED || hasLongNodeAffinity(spec);
       return isLarge ? prepare(state, info, nodes) : undefined;
     },
     classes(state, pod) {
@@ -232,6 +238,14 @@ export function podTopologySpread(
     },
   } satisfies AnyPlugin;
 }
+
+/** A selector that selects everything counts nothing. */
+const countedBy = (selector: Selector, { metadata: { namespace = '' } }: Pod) =>
+  podSelector({
+    namespaces: [namespace],
+    selector: selector.everything ? readSelector(undefined) : selector,
+    staying: true,
+  });
 
 const keys = new WeakMap<object, string>();
 

@@ -39,13 +39,16 @@ function mostPerStep(steps: Steps<unknown>, counter: () => number): number {
 const terms = times(40, (i) => ({ matchExpressions: [{ key: `k${i}`, operator: 'DoesNotExist' } as const] }));
 const longAffinity = { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: terms } } };
 
-test('filtering may pause after 32 nodes', () => {
+test.each([
+  [512, {}],
+  [32, { affinity: longAffinity }],
+])('filtering may pause after %d nodes', (perStep, spec) => {
   let asked = 0;
   const refusal = { code: 'Unschedulable', plugin: 'Counter', reasons: ['no'] } as const;
   const filter = () => (++asked > 0 ? refusal : undefined);
-  const { framework } = setUp(200, () => [{ name: 'Counter', filter }]);
-  expect(mostPerStep(framework.decide(podInfo(makePod({}))), () => asked)).toBe(32);
-  expect(asked).toBe(200);
+  const { framework } = setUp(600, () => [{ name: 'Counter', filter }]);
+  expect(mostPerStep(framework.decide(podInfo(makePod({ spec }))), () => asked)).toBe(perStep);
+  expect(asked).toBe(600);
 });
 
 test('preemption may pause after each node', () => {

@@ -27,8 +27,10 @@ import { BindingCycle, type BindingPoints } from './binding-cycle.ts';
 /** Clusters up to this size are searched in full. */
 const minFeasibleNodes = 100;
 const minPercentage = 5;
-/** A cycle may pause after this many nodes. */
-const NODES_PER_STEP = 32;
+/** A cycle may pause after so many nodes; after fewer if the pod has a long node affinity or many volume claims. */
+const NODES_PER_STEP = 512;
+const NODES_PER_SLOW_STEP = 32;
+const MANY_CLAIMS = 8;
 
 /**
  * How many feasible nodes to find: all in small clusters, otherwise `percentageOfNodesToScore`. If that is 0, it is 50%
@@ -209,11 +211,11 @@ function fewestCandidates(
   return fewest;
 }
 
-interface Found {
-  readonly feasible: readonly NodeInfo[];
-  readonly refusals: readonly Status[];
-  readonly resolvable: readonly NodeInfo[];
-  readonly evaluated: number;
+interface Finding {
+  readonly feasible: NodeInfo[];
+  readonly refusals: Status[];
+  readonly resolvable: NodeInfo[];
+  evaluated: number;
 }
 
 /** Filters nodes until enough are feasible. */
@@ -224,30 +226,47 @@ function* search(
   nodes: readonly NodeInfo[],
   rotation: Rotation,
   wanted: number,
-): Steps<Found> {
-  const feasible: NodeInfo[] = [];
-  const refusals: Status[] = [];
-  const resolvable: NodeInfo[] = [];
-  let evaluated = 0;
-  let at = nodes.length ? rotation.next % nodes.length : 0;
-  const isOpen = () => evaluated < nodes.length && feasible.length < wanted;
-  const step = () => {
-    for (const end = evaluated + NODES_PER_STEP; evaluated < end && isOpen(); evaluated++) {
-      const node = nodes[at] as NodeInfo;
-      if (++at === nodes.length) at = 0;
-      // Deleted during a pause.
-      if (!node.node) continue;
-      const status = firstFilterFailure(filters, state, pod, node);
-      if (!status) feasible.push(node);
-      else {
-        refusals.push(status);
-        if (status.code === 'Unschedulable') resolvable.push(node);
-      }
+): Steps<Finding> {
+  const found: Finding = { feasible: [], refusals: [], resolvable: [], evaluated: 0 };
+  const isSlow = pod.claims.length > MANY_CLAIMS || hasLongNodeAffinity(pod.pod.spec);
+  const first = rotation.next;
+  for (;;) {
+    const end = Math.min(nodes.length, found.evaluated + (isSlow ? NODES_PER_SLOW_STEP : NODES_PER_STEP));
+    searchUpTo(filters, state, pod, nodes, first, end, wanted, found);
+    if (found.evaluated === nodes.length || found.feasible.length >= wanted) break;
+    yield;
+  }
+  rotation.next += found.evaluated;
+  return found;
+}
+
+/** Continues until `end` nodes have been evaluated, counted from the position `first`. */
+function searchUpTo(
+  filters: readonly FilterPlugin[],
+  state: CycleState,
+  pod: PodInfo,
+  nodes: readonly NodeInfo[],
+  first: number,
+  end: number,
+  wanted: number,
+  found: Finding,
+): void {
+  const { feasible, refusals, resolvable } = found;
+  let { evaluated } = found;
+  let at = nodes.length ? (first + evaluated) % nodes.length : 0;
+  for (; evaluated < end && feasible.length < wanted; evaluated++) {
+    const node = nodes[at] as NodeInfo;
+    if (++at === nodes.length) at = 0;
+    // Deleted during a pause.
+    if (!node.node) continue;
+    const status = firstFilterFailure(filters, state, pod, node);
+    if (!status) feasible.push(node);
+    else {
+      refusals.push(status);
+      if (status.code === 'Unschedulable') resolvable.push(node);
     }
-  };
-  for (step(); isOpen(); step()) yield;
-  rotation.next += evaluated;
-  return { feasible, refusals, resolvable, evaluated };
+  }
+  found.evaluated = evaluated;
 }
 
 /** Returns a function that filters a node as it is at the time of the call. */
@@ -347,8 +366,8 @@ function* scoreInSteps(
   const isSlow = hasLongNodeAffinity(pod.pod.spec);
   for (const { plugin, weight } of scorers) {
     if (isSlow && plugin.name === 'NodeAffinity') {
-      for (let from = 0; from < nodes.length; from += NODES_PER_STEP) {
-        const to = from + NODES_PER_STEP;
+      for (let from = 0; from < nodes.length; from += NODES_PER_SLOW_STEP) {
+        const to = from + NODES_PER_SLOW_STEP;
         plugin.score(state, pod, nodes.slice(from, to), scores.subarray(from, to));
         yield;
       }
@@ -383,7 +402,7 @@ function best(nodes: readonly NodeInfo[], totals: Float64Array, random: () => nu
   return node;
 }
 
-function failureOf({ refusals, resolvable, evaluated }: Found, nodes: number, named: Named | undefined): Failure {
+function failureOf({ refusals, resolvable, evaluated }: Finding, nodes: number, named: Named | undefined): Failure {
   const reasons = new Map<string, number>();
   const plugins = new Set<string>(named?.plugins);
   // Plugins reuse status objects, so most come in long runs.
