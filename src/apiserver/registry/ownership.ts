@@ -29,18 +29,18 @@ export interface OwnedKind {
   readonly group: string;
   readonly kind: string;
   readonly schema: ObjectSchema;
-  /** Of a custom resource. */
+  /** Set for custom resources. */
   readonly shape?: Pick<VersionSchema, 'described'>;
 }
 
 type Writer = Omit<FieldManager, 'convert' | 'knows'>;
 type Entries = readonly ManagedFieldsEntry[] | undefined;
 
-/** Values in the object and in its owners' field sets. */
+/** Values in the object and its managedFields, above which the worker is used. */
 const MAX_INLINE_VALUES = 50_000;
 const CHARACTERS_PER_FIELD = 12;
 
-/** Built, the worker is a file beside the bundle. */
+/** In a build, the worker is a separate file next to the bundle. */
 const program = new URL(`./ownership-worker.${import.meta.url.endsWith('.ts') ? 'ts' : 'mjs'}`, import.meta.url);
 const queue = new WorkerQueue<OwnershipJob, OwnershipResult>(program, { heapMb: 104, timeoutMs: 30_000, waiting: 32 });
 
@@ -74,7 +74,7 @@ export function trackOwners(
   values: number,
 ): Entries | Promise<Entries> {
   const [before, given] = [live && metadataOf(live).managedFields, metadataOf(next).managedFields];
-  // Forgetting all owners needs no work on them, however many there are.
+  // Resetting managedFields needs no work, however large they are.
   if (live && by.subresource === '' && isReset(given)) return undefined;
   const isTracked = !live || before?.length || given?.length;
   if (

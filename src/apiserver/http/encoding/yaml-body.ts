@@ -9,12 +9,12 @@ import { paced } from '../../../utils/turns.ts';
 import { WorkerLimitError, WorkerQueue } from '../../../utils/worker-queue.ts';
 import type { YamlResult } from './yaml-worker.ts';
 
-/** Texts up to this many characters are read at once, if they do not nest: that takes less than 40 ms. */
+/** Shallow texts up to this many characters are parsed synchronously, which takes under 40 ms. */
 const SMALL = 16 * 1024;
-/** Brackets open at a time; each costs a parser of YAML as much as a line of text. */
+/** Maximum bracket depth for that. Each open bracket costs the YAML parser as much as a line of text. */
 const SHALLOW = 64;
 
-/** Built, the worker is a file of its own beside the one that this module has become part of. */
+/** In a build, the worker is a separate file next to the bundle. */
 const program = new URL(import.meta.url.endsWith('.ts') ? './yaml-worker.ts' : './yaml-worker.mjs', import.meta.url);
 
 const queue = new WorkerQueue<string, YamlResult>(program, { heapMb: 104, timeoutMs: 15_000, waiting: 8 });
@@ -30,26 +30,26 @@ export function decodeYamlBody(bytes: Buffer): string {
 }
 
 /**
- * The value of a body in YAML. Nearly all of them are JSON, which is YAML too and read a hundred times faster. The rest
- * is read beside the event loop unless it is short: three megabytes take a parser of YAML seconds, and a minute if
- * somebody means ill. Throws YamlError; ApiError where too many wait.
+ * Parses a YAML body. Nearly all are JSON, a subset of YAML that parses a hundred times faster. Others are parsed in a
+ * worker unless they are short: 3 MB take seconds, or a minute for malicious input. Throws YamlError, or ApiError if
+ * the worker queue is full.
  */
 export async function readYaml(text: string): Promise<unknown> {
   return (await readYamlStrictly(text)).value;
 }
 
-/** The same, and the names that a mapping has twice. */
+/** Like `readYaml`, but also returns duplicate keys. */
 export async function readYamlStrictly(text: string, limited = true): Promise<ParsedYaml> {
   if (/^\s*[{[]/.test(text)) {
     if (limited) checkText(text);
     try {
       const value = text.length > SMALL ? await paced(parsingJson(text)) : parseJson(text);
-      // Those who would read it as YAML have no deeper values either.
+      // The YAML parser has the same depth limit.
       if (nestsDeeper(text, MAX_DEPTH)) throw new DepthError();
       if (text.length > SMALL || !mayHaveDuplicates(text, value)) return { value, repeated: [] };
     } catch (error) {
       if (error instanceof DepthError) throw tooMuch();
-      // A flow collection of YAML's own.
+      // Not JSON, but possibly a YAML flow collection.
     }
   }
   if (text.length <= SMALL && depthOf(text) <= SHALLOW && !mayHaveAliases(text)) return parseYaml(text);
@@ -65,12 +65,12 @@ export async function readYamlStrictly(text: string, limited = true): Promise<Pa
   return { value: await paced(parsingJson(answer.json)), repeated: answer.repeated };
 }
 
-/** Aliases make a short text a large value. */
+/** Aliases can expand a short text into a large value. */
 const mayHaveAliases = (text: string): boolean => /&[\w-]/.test(text) && /\*[\w-]/.test(text);
 
 const tooMuch = () => new YamlError('error converting YAML to JSON: yaml: exceeded max depth');
 
-/** How many brackets are open at a time, at most; text in quotes may make it more. */
+/** Estimates the nesting depth. Brackets in quoted strings may inflate it. */
 function depthOf(text: string): number {
   let depth = 0;
   let deepest = 0;
