@@ -12,22 +12,22 @@ import { PodTally } from './pod-tally.ts';
 import { SelectorIndex } from './selector-index.ts';
 import { type NodeSet, Topology } from './topology.ts';
 
-/** Selectors whose pods are counted, and ways to divide nodes that are remembered: those asked for last. */
+/** The size of the LRU caches of counted selectors and of topologies. */
 const MAX_ENTRIES = 10_000;
 /** A selector costs memory, and time for each placed pod, in proportion to the groups and nodes that it counts. */
 const MAX_COUNTED_BYTES = 32 * 2 ** 20;
 const BYTES_PER_COUNT = 100;
-/** Counting may pause after so many comparisons of a selector with a group. */
+/** Counting may pause after this many selector matches. */
 const MATCHES_PER_STEP = 2000;
 
-/** Pods that no selector tells apart. */
+/** Pods that are indistinguishable to selectors. */
 interface PodGroup extends Selectable {
   readonly nodes: Map<NodeInfo, number>;
-  /** Of the selectors that choose them. */
+  /** The tallies of the selectors that match them. */
   readonly tallies: Set<PodTally>;
 }
 
-/** A term that placed pods have, with the count of those that have it. */
+/** An affinity term of existing pods, with a tally of the pods that have it. */
 export interface PlacedTerm {
   readonly kind: keyof PodInfo['affinity'];
   readonly term: AffinityTerm;
@@ -40,12 +40,12 @@ interface Counted {
 }
 
 /**
- * Where the pods are that affinity and spreading ask for. kube-scheduler looks at all pods for that, once for each pod that
- * it places; here they are counted from the first question on, and a placed pod adds one.
+ * Pod counts for inter-pod affinity and topology spread. kube-scheduler scans all pods for each pod it schedules; here
+ * a selector is counted on first use and then updated incrementally.
  */
 export class PodCounts {
   readonly #all: NodeSet;
-  /** By namespace, then by what else tells pods apart. */
+  /** By namespace, then by the other fields that selectors read. */
   readonly #groups = new Map<string, Map<string, PodGroup>>();
   readonly #counted = new LruMap<string, Counted>(MAX_ENTRIES, (counted) => this.#forget(counted), MAX_COUNTED_BYTES);
   readonly #bySelector = new SelectorIndex<Counted>();
@@ -53,21 +53,21 @@ export class PodCounts {
   readonly #terms = new Map<string, PlacedTerm>();
   readonly #termsBySelector = new SelectorIndex<PlacedTerm>();
   readonly #namespaces = new Map<string, Labels>();
-  /** Pods of one template come in a row. */
+  /** Cached because pods of one template arrive consecutively. */
   #lastGroup: PodGroup | undefined;
-  /** Changes when a term is placed that was not there, or the last pod with one goes. */
+  /** Incremented when a new term appears or the last pod with a term is removed. */
   termsVersion = 0;
 
   constructor(all: NodeSet) {
     this.#all = all;
   }
 
-  /** The pods that all of the selectors choose. */
+  /** The pods that match all of the selectors. */
   of(...selectors: readonly PodSelector[]): PodTally {
     return this.#counted.get(keyOfAll(selectors))?.tally ?? atOnce(this.count(...selectors));
   }
 
-  /** `of` in steps. Pods may come and go during a pause, but nobody else may ask for a count. */
+  /** `of` in steps. Pods may be added and removed during a pause, but no other count may be requested. */
   *count(...selectors: readonly PodSelector[]): Steps<PodTally> {
     const key = keyOfAll(selectors);
     for (;;) {
@@ -84,7 +84,7 @@ export class PodCounts {
     }
   }
 
-  /** `makeFilter` gives what decides which nodes make domains; `key` tells such filters apart. */
+  /** `makeFilter` builds the predicate for which nodes form domains; `key` identifies it in the cache. */
   topology(label: string, key = '', makeFilter?: () => (node: Node) => boolean): Topology {
     const whole = `${label} ${key}`;
     let topology = this.#topologies.get(whole);
@@ -95,7 +95,7 @@ export class PodCounts {
     return topology;
   }
 
-  /** The terms of placed pods that choose a pod. */
+  /** The terms of existing pods that match a pod. */
   termsAbout(pod: PodInfo): PlacedTerm[] {
     const found: PlacedTerm[] = [];
     if (this.#terms.size === 0) return found;
@@ -105,7 +105,7 @@ export class PodCounts {
     return found;
   }
 
-  /** Whether a selector would choose a pod. */
+  /** Whether a selector matches a pod. */
   chooses(selector: PodSelector, pod: Pod): boolean {
     return this.#chooses(selector, selectable(pod));
   }
@@ -118,7 +118,7 @@ export class PodCounts {
     this.#change(pod, node, -1);
   }
 
-  /** Undefined labels: the namespace is gone. */
+  /** Undefined `labels` means that the namespace was deleted. */
   setNamespace(name: string, labels: Labels | undefined): void {
     const before = this.#namespaces.get(name);
     if (labels) this.#namespaces.set(name, labels);
@@ -152,7 +152,7 @@ export class PodCounts {
   #groupOf(pod: PodInfo): PodGroup {
     const found = selectable(pod.pod);
     const last = this.#lastGroup;
-    // One without pods has been forgotten.
+    // An empty group has been removed from the index.
     if (last && last.nodes.size > 0 && isSame(last, found)) return last;
     const groups = getOrCreate(this.#groups, found.namespace, () => new Map<string, PodGroup>());
     return getOrCreate(groups, keyOf(found), () => {
@@ -204,7 +204,7 @@ export class PodCounts {
     for (const group of this.#groupsFor(selectors)) group.tallies.delete(tally);
   }
 
-  /** Those in the namespaces where the selectors may find any. */
+  /** The groups in the namespaces that the selectors can match. */
   *#groupsFor([selector]: readonly PodSelector[]): Iterable<PodGroup> {
     const everywhere = !selector || selector.namespaceSelector;
     for (const namespace of everywhere ? this.#groups.keys() : selector.namespaces)

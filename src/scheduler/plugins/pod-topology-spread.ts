@@ -28,14 +28,14 @@ const unlabelled: Status = {
 };
 
 const hostname = 'kubernetes.io/hostname';
-/** What spreads pods that say nothing of it, if a service or their owner selects them. */
+/** The system default constraints, for pods without their own that a Service or their owner selects. */
 const systemDefaults: readonly TopologySpreadConstraint[] = [
   { topologyKey: hostname, maxSkew: 3, whenUnsatisfiable: 'ScheduleAnyway' },
   { topologyKey: 'topology.kubernetes.io/zone', maxSkew: 5, whenUnsatisfiable: 'ScheduleAnyway' },
 ];
 
 export interface PodTopologySpreadArgs {
-  /** For pods without constraints of their own, in place of the system's; without selectors. */
+  /** Replaces the system defaults for pods without constraints. These have no selectors. */
   readonly defaultConstraints?: readonly TopologySpreadConstraint[];
 }
 
@@ -43,23 +43,23 @@ interface Constraint {
   readonly maxSkew: number;
   readonly minDomains: number;
   readonly topologyKey: string;
-  /** The pods that it selects, and they by its domains. */
+  /** The matching pods, and their counts by domain. */
   readonly pods: PodTally;
   readonly domains: DomainCounts;
-  /** How many the pod itself would add. */
+  /** 1 if the pod matches its own selector. */
   readonly own: 0 | 1;
 }
 
 interface Spread {
   readonly required: readonly Constraint[];
   readonly preferred: readonly Constraint[];
-  /** Nodes that lack a label of any constraint get no score. */
+  /** Nodes that lack any constraint's topology label get no score. */
   readonly needsAllLabels: boolean;
 }
 
 const weightsKey = `${name}/weights`;
 const IGNORED = -1;
-/** The usual pods have no more constraints, and are spared the cost of steps. */
+/** Typical pods have at most this many constraints, and skip the overhead of `prepare`. */
 const MAX_UNPREPARED = 2;
 
 type Tallies = ReadonlyMap<TopologySpreadConstraint, PodTally>;
@@ -89,7 +89,7 @@ export function podTopologySpread(
     });
   }
 
-  /** The nodes whose pods count: those with all labels, and those on which the pod might be, as far as it says so. */
+  /** The nodes whose pods count: those with all topology labels that also pass the node affinity and taint policies. */
   function topologyOf(
     { topologyKey, nodeAffinityPolicy = 'Honor', nodeTaintsPolicy = 'Ignore' }: TopologySpreadConstraint,
     spec: PodSpec,
@@ -138,7 +138,7 @@ export function podTopologySpread(
   function* prepare(state: CycleState, info: PodInfo, nodes: readonly NodeInfo[]): Steps<void> {
     const { pod } = info;
     const { constraints, selector } = constraintsOf(pod);
-    // Each topology asks about all nodes at once, and then finds the answers remembered.
+    // Fills the matcher's cache in steps, since each topology checks all nodes without a pause.
     const matches = constraints.length > 0 && hasLongNodeAffinity(pod.spec) && requiredNodesOf(pod.spec);
     for (const { node } of matches ? nodes : []) {
       if (node && matches) matches(node);
@@ -157,7 +157,7 @@ export function podTopologySpread(
     state.write(name, found);
   }
 
-  /** Looked up once a cycle. */
+  /** Computed once per cycle. */
   function spread(state: CycleState, pod: PodInfo): Spread {
     let found = state.read<Spread>(name);
     if (!found) {
@@ -222,7 +222,7 @@ export function podTopologySpread(
         scores[i] = isIgnored(wanted, node) ? IGNORED : score(wanted, weights, node);
       });
     },
-    /** The fewer pods the better, in proportion to the most that any node has. */
+    /** Fewer matching pods score higher, relative to the maximum over all nodes. */
     normalize(scores) {
       let [least, most] = [Number.POSITIVE_INFINITY, 0];
       for (const score of scores) {
@@ -249,11 +249,11 @@ const countedBy = (selector: Selector, { metadata: { namespace = '' } }: Pod) =>
 
 const keys = new WeakMap<object, string>();
 
-/** A short text for a part of a spec that may be large, and that each constraint needs. */
+/** A short cache key for a possibly large part of the spec that every constraint needs. */
 const keyOf = (part: object | undefined): string | undefined =>
   part && getOrCreate(keys, part, () => hash('sha256', JSON.stringify(part), 'base64'));
 
-/** To preferred constraints; they also count the domains. */
+/** Node classes for preferred constraints, whose scores also depend on the number of domains. */
 const classesFor = ({ topologyKey, pods, domains: { topology } }: Constraint): NodeClasses => ({
   key: `${pods.id}`,
   of(node) {
@@ -269,7 +269,7 @@ function isIgnored({ preferred, needsAllLabels }: Spread, node: NodeInfo): boole
   return false;
 }
 
-/** What a pod counts for each constraint: more where it has more domains, which have fewer pods each. */
+/** Each constraint's weight per pod. It grows with the number of domains, since each then has fewer pods. */
 function weigh(spread: Spread, nodes: readonly NodeInfo[], sizes?: readonly number[]): readonly number[] {
   const isScored = nodes.map((node) => !isIgnored(spread, node));
   const total = isScored.reduce((sum, is, i) => sum + (is ? (sizes?.[i] ?? 1) : 0), 0);
@@ -283,7 +283,7 @@ function weigh(spread: Spread, nodes: readonly NodeInfo[], sizes?: readonly numb
   });
 }
 
-/** How many pods are near, more or less; less is better. */
+/** The weighted count of matching pods in the node's domains; lower is better. */
 function score({ preferred }: Spread, weights: readonly number[], node: NodeInfo): number {
   let sum = 0;
   let c = 0;
@@ -296,7 +296,7 @@ function score({ preferred }: Spread, weights: readonly number[], node: NodeInfo
   return Math.round(sum);
 }
 
-/** With the values that others are to have in common with the pod. */
+/** The constraint's selector, plus the pod's values for matchLabelKeys. */
 function selectorOf({ labelSelector, matchLabelKeys = [] }: TopologySpreadConstraint, { metadata }: Pod): Selector {
   const selector = readSelector(labelSelector);
   if (!labelSelector) return selector;

@@ -44,7 +44,7 @@ export async function readYamlStrictly(text: string, limited = true): Promise<Pa
     if (limited) checkText(text);
     try {
       const value = text.length > SMALL ? await paced(parsingJson(text)) : parseJson(text);
-      // The YAML parser has the same depth limit.
+      // The YAML parser would not accept a deeper value either.
       if (nestsDeeper(text, MAX_DEPTH)) throw new DepthError();
       if (text.length > SMALL || !mayHaveDuplicates(text, value)) return { value, repeated: [] };
     } catch (error) {
