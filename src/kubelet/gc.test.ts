@@ -79,7 +79,7 @@ test('disk pressure removes every unused image except the loaded ones', async ()
   ]);
 });
 
-test('an image stays if a pod comes for it during the collection, and a failed removal stops nothing', async () => {
+test('keeps an image that a pod starts to use during collection, and continues after a failed removal', async () => {
   const active: Pod[] = [pod({ containers: [container('invalid', { image: 'Not Valid' })] })];
   const { collector, removeImage } = setUp({ imageMinimumGCAge: '0s' }, { activePods: () => active });
   removeImage.mockImplementationOnce(async () => {
@@ -96,7 +96,7 @@ function scratch(): string {
   return dir;
 }
 
-test('old instances go with their termination logs, unless they may be running', async () => {
+test('removes old instances and their termination logs, unless they may be running', async () => {
   const podsDir = scratch();
   const logs = join(podsDir, 'u1', 'containers', 'a');
   mkdirSync(logs, { recursive: true });
@@ -130,7 +130,7 @@ test.each([
   expect(readFileSync(logPath, 'utf8')).toBe(expected[0]);
 });
 
-test('of an external runtime, only images that the node added are removed', async () => {
+test('with an external runtime, removes only images that the node added', async () => {
   const ownImages = { hasAdded: (id: string) => id === 'pulled', removed: vi.fn(async (_id: string) => {}) };
   const { collector, removeImage } = setUp({ imageMinimumGCAge: '0s' }, { ownImages });
   await collector.reclaim();

@@ -41,7 +41,7 @@ export interface GarbageOptions {
   readonly log: Logger;
   readonly recorder: EventRecorder;
   readonly node: { kind: string; name: string; uid: string };
-  /** On the file system that images are on. */
+  /** A directory on the image file system. */
   readonly imageDir: string;
   readonly podsDir: string;
   readonly activePods: () => readonly Pod[];
@@ -50,7 +50,7 @@ export interface GarbageOptions {
 const CONTAINER_GC_INTERVAL_MS = 60_000;
 const IMAGE_GC_INTERVAL_MS = 300_000;
 
-/** Takes away what nobody needs: old instances of containers, old sandboxes, unused images, old logs. */
+/** Removes old container instances, sandboxes and logs, and unused images. */
 export class GarbageCollector {
   readonly #options: GarbageOptions;
   readonly #imagesSeen = new Map<string, { readonly since: number; lastUsed: number }>();
@@ -116,7 +116,7 @@ export class GarbageCollector {
     return (error) => this.#options.log.warn({ ...about, ...logFieldsOf(error) }, `cannot ${what}`);
   }
 
-  /** Takes away everything that nobody needs, because the disk is short. */
+  /** Removes all garbage, under disk pressure. */
   async reclaim(): Promise<void> {
     await this.collectContainers();
     await this.collectImages(true);
@@ -191,7 +191,7 @@ export class GarbageCollector {
     return ((percent - config.imageGCLowThresholdPercent) * disk.blocks * disk.bsize) / 100;
   }
 
-  /** A log that has grown too large is set aside, and the runtime begins a new one. */
+  /** Renames oversized logs and has the runtime reopen them. */
   async rotateLogs(): Promise<void> {
     const { cache, config } = this.#options;
     const maxBytes = quantityNumber(config.containerLogMaxSize);

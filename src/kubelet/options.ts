@@ -13,7 +13,7 @@ import type { PathAliases } from './volumes/host-path.ts';
 import type { VolumeManager } from './volumes/types.ts';
 
 export interface KubeletOptions {
-  /** Speaks for the node (system:node:NAME). */
+  /** Authenticates as system:node:NAME. */
   readonly client: Client;
   /** May list all Nodes, so that a deleted Node can come back with its pod CIDR. Default: `client`. */
   readonly nodeReader?: Client;
@@ -32,7 +32,7 @@ export interface KubeletOptions {
   readonly logDir: string;
   /** For the links that pods see in /var/log/containers. */
   readonly logLinksDir?: string;
-  /** Control group above all pods' groups: "/skiff". */
+  /** The parent cgroup of all pods: "/skiff". */
   readonly cgroupRoot: string;
   readonly volumes: VolumeManager;
   readonly devices: {

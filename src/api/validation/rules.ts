@@ -1,6 +1,6 @@
 /**
  * Validation rules as data. This file has the structure: tables of fields, lists, maps, conditions and paths.
- * `constraints.ts` has the rules that report errors. `README.md` has an example.
+ * `constraints.ts` has the rules that report errors. `src/apiserver/validation/README.md` has an example.
  */
 
 import { type FieldError, isFull, Path } from '../../schema/field-error.ts';

@@ -6,15 +6,15 @@ import { addTo, noResources, podRequests, type Resources, readResources } from '
 import { untolerated } from '../../api/tolerations.ts';
 import { compareQuantities } from '../../schema/quantity.ts';
 
-/** Why the node cannot take a pod, in the kubelet's words. */
+/** Why a pod is rejected, with the kubelet's reason and message. */
 export interface AdmissionFailure {
   readonly reason: string;
   readonly message: string;
 }
 
 /**
- * Whether a node has what a pod asks for, beside the pods that it has granted room already: the kubelet's own look,
- * since more than one scheduler may bind pods to it, and clients may. `others` are as they have been granted.
+ * Kubelet admission: whether a pod fits beside the admitted ones. It is needed because several schedulers, and clients,
+ * can bind pods to a node. `others` have their allocated resources.
  * https://kubernetes.io/docs/reference/node/
  */
 export function checkNode(pod: Pod, others: readonly Pod[], node: Node): AdmissionFailure | undefined {
@@ -43,7 +43,7 @@ function withoutDra(requests: Resources, { status }: Pod): Resources {
   return { ...requests, scalar: new Map(scalar) };
 }
 
-/** The part of it that is about resources and the number of pods. */
+/** Checks resources and the pod count. */
 export function checkResources(
   requests: Resources,
   { status }: Node,
@@ -67,7 +67,7 @@ export function checkResources(
   }
   for (const [name, want] of requests.scalar ?? []) {
     const all = allocatable.scalar?.get(name);
-    // What the node does not know of is counted by whoever offers it.
+    // An extended resource that the node does not advertise is accounted for by its provider.
     if (all === undefined && isExtendedResource(name)) continue;
     const used = requested.scalar?.get(name) ?? 0;
     if (want > 0 && want > (all ?? 0) - used) return short(name, want, used, all ?? 0);
@@ -82,7 +82,7 @@ const failed = (predicate: string, why: string): AdmissionFailure => ({
 
 export const hostPortConflict = failed('NodePorts', "node(s) didn't have free ports for the requested pod ports");
 
-/** The part of it that is about node affinity, host ports and taints. */
+/** Checks node affinity, host ports and taints. */
 export function checkPredicates(pod: Pod, others: readonly Pod[], node: Node): AdmissionFailure | undefined {
   const ports = new HostPortSet();
   for (const other of others) ports.add(hostPortsOf(other));
@@ -98,10 +98,9 @@ export function checkPredicates(pod: Pod, others: readonly Pod[], node: Node): A
   return undefined;
 }
 
-/** Resources that somebody else brought to the cluster. */
 const isExtendedResource = (name: string): boolean => name.includes('/') && !name.includes('kubernetes.io/');
 
-/** A pod that counts for what its containers still have where they are being made smaller. */
+/** Counts a shrinking container with its actual resources. */
 function withActual(pod: Pod): Pod {
   const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
   let changed = false;
@@ -123,7 +122,7 @@ function withActual(pod: Pod): Pod {
   return { ...pod, spec: { ...pod.spec, containers, ...(initContainers && { initContainers }) } };
 }
 
-/** Whether a pod asks for more CPU or memory than another look of it does. */
+/** Whether `pod` requests more CPU or memory than its other version. */
 export function requestsMore(pod: Pod, than: Pod): boolean {
   const [now, before] = [podTotals(pod.spec, 'requests'), podTotals(than.spec, 'requests')];
   return (['cpu', 'memory'] as const).some((name) => compareQuantities(now[name] ?? '0', before[name] ?? '0') > 0);

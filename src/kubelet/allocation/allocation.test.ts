@@ -34,12 +34,12 @@ const node = {
   },
   spec: {},
   status: { allocatable: { cpu: '2', memory: '4Gi', pods: '3', 'ephemeral-storage': '1Gi' } },
-} as unknown as Node; // only what is looked at
+} as unknown as Node; // no other field is read
 
-describe('what the node takes', () => {
+describe('admission', () => {
   const busy = one('busy', sized({ cpu: '1500m', memory: '1Gi' }));
   it.each<[string, Pod, readonly Pod[], Node, string | undefined]>([
-    ['what fits', one('p', sized({ cpu: '500m' })), [busy], node, undefined],
+    ['a pod that fits', one('p', sized({ cpu: '500m' })), [busy], node, undefined],
     [
       'too much CPU',
       one('p', sized({ cpu: '501m' })),
@@ -61,16 +61,16 @@ describe('what the node takes', () => {
       node,
       "OutOfpods: Node didn't have enough resource: pods, requested: 1, used: 3, capacity: 3",
     ],
-    ['extended resources that it does not know', one('p', sized({ 'example.com/x': '1' })), [], node, undefined],
+    ['unknown extended resources', one('p', sized({ 'example.com/x': '1' })), [], node, undefined],
     [
-      'labels it does not have',
+      'a node selector mismatch',
       one('p', {}, { nodeSelector: { a: 'c' } }),
       [],
       node,
       "NodeAffinity: Predicate NodeAffinity failed: node(s) didn't match Pod's node affinity/selector",
     ],
     [
-      'a port that is taken',
+      'a host port conflict',
       one('p', {}, { containers: [container('c', { ports: [{ containerPort: 1, hostPort: 80, protocol: 'TCP' }] })] }),
       [
         one(
@@ -83,14 +83,14 @@ describe('what the node takes', () => {
       "NodePorts: Predicate NodePorts failed: node(s) didn't have free ports for the requested pod ports",
     ],
     [
-      'a taint that it does not tolerate',
+      'an untolerated taint',
       one('p', {}),
       [],
       { ...node, spec: { taints: [{ key: 'k', effect: 'NoExecute' }] } },
       "TaintToleration: Predicate TaintToleration failed: node(s) had taints that the pod didn't tolerate",
     ],
     [
-      'what another still has while it gets smaller',
+      'resources held by a pod that is being resized down',
       one('p', sized({ cpu: '1' })),
       [
         {
@@ -115,7 +115,7 @@ describe('what the node takes', () => {
       "OutOfcpu: Node didn't have enough resource: cpu, requested: 1000, used: 1500, capacity: 2000",
     ],
     [
-      'another system',
+      'another OS',
       one('p', {}, { os: { name: 'windows' } }),
       [],
       node,
@@ -127,7 +127,7 @@ describe('what the node takes', () => {
   });
 });
 
-describe('the plan of a resize', () => {
+describe('planResize', () => {
   const done = amountsOf(sized({ cpu: '100m', memory: '64Mi' }, { cpu: '200m', memory: '128Mi' }));
   const plan = (...containers: Container[]) => {
     const p = pod({ containers });
@@ -137,12 +137,12 @@ describe('the plan of a resize', () => {
   const to = (name: string, requests: Record<string, string>, limits: Record<string, string>, more = {}) =>
     container(name, { resources: sized(requests, limits), ...more });
 
-  it('does nothing where nothing differs, in whatever words', () => {
+  it('does nothing for equal quantities in another notation', () => {
     const same = plan(to('a', { cpu: '0.1', memory: '65536Ki' }, { cpu: '0.2', memory: '128Mi' }));
     expect(same).toEqual({ restart: new Set(), memory: [], cpu: [], pod: false });
   });
 
-  it('makes smaller before it makes larger', () => {
+  it('applies decreases before increases', () => {
     const { cpu, memory } = plan(
       to('more', { cpu: '150m', memory: '64Mi' }, { cpu: '300m', memory: '128Mi' }),
       to('less', { cpu: '50m', memory: '64Mi' }, { cpu: '100m', memory: '128Mi' }),
@@ -151,7 +151,7 @@ describe('the plan of a resize', () => {
     expect(memory).toEqual([]);
   });
 
-  it('restarts where the policy of the resource says so', () => {
+  it('restarts a container according to its resizePolicy', () => {
     const resizePolicy = [{ resourceName: 'memory', restartPolicy: 'RestartContainer' }];
     const cpu = plan(to('a', { cpu: '50m', memory: '64Mi' }, { cpu: '200m', memory: '128Mi' }, { resizePolicy }));
     expect([[...cpu.restart], cpu.cpu.length, cpu.pod]).toEqual([[], 1, false]);
@@ -160,7 +160,7 @@ describe('the plan of a resize', () => {
   });
 });
 
-describe('grants', () => {
+describe('allocations', () => {
   let clock: FakeClock;
   let active: Pod[];
   let events: string[];
@@ -210,7 +210,7 @@ describe('grants', () => {
     await rm(dir, { recursive: true });
   });
 
-  it('go up where there is room, and are told', () => {
+  it('grow if there is room, with resize events', () => {
     expect(admit(one('a', sized({ cpu: '500m' })))).toBeUndefined();
     manager.setActuated('a', 'c', amountsOf(sized({ cpu: '500m' })));
     const more = one('a', sized({ cpu: '1' }), {}, 2);
@@ -237,7 +237,7 @@ describe('grants', () => {
     expect([...(await checkpoints.load()).keys()]).toEqual([]);
   });
 
-  it('wait for room, those of higher priority first', () => {
+  it('are deferred until there is room, and retried by priority', () => {
     admit(one('big', sized({ cpu: '1500m' })));
     admit(one('a', sized({ cpu: '200m' })));
     admit(one('b', sized({ cpu: '200m' })));
@@ -256,12 +256,12 @@ describe('grants', () => {
     active = active.filter((p) => p.metadata.name !== 'big');
     manager.forget('big');
     expect([granted(high), granted(low)]).toEqual(['1700m', '200m']);
-    // What is taken back does not wait any longer.
+    // Reverting a resize clears its pending condition.
     resize(one('a', sized({ cpu: '200m' }), {}, 3));
     expect(conditions('a')).toEqual([]);
   });
 
-  it('are tried again after three minutes', async () => {
+  it('are retried after three minutes', async () => {
     admit(one('a', sized({ cpu: '1' })));
     pressure = { reason: 'Evicted', message: 'short' };
     const more = one('a', sized({ cpu: '2' }), {}, 2);
@@ -273,7 +273,7 @@ describe('grants', () => {
     expect(granted(more)).toBe('2');
   });
 
-  it('that cannot be done say why, once', () => {
+  it('report a resize error once', () => {
     admit(one('a', sized({ cpu: '1' })));
     const more = one('a', sized({ cpu: '2' }), {}, 2);
     resize(more);
@@ -286,7 +286,7 @@ describe('grants', () => {
     ]);
   });
 
-  it('outlive the agent, until the pod is gone', async () => {
+  it('survive an agent restart until the pod is gone', async () => {
     const asked = one('a', sized({ cpu: '1', memory: '1Gi' }, { memory: '2Gi' }));
     admit(asked);
     manager.setActuated('a', 'c', amountsOf(asked.spec.containers[0]?.resources));
@@ -301,7 +301,7 @@ describe('grants', () => {
     expect([...(await checkpoints.load()).keys()]).toEqual(['full']);
   });
 
-  it('that cannot be read are as if they were not there', async () => {
+  it('ignore a corrupt checkpoint', async () => {
     admit(one('a', sized({ cpu: '1' })));
     const file = join(dir, 'a', 'resources.json');
     expect((await checkpoints.load()).size).toBe(1);

@@ -1,10 +1,10 @@
 import type { Container, Pod, ResourceRequirements } from '../../api/core/v1.gen.ts';
 import { sameRequirements } from './amounts.ts';
 
-/** What the node has granted a pod; what the pod asks for may have been changed since. */
+/** A pod's allocated resources. Its spec may have changed since. */
 export interface Allocation {
   readonly containers: ReadonlyMap<string, ResourceRequirements>;
-  /** Of the pod as a whole, where it has such. */
+  /** Pod-level resources, if any. */
   readonly pod: ResourceRequirements | undefined;
 }
 
@@ -13,7 +13,7 @@ export function allocationOf({ spec }: Pod): Allocation {
   return { containers: new Map(containers.map((c) => [c.name, c.resources ?? {}])), pod: spec.resources };
 }
 
-/** The pod as it has been granted: itself, where it asks for nothing else. */
+/** The pod with its allocated resources; the same object if they equal its spec. */
 export function withAllocation(pod: Pod, allocation: Allocation): Pod {
   const { spec } = pod;
   let changed = false;

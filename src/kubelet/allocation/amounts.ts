@@ -7,7 +7,7 @@ import {
   quantityValue,
 } from '../../schema/quantity.ts';
 
-/** The amounts that can be changed while a container runs; 0 where there is none. CPU in thousandths, memory in bytes. */
+/** The resizable resources; 0 means unset. CPU in millicores, memory in bytes. */
 export interface Amounts {
   readonly cpuRequest: number;
   readonly cpuLimit: number;
@@ -20,7 +20,7 @@ export const noAmounts: Amounts = { cpuRequest: 0, cpuLimit: 0, memoryRequest: 0
 const milli = (text: string | undefined): number => (text === undefined ? 0 : Number(quantityMilliValue(text)));
 const bytes = (text: string | undefined): number => (text === undefined ? 0 : Number(quantityValue(text)));
 
-/** A container's amounts; a limit that it does not have is that of its pod, `ofPod`. */
+/** A missing container limit falls back to the pod-level one in `ofPod`. */
 export function amountsOf(resources: ResourceRequirements | undefined, ofPod?: ResourceRequirements): Amounts {
   const { requests = {}, limits = {} } = resources ?? {};
   return {
@@ -37,11 +37,9 @@ export const sameAmounts = (a: Amounts, b: Amounts): boolean =>
   a.memoryRequest === b.memoryRequest &&
   a.memoryLimit === b.memoryLimit;
 
-/** Thousandths of a CPU as a quantity. */
 export const cpuQuantity = (milliCpu: number): string =>
   formatQuantity({ value: BigInt(milliCpu), scale: -3, format: 'DecimalSI' });
 
-/** Bytes as a quantity. */
 export const memoryQuantity = (amount: number): string => formatQuantity(newQuantity(amount, 'BinarySI'));
 
 type List = Readonly<Record<string, string>>;
@@ -54,7 +52,7 @@ function sameList(a: List = {}, b: List = {}): boolean {
   );
 }
 
-/** Whether two requirements ask for the same, in whatever words ("1" and "1000m"). */
+/** Compares by value, so that "1" equals "1000m". */
 export function sameRequirements(a: ResourceRequirements | undefined, b: ResourceRequirements | undefined): boolean {
   return sameList(a?.requests, b?.requests) && sameList(a?.limits, b?.limits);
 }

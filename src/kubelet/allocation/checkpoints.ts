@@ -8,7 +8,7 @@ import type { ReportCorruption } from '../util/corrupted-checkpoint.ts';
 import type { Allocation } from './allocation.ts';
 import { type Amounts, noAmounts } from './amounts.ts';
 
-/** What has been set of a pod's containers in the runtime, and of the pod as a whole in its control group. */
+/** The resources applied to a pod's containers in the runtime, and to the pod's cgroup. */
 export interface Actuated {
   readonly containers: ReadonlyMap<string, Amounts>;
   readonly pod: Amounts | undefined;
@@ -20,8 +20,8 @@ export interface Checkpoint {
 }
 
 /**
- * What pods have been granted, and what of that has been done, in a file in each pod's directory: an agent that starts
- * again goes on where the one before stopped. Written before anything of it is done, hence without waiting.
+ * Checkpoints allocated and actuated resources in each pod's directory, so that a restarted agent resumes resizes.
+ * Writes are synchronous, because they must precede actuation.
  */
 export class Checkpoints {
   readonly #podsDir: string;
@@ -90,7 +90,7 @@ function decode(value: unknown): Checkpoint {
 
 function record(value: unknown): Readonly<Record<string, unknown>> {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) throw new Error('not an object');
-  return value as Readonly<Record<string, unknown>>; // just looked at
+  return value as Readonly<Record<string, unknown>>; // checked above
 }
 
 const mapOf = <T>(value: unknown, read: (value: unknown) => T): Map<string, T> =>

@@ -9,7 +9,7 @@ interface Entry {
   progress?: PodCondition;
 }
 
-/** Where each pod's resize stands, as the conditions that its status shows. */
+/** Each pod's PodResizePending and PodResizeInProgress conditions. */
 export class ResizeConditions {
   readonly #clock: Clock;
   readonly #pods = new Map<string, Entry>();
@@ -27,7 +27,7 @@ export class ResizeConditions {
     return this.#pods.get(uid)?.pending;
   }
 
-  /** Says why a resize must wait or cannot be; true where that is news. */
+  /** Returns whether the condition changed. */
   setPending(pod: Pod, reason: 'Infeasible' | 'Deferred', message: string): boolean {
     const entry = this.#entry(pod);
     const before = entry.pending;
@@ -36,8 +36,8 @@ export class ResizeConditions {
   }
 
   /**
-   * Says that a resize is being done. What went wrong is kept until it is over, and so is the generation that it is of;
-   * a resize that begins clears the one before it. Answers with that generation, and whether anything is news.
+   * Sets PodResizeInProgress. Its error and generation are kept until the resize ends or a new one starts. Returns that
+   * generation, and whether the condition changed.
    */
   setInProgress(pod: Pod, reason = '', message = ''): { readonly generation: number; readonly changed: boolean } {
     const entry = this.#entry(pod);
@@ -58,7 +58,7 @@ export class ResizeConditions {
     if (entry) delete entry.pending;
   }
 
-  /** The generation that the resize was of; undefined: none was being done. */
+  /** Returns the resize's generation; undefined if none was in progress. */
   clearInProgress(uid: string): number | undefined {
     const entry = this.#pods.get(uid);
     const generation = entry?.progress && (entry.progress.observedGeneration ?? 0);
@@ -66,7 +66,7 @@ export class ResizeConditions {
     return generation;
   }
 
-  /** Takes over what an earlier agent has reported. */
+  /** Restores the conditions from the pod's status after an agent restart. */
   backfill(pod: Pod): void {
     for (const condition of pod.status?.conditions ?? []) {
       if (condition.type === 'PodResizePending') this.#entry(pod).pending = condition;

@@ -16,35 +16,34 @@ export interface AllocationOptions {
   readonly clock: Clock;
   readonly recorder: EventRecorder;
   readonly checkpoints: Pick<Checkpoints, 'write' | 'remove'>;
-  /** What earlier agents have written. */
+  /** Checkpoints from before the agent's start. */
   readonly restored: ReadonlyMap<string, Checkpoint>;
-  /** Pods that are not at rest, with their newest status; those that have not been admitted do not count. */
+  /** Pods that have not terminated, with their latest status. Those that were not admitted are ignored. */
   readonly activePods: () => readonly Pod[];
   readonly node: () => Node | undefined;
-  /** Why a pod cannot be taken while the node runs short of something. */
+  /** Rejects a pod because of node pressure. */
   readonly pressure: (pod: Pod) => AdmissionFailure | undefined;
-  /** Why a pod can never be resized from what it was granted. */
+  /** Why a resize is infeasible, if it is. */
   readonly infeasible?: (pod: Pod, granted: Pod) => string | undefined;
-  /** What a pod has been granted, or where its resize stands, has changed. */
+  /** Called when a pod's allocation or resize conditions change. */
   readonly onChange: (uid: string) => void;
 }
 
-/** Deferred resizes are tried again after so long, though nothing seems to have changed. */
+/** Intervals of the periodic retry of deferred resizes. */
 const DEFERRED_RETRY_MS = 30_000;
 const RETRY_INTERVAL_MS = 180_000;
 
 /**
- * What the node's pods have been granted of it. Admits pods, and changes of the resources of pods that run: a change
- * that the node has no room for is put off until it has.
+ * Admits pods and in-place resizes, and tracks allocated resources. A resize that does not fit is deferred.
  * https://kubernetes.io/docs/tasks/configure-pod-container/resize-container-resources/ (KEP-1287)
  *
- *     asked for (spec) -- admit, resize --> granted (checkpoint) -- the worker, through CRI --> done (actuated)
+ *     desired (spec) -- admit, resize --> allocated (checkpoint) -- pod worker, through CRI --> actuated
  */
 export class AllocationManager {
   readonly #options: AllocationOptions;
   readonly #pods: Map<string, Checkpoint>;
   readonly #conditions: ResizeConditions;
-  /** Pods whose resize has not been granted, in the order in which it is tried. */
+  /** Pods with a pending resize, in retry order. */
   #deferred: Pod[] = [];
   #timer: Timer | undefined;
   /** Pods that are being torn down, whose checkpoints must not be written again. */
@@ -61,7 +60,7 @@ export class AllocationManager {
     this.#timer?.stop();
   }
 
-  /** Grants a pod what it asks for, or says why it cannot be. What an earlier agent has granted stays granted. */
+  /** Allocates a pod's resources, or returns why it is rejected. A restored allocation is always kept. */
   admit(pod: Pod, node = this.#options.node()): AdmissionFailure | undefined {
     const uid = podUid(pod);
     const known = this.#pods.get(uid);
@@ -77,19 +76,19 @@ export class AllocationManager {
     return undefined;
   }
 
-  /** Grants a pod what it asks for because it runs already, though nothing was written down of it. */
+  /** Allocates without admission, for a running pod that has no checkpoint. */
   adopt(pod: Pod): void {
     const uid = podUid(pod);
     if (!this.#pods.has(uid)) this.#set(uid, newCheckpoint(pod));
   }
 
-  /** The pod with the resources that it has been granted. */
+  /** The pod with its allocated resources. */
   allocated(pod: Pod): Pod {
     const known = this.#pods.get(podUid(pod));
     return known ? withAllocation(pod, known.allocated) : pod;
   }
 
-  /** The other pods that hold resources of the node, as granted. */
+  /** The other admitted pods, with their allocated resources. */
   admittedBeside(pod: Pod): Pod[] {
     return this.#options
       .activePods()
@@ -97,7 +96,7 @@ export class AllocationManager {
       .map((other) => this.allocated(other));
   }
 
-  /** The pod asks for something; grants it if there is room. */
+  /** Handles a spec update: allocates a resize if it fits. */
   update(pod: Pod): void {
     const uid = podUid(pod);
     const known = this.#pods.get(uid);
@@ -111,11 +110,11 @@ export class AllocationManager {
       return;
     }
     const before = this.#deferred.find((p) => podUid(p) === uid);
-    // Only what it asks for makes a difference, not what its status says.
+    // Ignore status-only updates.
     if (before?.metadata.generation !== pod.metadata.generation) this.#push(pod);
   }
 
-  /** Tries what has been put off: there may be more room now. */
+  /** Retries deferred resizes. */
   retry(): void {
     this.#schedule(RETRY_INTERVAL_MS);
     const still: Pod[] = [];
@@ -132,12 +131,11 @@ export class AllocationManager {
     this.#deferred = still;
   }
 
-  /** What has been set of a container, as far as is known. */
+  /** Undefined if unknown. */
   actuated(uid: string, container: string): Amounts | undefined {
     return this.#pods.get(uid)?.actuated.containers.get(container);
   }
 
-  /** The same of the pod as a whole. */
   actuatedPod(uid: string): Amounts | undefined {
     return this.#pods.get(uid)?.actuated.pod;
   }
@@ -156,7 +154,7 @@ export class AllocationManager {
     this.#set(uid, { ...known, actuated: { ...known.actuated, pod: amounts } });
   }
 
-  /** Compares what has been granted with what has been done, and tells when a resize is over. `pod` is as granted. */
+  /** Compares allocated with actuated resources, and reports a completed resize. `pod` has its allocated resources. */
   observe(pod: Pod, runtime: RuntimePod | undefined): void {
     const uid = podUid(pod);
     if (!this.#pods.has(uid)) return;
@@ -175,7 +173,7 @@ export class AllocationManager {
     if (this.#deferred.length > 0) this.retry();
   }
 
-  /** A resize that was granted cannot be done (yet). */
+  /** Reports a failure to actuate an allocated resize. */
   failed(pod: Pod, why: string): void {
     const { generation, changed } = this.#conditions.setInProgress(pod, 'Error', why);
     if (!changed) return;
@@ -187,7 +185,7 @@ export class AllocationManager {
     return this.#conditions.list(uid);
   }
 
-  /** Nothing of the pod runs any more: what it had is free. */
+  /** Frees a terminated pod's resources. */
   ended(uid: string): void {
     this.#ended.add(uid);
     this.#conditions.forget(uid);
@@ -196,7 +194,7 @@ export class AllocationManager {
     if (this.#deferred.length > 0) this.retry();
   }
 
-  /** Nothing of the pod is left. */
+  /** Call when the pod is fully removed. */
   forget(uid: string): void {
     this.ended(uid);
     this.#pods.delete(uid);
@@ -217,7 +215,7 @@ export class AllocationManager {
     return this.#options.pressure(pod) ?? checkNode(pod, this.admittedBeside(pod), node);
   }
 
-  /** Whether the pod's resize has been granted just now; where it has not, the condition says why. */
+  /** Returns whether the resize was allocated. If not, sets PodResizePending. */
   #grant(pod: Pod): boolean {
     const { node, recorder } = this.#options;
     const uid = podUid(pod);
@@ -252,14 +250,14 @@ export class AllocationManager {
     const whole = this.actuatedPod(uid);
     if (pod.spec.resources && whole && !sameAmounts(whole, amountsOf(pod.spec.resources))) return true;
     return [...(pod.spec.initContainers ?? []), ...pod.spec.containers].some((container) => {
-      // What does not run gets its size when it starts.
+      // A container that is not running gets its resources when it starts.
       if (findContainer(runtime, container.name)?.state !== 'running') return false;
       const done = this.actuated(uid, container.name);
       return done !== undefined && !sameAmounts(done, amountsOf(container.resources, pod.spec.resources));
     });
   }
 
-  /** First what asks for no more than it has, then by priority, by class of service, and by how long it has waited. */
+  /** Resizes without an increase first, then by priority, QoS class and waiting time. */
   #sorted(): Pod[] {
     const waiting = (pod: Pod): number => {
       const since = this.#conditions.pending(podUid(pod))?.lastTransitionTime;

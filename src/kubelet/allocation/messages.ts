@@ -1,6 +1,6 @@
 import type { Container, Pod } from '../../api/core/v1.gen.ts';
 
-/** The text of a resize's event: what is asked for, in the order in which Kubernetes writes it. */
+/** The message of a resize event, with Kubernetes' field order. */
 export function resizeMessage(prefix: string, { spec }: Pod, generation: number, error?: string): string {
   const sized = ({ name, resources = {} }: Container) => ({
     name,

@@ -13,7 +13,7 @@ function sized(name: string, cpu: number, priority = 0): Pod {
   return pod({ priority, containers: [container('c', { resources })] }, { name, uid: name });
 }
 
-/** On a full node. */
+/** The victims on a full node. */
 function victims(cpu: number, others: Pod[], priority = CRITICAL) {
   const used = (pods: readonly Pod[]) => pods.reduce((sum, one) => sum + podRequests(one).milliCpu / 1000, 0);
   return preemptionVictims({
@@ -31,7 +31,7 @@ test.each<[string, number, Pod[], string[] | undefined]>([
   ['only the Guaranteed pod if it must go anyway', 2, [sized('g', 2), sized('a', 1)], ['g']],
   ['the lower priority', 1, [sized('a', 1, 9), sized('b', 2, 1)], ['b']],
   ['a pod that is terminating already', 1, [sized('a', 1), sized('t', 4, CRITICAL)], ['t']],
-  ['nobody if the pod cannot fit', 2, [sized('a', 1), sized('b', 4, CRITICAL)], undefined],
+  ['no pod if the new one cannot fit', 2, [sized('a', 1), sized('b', 4, CRITICAL)], undefined],
 ])('preempts %s', (_, cpu, others, expected) => {
   expect(victims(cpu, others)).toEqual(expected);
 });

@@ -17,8 +17,8 @@ export interface PreemptionInput {
 const QOS_ORDER = ['BestEffort', 'Burstable', 'Guaranteed'];
 
 /**
- * The pods that must go for a critical one: from the lowest QoS class that helps, and none without need. Undefined if
- * it does not fit even then.
+ * The minimal set of pods to preempt for a critical pod, from the lowest QoS class that helps. Undefined if it cannot
+ * fit.
  */
 export function preemptionVictims({ pod, others, fits, isTerminating }: PreemptionInput): Pod[] | undefined {
   const priority = ({ spec }: Pod) => spec.priority ?? 0;

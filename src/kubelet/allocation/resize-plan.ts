@@ -9,24 +9,24 @@ export interface ContainerUpdate {
   readonly desired: Amounts;
 }
 
-/** What brings a pod's containers from the amounts that they have to those that they have been granted. */
+/** The steps from a pod's actuated resources to its allocated ones. */
 export interface ResizePlan {
-  /** Ids of containers that must be made anew, by their policy. */
+  /** IDs of containers whose resizePolicy requires a restart. */
   readonly restart: ReadonlySet<string>;
-  /** What is changed in place: what gets smaller comes first, so that the sum stays within the pod's. */
+  /** In-place updates. Decreases come first, so that the sum stays within the pod's limit. */
   readonly memory: readonly ContainerUpdate[];
   readonly cpu: readonly ContainerUpdate[];
-  /** The pod's own control group must be looked at, whatever its containers need. */
+  /** Whether the pod's cgroup must be checked even without container updates. */
   readonly pod: boolean;
 }
 
-/** What has been done so far, by name of container; undefined: not known, as after an update of the agent. */
+/** Undefined means unknown, as after an agent upgrade. */
 export interface ActuatedAmounts {
   readonly container: (name: string) => Amounts | undefined;
   readonly pod: Amounts | undefined;
 }
 
-/** Pure. `pod` is as it has been granted. */
+/** `pod` has its allocated resources. */
 export function planResize(pod: Pod, runtime: RuntimePod | undefined, actuated: ActuatedAmounts): ResizePlan {
   const restart = new Set<string>();
   const memory: ContainerUpdate[] = [];

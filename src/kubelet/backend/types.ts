@@ -4,7 +4,7 @@ import type { GroupUsage } from '../cgroups/usage.ts';
 import type { CriClient } from '../cri/client.ts';
 import type { VolumeUsage } from '../volumes/util/volume-usage.ts';
 
-/** A container as the servers of logs and streams find it. */
+/** A container instance, for logs and streams. */
 export interface ContainerRef {
   /** The runtime's id, without "containerd://". */
   readonly id: string;
@@ -16,15 +16,14 @@ export interface ContainerRef {
   readonly stdin: boolean;
 }
 
-/** What the kubelet's server (logs, exec, attach, port-forward, /pods, /stats) may ask of the kubelet. */
+/** The kubelet state that its server reads for logs, exec, attach, port-forward, /pods and /stats. */
 export interface KubeletBackend {
   readonly nodeName: string;
   readonly cri: CriClient;
   /** Root of the logs of containers: `<logDir>/<ns>_<pod>_<uid>/<container>/<n>.log`. */
   readonly logDir: string;
-  /** Of the volumes and other files of pods, by their uids. */
+  /** Holds each pod's volumes and files, by UID. */
   readonly podsDir: string;
-  /** What /metrics and /metrics/probes have counted. */
   readonly metrics: { readonly kubelet: Family; readonly probes: Family };
   /** Pods bound to this node, with their newest status. */
   pods(): readonly Pod[];
@@ -33,25 +32,25 @@ export interface KubeletBackend {
   container(pod: Pod, container: string, previous?: boolean): ContainerRef | undefined;
   /** The id of the pod's ready sandbox, for port-forward. */
   sandbox(pod: Pod): string | undefined;
-  /** What a container uses, by the runtime's id, a pod, or all of them together; undefined: it is not there. */
+  /** Usage of a container (by runtime ID), a pod, or all pods; undefined if it has no cgroup. */
   usage(pod?: Pod, container?: string): Promise<GroupUsage | undefined>;
   /** Paths besides layers, logs and volumes that count as the pod's ephemeral storage. */
   writableFiles(pod: Pod): readonly string[];
-  /** Of a claim or CSI volume. */
+  /** For a PVC or CSI volume. */
   volumeUsage(pod: Pod, volume: Volume): Promise<VolumeUsage | undefined>;
-  /** One of the processes of a container, by the runtime's id. */
+  /** The PID of any process of a container, given its runtime ID. */
   processOf(pod: Pod, container: string): Promise<number | undefined>;
-  /** Calls back whenever something about the pod's containers has changed; returns the function that stops it. */
+  /** Subscribes to changes of the pod's containers. Returns the function that unsubscribes. */
   onPodChange(uid: string, changed: () => void): () => void;
 }
 
-/** As much of it as the server uses. */
+/** The subset that the server uses. */
 export interface ServerBackend extends Omit<KubeletBackend, 'cri'> {
   readonly cri: Pick<CriClient, 'exec' | 'attach' | 'portForward' | 'execSync' | 'listContainerStats' | 'imageFsInfo'> &
     ExitSource;
 }
 
-/** What the other half of the kubelet gives: an HTTPS server that is listening. */
+/** The kubelet's listening HTTPS server. */
 export interface StreamsServer {
   readonly port: number;
   stop(): Promise<void>;

@@ -49,7 +49,7 @@ const rest = async () => {
   for (let i = 0; i < 20; i++) await settle();
 };
 
-/** The requests, oldest first; what nobody has answered yet is answered by `answer`. */
+/** Signs, denies or ignores the pending CSRs, and returns the number of all CSRs. */
 async function answer(how: 'sign' | 'deny' | 'look'): Promise<number> {
   await rest();
   const resource = server.client.resource(certificatesigningrequests);
@@ -80,7 +80,7 @@ async function answer(how: 'sign' | 'deny' | 'look'): Promise<number> {
 }
 const end = () => new X509Certificate(manager.current?.cert ?? '').validToDate.getTime();
 
-test('asks for the first, stores it for its owner, and asks again after 70 % of its life', async () => {
+test('requests a certificate, stores it privately, and rotates it after 70 % of its lifetime', async () => {
   manager.start();
   expect(await answer('sign')).toBe(1);
   expect((await manager.first()).cert).toBe(manager.current?.cert);
@@ -96,7 +96,7 @@ test('asks for the first, stores it for its owner, and asks again after 70 % of 
   expect(told).toEqual([manager.current?.cert]);
 });
 
-test('goes on with what was stored, unless that is damaged or over', async () => {
+test('reuses the stored certificate unless it is corrupt or expired', async () => {
   manager.start();
   await answer('sign');
   const { cert } = await manager.first();
@@ -108,7 +108,7 @@ test('goes on with what was stored, unless that is damaged or over', async () =>
   expect(make().current).toBeUndefined();
 });
 
-test('asks again, after a while, when it was refused', async () => {
+test('retries with backoff after a denial', async () => {
   manager.start();
   await answer('deny');
   expect(await answer('look')).toBe(1);
@@ -117,7 +117,7 @@ test('asks again, after a while, when it was refused', async () => {
   expect(manager.current).toBeDefined();
 });
 
-test('asks at once when another authority signs', async () => {
+test('renew requests a new certificate at once', async () => {
   manager.start();
   await answer('sign');
   const first = manager.current;
@@ -127,7 +127,7 @@ test('asks at once when another authority signs', async () => {
   expect(await answer('look')).toBe(2);
 });
 
-test('the next is asked for between 70 and 90 % of a life', () => {
+test('the rotation time is a fraction of the lifetime', () => {
   const pair = {
     cert: createCertificate({
       subject: { commonName: 'x', organizations: [] },

@@ -18,24 +18,23 @@ import {
 
 type Usage = NonNullable<CertificateSigningRequest['spec']['usages']>[number];
 
-/** Whose a certificate is, and under which names. */
 export interface CertificateTemplate {
   readonly subject: Subject;
   readonly names: Pick<SubjectAltNames, 'dns' | 'ips'>;
 }
 
 export interface CertificateManagerOptions {
-  /** Of the file: NAME-current.pem. */
+  /** The file is NAME-current.pem. */
   readonly name: string;
   readonly dir: string;
   readonly signerName: string;
   readonly usages: readonly Usage[];
   readonly template: CertificateTemplate;
-  /** Asks the API server; before there is a certificate, as somebody who may ask for the first. */
+  /** Uses bootstrap credentials until there is a certificate. */
   readonly client: () => Client;
   /** Annotations for a request that replaces a stored certificate which had expired at the start. */
   readonly annotateAfterExpiry?: (expired: KeyPair, request: string) => Record<string, string>;
-  /** Told of each denied request. The manager retries unless it is stopped. */
+  /** Called for each denied request. The manager retries unless it is stopped. */
   readonly onDenied?: (reason: string, message: string) => void;
   readonly clock: Clock;
   readonly log: Logger;
@@ -43,7 +42,7 @@ export interface CertificateManagerOptions {
   readonly random: () => number;
 }
 
-/** How long a request may wait for people, and what is waited between requests that failed. Milliseconds. */
+/** How long a request waits for approval. */
 const APPROVAL_TIMEOUT_MS = 15 * 60_000;
 const INITIAL_BACKOFF_MS = 2_000;
 const MAX_BACKOFF_MS = 60_000;
@@ -51,8 +50,8 @@ const MAX_BACKOFF_MS = 60_000;
 const MAX_SLEEP_MS = 10 * 60_000;
 
 /**
- * Keeps one certificate of the node: asks for it by a CertificateSigningRequest, stores it with its key in one file, and
- * asks for the next when 70 to 90 % of its life is over, so that there is always one.
+ * Obtains a node certificate through a CertificateSigningRequest, stores it with its key in one file, and rotates it at
+ * 70 to 90 % of its lifetime.
  * https://kubernetes.io/docs/tasks/tls/certificate-rotation/
  */
 export class CertificateManager {
@@ -70,7 +69,7 @@ export class CertificateManager {
   #renamed = new AbortController();
   #running: Promise<void> = Promise.resolve();
 
-  /** Reads what was stored before, where it is still good. */
+  /** Loads the stored certificate if it is still valid. */
   constructor(options: CertificateManagerOptions) {
     this.#options = options;
     this.#template = options.template;
@@ -100,7 +99,7 @@ export class CertificateManager {
     this.#running = this.#run();
   }
 
-  /** Asks for the next one now, whatever the age of this one: another authority signs. */
+  /** Rotates now regardless of age, as after a CA change. */
   renew(): void {
     this.#asked = true;
     this.#wake.abort();
@@ -113,7 +112,7 @@ export class CertificateManager {
     this.renew();
   }
 
-  /** Resolves with the first certificate; rejects with the reason where the manager is stopped before. */
+  /** Resolves with the first certificate; rejects if the manager stops before that. */
   async first(): Promise<KeyPair> {
     if (this.#current) return this.#current;
     return new Promise((resolve, reject) => {
@@ -159,7 +158,7 @@ export class CertificateManager {
     }
   }
 
-  /** Undefined when the signal aborts. Throws where the request is refused, or nobody answers. */
+  /** Undefined if the signal aborts. Throws if the request is denied or times out. */
   async #request(signal: AbortSignal): Promise<KeyPair | undefined> {
     const { client, clock, log, random, signerName, usages } = this.#options;
     const { publicKey, privateKey } = generateKey();
@@ -212,7 +211,7 @@ export class CertificateManager {
     for (const listener of this.#listeners) listener(pair);
   }
 
-  /** What is stored, unless it is damaged or is for others than asked. */
+  /** The stored certificate, unless it is corrupt or does not match the template. */
   #read(): KeyPair | undefined {
     const { template } = this.#options;
     try {
@@ -232,7 +231,7 @@ export class CertificateManager {
   }
 }
 
-/** Milliseconds since the epoch: `fraction` of a certificate's life after its beginning. */
+/** The time at `fraction` of the certificate's lifetime, in milliseconds since the epoch. */
 export function rotationTime({ cert }: KeyPair, fraction: number): number {
   const { validFromDate, validToDate } = new X509Certificate(cert);
   return validFromDate.getTime() + fraction * (validToDate.getTime() - validFromDate.getTime());

@@ -25,7 +25,7 @@ beforeEach(async () => {
 afterEach(() => rm(mount, { recursive: true }));
 const read = (file: string) => readFile(join(mount, file), 'utf8');
 
-describe('version 1', () => {
+describe('cgroup v1', () => {
   it('has a tree in each hierarchy that the kubelet uses', async () => {
     const cgroups = new PodCgroups('/skiff', new CgroupFs(silent, mount));
     await cgroups.setUp(2000);
@@ -42,14 +42,14 @@ describe('version 1', () => {
     expect((await cgroups.pods()).sort()).toEqual(['b', 'g']);
   });
 
-  it('changes what a group has, and reads it again after a restart', async () => {
+  it('updates limits and reads them back after a restart', async () => {
     const cgroups = new PodCgroups('/skiff', new CgroupFs(silent, mount));
     await cgroups.create(burstable);
     await cgroups.set(burstable, { shares: 1024, quota: 100_000, memory: MIB });
     const now = { shares: 1024, quota: 100_000, memory: MIB };
     const later = new PodCgroups('/skiff', new CgroupFs(silent, mount));
     expect([await cgroups.current(burstable), await later.current(burstable)]).toEqual([now, now]);
-    // A group that is there keeps what it has, whatever its pod asks for by now.
+    // An existing cgroup keeps its limits, whatever the pod's spec says.
     await later.create(burstable);
     expect(await later.current(burstable)).toEqual(now);
     await writeFile(join(mount, 'memory/skiff/kubepods/burstable/podb/memory.limit_in_bytes'), '9223372036854771712\n');
@@ -67,7 +67,7 @@ describe('version 1', () => {
     expect(await read('cpu/skiff/kubepods/cpu.shares')).toBe('2048');
   });
 
-  it('tells the memory in use', async () => {
+  it('reports memory usage', async () => {
     const cgroups = new PodCgroups('/skiff', new CgroupFs(silent, mount));
     await cgroups.create(guaranteed);
     await writeFile(join(mount, 'memory/skiff/kubepods/podg/memory.usage_in_bytes'), '4096\n');
@@ -78,9 +78,9 @@ describe('version 1', () => {
   });
 });
 
-describe('version 2', () => {
+describe('cgroup v2', () => {
   const controllers = 'cpuset cpu io memory hugetlb pids';
-  /** The kernel puts the files of a group there; here they are there before. */
+  /** Creates the files that the kernel would provide. */
   async function kernel(): Promise<PodCgroups> {
     for (const dir of [
       '',
@@ -97,7 +97,7 @@ describe('version 2', () => {
     return new PodCgroups('/skiff', new CgroupFs(silent, mount));
   }
 
-  it('has one tree, in which every group hands controllers down', async () => {
+  it('has one tree, with controllers enabled at every level', async () => {
     const cgroups = await kernel();
     await cgroups.setUp(2000);
     await new CgroupFs(silent, mount).create('skiff/kubepods/burstable/podb');
@@ -127,7 +127,7 @@ describe('version 2', () => {
     expect(await read('skiff/kubepods/memory.swap.max')).toBe('max');
   });
 
-  it('writes limits as v2 has them, and reads them again', async () => {
+  it('writes v2 limits and reads them back', async () => {
     const cgroups = await kernel();
     await cgroups.set(guaranteed, { shares: 512, quota: 50_000, memory: 64 * MIB });
     expect(await read('skiff/kubepods/podg/cpu.weight')).toBe('20');

@@ -14,7 +14,7 @@ import { type CgroupValues, weightOfShares } from './values.ts';
 /** Guaranteed pods are directly in kubepods. */
 const QOS_CGROUPS = ['', 'burstable', 'besteffort'];
 
-/** What is set for a pod as a whole; a limit that there is not is undefined. */
+/** Pod-level cgroup settings. Undefined means no limit. */
 export interface PodLimits {
   /** cpu.shares of cgroups v1, also on v2. */
   readonly shares: number;
@@ -24,7 +24,6 @@ export interface PodLimits {
   readonly memory: number | undefined;
 }
 
-/** The amounts that a pod's own control group is to have. */
 export function podLimits(pod: Pod): PodLimits {
   const { cpuRequest, cpuLimit, memoryLimit } = podResources(pod);
   return {
@@ -53,7 +52,7 @@ export class PodCgroups {
   /** Under LimitedSwap only containers have a swap limit. */
   readonly #swap: 0 | undefined;
   readonly #pids: CgroupValues;
-  /** CPU requests of burstable pods, in thousandths. */
+  /** CPU requests of burstable pods, in millicores. */
   readonly #burstable = new Map<string, number>();
   readonly #limits = new Map<string, PodLimits>();
   /** Of the last successful `setUp`. */
@@ -113,7 +112,7 @@ export class PodCgroups {
     return this.#driver.set(this.#kubepods, values);
   }
 
-  /** Creates a pod's cgroup with the limits that the pod was granted. An existing one keeps its limits. */
+  /** Creates a pod's cgroup with its allocated limits. An existing one keeps its limits. */
   async create(pod: Pod): Promise<void> {
     if (!this.#fs.exists(this.path(pod))) {
       const limits = this.#enforced(pod, podLimits(pod));

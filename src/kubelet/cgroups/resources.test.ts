@@ -10,10 +10,14 @@ const full = { requests: { cpu: '1', memory: '1Gi' }, limits: { cpu: '1', memory
 
 describe('quality of service', () => {
   it.each<[string, ResourceRequirements[], string]>([
-    ['nothing asked', [{}], 'BestEffort'],
-    ['zero is nothing', [{ requests: { cpu: '0' } }], 'BestEffort'],
-    ['equal in other words', [{ requests: { cpu: '1000m', memory: '1024Mi' }, limits: full.limits }], 'Guaranteed'],
-    ['one of two', [full, {}], 'Burstable'],
+    ['no resources', [{}], 'BestEffort'],
+    ['a zero request', [{ requests: { cpu: '0' } }], 'BestEffort'],
+    [
+      'equal quantities in other units',
+      [{ requests: { cpu: '1000m', memory: '1024Mi' }, limits: full.limits }],
+      'Guaranteed',
+    ],
+    ['one of two containers', [full, {}], 'Burstable'],
     ['CPU alone', [{ requests: { cpu: '1' }, limits: { cpu: '1' } }], 'Burstable'],
     ['less than the limit', [{ ...full, requests: { cpu: '500m' } }], 'Burstable'],
   ])('%s: %#', (_, list, expected) => {
@@ -48,7 +52,7 @@ it.each([
   [100, 102],
   [1000, 1024],
   [1_000_000, 262_144],
-])('%d thousandths of a CPU are %d shares', (milli, shares) => expect(cpuShares(milli)).toBe(shares));
+])('%d millicores are %d shares', (milli, shares) => expect(cpuShares(milli)).toBe(shares));
 
 it('turns limits into quotas and requests into shares', () => {
   const c = needs('a', { requests: { cpu: '100m' }, limits: { cpu: '500m', memory: '64Mi' } });
@@ -67,19 +71,19 @@ it.each<[string, ResourceRequirements, Partial<PodSpec>, number]>([
   ['critical', {}, { priorityClassName: 'system-node-critical' }, -997],
   ['half of the memory', { requests: { memory: '2Gi' } }, {}, 500],
   ['all of the memory', { requests: { memory: '4Gi' } }, {}, 3],
-  ["half of what is the pod's", {}, { resources: { requests: { memory: '2Gi' } } }, 500],
-])('how soon the kernel kills it: %s', (_, resources, more, expected) => {
+  ['half of the memory at pod level', {}, { resources: { requests: { memory: '2Gi' } } }, 500],
+])('oom_score_adj: %s', (_, resources, more, expected) => {
   const c = needs('a', resources);
   expect(oomScoreAdjustment(pod({ containers: [c], ...more }), c, 4 * GIB)).toBe(expected);
 });
 
-it('kills a sidecar no sooner than what it serves', () => {
+it('a sidecar has no higher oom_score_adj than the main containers', () => {
   const side = needs('side', { requests: { memory: '1Gi' } }, { restartPolicy: 'Always' });
   const served = [needs('a', { requests: { memory: '3Gi' } }), needs('b', { requests: { memory: '2Gi' } })];
   expect(oomScoreAdjustment(pod({ initContainers: [side], containers: served }), side, 4 * GIB)).toBe(500);
 });
 
-it('gives containers without a limit that of their pod', () => {
+it('a container without a limit gets the pod-level limit', () => {
   const c = needs('a', { requests: { cpu: '100m' } });
   const whole = pod({ containers: [c], resources: { limits: { cpu: '1', memory: '1Gi' } } });
   expect(containerResources(whole, c, 4 * GIB)).toMatchObject({ cpuQuota: 100_000, memoryLimitInBytes: GIB });

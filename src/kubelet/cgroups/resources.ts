@@ -8,7 +8,7 @@ import type { LinuxContainerResources } from '../cri/types.ts';
 const milli = (text: string | undefined): number => (text === undefined ? 0 : Number(quantityMilliValue(text)));
 const bytes = (text: string | undefined): number => (text === undefined ? 0 : quantityNumber(text));
 
-/** Sums over a pod; a limit is absent unless every container has one. CPU in thousandths, memory in bytes. */
+/** A pod's totals, in millicores and bytes. A limit is absent unless every container has one. */
 export interface PodResources {
   readonly cpuRequest: number;
   readonly memoryRequest: number;
@@ -16,7 +16,6 @@ export interface PodResources {
   readonly memoryLimit: number | undefined;
 }
 
-/** What a pod needs as a whole, for its cgroup. */
 export function podResources({ spec }: Pod): PodResources {
   const requests = podTotals(spec, 'requests');
   const limits = podTotals(spec, 'limits');
@@ -38,17 +37,17 @@ const MAX_SHARES = 262_144;
 const QUOTA_PERIOD = 100_000;
 const MIN_QUOTA = 1_000;
 
-/** Thousandths of a CPU as cpu.shares of cgroups v1. */
+/** Converts millicores to cpu.shares of cgroup v1. */
 export function cpuShares(milliCpu: number): number {
   return Math.min(Math.max(Math.floor((milliCpu * 1024) / 1000), MIN_SHARES), MAX_SHARES);
 }
 
-/** Thousandths of a CPU as microseconds of CPU time in each period of `QUOTA_PERIOD`. */
+/** Converts millicores to a CFS quota in microseconds per `QUOTA_PERIOD`. */
 export function cpuQuota(milliCpu: number): { readonly quota: number; readonly period: number } {
   return { quota: Math.max((milliCpu * QUOTA_PERIOD) / 1000, MIN_QUOTA), period: QUOTA_PERIOD };
 }
 
-/** The other way round, as statuses tell it; 0: none. */
+/** The inverse of `cpuShares`, for statuses. 0 means none. */
 export function milliCpuOfShares(shares: number): number {
   return shares >= MIN_SHARES ? Math.ceil((shares * 1000) / 1024) : 0;
 }
@@ -60,7 +59,7 @@ export function milliCpuOfQuota(quota: number, period: number): number {
 const GUARANTEED_ADJUSTMENT = -997;
 
 /**
- * How eagerly the kernel ends the container's processes when memory runs out: -1000 never, 1000 first.
+ * The container's oom_score_adj: -1000 is never killed, 1000 is killed first.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/node-pressure-eviction/#node-out-of-memory-behavior
  */
 export function oomScoreAdjustment(pod: Pod, container: AnyContainer, memoryCapacity: number): number {
@@ -72,7 +71,7 @@ export function oomScoreAdjustment(pod: Pod, container: AnyContainer, memoryCapa
   const request = (of: AnyContainer) => bytes(of.resources?.requests?.memory);
   const score = (memory: number) => 1000 - Math.trunc((1000 * (memory + share)) / memoryCapacity);
   let adjustment = score(request(container));
-  // A sidecar is not ended before those that it serves.
+  // A sidecar must not be killed before the main containers.
   const isInit = pod.spec.initContainers?.some(({ name }) => name === container.name);
   if (isInit && isSidecar(container)) {
     adjustment = Math.min(adjustment, score(Math.min(...pod.spec.containers.map(request))));
@@ -81,7 +80,7 @@ export function oomScoreAdjustment(pod: Pod, container: AnyContainer, memoryCapa
   return adjustment === 1000 ? 999 : adjustment;
 }
 
-/** What the pod as a whole asks for beyond its containers, shared among them (KEP-2837). */
+/** Each container's share of the pod-level memory request that no container claims (KEP-2837). */
 function remainingMemory({ spec }: Pod): number {
   const whole = bytes(spec.resources?.requests?.memory);
   if (whole === 0) return 0;
@@ -89,7 +88,7 @@ function remainingMemory({ spec }: Pod): number {
   return Math.trunc((whole - own) / (spec.containers.length + (spec.initContainers?.length ?? 0)));
 }
 
-/** `memoryCapacity` is the node's, in bytes. A limit that a container does not have is its pod's. */
+/** `memoryCapacity` is the node's, in bytes. A missing container limit falls back to the pod-level one. */
 export function containerResources(pod: Pod, container: AnyContainer, memoryCapacity: number): LinuxContainerResources {
   const { requests = {}, limits = {} } = container.resources ?? {};
   const whole = pod.spec.resources?.limits;

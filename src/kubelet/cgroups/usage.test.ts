@@ -17,7 +17,7 @@ async function files(all: Record<string, string>): Promise<void> {
   }
 }
 
-it('reads groups of version 1', async () => {
+it('reads cgroup v1 counters', async () => {
   await files({
     'cpuacct/pods/a/cpuacct.usage': '1500000000',
     'memory/pods/a/memory.usage_in_bytes': '5000',
@@ -46,7 +46,7 @@ it('reads groups of version 1', async () => {
   expect(await readGroupUsage(mount, 'pods/b', false, () => 5)).toBeUndefined();
 });
 
-it('reads groups of version 2, with the time that was lost waiting', async () => {
+it('reads cgroup v2 counters and pressure stall information', async () => {
   await files({
     'pods/a/cpu.stat': 'usage_usec 1500000\nuser_usec 1',
     'pods/a/memory.current': '5000',

@@ -8,7 +8,7 @@ export interface CgroupFiles {
   readonly read: (controller: string, file: string) => string;
 }
 
-/** What the kernel has counted of a control group and all below it. */
+/** The counters of a cgroup and its descendants. */
 export interface GroupUsage {
   /** Milliseconds since the epoch. */
   readonly time: number;
@@ -17,18 +17,18 @@ export interface GroupUsage {
   readonly cpuNanoseconds: number;
   readonly memory: {
     readonly usageBytes: number;
-    /** Without what could be had again at once. */
+    /** Usage minus inactive file cache. */
     readonly workingSetBytes: number;
     readonly rssBytes: number;
     readonly pageFaults: number;
     readonly majorPageFaults: number;
-    /** Undefined: as much as there is. */
+    /** Undefined if unlimited. */
     readonly limitBytes: number | undefined;
   };
   /** Undefined where swap is not counted. */
   readonly swap: { readonly usageBytes: number; readonly limitBytes: number | undefined } | undefined;
   readonly processes: number;
-  /** Time that was lost waiting; only cgroups v2 know. */
+  /** Pressure stall information; cgroup v2 only. */
   readonly pressure: Partial<Readonly<Record<'cpu' | 'memory' | 'io', Pressure>>>;
 }
 
@@ -40,13 +40,13 @@ export interface Pressure {
 interface PressureShares {
   /** Nanoseconds. */
   readonly total: number;
-  /** Percent of the last so many seconds. */
+  /** Percentages, averaged over 10, 60 and 300 seconds. */
   readonly avg10: number;
   readonly avg60: number;
   readonly avg300: number;
 }
 
-/** Limits that are none are about this much in cgroups v1, less a page. */
+/** cgroup v1 reports about this much, less a page, for no limit. */
 const UNLIMITED = 2 ** 62;
 
 /**
@@ -152,7 +152,7 @@ const limitOf = (text: string): number | undefined => {
   return limit > UNLIMITED ? undefined : limit;
 };
 
-/** Of "some avg10=0.00 avg60=0.00 avg300=0.00 total=0" and the same of "full". */
+/** Parses the "some" and "full" lines: "some avg10=0.00 avg60=0.00 avg300=0.00 total=0". */
 function pressureOf(text: string): Pressure | undefined {
   const shares = (kind: string): PressureShares => {
     const line = text.split('\n').find((one) => one.startsWith(kind)) ?? '';

@@ -100,7 +100,7 @@ export interface Findings {
   readonly warnings: string[];
 }
 
-/** Judges a field that is not one of `settings`. Messages quote no values, since a misplaced one may be secret. */
+/** Checks a field that is not in `settings`. Messages quote no values, since a misplaced one may be secret. */
 export function checkUnsupported(path: string, value: unknown, findings: Findings): void {
   const field = Object.hasOwn(unsupportedFields, path) ? unsupportedFields[path] : undefined;
   if (field) {

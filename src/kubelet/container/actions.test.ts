@@ -38,7 +38,7 @@ describe('sandboxes', () => {
   const p = pod({ containers: [a, b] });
   it.each<[string, Pod, RuntimePod | undefined, string]>([
     ['a new pod', p, undefined, 'kill-pod sandbox(0) start a b'],
-    ['all is well', p, runtime([running(a), running(b)]), ''],
+    ['a healthy pod', p, runtime([running(a), running(b)]), ''],
     [
       'the sandbox died',
       p,
@@ -53,19 +53,19 @@ describe('sandboxes', () => {
     ],
     ['it lost its address', p, runtime([running(a)], [sandbox({ ips: [] })]), 'kill-pod sandbox(1) start a b'],
     [
-      'none is needed on the network of the host',
+      'a hostNetwork pod needs no address',
       pod({ hostNetwork: true }),
       runtime([running(a)], [sandbox({ ips: [] })]),
       '',
     ],
     [
-      'a pod that never restarts is over',
+      'is not re-created with restartPolicy Never',
       pod({ restartPolicy: 'Never' }),
       runtime([exited(a, 1)], [sandbox({ ready: false })]),
       'kill-pod',
     ],
     [
-      'what has succeeded stays done',
+      'succeeded containers are not restarted',
       pod({ restartPolicy: 'OnFailure', containers: [a, b] }),
       runtime([exited(a, 0), exited(b, 1)], [sandbox({ ready: false })]),
       'kill-pod sandbox(1) start b',
@@ -93,12 +93,12 @@ describe('init containers', () => {
     ['is waited for', p, [running(one)], ''],
     ['the second after the first', p, [exited(one, 0)], 'start two'],
     ['then the others', p, [exited(two, 0), exited(one, 0)], 'start a'],
-    ['a failed one is tried again', p, [exited(two, 1), exited(one, 0)], 'start two'],
+    ['a failed one is restarted', p, [exited(two, 1), exited(one, 0)], 'start two'],
     ['a failed one ends a pod that never restarts', never, [exited(one, 1)], 'kill-pod'],
     ['one that could not be started', p, [instance(one, 'created')], 'start one'],
-    ['an unknown one is ended first', p, [instance(one, 'unknown')], 'start one kill one'],
+    ['one in an unknown state is killed first', p, [instance(one, 'unknown')], 'start one kill one'],
     ['of an earlier sandbox do not count', p, [exited(one, 0, { sandboxId: 'old' })], 'start one'],
-    ['that are gone are not run again once a container was made', p, [running(a)], ''],
+    ['that were removed are not rerun once a main container exists', p, [running(a)], ''],
   ])('%s', (_, p, containers, expected) => expect(decide(p, runtime(containers))).toBe(expected));
 });
 
@@ -111,10 +111,10 @@ describe('sidecars', () => {
     ['let the next start once they run', p, [running(side)], quiet, 'start two'],
     ['start again beside a running init container', p, [running(two), exited(side, 1)], quiet, 'start side'],
     ['start again beside the others', p, [running(a), exited(two, 0), exited(side, 0)], quiet, 'start side'],
-    ['hold the others until their start-up probe', waits, [running(gated)], quiet, ''],
-    ['let go after it', waits, [running(gated)], probes(undefined, true), 'start a'],
+    ['block the others until their startup probe succeeds', waits, [running(gated)], quiet, ''],
+    ['unblock them after it', waits, [running(gated)], probes(undefined, true), 'start a'],
     ['are restarted when it fails', waits, [running(gated)], probes(undefined, false), 'start gated kill gated'],
-    ['do not keep a finished pod', never, [exited(a, 0), running(side)], quiet, 'kill-pod'],
+    ['are stopped in a finished pod', never, [exited(a, 0), running(side)], quiet, 'kill-pod'],
     ['are not started for a finished pod', never, [exited(a, 0), exited(side, 1)], quiet, 'kill-pod'],
     ['start again in a pod that never restarts', never, [running(a), exited(side, 1)], quiet, 'start side'],
   ])('%s', (_, p, containers, results, expected) => expect(decide(p, runtime(containers), results)).toBe(expected));
@@ -127,20 +127,32 @@ describe('containers', () => {
     restartPolicyRules: [{ action: 'Restart', exitCodes: { operator: 'In', values: [42] } }],
   });
   it.each<[string, Pod, RuntimeContainer[], ProbeResults, string]>([
-    ['Always starts what ended well', p('Always'), [exited(a, 0), running(b)], quiet, 'start a'],
+    ['Always restarts after success', p('Always'), [exited(a, 0), running(b)], quiet, 'start a'],
     ['OnFailure does not', p('OnFailure'), [exited(a, 0), running(b)], quiet, ''],
-    ['OnFailure starts what failed', p('OnFailure'), [exited(a, 1), running(b)], quiet, 'start a'],
+    ['OnFailure restarts after failure', p('OnFailure'), [exited(a, 1), running(b)], quiet, 'start a'],
     ['Never starts nothing', p('Never'), [exited(a, 1), running(b)], quiet, ''],
-    ['the end of all is the end of the pod', p('Never'), [exited(a, 1), exited(b, 0)], quiet, 'kill-pod'],
+    ['the pod is killed once all have exited', p('Never'), [exited(a, 1), exited(b, 0)], quiet, 'kill-pod'],
     ['one that could not be started', p('Never'), [instance(a, 'created'), running(b)], quiet, 'start a'],
-    ['an unknown one is ended first', p('Always'), [instance(a, 'unknown'), running(b)], quiet, 'start a kill a'],
+    [
+      'one in an unknown state is killed first',
+      p('Always'),
+      [instance(a, 'unknown'), running(b)],
+      quiet,
+      'start a kill a',
+    ],
     ['the newest instance counts', pod(), [running(a), exited(a, 1)], quiet, ''],
     ['liveness', pod(), [running(a)], probes(false, true), 'start a kill a'],
-    ['liveness where nothing restarts', pod({ restartPolicy: 'Never' }), [running(a)], probes(false, true), 'kill a'],
-    ['start-up', pod(), [running(a)], probes(undefined, false), 'start a kill a'],
+    ['liveness with restartPolicy Never', pod({ restartPolicy: 'Never' }), [running(a)], probes(false, true), 'kill a'],
+    ['startup probe', pod(), [running(a)], probes(undefined, false), 'start a kill a'],
     ['another image', pod(), [running(a, { hash: 'other' })], quiet, 'start a kill a'],
-    ['its own rules', pod({ containers: [rules, b] }), [exited(rules, 42), running(b)], quiet, 'start a'],
-    ['its own policy', pod({ containers: [rules, b] }), [exited(rules, 1), running(b)], quiet, ''],
+    [
+      'container restartPolicyRules',
+      pod({ containers: [rules, b] }),
+      [exited(rules, 42), running(b)],
+      quiet,
+      'start a',
+    ],
+    ['container restartPolicy', pod({ containers: [rules, b] }), [exited(rules, 1), running(b)], quiet, ''],
     [
       'nothing in a deleted pod',
       pod({}, { deletionTimestamp: '2026-01-01T00:00:00Z' }),
@@ -150,7 +162,7 @@ describe('containers', () => {
     ],
   ])('%s', (_, p, containers, results, expected) => expect(decide(p, runtime(containers), results)).toBe(expected));
 
-  it('says why in the words of the event', () => {
+  it('gives each kill a reason and an event message', () => {
     const text = (p: Pod, results: ProbeResults) =>
       computePodActions(p, runtime([running(a)]), results).kill.map((k) => `${k.reason}: ${k.message}`);
     expect(text(pod(), probes(false, undefined))).toEqual([
@@ -169,7 +181,7 @@ describe('containers', () => {
   });
 });
 
-describe('whatever the runtime has', () => {
+describe('for any runtime state', () => {
   const state = fc.constantFrom<RuntimeContainer['state']>('created', 'running', 'exited', 'unknown');
   const some = fc.array(
     fc.record({ of: fc.constantFrom(a, b, one, side), state, exitCode: fc.constantFrom(0, 1), here: fc.boolean() }),
@@ -177,11 +189,11 @@ describe('whatever the runtime has', () => {
   );
   const policy = fc.constantFrom<'Always' | 'Never' | 'OnFailure'>('Always', 'Never', 'OnFailure');
 
-  it('never starts what runs unless it is killed, and nothing twice', () => {
+  it('never starts a container twice, or while it runs without being killed', () => {
     fc.assert(
       fc.property(some, policy, fc.boolean(), (list, restartPolicy, ready) => {
         const p = pod({ restartPolicy, initContainers: [one, side], containers: [a, b] });
-        // What is in the sandbox of today is newer than what is in one before it.
+        // Containers of the current sandbox are newer than those of earlier ones.
         const newestFirst = [...list].sort((x, y) => Number(y.here) - Number(x.here));
         const containers = newestFirst.map(({ of, state, exitCode, here }) =>
           instance(of, state, { exitCode, sandboxId: here ? 's0' : 'old' }),

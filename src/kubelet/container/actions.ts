@@ -6,7 +6,7 @@ import { restartsAfterExit, shouldStart } from './pod.ts';
 import { restartsAll } from './restart-all.ts';
 import { findContainer, type RuntimeContainer, type RuntimePod } from './state.ts';
 
-/** Why a container is killed; liveness and start-up failures are counted apart from ordinary ends. */
+/** Why a container is killed. Liveness and startup failures are distinguished from normal stops. */
 export type KillReason = 'StartupProbe' | 'LivenessProbe' | 'FailedPostStartHook' | 'Unknown' | '';
 
 export interface ContainerToKill {
@@ -17,20 +17,20 @@ export interface ContainerToKill {
   readonly reason: KillReason;
 }
 
-/** What must happen to bring the runtime from what it has to what the pod asks for. */
+/** The actions that bring the runtime's state in line with the pod's spec. */
 export interface PodActions {
   /** Stop all containers and the sandbox before anything else. */
   readonly killPod: boolean;
   readonly createSandbox: boolean;
   /** The sandbox to use, where none is created. */
   readonly sandboxId: string | undefined;
-  /** Number of the sandbox to create. */
+  /** The attempt number of the sandbox to create. */
   readonly attempt: number;
   readonly start: readonly AnyContainer[];
   readonly kill: readonly ContainerToKill[];
 }
 
-/** Results of the probes that decide about restarts, by id of the container; absent: not known (yet). */
+/** Results of the probes that trigger restarts, by container ID. Undefined means no result yet. */
 export interface ProbeResults {
   liveness(containerId: string): boolean | undefined;
   startup(containerId: string): boolean | undefined;

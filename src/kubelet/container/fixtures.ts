@@ -2,7 +2,7 @@ import type { Container, Pod, PodSpec } from '../../api/core/v1.gen.ts';
 import { containerHash } from './labels.ts';
 import type { RuntimeContainer, RuntimePod, RuntimeSandbox } from './state.ts';
 
-/** Made-up pods and what a runtime might have of them, for tests. */
+/** Test fixtures for pods and their runtime state. */
 export const START = Date.UTC(2026, 0, 1);
 
 export const container = (name: string, more: Partial<Container> = {}): Container => ({

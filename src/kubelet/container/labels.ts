@@ -29,7 +29,7 @@ export function podLabels(pod: Pod): Record<string, string> {
   };
 }
 
-/** FNV-1, 32 bits, in hexadecimal: what changes when the container must be made anew (its name and image). */
+/** FNV-1 (32 bits, hex) of the name and image. A change means that the container must be recreated. */
 export function containerHash(container: Container | EphemeralContainer): string {
   let hash = 0x811c9dc5;
   for (const byte of Buffer.from(JSON.stringify({ image: container.image, name: container.name }))) {

@@ -15,7 +15,7 @@ export function containerSpec(pod: Pod, name: string): AnyContainer | undefined 
   return allContainers(pod).find((c) => c.name === name);
 }
 
-/** Where events about a container point: `spec.containers{name}`. */
+/** The fieldPath of container events: `spec.containers{name}`. */
 export function containerFieldPath(pod: Pod, name: string): string {
   const within = (list: readonly { readonly name: string }[] | undefined) => list?.some((c) => c.name === name);
   const field = within(pod.spec.initContainers)
@@ -35,7 +35,7 @@ export function restartAction(container: AnyContainer, exitCode: number): string
 }
 
 /**
- * Whether a container that exited is to run again, by the container's own rules, its own policy, or the pod's.
+ * Whether an exited container restarts, according to its rules, its policy, or else the pod's policy.
  * https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#individual-container-restart-policy-and-rules
  */
 export function restartsAfterExit(pod: Pod, container: AnyContainer, exitCode: number): boolean {
@@ -44,7 +44,7 @@ export function restartsAfterExit(pod: Pod, container: AnyContainer, exitCode: n
   return policy === 'Always' || (policy === 'OnFailure' && exitCode !== 0);
 }
 
-/** The same for a container that is there in whatever state, or not at all. */
+/** Like `restartsAfterExit`, for a container in any state or without an instance. */
 export function shouldStart(pod: Pod, container: AnyContainer, status: RuntimeContainer | undefined): boolean {
   if (pod.metadata.deletionTimestamp) return false;
   if (!status) return true;
@@ -53,7 +53,7 @@ export function shouldStart(pod: Pod, container: AnyContainer, status: RuntimeCo
   return restartsAfterExit(pod, container, status.exitCode);
 }
 
-/** What the node (or the cluster) cannot do without. */
+/** Static pods, and those with a system-critical priority. */
 export const isCritical = (pod: Pod): boolean => (pod.spec.priority ?? 0) >= 2_000_000_000 || isStaticPod(pod);
 
 /** A pod's container as the subject of events. */

@@ -8,7 +8,7 @@ const ACTION = 'RestartAllContainers';
 /** The type of the pod's condition. */
 export const ALL_RESTARTING = 'AllContainersRestarting';
 
-/** What the status says of a container that was removed for the restart. */
+/** The status reason and message of a container that was removed for the restart. */
 export const removedForRestart = {
   reason: 'RestartingAllContainers',
   message: 'The container is removed because RestartAllContainers in place',
@@ -21,14 +21,15 @@ export const restartsAll = (container: AnyContainer, exitCode: number): boolean 
   restartAction(container, exitCode) === ACTION;
 
 export interface RestartAllPlan {
-  /** The instance whose exit asks for it. */
+  /** The instance whose exit triggered the restart. */
   readonly trigger: RuntimeContainer;
   /** In this order. The trigger is last, so that an agent that is killed halfway finds the reason again. */
   readonly remove: readonly RuntimeContainer[];
 }
 
 /**
- * What has to go for a pod to start over in its sandbox, from the first init container; undefined where no rule asks for that.
+ * The containers to remove so that a pod restarts in its sandbox from the first init container. Undefined if no rule
+ * matches.
  * https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#restart-all-containers
  */
 export function planRestartAll(pod: Pod, runtime: RuntimePod | undefined): RestartAllPlan | undefined {

@@ -1,8 +1,8 @@
 import type { ContainerUser } from '../../api/core/v1.gen.ts';
 
 /**
- * What the runtime has of a pod: the kubelet's own picture, from which decisions and statuses are made. Times are
- * milliseconds since the epoch, 0 where it has not happened.
+ * A pod's state in the runtime, from which actions and statuses are computed. Times are milliseconds since the epoch,
+ * or 0 if unset.
  */
 export interface RuntimePod {
   readonly uid: string;
@@ -33,14 +33,14 @@ export interface RuntimeContainer {
   readonly sandboxId: string;
   readonly state: RuntimeContainerState;
   readonly restartCount: number;
-  /** Of what cannot change without a restart; see `containerHash`. */
+  /** See `containerHash`. */
   readonly hash: string;
   readonly createdAt: number;
   readonly startedAt: number;
   readonly finishedAt: number;
   readonly exitCode: number;
   readonly reason: string;
-  /** The runtime's words, or the container's termination message. */
+  /** The runtime's message, or the container's termination message. */
   readonly message: string;
   /** As the runtime resolved it: a name with tag. */
   readonly image: string;
@@ -48,13 +48,13 @@ export interface RuntimeContainer {
   readonly logPath: string;
   /** The host path of its termination log. */
   readonly terminationLog?: string | undefined;
-  /** Seconds, as the pod asked when the container was made. */
+  /** The pod's grace period when the container was created. */
   readonly graceSeconds: number | undefined;
   /** The user and groups of its first process, if the runtime reports them. */
   readonly user?: ContainerUser;
   /** Container paths of its recursive read-only mounts. */
   readonly recursiveReadOnly?: readonly string[];
-  /** What the runtime has set for it; undefined: it does not tell. CPU in thousandths, memory in bytes. */
+  /** The resources that the runtime reports, if it does. CPU in millicores, memory in bytes. */
   readonly resources?: {
     readonly cpuRequest: number | undefined;
     readonly cpuLimit: number | undefined;
@@ -67,7 +67,7 @@ export function findContainer(pod: RuntimePod | undefined, name: string): Runtim
   return pod?.containers.find((c) => c.name === name);
 }
 
-/** Everything that the runtime has of the pod is at rest. */
+/** Whether no sandbox is ready and no container may be running. */
 export function isStopped(pod: RuntimePod | undefined): boolean {
   return (
     !pod ||

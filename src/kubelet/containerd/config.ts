@@ -6,7 +6,7 @@ export interface ContainerdConfig {
   readonly version: Version;
   /** Images, snapshots, metadata. */
   readonly root: string;
-  /** What is lost at a reboot. */
+  /** State that is lost at a reboot. */
   readonly state: string;
   readonly socket: string;
   /** By RuntimeClass handler. `runc` is the default. */

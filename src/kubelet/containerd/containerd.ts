@@ -64,35 +64,34 @@ export const dropInDirOf = (dataDir: string): string => join(dataDir, 'conf.d');
 /** Says why a changed drop-in was refused, for `skiff status`. */
 export const dropInErrorFile = (runDir: string): string => join(runDir, 'drop-in-error');
 
-/** A containerd of the cluster's own. */
+/** The containerd that Skiff manages. */
 export interface Containerd {
   readonly socket: string;
   /** Names of its runtime handlers. */
   readonly handlers: readonly string[];
-  /** Sets the function that is told how containerd ended, each time it does unasked. */
+  /** Sets the listener for unexpected exits. */
   onExit(listener: (how: string) => void): void;
   /** Sets the function that is called each time containerd has been started again. */
   onRestart(listener: () => void): void;
   /** Sends SIGTERM; it is then started again as after a crash. Containers keep running. */
   restart(): void;
-  /** Lets it run on but watches it no longer (the agent stops, containers go on). */
+  /** Stops supervising it. containerd and the containers keep running. */
   detach(): void;
-  /** Ends containerd; the containers' shims, and so the containers, go on. */
+  /** Stops containerd. Shims and containers keep running. */
   stop(): Promise<void>;
 }
 
 const START_TIMEOUT = 30_000;
 const INITIAL_BACKOFF_MS = 500;
 const MAX_BACKOFF_MS = 30_000;
-/** One that has lived this long starts again at the first backoff. */
+/** The restart backoff resets after this much uptime. */
 const STABLE = 60_000;
 const RECONNECT_MS = 1_000;
 const DROP_IN_POLL_MS = 2_000;
 
 /**
- * Starts the installed containerd with directories of its own, or adopts the one that an earlier agent left running
- * there with the same configuration; starts it again with backoff when it dies. Rejects when containerd or runc is not
- * installed, or when it does not come up.
+ * Starts the installed containerd with its own directories, or adopts one that an earlier agent left running with the
+ * same configuration, and restarts it with backoff. Rejects if containerd or runc is missing, or it fails to start.
  */
 export async function startContainerd(options: ContainerdOptions): Promise<Containerd> {
   const supervisor = new Supervisor(options);
@@ -309,7 +308,7 @@ class Supervisor implements Containerd {
     let child: ChildProcess;
     try {
       child = spawn(this.#program, ['--config', this.#config, '--log-level', 'warn'], {
-        detached: true, // a session of its own: it outlives the agent, and a ^C for the agent does not reach it
+        detached: true, // its own session, so that it outlives the agent and does not get its ^C
         stdio: ['ignore', out, out],
         env: { ...process.env, PATH: searchPath() },
       });
@@ -318,7 +317,7 @@ class Supervisor implements Containerd {
     }
     // Recorded at once: an agent that stops during the start must not leave a containerd that nobody finds.
     if (child.pid !== undefined) writeFileSync(this.#pidFile, String(child.pid), { mode: 0o600 });
-    // Containers inherit what it has, and may want their dumps.
+    // Containers inherit its limits, and may want core dumps.
     if (child.pid !== undefined) allowCoreDumps(child.pid);
     let ended: string | undefined;
     child.once('error', (error) => {
@@ -331,7 +330,7 @@ class Supervisor implements Containerd {
     child.unref();
     const { slice } = this.#options;
     if (slice && child.pid !== undefined) await moveToScope(child.pid, slice, log);
-    // A process that starts is waited for in real time, whatever the clock says.
+    // Waits in real time, even with a fake clock.
     let waited = 0;
     while (!(await answers(this.socket))) {
       if (ended !== undefined) throw new Error(`containerd did not start: ${ended}; see ${logFile}`);
@@ -348,7 +347,7 @@ class Supervisor implements Containerd {
     log.info({ pid: this.#pid, socket: this.socket }, 'started containerd');
   }
 
-  /** An adopted process is no child of ours, so an idle connection tells when it may have died. */
+  /** An adopted process is not a child, so its exit is detected through an idle connection. */
   #watchProcess(): void {
     const session = connectHttp2('http://containerd', { createConnection: () => connect(this.socket).unref() });
     this.#idleSession = session;

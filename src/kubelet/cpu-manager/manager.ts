@@ -96,7 +96,7 @@ export class CpuManager {
     return undefined;
   }
 
-  /** Why the pod cannot be resized from what it was granted, if so. */
+  /** Why a resize is infeasible, if it is. */
   resizeRefusal(pod: Pod, granted: Pod): string | undefined {
     if (!this.#isStatic || isDeepStrictEqual(exclusiveCounts(pod), exclusiveCounts(granted))) return undefined;
     return 'Resize is infeasible: under the static CPU manager policy, the number of exclusive CPUs cannot change';
@@ -138,7 +138,7 @@ export class CpuManager {
     return isStrict && free.length > 0 ? free : [...free, ...this.#reserved];
   }
 
-  /** Assignments that the configuration or the machine no longer allow are made anew when their pod is admitted. */
+  /** Assignments that the configuration or the machine no longer allow are recomputed when their pod is admitted. */
   #restore(): void {
     const { checkpoint, log } = this.#options;
     let restored: Assignments | undefined = new Map();

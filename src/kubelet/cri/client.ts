@@ -37,7 +37,7 @@ const PULL_TIMEOUT = 3_600_000;
 /** 68 years. Much longer ones overflow Go's time.Duration, and the runtime then kills at once. */
 const MAX_GRACE_SECONDS = 2 ** 31 - 1;
 
-/** A container runtime, asked over gRPC (CRI v1) on a UNIX socket. Connects lazily and again after a loss. */
+/** A gRPC client for a container runtime (CRI v1) on a UNIX socket. Connects lazily and reconnects. */
 export class CriClient {
   readonly endpoint: string;
   /** Called after each call, with its duration. */
@@ -91,7 +91,7 @@ export class CriClient {
   async runPodSandbox(config: PodSandboxConfig, runtimeHandler: string): Promise<string> {
     const request = { config, runtimeHandler };
     this.#sandboxesInCreation++;
-    // The network plugins run inside this call; the kubelet gives it twice the ordinary time.
+    // CNI plugins run inside this call, so it gets twice the timeout, as in the kubelet.
     const answer = await this.#call<{ podSandboxId: string }>(
       this.#runtime,
       'RunPodSandbox',
@@ -136,7 +136,7 @@ export class CriClient {
     await this.#call(this.#runtime, 'StartContainer', { containerId });
   }
 
-  /** Sends the stop signal, and SIGKILL after `timeoutSeconds`; answers when the container has ended. */
+  /** Sends the stop signal, and SIGKILL after `timeoutSeconds`. Resolves when the container has exited. */
   async stopContainer(containerId: string, timeoutSeconds: number): Promise<void> {
     const timeout = Math.min(Math.ceil(timeoutSeconds), MAX_GRACE_SECONDS);
     await this.#call(this.#runtime, 'StopContainer', { containerId, timeout }, CALL_TIMEOUT + timeout * 1000);
@@ -177,7 +177,7 @@ export class CriClient {
     return this.#call(this.#runtime, 'ExecSync', request, timeoutMs);
   }
 
-  /** URLs of a streaming server in the runtime, good for one connection. */
+  /** Returns a single-use URL of the runtime's streaming server. */
   async exec(request: {
     readonly containerId: string;
     readonly cmd: readonly string[];
@@ -217,7 +217,7 @@ export class CriClient {
     return answer.image ?? undefined;
   }
 
-  /** What the files of all of an image's layers together are known by ("sha256:..."). Rejects where there is no such image. */
+  /** The chain ID of the image's layers ("sha256:..."). Rejects if the image is missing. */
   async imageChain(image: string): Promise<string> {
     const { chainID } = await this.#imageInfo(image);
     if (typeof chainID !== 'string')
@@ -238,9 +238,9 @@ export class CriClient {
     return jsonParse(info.info ?? '{}');
   }
 
-  /** Shows what is known by `parent` under a key of its own, until that is removed; answers how to mount it. */
+  /** Creates a read-only view of snapshot `parent` under `key`, until it is removed, and returns its mounts. */
   async viewSnapshot(snapshotter: string, key: string, parent: string): Promise<readonly SnapshotMount[]> {
-    // Without the label the snapshot is garbage as soon as it is made.
+    // Without the label, containerd would garbage collect the snapshot at once.
     const labels = { 'containerd.io/gc.root': new Date().toISOString() };
     const asked = { snapshotter, key };
     try {
@@ -257,7 +257,7 @@ export class CriClient {
     });
   }
 
-  /** Answers with the reference of the image ("sha256:..."). */
+  /** Returns the image reference ("sha256:..."). */
   async pullImage(
     image: string,
     auth: AuthConfig | undefined,
@@ -296,19 +296,19 @@ export class CriClient {
       done = true;
       ended(error);
     };
-    // The cast names what the schema above makes of an Envelope.
+    // The cast matches the decoded Envelope message.
     stream.on('data', (m) => onEvent(m as { namespace: string; topic: string; event: { value: Buffer } | null }));
     stream.on('error', finish);
     stream.on('end', () => finish());
     return () => stream.cancel();
   }
 
-  /** Asks for snapshots of those that the CRI plugin keeps. */
+  /** Calls the snapshots service in the CRI plugin's namespace. */
   #containerd<R>(name: string, request: object): Promise<R> {
     return this.#call(this.#snapshots, name, request, CALL_TIMEOUT, containerdNamespace());
   }
 
-  /** The types of cri/types.ts mirror what the schema makes of answers. */
+  /** The types in cri/types.ts mirror the decoded responses. */
   #call<R>(
     service: Methods,
     name: string,

@@ -1,7 +1,4 @@
-/**
- * The part of the container runtime interface, v1, that Skiff speaks: field numbers as in k8s.io/cri-api
- * (pkg/apis/runtime/v1/api.proto); fields that Skiff does not use are left out, as protobuf allows.
- */
+/** The subset of CRI v1 that Skiff uses. Field numbers match k8s.io/cri-api (pkg/apis/runtime/v1/api.proto). */
 export const criProto = `
 service RuntimeService {
   rpc Version(VersionRequest) returns (VersionResponse);
@@ -208,7 +205,7 @@ message PullImageResponse { string image_ref = 1; }
 message ImageFsInfoResponse { repeated FilesystemUsage image_filesystems = 1; }
 `;
 
-/** containerd's own stream of events (containerd.services.events.v1), of which CRI 1.6 has no counterpart. */
+/** containerd's event stream (containerd.services.events.v1), which has no CRI counterpart in containerd 1.6. */
 export const containerdEventsProto = `
 service Events {
   rpc Subscribe(SubscribeRequest) returns (stream Envelope);
@@ -218,7 +215,7 @@ message Any { string type_url = 1; bytes value = 2; }
 message Envelope { string namespace = 2; string topic = 3; Any event = 4; }
 `;
 
-/** containerd's snapshots (containerd.services.snapshots.v1), by which an image's files can be mounted. */
+/** containerd's snapshots service (containerd.services.snapshots.v1), used to mount images. */
 export const containerdSnapshotsProto = `
 service Snapshots {
   rpc View(ViewSnapshotRequest) returns (MountsResponse);

@@ -1,4 +1,4 @@
-/** The messages of cri/schema.ts as TypeScript sees them. int64 is a decimal string on the way in. */
+/** TypeScript types of the messages in cri/schema.ts. A decoded int64 is a decimal string. */
 
 export interface RuntimeCondition {
   readonly type: string;
@@ -192,7 +192,7 @@ export interface ContainerStatus {
   readonly id: string;
   readonly metadata: { readonly name: string; readonly attempt: number };
   readonly state: ContainerState;
-  /** Nanoseconds since the epoch; "0" where it has not happened. */
+  /** Nanoseconds since the epoch; "0" if unset. */
   readonly createdAt: string;
   readonly startedAt: string;
   readonly finishedAt: string;
@@ -213,7 +213,7 @@ export interface ContainerStatus {
       readonly supplementalGroups: readonly string[];
     } | null;
   } | null;
-  /** int64 as decimal strings; null from runtimes that do not tell. */
+  /** int64 as decimal strings; null if the runtime does not report them. */
   readonly resources: {
     readonly linux: {
       readonly cpuPeriod: string;
@@ -269,7 +269,7 @@ export interface ExecResult {
   readonly exitCode: number;
 }
 
-/** How to mount a snapshot, in the words of mount(8). */
+/** Arguments for mount(8). */
 export interface SnapshotMount {
   readonly type: string;
   readonly source: string;

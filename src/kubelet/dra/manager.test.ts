@@ -61,7 +61,7 @@ it.each(['v1.DRAPlugin', 'v1beta1.DRAPlugin'])('prepares a shared claim once thr
   expect(node.devices.pods()).toEqual([]);
 });
 
-it('says why a claim cannot be prepared', async () => {
+it('reports why a claim cannot be prepared', async () => {
   await claim('c', ['a']);
   const a = pod('a');
   await expect(node.run(a)).rejects.toThrow(`DRA driver ${DRIVER} is not registered on this node`);
@@ -174,7 +174,7 @@ describe('ResourceSlices', () => {
       await node.client.resource(resourceslices).create('', { metadata: { name }, spec: { driver, nodeName, pool } });
   });
 
-  it('stay during a rolling update, and go when the last instance has left', async () => {
+  it('stay during a rolling update, and are deleted after the last instance has left', async () => {
     const old = await register();
     const next = await register({}, 'next.sock');
     old.close();
@@ -185,7 +185,7 @@ describe('ResourceSlices', () => {
     await isWiped();
   });
 
-  it('go if the driver left while the agent was down', async () => {
+  it('are deleted if the driver left while the agent was down', async () => {
     const driver = await register();
     await node.restart(() => driver.close());
     await node.clock.advance(29_000);

@@ -4,7 +4,7 @@ import { quantityMilliValue, quantityValue } from '../../schema/quantity.ts';
 import { quote } from '../../schema/quote.ts';
 import { containerSpec } from '../container/pod.ts';
 
-/** What pods may use of a node, as quantities: the value of a limit that a container does not have. */
+/** The node's allocatable resources: the fallback for a container's missing limits. */
 export interface NodeAllocatable {
   readonly cpu: string;
   readonly memory: string;
@@ -14,7 +14,7 @@ export interface NodeAllocatable {
 const subscript = /^(metadata\.(?:labels|annotations))\['(.*)'\]$/s;
 
 /**
- * The text of a field of a pod's metadata, as files and variables show it; undefined for any other field.
+ * The value of a metadata field for the downward API; undefined for any other field.
  * https://kubernetes.io/docs/concepts/workloads/pods/downward-api/
  */
 export function metadataField(pod: Pod, fieldPath: string): string | undefined {
@@ -46,8 +46,8 @@ function formatMap(map: Readonly<Record<string, string>>): string {
 }
 
 /**
- * A container's request or limit in units of the divisor, rounded up. A limit that is not set is the pod's, or else
- * what the node has. Throws an Error in Kubernetes' words.
+ * A container's request or limit in units of the divisor, rounded up. A missing limit falls back to the pod's, then to
+ * the node's allocatable. Throws with Kubernetes' messages.
  */
 export function resourceField(
   pod: Pod,

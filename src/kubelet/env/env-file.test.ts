@@ -28,7 +28,7 @@ it.each([
   expect(() => envFileValue(`A='\n'\n${line}\n`, 'K')).toThrow(/^line 3 is not of the form NAME='value'$/),
 );
 
-it.each([' ', 'a', 'a ', "a='", '\n'])('ends on a megabyte of %j', (piece) => {
+it.each([' ', 'a', 'a ', "a='", '\n'])('terminates on a megabyte of %j', (piece) => {
   const text = `${piece.repeat(2 ** 20 / piece.length)}!`;
   expect(() => envFileValue(text, 'K')).toThrow('is not of the form');
 });

@@ -100,9 +100,9 @@ describe('fileKeyRef', () => {
 
 describe('variables', () => {
   it.each<[string, Partial<Container>, Record<string, string>]>([
-    ['as they are', { env: [{ name: 'X', value: 'x' }, { name: 'EMPTY' }] }, { X: 'x', EMPTY: '' }],
+    ['with literal values', { env: [{ name: 'X', value: 'x' }, { name: 'EMPTY' }] }, { X: 'x', EMPTY: '' }],
     [
-      'that use what came before',
+      'that reference earlier ones',
       {
         env: [
           { name: 'X', value: 'x' },
@@ -113,7 +113,7 @@ describe('variables', () => {
       { X: 'x', Y: 'x-$(LATER)-$(X)', LATER: 'z' },
     ],
     [
-      'from objects, the later ones first, the own ones before all, and what they hold as it is',
+      'from envFrom are not expanded, and are overridden by later sources and by env',
       {
         envFrom: [
           { configMapRef: { name: 'c' } },
@@ -135,7 +135,7 @@ describe('variables', () => {
       { C: '1', S: 'pw' },
     ],
     [
-      'from what need not be there',
+      'from missing optional sources',
       {
         envFrom: [{ configMapRef: { name: 'no', optional: true } }, { secretRef: { name: 'no', optional: true } }],
         env: [
@@ -205,11 +205,11 @@ describe('variables', () => {
         ],
       },
     ],
-  ])('cannot be made: %s', async (message, container) => {
+  ])('fail with: %s', async (message, container) => {
     await expect(run(container)).rejects.toEqual(new ContainerConfigError(message));
   });
 
-  it('wait for the services to be known', async () => {
+  it('wait for the Service informer to sync', async () => {
     resolve = createEnvResolver({ client: fixture.client, services: { store: services, synced: false }, allocatable });
     await expect(run({})).rejects.toThrow('services have not yet been read at least once, cannot construct envvars');
   });
@@ -223,7 +223,7 @@ describe('services', () => {
     services.set(service('other', 'hidden', {}));
   });
 
-  it('are those of the namespace, and kubernetes always', async () => {
+  it('include those of the namespace, and always kubernetes', async () => {
     const all = await run({}, { enableServiceLinks: true });
     expect(all.KUBERNETES_SERVICE_HOST).toBe('10.96.0.1');
     expect(all.DATA_BASE_SERVICE_HOST).toBe('10.96.0.9');
@@ -231,7 +231,7 @@ describe('services', () => {
     expect(Object.keys(await run({})).every((name) => name.startsWith('KUBERNETES_'))).toBe(true);
   });
 
-  it('can be used by variables, which come before them', async () => {
+  it('can be referenced and overridden by env', async () => {
     const env = [
       { name: 'URL', value: 'http://$(DATA_BASE_SERVICE_HOST)' },
       { name: 'DATA_BASE_SERVICE_HOST', value: 'mine' },
@@ -241,14 +241,14 @@ describe('services', () => {
     expect(all.DATA_BASE_SERVICE_HOST).toBe('mine');
   });
 
-  it('of the pod’s own namespace hide kubernetes', () => {
+  it('named kubernetes in the namespace of the pod override the default one', () => {
     const own = service('shop', 'kubernetes', { clusterIP: '10.96.0.77' });
     services.set(own);
     expect(visibleServices(services.list(), 'shop', true)).toContain(own);
     expect(visibleServices(services.list().reverse(), 'shop', true)).toContain(own);
   });
 
-  it('have the variables of links', () => {
+  it('have Docker link variables', () => {
     const ports = [
       { name: 'web', port: 80, protocol: 'TCP' as const, targetPort: 80 },
       { name: 'dns-x', port: 53, protocol: 'UDP' as const, targetPort: 53 },
@@ -287,7 +287,7 @@ describe('resources', () => {
     expect(resourceField(of, of.spec.containers[0], { resource, divisor }, allocatable)).toBe(expected);
   });
 
-  it('that are not limited are the pod’s, or the node’s', () => {
+  it('without a limit fall back to the pod limit, then to node allocatable', () => {
     const cpu = { resource: 'limits.cpu', divisor: '1' };
     const free = pod({});
     expect(resourceField(free, free.spec.containers[0], cpu, allocatable)).toBe('4');

@@ -25,7 +25,7 @@ import { ContainerConfigError, type ResolveEnv } from './types.ts';
 
 export interface EnvOptions {
   readonly client: Client;
-  /** Of all namespaces; started by its owner. */
+  /** Covers all namespaces. The caller starts it. */
   readonly services: Pick<Informer<Service>, 'store' | 'synced'>;
   readonly allocatable: NodeAllocatable;
 }
@@ -33,9 +33,10 @@ export interface EnvOptions {
 type Sources = Parameters<ResolveEnv>[2];
 
 /**
- * Makes the function that resolves a container's environment: `envFrom`, then `env` in order (which may use what
- * came before as `$(NAME)`), then the services that the pod sees. Rejects with ContainerConfigError in Kubernetes'
- * words. https://kubernetes.io/docs/tasks/inject-data-application/define-environment-variable-container/
+ * Returns the function that resolves a container's environment: `envFrom`, then `env` in order (which may reference
+ * earlier variables as `$(NAME)`), then Service variables. It rejects with a ContainerConfigError that has Kubernetes'
+ * message.
+ * https://kubernetes.io/docs/tasks/inject-data-application/define-environment-variable-container/
  */
 export function createEnvResolver(options: EnvOptions): ResolveEnv {
   return async (pod, name, sources) => {
@@ -174,7 +175,7 @@ class Resolution {
   }
 }
 
-/** Reads an object the first time; undefined when it is not there. Rejects when it is not there and must be. */
+/** Caches the read of an object. A missing one is undefined if `optional`, and rejects otherwise. */
 async function once<T>(
   known: Map<string, Promise<T | undefined>>,
   what: string,
@@ -194,5 +195,5 @@ async function once<T>(
   return found;
 }
 
-/** Variables are text; what is not UTF-8 cannot be carried as it is. */
+/** Variables are strings, so bytes that are not UTF-8 are not preserved. */
 const decode = (base64: string): string => Buffer.from(base64, 'base64').toString('utf8');

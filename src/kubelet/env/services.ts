@@ -1,8 +1,8 @@
 import type { Service } from '../../api/core/v1.gen.ts';
 
 /**
- * The services that a pod sees in its environment: those of its namespace if it wants them, and "kubernetes" of the
- * namespace "default" always (a service of that name in its own namespace comes first).
+ * The Services in a pod's environment: those of its namespace with enableServiceLinks, and always default/kubernetes,
+ * which a Service of that name in the pod's namespace overrides.
  */
 export function visibleServices(services: readonly Service[], namespace: string, links: boolean): Service[] {
   const chosen = new Map<string, Service>();

@@ -1,6 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 
-/** Variables of a container in order, and the same as `$(NAME)` sees them. */
+/** Resolves a container's variables, as an ordered list and for `$(NAME)` expansion. */
 export type ResolveEnv = (
   pod: Pod,
   /** Name of an init, ephemeral or ordinary container. */
@@ -14,8 +14,8 @@ export type ResolveEnv = (
 ) => Promise<ReadonlyMap<string, string>>;
 
 /**
- * A container cannot be configured as its pod asks: a missing secret or key, a bad sub-path. Shows as waiting with
- * reason CreateContainerConfigError and as the event Failed "Error: <message>"; tried again on the next sync.
+ * A container's configuration cannot be built, for example because of a missing Secret or key, or a bad subPath. It is
+ * reported as CreateContainerConfigError with a Failed event, and retried on the next sync.
  */
 export class ContainerConfigError extends Error {
   constructor(message: string) {

@@ -31,13 +31,13 @@ const met = (seen: Observations, config = {}) =>
   metThresholds(configuredThresholds(kubeletConfig(config)), seen, [], 0);
 const [memory] = met(low);
 
-describe('what the node is short of', () => {
+describe('met thresholds', () => {
   it.each<[string, Observations, string]>([
     ['nothing', { 'memory.available': { available: 100 * MIB, capacity: GIB } }, ''],
     ['memory', low, 'MemoryPressure'],
-    ['no disk', { 'nodefs.available': { available: 5, capacity: 100 } }, ''],
+    ['disk at the threshold', { 'nodefs.available': { available: 5, capacity: 100 } }, ''],
     ['disk', { 'nodefs.available': { available: 4, capacity: 100 } }, 'DiskPressure'],
-    ['disk for images', { 'imagefs.available': { available: 4, capacity: 100 } }, 'DiskPressure'],
+    ['imagefs', { 'imagefs.available': { available: 4, capacity: 100 } }, 'DiskPressure'],
     ['inodes', { 'nodefs.inodesFree': { available: 4, capacity: 100 } }, 'DiskPressure'],
     ['processes', { 'pid.available': { available: 1, capacity: 100 } }, 'PIDPressure'],
   ])('%s', (_, seen, expected) =>
@@ -49,12 +49,12 @@ describe('what the node is short of', () => {
   );
 });
 
-describe('who goes first', () => {
+describe('ranking', () => {
   if (!memory) throw new Error('the memory is low');
   const order = (pods: Pod[], usage: Record<string, MeasuredPod>) =>
     rank(pods, new Map(Object.entries(usage)), memory).map((p) => p.metadata.name);
 
-  it('those over their requests, of the lowest priority, that use most', () => {
+  it('orders by exceeded requests, then priority, then usage', () => {
     const within = one('within', { memory: '2Gi' });
     const high = one('high', { memory: '1Mi' }, { priority: 10 });
     const [much, some] = [one('much', { memory: '100Mi' }), one('some', { memory: '600Mi' })];
@@ -68,11 +68,11 @@ describe('who goes first', () => {
     ).toEqual(['much', 'some', 'high', 'within']);
   });
 
-  it('those of which nothing is known', () => {
+  it('puts pods without stats first', () => {
     expect(order([one('a'), one('b')], { a: uses(GIB) })).toEqual(['b', 'a']);
   });
 
-  it('for PIDs, those of the lowest priority with the most processes', () => {
+  it('orders by priority, then process count, under PID pressure', () => {
     const [pids = memory] = met({ 'pid.available': { available: 1, capacity: 100 } });
     const usage = new Map(
       Object.entries({ few: 2, many: 50, high: 90 }).map(([uid, processes]) => [uid, { ...uses(0), processes }]),
@@ -81,7 +81,7 @@ describe('who goes first', () => {
     expect(ranked.map((p) => p.metadata.name)).toEqual(['many', 'few', 'high']);
   });
 
-  it('and why', () => {
+  it('the eviction message has the threshold and container usage', () => {
     expect(evictionMessage(one('a', { memory: '1Mi' }), uses(500 * MIB), memory)).toBe(
       'The node was low on resource: memory. Threshold quantity: 100Mi, available: 50Mi. ' +
         'Container c was using 500Mi, request is 1Mi, has larger consumption of memory. ',
@@ -90,13 +90,13 @@ describe('who goes first', () => {
   });
 });
 
-describe('limits on storage', () => {
+describe('ephemeral storage limits', () => {
   const limited = pod({
     containers: [container('c', { resources: { limits: { 'ephemeral-storage': '10Mi' } } }), container('d')],
     volumes: [{ name: 'v', emptyDir: { sizeLimit: '1Mi' } }],
   });
   it.each<[string, MeasuredPod, number, string | undefined]>([
-    ['are kept', uses(0, MIB), MIB, undefined],
+    ['are not exceeded', uses(0, MIB), MIB, undefined],
     ['of a volume', uses(0), 2 * MIB, 'Usage of EmptyDir volume "v" exceeds the limit "1Mi". '],
     [
       'of the pod',
@@ -178,7 +178,7 @@ describe('the manager', () => {
   beforeEach(() => configure({}));
   afterEach(() => manager.stop());
 
-  it('evicts one, waits until it is gone, and takes the next', async () => {
+  it('evicts one pod at a time, waiting until it is gone', async () => {
     await clock.advance(10_000);
     expect(log).toEqual([]);
     seen = low;
@@ -254,7 +254,7 @@ describe('the manager', () => {
     expect(log).toEqual(['EvictionThresholdMet']);
   });
 
-  it('makes room on disks without pods if it can', async () => {
+  it('reclaims disk space before evicting pods', async () => {
     seen = { 'nodefs.available': { available: 1, capacity: 100 } };
     await clock.advance(10_000);
     expect(log).toEqual(['EvictionThresholdMet', 'reclaim']);
@@ -292,7 +292,7 @@ describe('the manager', () => {
     expect(await withFreeDisk(885, 885, 885)).toEqual(['evict greedy in 1 s']);
   });
 
-  it('keeps others away, for five minutes more', async () => {
+  it('rejects new pods until five minutes after the pressure ends', async () => {
     seen = low;
     await clock.advance(10_000);
     seen = {};

@@ -31,12 +31,12 @@ export interface EvictionOptions {
   /** Of all pods together; undefined unless they have a common limit. */
   readonly podsMemory: () => Promise<Observation | undefined>;
   readonly measure: (pods: readonly Pod[], disk: boolean) => Promise<ReadonlyMap<string, MeasuredPod>>;
-  /** Pods that run, as they have been granted. */
+  /** Running pods, with their allocated resources. */
   readonly pods: () => readonly Pod[];
   readonly evict: (pod: Pod, why: Termination) => void;
-  /** Whether an evicted pod still takes something of the node. */
+  /** Whether an evicted pod still holds resources. */
   readonly isPresent: (uid: string) => boolean;
-  /** Takes away what nobody needs on the node's disks. */
+  /** Removes unused containers and images. */
   readonly reclaimDisk: () => Promise<void>;
 }
 
@@ -46,7 +46,7 @@ const CLEANUP_TIMEOUT_MS = 30_000;
 const HARD_GRACE_SECONDS = 1;
 
 /**
- * Ends pods before the node runs out of memory, disk or PIDs, one at a time, and keeps others away while it is short.
+ * Node-pressure eviction: evicts one pod at a time when memory, disk or PIDs run low, and rejects new pods meanwhile.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/node-pressure-eviction/
  */
 export class EvictionManager {
@@ -85,7 +85,7 @@ export class EvictionManager {
     return this.#lastSeen.has(condition);
   }
 
-  /** Why the node does not take a pod now. */
+  /** Rejects a pod because of node pressure. */
   refuses(pod: Pod): AdmissionFailure | undefined {
     if (this.#lastSeen.size === 0 || isCritical(pod)) return undefined;
     if (this.#lastSeen.size === 1 && this.has('MemoryPressure')) {
@@ -151,7 +151,7 @@ export class EvictionManager {
     return this.#options.isPresent(last.uid) && this.#options.clock.now() < last.waitUntil;
   }
 
-  /** Evicts pods that take more of the disk than their own limits allow. */
+  /** Evicts pods that exceed their own ephemeral storage limits. */
   async #enforceStorageLimits(): Promise<boolean> {
     if (!this.#options.config.localStorageCapacityIsolation) return false;
     const limited = this.#options.pods().filter((pod) => hasStorageLimits(pod) && !isCritical(pod));

@@ -3,7 +3,7 @@ import { podTotals, quantityOf } from '../../api/pod-resources.ts';
 import { quantityNumber } from '../../schema/quantity.ts';
 import { amount, type MetThreshold } from './thresholds.ts';
 
-/** What a pod uses of the node; disk includes logs, writable layers and volumes on the node. */
+/** `disk` includes logs, writable layers and local volumes. */
 export interface PodUsage {
   readonly memory: number;
   readonly disk: number;
@@ -24,14 +24,11 @@ const request = (pod: Pod, resource: string): number => {
   return text === undefined ? 0 : quantityNumber(text);
 };
 
-/**
- * The pods in the order in which they are evicted: those that use more than they asked for, then by priority, then by
- * how much more. Pure.
- */
+/** Eviction order: pods that exceed their requests first, then by priority, then by the excess. */
 export function rank(pods: readonly Pod[], usage: ReadonlyMap<string, PodUsage>, shortage: MetThreshold): Pod[] {
   const key = (pod: Pod): readonly number[] => {
     const used = usage.get(pod.metadata.uid ?? '');
-    // Nothing is known of what has just begun, or is broken: that goes first.
+    // Pods without stats, which are new or broken, are evicted first.
     if (!used) return [0, 0, 0];
     const priority = pod.spec.priority ?? 0;
     if (shortage.resource === 'inodes') return [1, priority, -used.inodes];
@@ -59,7 +56,7 @@ export const negligibleDisk = ({ resource, least }: MetThreshold): number =>
 export const freesDisk = (usage: PodUsage | undefined, shortage: MetThreshold): boolean =>
   ((shortage.resource === 'inodes' ? usage?.inodes : usage?.disk) ?? 0) >= negligibleDisk(shortage);
 
-/** Why that pod, in the kubelet's words (with the space at their end). */
+/** The kubelet's eviction message, including its trailing space. */
 export function evictionMessage(pod: Pod, usage: PodUsage | undefined, shortage: MetThreshold): string {
   const { resource, least, available } = shortage;
   let message = `The node was low on resource: ${resource}. Threshold quantity: ${amount(least)}, available: ${amount(available)}. `;
@@ -79,7 +76,7 @@ export function evictionMessage(pod: Pod, usage: PodUsage | undefined, shortage:
   return message;
 }
 
-/** A limit on storage of its own that a pod exceeds, in the kubelet's words. `emptyDirs` are bytes by volume. */
+/** The kubelet's message if a pod exceeds one of its storage limits. `emptyDirs` are bytes by volume. */
 export function exceededStorageLimit(
   pod: Pod,
   usage: PodUsage,
@@ -105,7 +102,7 @@ export function exceededStorageLimit(
   return undefined;
 }
 
-/** Whether a pod has limits on storage at all, so that its disk usage must be looked at. */
+/** Whether the pod's disk usage must be measured. */
 export const hasStorageLimits = (pod: Pod): boolean =>
   (pod.spec.volumes ?? []).some((v) => v.emptyDir?.sizeLimit !== undefined && !v.emptyDir.medium) ||
   quantityOf(podTotals(pod.spec, 'limits'), 'ephemeral-storage') !== undefined;

@@ -86,5 +86,5 @@ export function metThresholds(
   });
 }
 
-/** Amounts as the kubelet's messages have them. */
+/** Formats an amount as in the kubelet's messages. */
 export const amount = (value: number): string => formatQuantity(newQuantity(Math.trunc(value), 'BinarySI'));

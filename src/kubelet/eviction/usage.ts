@@ -20,7 +20,7 @@ export interface MeasuredPod extends PodUsage {
   readonly emptyDirs: ReadonlyMap<string, number>;
 }
 
-/** What pods use. Directories are walked only where `disk` is asked for. */
+/** Directories are walked only if `disk` is set. */
 export async function measurePods(
   { cri, processes, writableFiles, podsDir, logDir }: UsageOptions,
   pods: readonly Pod[],

@@ -17,8 +17,8 @@ interface Entry {
 }
 
 /**
- * The credentials that pull secrets hold for an image, the most specific first. Secrets of other types and broken ones
- * are passed over, as the kubelet does.
+ * The credentials for an image in pull secrets, most specific first. Like the kubelet, it skips malformed Secrets and
+ * those of other types.
  * https://kubernetes.io/docs/concepts/containers/images/#config-json
  */
 export function credentialsFor(image: string, secrets: readonly Secret[]): readonly Credential[] {
@@ -53,7 +53,7 @@ function entries(secret: Secret): Entry[] {
     if (secret.type === 'kubernetes.io/dockerconfigjson' && current) return servers(field(decode(current), 'auths'));
     if (secret.type === 'kubernetes.io/dockercfg' && legacy) return servers(decode(legacy));
   } catch {
-    // A broken secret gives no credentials; the pull fails with the registry's own words.
+    // A malformed Secret gives no credentials; the pull then fails with the registry's error.
   }
   return [];
 }

@@ -44,7 +44,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(podsDir, { recursive: true }));
 
-it('mounts the layers of the image, once, and lets go of them', async () => {
+it('mounts the image once, and releases its snapshot', async () => {
   const directory = join(podsDir, 'u1/volumes/kubernetes.io~image/v');
   expect(await volumes.mount(pod(), volume)).toBe(directory);
   expect(await volumes.mount(pod(), volume)).toBe(directory);
@@ -58,7 +58,7 @@ it('mounts the layers of the image, once, and lets go of them', async () => {
   ]);
 });
 
-it('is not there without its image', async () => {
+it('mounts nothing if the image is unavailable', async () => {
   refusal = new ImageError('ErrImageNeverPull', 'not present');
   await expect(volumes.mount(pod(), volume)).rejects.toBe(refusal);
   expect([mounter.log, await volumes.mounted('u1')]).toEqual([[], []]);

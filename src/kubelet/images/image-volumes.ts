@@ -10,14 +10,14 @@ export interface ImageVolumesOptions {
   readonly cri: Pick<CriClient, 'imageChain' | 'viewSnapshot' | 'removeSnapshot'>;
   readonly images: Pick<ImageManager, 'ensure'>;
   readonly mounter: Pick<Mounter, 'mountsBelow' | 'image'>;
-  /** Which of containerd's snapshotters has the layers of images. */
+  /** The containerd snapshotter that holds image layers. */
   readonly snapshotter: string;
   readonly podsDir: string;
 }
 
 /**
- * Volumes with the files of an image, read-only (KEP-4639). The runtimes that Skiff meets do not mount images through
- * CRI yet; containerd shows an image's layers as a snapshot, which is mounted like any other volume.
+ * Read-only image volumes (KEP-4639). The supported runtimes cannot mount images through CRI yet, so this mounts a
+ * containerd snapshot of the layers.
  * https://kubernetes.io/docs/concepts/storage/volumes/#image
  */
 export class ImageVolumes {
@@ -27,7 +27,7 @@ export class ImageVolumes {
     this.#options = options;
   }
 
-  /** Makes the volume's files appear; answers with their directory. Rejects with ImageError, or with an Error for people. */
+  /** Returns the mount point. Rejects with an ImageError or another user-facing Error. */
   async mount(pod: Pod, volume: Volume): Promise<string> {
     const { cri, images, mounter, snapshotter } = this.#options;
     const { reference = '', pullPolicy } = volume.image ?? {};

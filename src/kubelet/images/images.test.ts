@@ -28,7 +28,7 @@ describe('names', () => {
     expect(withDefaultTag(digest)).toBe(digest);
   });
 
-  it.each(['', ':v1', 'UPPER', 'a//b', 'a b', '../x'])('%j is none', (text) => {
+  it.each(['', ':v1', 'UPPER', 'a//b', 'a b', '../x'])('%j is invalid', (text) => {
     expect(() => parseImageName(text)).toThrow(/invalid reference format/);
   });
 });
@@ -44,7 +44,7 @@ describe('credentials', () => {
   const users = (image: string, auths: object) => credentialsFor(image, [secret(auths)]).map((a) => a.auth.username);
   const as = (user: string) => ({ auth: Buffer.from(`${user}:secret:word`).toString('base64') });
 
-  it('are those of the registry, the most specific first', () => {
+  it('match the registry, most specific first', () => {
     const auths = {
       'registry.example': as('all'),
       'registry.example/team': as('team'),
@@ -55,7 +55,7 @@ describe('credentials', () => {
     expect(users('registry.example/teams/app', auths)).toEqual(['all', 'star']);
   });
 
-  it('know the names of Docker Hub', () => {
+  it('match the aliases of Docker Hub', () => {
     expect(users('busybox', { 'https://index.docker.io/v1/': as('me') })).toEqual(['me']);
     expect(credentialsFor('busybox', [secret({ 'docker.io': as('me') })])[0]?.auth.password).toBe('secret:word');
   });
@@ -84,7 +84,7 @@ describe('credentials', () => {
     expect(credentialsFor('registry.example/app', [secret(auths)])[0]?.auth).toStrictEqual({ identityToken: 't' });
   });
 
-  it('of broken secrets are none', () => {
+  it('are not taken from a malformed Secret', () => {
     const broken = { ...secret({}), data: { '.dockerconfigjson': 'bm90IGpzb24=' } };
     expect(credentialsFor('busybox', [broken])).toEqual([]);
   });
@@ -100,7 +100,7 @@ describe('pulling', () => {
     username: '',
     pinned: false,
   };
-  // Only passed through to the runtime, which here is made up.
+  // Only passed through to the fake runtime.
   const sandbox = {} as PodSandboxConfig;
 
   function set(present: boolean, pull: () => Promise<string>, allowed = true) {
@@ -135,7 +135,7 @@ describe('pulling', () => {
     return { clock, told, ensure };
   }
 
-  it('happens when the image is not there, and is told', async () => {
+  it('pulls a missing image and records events', async () => {
     const { told, ensure } = set(false, async () => 'sha256:1');
     expect(await ensure('IfNotPresent')).toBe(image);
     expect(told).toEqual([
@@ -144,7 +144,7 @@ describe('pulling', () => {
     ]);
   });
 
-  it('does not happen when it is there, unless always', async () => {
+  it('pulls a present image only with the policy Always', async () => {
     let pulls = 0;
     const { ensure } = set(true, async () => String(++pulls));
     expect(await ensure('IfNotPresent')).toBe(image);

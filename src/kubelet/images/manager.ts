@@ -12,7 +12,7 @@ import { type Credential, credentialsFor } from './credentials.ts';
 import type { PullRecords } from './pull-records.ts';
 import { STALL_MS, withWatchdog } from './pull-watchdog.ts';
 
-/** The image of a container is not there. `reason` is that of the waiting state. */
+/** An image is unavailable. `reason` is that of the container's waiting state. */
 export class ImageError extends Error {
   readonly reason:
     | 'ErrImagePull'
@@ -22,7 +22,7 @@ export class ImageError extends Error {
     | 'ImageInspectError'
     | 'RegistryUnavailable'
     | 'SignatureValidationFailed';
-  /** Milliseconds after which another try makes sense. */
+  /** Milliseconds until a retry. */
   readonly retryAfter: number | undefined;
 
   constructor(reason: ImageError['reason'], message: string, retryAfter?: number) {
@@ -33,7 +33,7 @@ export class ImageError extends Error {
   }
 }
 
-/** Who needs an image: a container, or (without a name) a volume of the pod. */
+/** A container, or an image volume if it has no name. */
 export interface ImageUser {
   readonly name?: string;
   readonly image?: string;
@@ -51,14 +51,14 @@ export interface ImageManagerOptions {
   readonly providers?: { credentialsFor(pod: Pod, image: string): Promise<readonly Credential[]> };
   /** See WatchdogOptions. Absent: stalled pulls are not detected. */
   readonly progress?: () => Promise<string>;
-  /** Pulls at the same time; others wait. */
+  /** Maximum concurrent pulls. */
   readonly parallel?: number;
 }
 
 const INITIAL_BACKOFF_MS = 10_000;
 const MAX_BACKOFF_MS = 300_000;
 
-/** Sees to it that images are on the node before containers are made of them. */
+/** Pulls images before containers are created. */
 export class ImageManager {
   readonly #options: ImageManagerOptions;
   readonly #backoff: KeyedBackoff;
@@ -73,7 +73,7 @@ export class ImageManager {
     this.#free = options.parallel ?? 5;
   }
 
-  /** Pulls the image if the policy says so. Rejects with ImageError; tells events as it goes. */
+  /** Pulls the image according to its policy, and records events. Rejects with ImageError. */
   async ensure(pod: Pod, container: ImageUser, sandbox?: PodSandboxConfig): Promise<Image> {
     const { cri, clock, pullRecords, pullSecrets } = this.#options;
     const allowed = getOrCreate(this.#allowed, podUid(pod), () => new Set<string>());

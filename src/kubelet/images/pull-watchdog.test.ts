@@ -12,7 +12,7 @@ function endlessPull(progress: () => Promise<string>) {
   return { wait, onStall, onFailure };
 }
 
-it('reports a pull that stands still, and aborts it after five minutes', async () => {
+it('reports a stalled pull, and aborts it after five minutes', async () => {
   const { wait, onStall, onFailure } = endlessPull(async () => 'same');
   await wait(30);
   expect(onStall).not.toHaveBeenCalled();

@@ -8,13 +8,15 @@ const SAMPLE_MS = 10_000;
 
 export interface WatchdogOptions {
   readonly clock: Clock;
-  /** A value that changes while the runtime downloads or unpacks anything. Rejects if the runtime does not tell. */
+  /**
+   * A value that changes while the runtime downloads or unpacks anything. Rejects if the runtime does not report it.
+   */
   readonly progress: () => Promise<string>;
   /** Called at most once. */
   readonly onStall: () => void;
 }
 
-/** Runs a pull, and aborts it when it has stood still for five minutes. */
+/** Runs a pull, and aborts it after five minutes without progress. */
 export async function withWatchdog<T>(options: WatchdogOptions, pull: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const over = new AbortController();
   void watch(options, over);

@@ -14,8 +14,8 @@ const ready = condition('Ready', 'True', 'KubeletReady');
 
 it.each([
   ['a new node', [], [memory, notReady], ['NodeHasSufficientMemory']],
-  ['what stays', [memory, ready], [memory, ready], []],
-  ['what changes', [memory, notReady], [memory, full, ready], ['NodeHasDiskPressure', 'NodeReady']],
+  ['unchanged conditions', [memory, ready], [memory, ready], []],
+  ['changed conditions', [memory, notReady], [memory, full, ready], ['NodeHasDiskPressure', 'NodeReady']],
   ['not ready any more', [ready], [notReady], ['NodeNotReady']],
 ])('%s', (_, before, after, reasons) => {
   expect(conditionEvents(before, after)).toEqual(reasons);

@@ -1,8 +1,8 @@
 import type { NodeCondition } from '../../api/core/v1.gen.ts';
 
 /**
- * The reasons of the events that tell of changed conditions: "NodeReady", "NodeHasDiskPressure". A node that is new says
- * what it has enough of; whether it is ready is told when that changes.
+ * The event reasons for changed conditions: "NodeReady", "NodeHasDiskPressure". A new node reports its pressure
+ * conditions, but readiness only when it changes.
  */
 export function conditionEvents(before: readonly NodeCondition[], after: readonly NodeCondition[]): string[] {
   return after.flatMap(({ type, status, reason = '' }) => {

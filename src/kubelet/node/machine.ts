@@ -6,7 +6,7 @@ import { kubernetesVersion } from '../../utils/version.ts';
 import { type HugePagePool, hugePagePools } from '../cgroups/huge-pages.ts';
 import type { Observation, Observations } from '../eviction/thresholds.ts';
 
-/** What the node has, in the API's quantities. */
+/** The node's capacity. */
 export interface MachineResources {
   readonly cpu: string;
   readonly memory: string;
@@ -101,7 +101,7 @@ export function pidCapacity(): number {
   return Math.min(limit('pid_max'), limit('threads-max'));
 }
 
-/** What is left of what can run short. `dataDir` is on the file system of pods' data, `imageDir` on that of images. */
+/** The available memory, disk and PIDs. `dataDir` is on the pods' file system, `imageDir` on the images'. */
 export function observations(dataDir: string, imageDir: string): Observations {
   const memory = nodeMemory();
   const [node, images] = [statfsSync(dataDir), statfsSync(imageDir)];

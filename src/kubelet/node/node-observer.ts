@@ -32,7 +32,7 @@ export class NodeObserver {
     this.#last = { images: [], runtimeVersion: options.runtimeVersion };
   }
 
-  /** Why pods cannot have a network; undefined: they can. */
+  /** Why the pod network is not ready; undefined if it is. */
   networkError(): string | undefined {
     return this.#network?.status ? undefined : networkNotReady(this.#network);
   }

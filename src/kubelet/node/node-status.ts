@@ -74,7 +74,7 @@ export const nodeReference = (name: string) => ({ kind: 'Node', name, uid: name 
 export interface NodeObservation {
   readonly now: number;
   readonly pressure: (condition: PressureCondition) => boolean;
-  /** The runtime's own conditions; undefined: it does not answer, with `runtimeError` saying why. */
+  /** The runtime's conditions; undefined if it does not respond, with the cause in `runtimeError`. */
   readonly runtime: readonly RuntimeCondition[] | undefined;
   readonly runtimeError?: string;
   /** "containerd://1.6.20" */
@@ -84,7 +84,7 @@ export interface NodeObservation {
   readonly images: readonly Image[];
 }
 
-/** What the scheduler and admission may count on (KEP-5328); the API wants them sorted. */
+/** Node declared features (KEP-5328). The API requires them sorted. */
 const declaredFeatures = [
   'ExtendWebSocketsToKubelet',
   'InPlacePodLevelResourcesVerticalScaling',
@@ -94,7 +94,7 @@ const declaredFeatures = [
 
 const MAX_NAMES_PER_IMAGE = 5;
 
-/** The node's status; times of transitions are taken over from `old` where nothing changed. Pure but for nodeInfo. */
+/** Keeps the transition times of unchanged conditions from `old`. Pure, except for nodeInfo. */
 export function nodeStatus(input: NodeInput, seen: NodeObservation, old: NodeStatus | undefined): NodeStatus {
   const { machine, config } = input;
   const amounts = ({ cpu, memory, ephemeralStorage }: MachineResources) => ({
@@ -132,7 +132,7 @@ export function nodeStatus(input: NodeInput, seen: NodeObservation, old: NodeSta
   };
 }
 
-/** The conditions that are the kubelet's to say. */
+/** The conditions that the kubelet owns. */
 export function nodeConditions(
   seen: Omit<NodeObservation, 'images' | 'runtimeVersion'>,
   old: readonly NodeCondition[],
@@ -172,7 +172,7 @@ export function nodeConditions(
   ];
 }
 
-/** Why the node cannot run pods, in the kubelet's words. */
+/** The kubelet's message if the node is not ready. */
 function notReady(seen: Omit<NodeObservation, 'images' | 'runtimeVersion'>): string | undefined {
   if (seen.isShuttingDown) return 'node is shutting down';
   if (!seen.runtime) return seen.runtimeError ?? 'container runtime is down';
@@ -187,7 +187,6 @@ function notReady(seen: Omit<NodeObservation, 'images' | 'runtimeVersion'>): str
   return problems.length ? problems.join(', ') : undefined;
 }
 
-/** The words for a network that is not ready, in conditions and in events. */
 export function networkNotReady(found: RuntimeCondition | undefined): string {
   return `container runtime network not ready: NetworkReady=false reason:${found?.reason ?? ''} message:${found?.message ?? ''}`;
 }

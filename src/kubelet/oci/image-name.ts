@@ -1,4 +1,4 @@
-/** An image's name in its parts; the domain and path as Docker Hub's abbreviations mean them. */
+/** A parsed image name, with Docker Hub's defaults filled in. */
 export interface ImageName {
   /** "docker.io", "registry.example:5000". */
   readonly domain: string;
@@ -15,7 +15,7 @@ const reference = new RegExp(
     '(?::([\\w][\\w.-]{0,127}))?(?:@([A-Za-z][A-Za-z0-9]*(?:[-_+.][A-Za-z][A-Za-z0-9]*)*:[0-9a-fA-F]{32,}))?$',
 );
 
-/** Throws an Error in the words of the reference library that Kubernetes uses. */
+/** Throws with the messages of the reference library that Kubernetes uses. */
 export function parseImageName(text: string): ImageName {
   if (/^[a-f0-9]{64}$/.test(text)) {
     throw new Error(`invalid repository name (${text}), cannot specify 64-byte hexadecimal strings`);
@@ -41,7 +41,7 @@ export function parseImageName(text: string): ImageName {
   return { domain, path, tag, digest };
 }
 
-/** The name with ":latest" where it says neither tag nor digest; otherwise as it stands. */
+/** Appends ":latest" to a name without a tag or digest. */
 export function withDefaultTag(text: string): string {
   const { tag, digest } = parseImageName(text);
   return tag || digest ? text : `${text}:latest`;

@@ -9,7 +9,7 @@ import { pauseProgram } from './program.ts';
 
 const runs = process.platform === 'linux' && process.arch === 'x64';
 
-/** Resolves once the process waits in rt_sigtimedwait: until it has blocked the signals it would die of them. */
+/** Resolves once the process waits in rt_sigtimedwait. Before that, a signal would kill it. */
 async function waiting(pid: number | undefined): Promise<void> {
   while (!readFileSync(`/proc/${pid}/syscall`, 'utf8').startsWith('128 ')) await new Promise((r) => setTimeout(r, 5));
 }
@@ -69,7 +69,7 @@ describe('the pause program', () => {
     try {
       const file = join(dir, 'pause');
       writeFileSync(file, pauseProgram('amd64'), { mode: 0o755 });
-      // The shell starts a child that ends on our word, then becomes pause, which so has a child it never started.
+      // The shell starts a child that exits on input, then execs pause, which inherits that child.
       const child = spawn('/bin/sh', ['-c', 'exec 3<&0; (read x <&3) & exec "$0" </dev/null', file], {
         stdio: ['pipe', 'ignore', 'ignore'],
       });

@@ -99,7 +99,6 @@ function arm64(): Uint8Array {
   return Uint8Array.from(words.flatMap(le32));
 }
 
-/** The program for a machine, ready to run. */
 export function pauseProgram(machine: Machine): Buffer {
   return elf(machine, machine === 'amd64' ? amd64() : arm64());
 }

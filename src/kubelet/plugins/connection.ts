@@ -44,7 +44,10 @@ export class PluginConnection {
     }).finally(() => this.#cancels.delete(cancel));
   }
 
-  /** Keeps the connection open and reports each change. A killed plugin leaves its socket, so only this tells. */
+  /**
+   * Keeps the connection open and reports each change. It is the only way to detect a killed plugin, whose socket
+   * stays.
+   */
   watchConnectivity(onChange: (connected: boolean) => void): void {
     const channel = this.#channel.getChannel();
     const check = (wasConnected: boolean) => {

@@ -6,7 +6,7 @@ import { type PluginInfo, registrationProto } from './schema.ts';
 import { type SocketServer, serveSocket, unary } from './socket-server.ts';
 
 export class TestPlugin {
-  /** What the kubelet said about each registration. */
+  /** The registration statuses received from the kubelet. */
   readonly registrations: { readonly pluginRegistered: boolean; readonly error: string }[] = [];
   readonly #services: Parameters<Server['addService']>[] = [];
   #server: SocketServer | undefined;

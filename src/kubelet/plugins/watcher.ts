@@ -35,7 +35,7 @@ export interface PluginWatcherOptions {
 }
 
 interface Entry {
-  /** Tells a new file from its predecessor at the same path. */
+  /** Distinguishes a new file from its predecessor at the same path. */
   readonly identity: string;
   readonly close: () => void | Promise<void>;
 }
@@ -160,7 +160,7 @@ export class PluginWatcher {
   }
 }
 
-/** Registrars exit when they are told of a failure, often before they answer. */
+/** Registrars exit when notified of a failure, often before they respond. */
 function ignoreRpcError(error: unknown): void {
   if (!(error instanceof RpcError)) throw error;
 }

@@ -6,8 +6,8 @@ import { Retries } from './retries.ts';
 import type { WorkerContext } from './worker-context.ts';
 
 /**
- * Has the pods that the API does not know removed, retrying until that has begun. `listPods` must be a consistent read:
- * the informer's first list may come from an API server that lags behind.
+ * Removes the pods that the API server does not have, retrying until removal has started. `listPods` must be a
+ * consistent read, because the informer's first list may be stale.
  */
 export async function removeDeletedPods(
   { clock, log }: Pick<WorkerContext, 'clock' | 'log'>,

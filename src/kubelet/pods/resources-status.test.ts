@@ -31,7 +31,7 @@ describe("a container's resources", () => {
   });
   const before = { requests: { cpu: '100m', memory: '32Mi' }, limits: { cpu: '100m', memory: '32Mi' } };
 
-  it('are what the runtime has', () => {
+  it('are those that the runtime reports', () => {
     const half = running({ cpuRequest: 100, cpuLimit: 250, memoryLimit: 64 * MIB });
     expect(containerResourcesStatus(c, half, undefined)).toEqual({
       allocatedResources: granted.requests,
@@ -39,7 +39,7 @@ describe("a container's resources", () => {
     });
   });
 
-  it('are what they were where the runtime does not tell', () => {
+  it('keep their previous values if the runtime reports none', () => {
     expect(containerResourcesStatus(c, running(undefined), old(before)).resources).toEqual({
       requests: { cpu: '100m', memory: '64Mi' },
       limits: before.limits,
@@ -47,7 +47,7 @@ describe("a container's resources", () => {
     expect(containerResourcesStatus(c, running(undefined), old(before, 'other')).resources).toEqual(granted);
   });
 
-  it('are those granted while it does not run, and where the kernel knows no less', () => {
+  it('are the allocated ones while it is not running, and below the kernel minimums', () => {
     expect(containerResourcesStatus(c, instance(c, 'exited'), old(before)).resources).toEqual(granted);
     const tiny = container('c', { resources: { requests: { cpu: '1m' }, limits: { cpu: '5m' } } });
     const least = containerResourcesStatus(tiny, running({ cpuRequest: 2, cpuLimit: 10 }), undefined);
@@ -58,14 +58,14 @@ describe("a container's resources", () => {
 describe("a pod's resources", () => {
   const p = pod({ containers: [c, container('d', { resources: { requests: { cpu: '100m' } } })] });
 
-  it('are the sums before it runs', () => {
+  it('are the totals of its spec before it runs', () => {
     expect(podResourcesStatus(p, 'Pending', undefined)).toEqual({
       allocatedResources: { cpu: '300m', memory: '64Mi' },
       resources: { requests: { cpu: '300m', memory: '64Mi' }, limits: granted.limits },
     });
   });
 
-  it('are those of its control group when it does', () => {
+  it('are read from its cgroup while it runs', () => {
     const group = { shares: 307, quota: undefined, memory: 128 * MIB };
     expect(podResourcesStatus(p, 'Running', group).resources).toEqual({
       requests: { cpu: '300m', memory: '64Mi' },

@@ -7,7 +7,7 @@ import type { PodLimits } from '../cgroups/pod-cgroups.ts';
 import { cpuQuota, milliCpuOfQuota, milliCpuOfShares } from '../cgroups/resources.ts';
 import type { RuntimeContainer } from '../container/state.ts';
 
-/** What the kernel rounds smaller requests and limits up to, in thousandths of a CPU: those are told as they were asked. */
+/** The kernel's minimums, in millicores. Smaller requests and limits are reported as specified. */
 const MIN_CPU_REQUEST = 2;
 const MIN_CPU_LIMIT = 10;
 
@@ -15,10 +15,7 @@ type List = Record<string, string>;
 
 const milli = (text: string | undefined): number => (text === undefined ? 0 : Number(quantityMilliValue(text)));
 
-/**
- * What a container has been granted, and what the runtime has set for it: the same, but while it is resized. `spec` is
- * as granted.
- */
+/** A container's allocated and actual resources, which differ only during a resize. `spec` has the allocated ones. */
 export function containerResourcesStatus(
   spec: AnyContainer,
   instance: RuntimeContainer,
@@ -57,7 +54,7 @@ function actualResources(
   return { ...(limits && { limits: newLimits }), ...(requests && { requests: newRequests }) };
 }
 
-/** The same of the pod as a whole (KEP-5419), from its control group. */
+/** The same at pod level (KEP-5419), read from the pod's cgroup. */
 export function podResourcesStatus(
   pod: Pod,
   phase: PodStatus['phase'],

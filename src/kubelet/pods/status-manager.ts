@@ -9,7 +9,7 @@ import type { Logger } from '../../utils/log.ts';
 import { podUid } from '../container/pod.ts';
 import { isStaticPod } from '../container/static-pod.ts';
 
-/** Conditions that are the kubelet's own; all others in a status are somebody else's. */
+/** The conditions that the kubelet owns. */
 const OWN_CONDITIONS = new Set([
   'PodReadyToStartContainers',
   'Initialized',
@@ -35,7 +35,7 @@ const MAX_RETRY_MS = 2_000;
 /** Paces repairs: the node lifecycle controller undoes each one until the node is Ready again. */
 const REPAIR_DELAY = 500;
 
-/** Keeps the newest status of each pod and brings it to the server when it differs from what is there. */
+/** Keeps each pod's latest status, and writes it when it differs from the API server's copy. */
 export class StatusManager {
   readonly #client: Client;
   readonly #clock: Clock;
@@ -55,7 +55,7 @@ export class StatusManager {
     this.#abort.abort();
   }
 
-  /** The pod with the status that was last set for it, and the conditions of others as the server has them. */
+  /** The pod with its latest local status, plus other writers' conditions from the API server. */
   current(pod: Pod): Pod {
     const entry = this.#entries.get(podUid(pod));
     if (!entry) return isStaticPod(pod) ? withStatusOf(this.#mirrorOf(pod), pod) : pod;
@@ -98,12 +98,12 @@ export class StatusManager {
     });
   }
 
-  /** Resolves when the server has the newest status, or will never have it. */
+  /** Resolves when the latest status has been written or abandoned. */
   async flush(uid: string): Promise<void> {
     await this.#entries.get(uid)?.writing;
   }
 
-  /** Deletes the pod from the API server, after its final status. Nothing of it may be left on the node. */
+  /** Deletes the pod from the API server after its final status. Call only when nothing of it is left on the node. */
   async deletePod(pod: Pod): Promise<void> {
     const { namespace = '', name, uid = '' } = pod.metadata;
     await this.flush(uid);
@@ -174,8 +174,7 @@ function needsWrite(entry: Entry): boolean {
 }
 
 /**
- * A strategic merge patch that sets all of the kubelet's own fields: null takes away what is no longer so, as does a
- * deletion for conditions that the server has.
+ * A strategic merge patch of all kubelet-owned fields. It sets absent fields to null and deletes obsolete conditions.
  */
 function patchBody(status: PodStatus, before: PodStatus | undefined): object {
   const gone = (before?.conditions ?? []).filter(
@@ -189,7 +188,7 @@ function patchBody(status: PodStatus, before: PodStatus | undefined): object {
       ...gone.map(({ type }) => ({ type, $patch: 'delete' })),
       ...(status.conditions ?? []).map((c) => ({ ...c, reason: c.reason ?? null, message: c.message ?? null })),
     ],
-    // Merged by address otherwise, which would keep those of an earlier sandbox.
+    // Without "replace", the merge by IP would keep the addresses of an earlier sandbox.
     podIPs: status.podIPs ? [...status.podIPs, { $patch: 'replace' }] : null,
     podIP: status.podIP ?? null,
     ...(status.hostIPs && { hostIPs: [...status.hostIPs, { $patch: 'replace' }] }),
@@ -206,7 +205,7 @@ function patchBody(status: PodStatus, before: PodStatus | undefined): object {
 
 type List = Readonly<Record<string, string>>;
 
-/** A list that takes away what was there before. */
+/** A patch of a resource list that sets removed entries to null. */
 function withoutOthers(
   now: List | undefined,
   before: List | undefined,

@@ -36,14 +36,14 @@ describe('the phase', () => {
   it.each<[string, Pod, RuntimeContainer[] | undefined, string]>([
     ['nothing yet', spec('Always'), undefined, 'Pending'],
     ['initializing', spec('Always'), [instance(one, 'running')], 'Pending'],
-    ['an init container failed for good', spec('Never'), [exited(one, 1)], 'Failed'],
-    ['an init container is tried again', spec('OnFailure'), [exited(one, 1)], 'Pending'],
+    ['an init container failed permanently', spec('Never'), [exited(one, 1)], 'Failed'],
+    ['an init container will restart', spec('OnFailure'), [exited(one, 1)], 'Pending'],
     ['one of two has started', spec('Always'), [instance(a, 'running'), done], 'Pending'],
     ['both run', spec('Always'), [instance(a, 'running'), instance(b, 'running'), done], 'Running'],
     ['one ended', spec('Never'), [instance(a, 'running'), exited(b, 1), done], 'Running'],
-    ['both ended well', spec('Never'), [exited(a, 0), exited(b, 0), done], 'Succeeded'],
+    ['both succeeded', spec('Never'), [exited(a, 0), exited(b, 0), done], 'Succeeded'],
     ['one failed', spec('Never'), [exited(a, 0), exited(b, 1), done], 'Failed'],
-    ['one will be tried again', spec('OnFailure'), [exited(a, 0), exited(b, 1), done], 'Running'],
+    ['one will restart', spec('OnFailure'), [exited(a, 0), exited(b, 1), done], 'Running'],
     ['all will start again', spec('Always'), [exited(a, 0), exited(b, 0), done], 'Running'],
   ])('%s', (_, p, containers, phase) => expect(status(p, containers).phase).toBe(phase));
 
@@ -70,13 +70,13 @@ describe('the phase', () => {
     ]);
   });
 
-  it('waits for sidecars to end before it is the last word', () => {
+  it('becomes terminal only after sidecars have exited', () => {
     const p = pod({ restartPolicy: 'Never', initContainers: [side] });
     expect(status(p, [exited(a, 0), instance(side, 'running')]).phase).toBe('Running');
     expect(status(p, [exited(a, 0), exited(side, 137)], { terminal: true }).phase).toBe('Succeeded');
   });
 
-  it('stands once it is the last word', () => {
+  it('never leaves a terminal phase', () => {
     expect(status(pod({}, {}, { phase: 'Failed', reason: 'Evicted' }), []).phase).toBe('Failed');
   });
 
@@ -97,7 +97,7 @@ describe('containers', () => {
     expect(waiting(status(pod({ initContainers: [one] }), [instance(one, 'running')]))).toBe('PodInitializing');
   });
 
-  it('that wait to be started again show how they ended', () => {
+  it('that wait for a restart have their last termination in lastState', () => {
     const why = { reason: 'CrashLoopBackOff', message: 'back-off 10s' };
     const s = status(pod(), [exited(a, 3)], { waiting: new Map([['a', why]]) });
     expect(s.containerStatuses?.[0]).toMatchObject({
@@ -107,7 +107,7 @@ describe('containers', () => {
     });
   });
 
-  it('that run show how the instance before ended', () => {
+  it('that run have the previous termination in lastState', () => {
     const s = status(pod(), [instance(a, 'running', { restartCount: 2 }), exited(a, 1)]);
     expect(s.containerStatuses?.[0]).toMatchObject({
       state: { running: {} },
@@ -118,7 +118,7 @@ describe('containers', () => {
     });
   });
 
-  it('are not ready before their probes say so', () => {
+  it('are not ready until their probes succeed', () => {
     const probed = container('a', { readinessProbe: { exec: {} }, startupProbe: { exec: {} } });
     const p = pod({ containers: [probed] });
     const of = (started?: boolean, ready?: boolean) =>
@@ -140,7 +140,7 @@ describe('conditions', () => {
     });
   });
 
-  it('of a pod that is ready but for a gate', () => {
+  it('of a pod with an unmet readiness gate', () => {
     const p = pod({ readinessGates: [{ conditionType: 'example.com/gate' }] });
     expect(conditions(status(p, [instance(a, 'running')]))).toMatchObject({
       ContainersReady: 'True',
@@ -149,7 +149,7 @@ describe('conditions', () => {
     });
   });
 
-  it('of a pod that is done', () => {
+  it('of a completed pod', () => {
     expect(conditions(status(pod({ restartPolicy: 'Never' }), [exited(a, 0)]))).toMatchObject({
       Initialized: 'True PodCompleted',
       Ready: 'False PodCompleted',

@@ -14,28 +14,28 @@ import { volumeMountStatus } from './volume-mount-status.ts';
 export interface StatusInput {
   readonly pod: Pod;
   readonly runtime: RuntimePod | undefined;
-  /** Why a container that should run does not, by name: waiting reason and message. */
+  /** Waiting reason and message by container name. */
   readonly waiting: ReadonlyMap<string, { readonly reason: string; readonly message: string }>;
   /** Results of the running containers' probes, by container id; absent: no such probe, or no result yet. */
   readonly started: (containerId: string) => boolean | undefined;
   readonly ready: (containerId: string) => boolean | undefined;
   readonly hostIPs: readonly string[];
-  /** Nothing of the pod will run any more. */
+  /** No container of the pod will run again. */
   readonly terminal: boolean;
   /** Why the kubelet itself ended the pod. */
   readonly failed?: { readonly reason: string; readonly message: string };
-  /** The node has not taken the pod at all; `failed` says why. */
+  /** The pod failed admission; `failed` has the reason. */
   readonly rejected?: boolean;
-  /** Why the node ended the pod for the sake of others. */
+  /** The message of the DisruptionTarget condition. */
   readonly disruption?: string;
-  /** What the pod's control group has; undefined: it has none. */
+  /** The limits of the pod's cgroup, if it has one. */
   readonly limits?: PodLimits;
-  /** Where a resize of the pod stands. */
+  /** The pod's resize conditions. */
   readonly resize?: readonly PodCondition[];
   readonly now: number;
 }
 
-/** The status that the kubelet reports, from what the runtime has. Pure; conditions of others are left out. */
+/** Computes a pod's status from its runtime state. Pure; omits other writers' conditions. */
 export function podStatus(input: StatusInput): PodStatus {
   const { pod, runtime, hostIPs, now } = input;
   const old = pod.status ?? {};
@@ -57,11 +57,11 @@ export function podStatus(input: StatusInput): PodStatus {
   const init = lists(pod.spec.initContainers, old.initContainerStatuses);
   const containers = lists(pod.spec.containers, old.containerStatuses);
   const ephemeral = lists(pod.spec.ephemeralContainers, old.ephemeralContainerStatuses);
-  // While something of it runs, a pod has not failed yet: others would take what it still has.
+  // Report Failed only after the containers have stopped, or other pods would be given resources still in use.
   const ended = input.terminal ? input.failed : undefined;
   const phase = ended
     ? 'Failed'
-    : // A pod's last word stands.
+    : // A terminal phase is final.
       old.phase === 'Failed' || old.phase === 'Succeeded'
       ? old.phase
       : acrossRestarts(input, podPhase(pod, init, containers, input.terminal));
@@ -87,7 +87,7 @@ export function podStatus(input: StatusInput): PodStatus {
   return { ...status, conditions: podConditions(input, status) };
 }
 
-/** A pod that the node did not take has had no containers. */
+/** A rejected pod has no container statuses. */
 function rejectedStatus({ pod, failed, now }: StatusInput): PodStatus {
   const old = pod.status ?? {};
   return {
@@ -150,7 +150,7 @@ function containerStatus(input: StatusInput, spec: AnyContainer, old: ContainerS
   };
 }
 
-/** The status of a container that the runtime has nothing of. */
+/** The status of a container that has no instance in the runtime. */
 function withoutInstance(
   input: StatusInput,
   base: Omit<ContainerStatus, 'state'>,
@@ -175,7 +175,7 @@ function withoutInstance(
       state: { waiting: removedForRestart },
       lastState: { terminated: { ...removedForRestart, exitCode: 137 } },
     };
-  // What was already seen to end stays ended, though its remains are gone.
+  // A terminated container stays terminated after its instance is removed.
   if (old?.state.terminated && (terminal || isInit || isFinished)) return { ...old, ready: isInit && old.ready };
   const hasRun = old !== undefined && (!old.state.waiting || old.lastState.terminated !== undefined);
   if (isFinished || (terminal && (hasRun || !waitsForInit(input, base.name))))
@@ -300,7 +300,7 @@ function podConditions(input: StatusInput, status: PodStatus): PodCondition[] {
       })
       .map((c) => c.name);
     if (done) return condition('Initialized', true, 'PodCompleted');
-    // Once its containers have been made, a pod has been initialized, whatever became of the init containers since.
+    // A pod stays initialized once its main containers exist, whatever happens to its init containers later.
     const begun = pod.spec.containers.some((c) => runtime?.containers.some((r) => r.name === c.name));
     if (incomplete.length === 0 || begun || status.phase === 'Running') return condition('Initialized', true);
     const message = `containers with incomplete status: [${incomplete.join(' ')}]`;

@@ -3,7 +3,7 @@ import type { AnyContainer } from '../../api/pod-containers.ts';
 import type { RuntimeContainer } from '../container/state.ts';
 import { containerPath } from '../volumes/container-mounts.ts';
 
-/** `status.volumeMounts`, which tells what became of `recursiveReadOnly: IfPossible`. */
+/** `status.volumeMounts`, which reports the outcome of `recursiveReadOnly: IfPossible`. */
 export function volumeMountStatus(
   { volumeMounts }: AnyContainer,
   instance: RuntimeContainer | undefined,

@@ -29,25 +29,25 @@ export interface WorkerContext extends StartGateOptions {
   readonly volumes: VolumeManager;
   readonly devices: NodeDevices;
   readonly mountImage: MountImage;
-  /** Takes all of a pod's volumes down. */
+  /** Unmounts all of a pod's volumes. */
   readonly unmount: (uid: string) => Promise<void>;
   readonly cgroups: PodCgroups;
   readonly allocation: AllocationManager;
-  /** Whether the node takes the pod; resolves when that can be said. One that `runs` already has been taken. */
+  /** Resolves with the rejection, if any. A pod that already `runs` is always admitted. */
   readonly admit: (pod: Pod, runs: boolean) => Promise<AdmissionFailure | undefined>;
-  /** Changes what running containers have of CPU and memory. Rejects with an Error for people. */
+  /** Resizes running containers in place. Rejects with a user-facing error. */
   readonly resize: (pod: Pod, plan: ResizePlan) => Promise<void>;
-  /** Restarts of containers. */
+  /** Crash loop backoff. */
   readonly crashes: KeyedBackoff;
   readonly recorder: EventRecorder;
   readonly clock: Clock;
   readonly log: Logger;
   readonly hostIPs: () => readonly string[];
   readonly networkPolicy?: NetworkPolicyHooks;
-  /** Why pods cannot have a network; undefined: they can. */
+  /** Why the pod network is not ready; undefined if it is. */
   readonly networkError: () => string | undefined;
   /** The same for cgroups. */
   readonly cgroupError: () => Promise<string | undefined>;
-  /** Nothing of the pod is left here, and the server does not know it either. */
+  /** Called when the pod is gone from both the node and the API server. */
   readonly onGone: (uid: string) => void;
 }

@@ -93,7 +93,7 @@ export class PodWorker {
     return this.#cleaned;
   }
 
-  /** Ends the pod for the node's sake. A later call can only shorten the grace period. */
+  /** Evicts the pod. A later call can only shorten the grace period. */
   terminate(why: Termination): void {
     this.#failed ??= { reason: why.reason, message: why.message };
     const first = this.#evicted ?? why;
@@ -239,7 +239,7 @@ export class PodWorker {
       const wait = await this.#killer.kill(pod, runtime, actions, this.#podIPs(runtime), signal);
       if (wait > 0) return this.#untilDeadline(pod, wait);
       current = await cache.refresh(this.#uid);
-      this.#dirty ||= !actions.createSandbox; // what was ended decides what comes next
+      this.#dirty ||= !actions.createSandbox; // the next actions depend on what was stopped
     }
     const again = resizes ? await this.#resize(pod, plan) : undefined;
     if (!actions.createSandbox && !actions.start.length) return this.#untilDeadline(pod, again);

@@ -104,7 +104,7 @@ export class PodWorkers {
   }
 }
 
-/** As much of a pod as the runtime's labels tell. */
+/** Reconstructs a pod from the runtime's labels. */
 function orphanPod(runtime: RuntimePod): Pod {
   const names = [...new Set(runtime.containers.map((c) => c.name))];
   return {

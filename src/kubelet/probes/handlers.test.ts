@@ -40,7 +40,7 @@ describe('HTTP', () => {
     ['200', 'success', 'body'],
   ])('GET %s: %s', async (path, result, message) => expect(await get(path)).toEqual({ result, message }));
 
-  it('says who asks', async () => {
+  it('sends the kube-probe User-Agent', async () => {
     await get('/');
     expect(headers['user-agent']).toBe('kube-probe/1.36');
   });
@@ -81,11 +81,11 @@ describe('HTTP', () => {
       expect((await run({ ...handler, timeoutSeconds }, target)).result).toBe('success');
   });
 
-  it('does not ask the node when the pod has no address', async () => {
+  it('does not probe the node when the pod has no address', async () => {
     for (const probe of [probeHttp, probeTcp]) expect((await probe({ port }, '', c, 10_000)).result).toBe('unknown');
   });
 
-  it('gives up in time', async () => {
+  it('times out', async () => {
     const { result, message } = await get('/hang', 50);
     expect(result).toBe('failure');
     expect(message).toContain('context deadline exceeded (Client.Timeout exceeded while awaiting headers)');
@@ -102,7 +102,7 @@ describe('HTTP', () => {
 });
 
 describe('TCP', () => {
-  it('is refused where nobody listens', async () => {
+  it('fails on a closed port', async () => {
     const free = await freePort();
     expect(await probeTcp({ port: free }, '127.0.0.1', c, 1000)).toEqual({
       result: 'failure',
@@ -120,7 +120,7 @@ it('finds ports by number and name', () => {
   expect(resolvePort('nope', c)).toEqual({ result: 'unknown', message });
 });
 
-it('a gRPC probe connects to the pod anew each time, and never through a proxy', async () => {
+it('a gRPC probe opens a new connection each time, and never uses a proxy', async () => {
   const connections = { pod: 0, proxy: 0 };
   const listen = async (name: keyof typeof connections) => {
     const listener = createTcpServer((socket) => {

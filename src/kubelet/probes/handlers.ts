@@ -12,13 +12,13 @@ import { messageOf } from '../../utils/message-of.ts';
 import { loadProto } from '../../utils/proto.ts';
 import { kubernetesVersion } from '../../utils/version.ts';
 
-/** How a check went; `message` is for the Unhealthy event. */
+/** `message` is for the Unhealthy event. */
 export interface ProbeOutcome {
   readonly result: 'success' | 'warning' | 'failure' | 'unknown';
   readonly message: string;
 }
 
-/** Bytes of an answer that are read and shown. */
+/** Maximum response bytes that are read and reported. */
 const MAX_BODY_BYTES = 10 * 1024;
 const MAX_HEADER_BYTES = 1 << 20;
 /** Go ignores these in a request's header map. */
@@ -34,7 +34,7 @@ const agentFault = (error: Error): ProbeOutcome | undefined =>
     ? { result: 'unknown', message: messageOf(error) }
     : undefined;
 
-/** The number of a port given by number or by name; where there is none, that, in the kubelet's words. */
+/** Resolves a port number or name, or returns the kubelet's error. */
 export function resolvePort(port: number | string, container: AnyContainer): number | ProbeOutcome {
   const named = container.ports?.find((p) => p.name === port)?.containerPort;
   const number = typeof port === 'number' ? port : (named ?? Number(port));
@@ -49,8 +49,8 @@ export function resolvePort(port: number | string, container: AnyContainer): num
 const hostPort = (host: string, port: number) => (host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`);
 
 /**
- * Asks once. 200 to 399 is success; a redirect to another host is success with a warning, to the same host it is
- * followed. Never rejects.
+ * Runs one HTTP probe. 200 to 399 is success. A redirect is followed on the same host, and is a warning otherwise.
+ * Never rejects.
  */
 export async function probeHttp(
   action: HTTPGetAction,
@@ -133,7 +133,7 @@ async function fetchOnce(
       insecureHTTPParser: true,
       maxHeaderSize: MAX_HEADER_BYTES,
       agent: false as const,
-      // A pod's certificate is its own affair; only whether it answers is asked.
+      // Like the kubelet, probes do not verify the pod's certificate.
       rejectUnauthorized: false,
       signal,
     };
@@ -176,7 +176,7 @@ async function fetchOnce(
   return answer;
 }
 
-/** The words of Go's network errors, which is what people search for. */
+/** Go's network error messages, which users search for. */
 function goNetworkError(error: NodeJS.ErrnoException, url: URL): string {
   const address = hostPort(
     url.hostname.replace(/^\[|\]$/g, ''),

@@ -52,7 +52,7 @@ function start(more: Partial<Container>, startedAt = clock.now()): string {
 }
 
 describe('readiness', () => {
-  it('is not there until the first success, and waits for the initial delay', async () => {
+  it('is false until the first success, after the initial delay', async () => {
     const id = start({ readinessProbe: probe('ready', { initialDelaySeconds: 5 }) });
     expect(manager.readiness(id)).toBe(false);
     await clock.advance(4_999);
@@ -72,7 +72,7 @@ describe('readiness', () => {
     expect(manager.readiness(id)).toBe(true);
   });
 
-  it('goes after as many failures in a row as the threshold says, and comes back', async () => {
+  it('becomes false after failureThreshold failures, and recovers', async () => {
     const id = start({ readinessProbe: probe('ready') });
     await clock.advance(0);
     answers.ready = 'failure';
@@ -86,7 +86,7 @@ describe('readiness', () => {
     expect(manager.readiness(id)).toBe(true);
   });
 
-  it('needs as many successes in a row as the threshold says', async () => {
+  it('needs successThreshold consecutive successes', async () => {
     const id = start({ readinessProbe: probe('ready', { successThreshold: 2 }) });
     await clock.advance(0);
     expect(manager.readiness(id)).toBe(false);
@@ -100,7 +100,7 @@ describe('readiness', () => {
 });
 
 describe('liveness', () => {
-  it('is asked no more once it has failed', async () => {
+  it('stops probing after it has failed', async () => {
     const id = start({ livenessProbe: probe('live', { failureThreshold: 2 }) });
     answers.live = 'failure';
     await clock.advance(60_000);
@@ -108,7 +108,7 @@ describe('liveness', () => {
     expect(asked.length).toBe(2);
   });
 
-  it('is asked no more while the pod ends', async () => {
+  it('stops probing while the pod terminates', async () => {
     start({ livenessProbe: probe('live'), readinessProbe: probe('ready') });
     await clock.advance(0);
     asked = [];
@@ -118,8 +118,8 @@ describe('liveness', () => {
   });
 });
 
-describe('start-up', () => {
-  it('holds the others back until it has succeeded, and is asked no more', async () => {
+describe('startup', () => {
+  it('delays the other probes until it succeeds, then stops', async () => {
     const id = start({
       startupProbe: probe('up', { periodSeconds: 1, failureThreshold: 30 }),
       livenessProbe: probe('live'),
@@ -138,7 +138,7 @@ describe('start-up', () => {
     expect(manager.readiness(id)).toBe(true);
   });
 
-  it('fails for good', async () => {
+  it('stops probing after failureThreshold failures', async () => {
     const id = start({ startupProbe: probe('up', { periodSeconds: 1, failureThreshold: 2 }) });
     answers.up = 'failure';
     await clock.advance(60_000);
@@ -181,7 +181,7 @@ describe('a container that ran before the agent was restarted', () => {
     return running.id;
   }
 
-  it('is as ready as it was until a probe says otherwise', async () => {
+  it('keeps its readiness until a probe changes it', async () => {
     const ready = found({ readinessProbe: probe('ready') }, { ready: true, started: true });
     expect(manager.readiness(ready)).toBe(true);
     answers.ready = 'failure';
@@ -192,7 +192,7 @@ describe('a container that ran before the agent was restarted', () => {
     expect(manager.readiness(found({ readinessProbe: probe('x') }, { ready: false, started: true }))).toBe(false);
   });
 
-  it('has started when it had', async () => {
+  it('stays started without another startup probe', async () => {
     const id = found({ startupProbe: probe('up'), readinessProbe: probe('ready') }, { ready: false, started: true });
     expect(manager.startup(id)).toBe(true);
     await clock.advance(10_000);

@@ -22,7 +22,7 @@ export interface ProbeTarget {
   podIP: string;
 }
 
-/** Asks once. A rejection counts as the result `unknown`. */
+/** Runs one probe. A rejection counts as the result `unknown`. */
 export type RunProbe = (probe: Probe, target: ProbeTarget) => Promise<ProbeOutcome>;
 
 export interface ProbeManagerOptions {
@@ -31,7 +31,7 @@ export interface ProbeManagerOptions {
   readonly clock: Clock;
   readonly random: () => number;
   readonly metrics?: ProbeMetrics;
-  /** A result that matters has changed. */
+  /** Called when a probe's result changes. */
   readonly onChange: (uid: string) => void;
 }
 
@@ -41,7 +41,10 @@ interface Probed {
   readonly workers: Map<ProbeType, ProbeWorker>;
 }
 
-/** Runs the probes of the containers that run. https://kubernetes.io/docs/concepts/configuration/liveness-readiness-startup-probes/ */
+/**
+ * Runs the probes of running containers.
+ * https://kubernetes.io/docs/concepts/configuration/liveness-readiness-startup-probes/
+ */
 export class ProbeManager implements ProbeResults {
   readonly #options: ProbeManagerOptions;
   readonly #probed = new Map<string, Probed>();
@@ -52,7 +55,7 @@ export class ProbeManager implements ProbeResults {
     this.#started = options.clock.now();
   }
 
-  /** Starts the probes of containers that run and ends those of containers that do not. */
+  /** Starts probes for running containers and stops those of the others. */
   update(pod: Pod, runtime: RuntimePod | undefined, podIPs: readonly string[]): void {
     const uid = podUid(pod);
     const running = new Map(runtime?.containers.filter((c) => c.state === 'running').map((c) => [c.id, c]));
@@ -70,7 +73,7 @@ export class ProbeManager implements ProbeResults {
       const workers = new Map<ProbeType, ProbeWorker>();
       this.#probed.set(instance.id, { uid, target, workers });
       const late = instance.startedAt < this.#started;
-      // What it was before a restart of the agent it is until a probe says otherwise.
+      // After an agent restart, keep the reported state until a probe changes it.
       const before = late ? lastReported(pod, instance.id) : undefined;
       const known: Record<ProbeType, true | undefined> = {
         startup: before?.started || undefined,
@@ -94,7 +97,7 @@ export class ProbeManager implements ProbeResults {
       add('startup', container.startupProbe);
       add('liveness', container.livenessProbe);
       add('readiness', container.readinessProbe);
-      // After a restart of the agent, probes of many containers do not all come at once.
+      // After an agent restart, jitter spreads the first probes.
       const first = ['liveness', 'readiness'] as const;
       for (const type of known.startup || !workers.has('startup') ? first : (['startup'] as const)) {
         workers.get(type)?.begin(late ? this.#options.random() : 0);
@@ -102,7 +105,7 @@ export class ProbeManager implements ProbeResults {
     }
   }
 
-  /** A pod that ends is still asked whether it is ready, but no longer killed for what it answers. */
+  /** A terminating pod keeps its readiness probes, but not its liveness and startup probes. */
   terminating(uid: string): void {
     for (const probed of this.#probed.values()) {
       if (probed.uid !== uid) continue;
@@ -140,13 +143,13 @@ export class ProbeManager implements ProbeResults {
   }
 }
 
-/** What the API server was last told of a container instance. */
+/** An instance's status as last reported to the API server. */
 function lastReported(pod: Pod, containerId: string): ContainerStatus | undefined {
   const reported = [...(pod.status?.containerStatuses ?? []), ...(pod.status?.initContainerStatuses ?? [])];
   return reported.find((status) => status.containerID?.endsWith(`://${containerId}`));
 }
 
-/** One probe of one container instance: when to ask, and how many answers make a result. */
+/** Schedules one probe of one container instance, and applies its thresholds. */
 class ProbeWorker {
   /** undefined: not known yet. */
   result: boolean | undefined;
@@ -181,7 +184,7 @@ class ProbeWorker {
     return (this.#probe.periodSeconds ?? 10) * 1000;
   }
 
-  /** `jitter` in [0, 1) of the period puts the first probe off. */
+  /** Delays the first probe by `jitter`, in [0, 1), times the period. */
   begin(jitter: number): void {
     if (this.#stopped || this.#timer) return;
     const age = Math.max(0, this.#options.clock.now() - this.#startedAt);
@@ -214,13 +217,13 @@ class ProbeWorker {
     if (outcome.result !== 'unknown' && this.#count(good)) {
       this.result = good;
       this.#changed();
-      // A failed liveness or start-up probe ends the container, a passed start-up probe has done its work.
+      // A liveness or startup probe stops after it fails, and a startup probe also after it succeeds.
       if (this.#stopped || (this.#type !== 'readiness' && !good) || (this.#type === 'startup' && good)) return;
     }
     this.#arm(this.#period);
   }
 
-  /** Counts an answer; true when it makes for a new result. */
+  /** Returns true if the outcome reaches the threshold and changes the result. */
   #count(good: boolean): boolean {
     this.#run = this.#last === good ? this.#run + 1 : 1;
     this.#last = good;
@@ -255,7 +258,6 @@ function discountStall(probe: Probe, outcome: ProbeOutcome, elapsedMs: number): 
 /** 23 days. Node's timers overflow at 2^31 ms, and then fire at once. */
 const MAX_TIMEOUT_SECONDS = 2_000_000;
 
-/** Probes as they are run on a node. */
 export function runProbe(cri: ExecRuntime, clock: Clock): RunProbe {
   return async (probe, { container, containerId, podIP }) => {
     const timeoutMs = Math.min(probe.timeoutSeconds ?? 1, MAX_TIMEOUT_SECONDS) * 1000;

@@ -13,11 +13,11 @@ import { retryDelays } from '../util/backoff.ts';
 import { readLogTail } from './log-tail.ts';
 import { OOM_KILLED } from './oom-kills.ts';
 
-/** A full look is only the fallback: changes come as events. */
+/** The relist is only a fallback; changes arrive as events. */
 const RELIST_INTERVAL_MS = 10_000;
 const INITIAL_RESUBSCRIBE_MS = 500;
 const MAX_RESUBSCRIBE_MS = 4_000;
-/** Waits between looks at a container that has ended, until the runtime says so too. */
+/** Delays between polls of an exited container, until CRI reports the exit too. */
 const EXIT_POLL_DELAYS_MS = [5, 10, 20, 50, 100, 200, 400, 800, 1600];
 /** https://kubernetes.io/docs/tasks/debug/debug-application/determine-reason-pod-failure/ */
 const TERMINATION_MESSAGE_LENGTH = 4096;
@@ -33,7 +33,7 @@ export interface RuntimeCacheOptions {
   readonly primaryFamily?: IPFamily;
   readonly clock: Clock;
   readonly log: Logger;
-  /** Something about a pod has changed; `uid` may be of a pod that is nobody's any more. */
+  /** `uid` may belong to a pod that has no worker. */
   readonly onChange: (uid: string) => void;
   /** A pod was read anew, by whichever caller. */
   readonly onRead?: (before: RuntimePod | undefined, after: RuntimePod | undefined) => void;
@@ -47,16 +47,16 @@ export interface RuntimeCacheOptions {
 }
 
 /**
- * What the runtime has of every pod, kept current by containerd's own events (starts, exits, out-of-memory kills) and
- * a full look every ten seconds: the kubelet's pod lifecycle event generator (PLEG).
+ * The pod lifecycle event generator (PLEG): caches each pod's runtime state, updated by containerd's events (starts,
+ * exits, OOM kills) and a relist every ten seconds.
  */
 export class RuntimeCache {
   readonly #options: RuntimeCacheOptions;
   #pods = new Map<string, RuntimePod>();
-  /** Which pod a container or sandbox is of. */
+  /** Pod UID by container or sandbox ID. */
   #owners = new Map<string, string>();
   readonly #refreshing = new Map<string, Promise<RuntimePod | undefined>>();
-  /** Containers that have exited do not change any more, so their status is asked once. */
+  /** The status of an exited container is immutable, so it is fetched once. */
   readonly #exited = new Map<string, RuntimeContainer>();
   /** Ready sandboxes without an interface, for which the runtime still reports an address. */
   readonly #disconnected = new WeakSet<RuntimeSandbox>();
@@ -73,7 +73,7 @@ export class RuntimeCache {
     this.#resubscribe = retryDelays(options.clock, INITIAL_RESUBSCRIBE_MS, MAX_RESUBSCRIBE_MS);
   }
 
-  /** Resolves when the first look is done. Rejects when the runtime cannot be asked. */
+  /** Resolves after the first relist. Rejects if the runtime is unreachable. */
   async start(): Promise<void> {
     this.#subscribe();
     await this.relist();
@@ -86,7 +86,7 @@ export class RuntimeCache {
     this.#unsubscribe?.();
   }
 
-  /** Milliseconds since the epoch at which the last full look ended. */
+  /** When the last relist ended, in milliseconds since the epoch. */
   get relistedAt(): number {
     return this.#relisted;
   }
@@ -113,9 +113,9 @@ export class RuntimeCache {
     }
   }
 
-  /** Asks the runtime about one pod, now. undefined: it has nothing of it. */
+  /** Reads one pod's state from the runtime. Undefined if it has none. */
   async refresh(uid: string): Promise<RuntimePod | undefined> {
-    // Whoever asks wants a state that is not older than the question; a refresh in progress may be.
+    // A refresh in progress may predate this call, so queue another one after it.
     const before = this.#refreshing.get(uid);
     const refresh = (async () => {
       await before?.catch(() => {});
@@ -140,7 +140,7 @@ export class RuntimeCache {
     }
   }
 
-  /** Looks at everything; tells of pods that have changed since the last look. */
+  /** Lists all sandboxes and containers, and reports the pods that changed. */
   async relist(): Promise<void> {
     const { cri, clock, log } = this.#options;
     const startedAt = clock.now();
@@ -215,7 +215,7 @@ export class RuntimeCache {
   async #sandbox(sandbox: PodSandbox): Promise<RuntimeSandbox | undefined> {
     const known = this.#pods.get(sandbox.labels[labels.podUid] ?? '')?.sandboxes.find((s) => s.id === sandbox.id);
     const ready = sandbox.state === 'SANDBOX_READY';
-    // A sandbox's addresses are settled when it is ready.
+    // A sandbox's addresses do not change while it is ready.
     if (known && known.ready === ready) return this.#disconnected.has(known) ? { ...known, ips: [] } : known;
     const base = {
       id: sandbox.id,
@@ -321,7 +321,7 @@ export class RuntimeCache {
       ['/tasks/start', '/tasks/exit', '/tasks/oom'].map((topic) => `namespace==k8s.io,topic=="${topic}"`),
       ({ topic, event }) => {
         const { containerId, id } = event ? eventIds(event.value) : { containerId: '', id: '' };
-        // The end of an exec is none of the container's.
+        // The exit of an exec, not of the container.
         if (topic === '/tasks/exit' && id && id !== containerId) return;
         // A worker is starting it, and refreshes afterwards.
         if (topic === '/tasks/start' && !this.#owners.has(containerId)) return;
@@ -333,7 +333,7 @@ export class RuntimeCache {
         clock.after(this.#resubscribe.next(), () => {
           if (this.#stopped) return;
           this.#subscribe();
-          this.relist().catch(() => {}); // the fallback comes anyway
+          this.relist().catch(() => {}); // the periodic relist retries
         });
       },
     );
@@ -347,11 +347,11 @@ export class RuntimeCache {
         const [container] = await cri.listContainers({ id });
         uid = container?.labels[labels.podUid];
       }
-      if (!uid) return; // a sandbox that is being made, or not the kubelet's
+      if (!uid) return; // a sandbox that is being created, or not the kubelet's
       for (const wait of EXIT_POLL_DELAYS_MS) {
         const pod = await this.refresh(uid);
-        // The CRI plugin hears of an exit at the same time as we do, and may not have worked on it yet; of a container
-        // that ended at once it may not even have noted the start.
+        // The CRI plugin gets the exit event at the same time and may not have processed it yet. If the container
+        // exited at once, it may not even have recorded the start.
         const alive =
           pod?.containers.some((c) => c.id === id && (c.state === 'created' || c.state === 'running')) ||
           pod?.sandboxes.some((s) => s.id === id && s.ready);
@@ -404,7 +404,7 @@ function milliseconds(nanoseconds: string): number {
   return Number(BigInt(nanoseconds || '0') / 1_000_000n);
 }
 
-/** What the container wrote for people, or the end of its log where it failed and wrote nothing. */
+/** The termination log or, with FallbackToLogsOnError, the log tail of a failed container that wrote none. */
 async function terminationMessage(status: ContainerStatus): Promise<string> {
   const file = status.annotations[annotations.terminationMessageFile];
   const written = file ? await readHead(file, TERMINATION_MESSAGE_LENGTH) : '';

@@ -75,14 +75,14 @@ describe('the hosts file', () => {
     );
   });
 
-  it('cuts names that are too long for a host', () => {
+  it('truncates a name that is too long for a hostname', () => {
     const name = `${'x'.repeat(62)}-${'y'.repeat(10)}`;
     expect(podHostname(pod({}, { name }), 'cluster.local').hostname).toBe('x'.repeat(62));
   });
 });
 
 describe('sandboxes', () => {
-  it('have labels, ports and where their logs go', async () => {
+  it('have labels, ports and a log directory', async () => {
     const ports = [
       { containerPort: 80, hostPort: 8080, protocol: 'TCP' as const },
       { containerPort: 81, protocol: 'TCP' as const },
@@ -173,7 +173,7 @@ describe('containers', () => {
     });
   };
 
-  it('have what the pod says', () => {
+  it('have the command, metadata and mounts of their spec', () => {
     const c = config({ terminationGracePeriodSeconds: 9 }, { command: ['echo', '$(NAME)', '$$(NAME)'] });
     expect(c).toMatchObject({
       metadata: { name: 'a', attempt: 3 },
@@ -188,7 +188,7 @@ describe('containers', () => {
     });
   });
 
-  it('run as the container, the pod or the image says', () => {
+  it('take their user from the container, then the pod, then the image', () => {
     const user = (...args: Parameters<typeof config>) => {
       const { runAsUser, runAsUsername } = config(...args).linux.securityContext;
       return runAsUser?.value ?? runAsUsername;
@@ -214,7 +214,7 @@ describe('containers', () => {
     expect(() => annotated({ runAsNonRoot: true })).toThrow('cannot verify user is non-root');
   });
 
-  it('are not made when they must not run as root and would', () => {
+  it('are rejected if runAsNonRoot is set and they would run as root', () => {
     const spec = { securityContext: { runAsNonRoot: true } };
     const where = '(pod: "p_ns(u1)", container: a)';
     expect(() => config(spec)).toThrow(`container has runAsNonRoot and image will run as root ${where}`);
@@ -263,14 +263,14 @@ describe('containers', () => {
     });
   });
 
-  it('are not made with an empty Localhost seccomp profile', () => {
+  it('are rejected with an empty Localhost seccomp profile', () => {
     const named = (localhostProfile: string) =>
       config({ securityContext: { seccompProfile: { type: 'Localhost', localhostProfile } } }).linux.securityContext;
     expect(named('a.json').seccomp).toEqual({ profileType: 'Localhost', localhostRef: '/seccomp/a.json' });
     expect(() => named('')).toThrow('localhostProfile must be set');
   });
 
-  it('are shut in unless they are privileged', () => {
+  it('have masked paths unless they are privileged', () => {
     const shut = config({}, {}).linux.securityContext;
     expect(shut.maskedPaths).toContain('/proc/kcore');
     expect(shut.supplementalGroups).toEqual([7]);
@@ -294,7 +294,7 @@ it('reads the ids from the events of containerd', () => {
   expect(eventIds(Uint8Array.from([0x0a]))).toEqual({ containerId: '', id: '' });
 });
 
-it('takes the end of a log as it was written', async () => {
+it('reads the tail of a CRI log, joining partial lines', async () => {
   const file = join(dir, '0.log');
   const at = '2026-01-01T00:00:00.000000000Z';
   writeFileSync(file, `${at} stdout F one\n${at} stderr P tw\n${at} stderr F o\n${at} stdout F three\n`);

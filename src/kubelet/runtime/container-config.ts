@@ -55,7 +55,7 @@ export function podFileMount(hostPath: string, containerPath: string): Container
   return { hostPath, containerPath, readonly: false, propagation: 'PROPAGATION_PRIVATE', relabel: true };
 }
 
-/** What the runtime needs to know to make a container. Throws ContainerConfigError where the pod asks too much. */
+/** Builds a container's CRI configuration. Throws ContainerConfigError if the spec cannot be satisfied. */
 export function containerConfig(input: ContainerInput): ContainerConfig {
   const { pod, container, restartCount, image, env } = input;
   const messagePath = container.terminationMessagePath || '/dev/termination-log';
@@ -64,7 +64,7 @@ export function containerConfig(input: ContainerInput): ContainerConfig {
   const text = (value: string) => expand(value, env);
   return {
     metadata: { name: container.name, attempt: restartCount },
-    // By its id, so that a tag that moves meanwhile does no harm.
+    // By ID, in case the tag moves meanwhile.
     image: { image: image.id },
     command: (container.command ?? []).map(text),
     args: (container.args ?? []).map(text),

@@ -18,7 +18,7 @@ export interface NodeMemory {
   readonly oomGroup?: boolean;
 }
 
-/** The CPU manager's say in a container's cgroup settings. */
+/** Applies the CPU manager's assignments to a container's cgroup settings. */
 export interface CpuPlacement {
   confine(podUid: string, container: string, resources: LinuxContainerResources): LinuxContainerResources;
 }

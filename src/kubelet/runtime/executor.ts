@@ -34,7 +34,7 @@ import { ignoreNotFound, type Terminator } from './terminator.ts';
 /** A container could not be started. `reason` is that of its waiting state. */
 export class StartError extends Error {
   readonly reason: string;
-  /** Milliseconds after which another try makes sense; undefined: when something changes, or with backoff. */
+  /** Milliseconds until a retry. Undefined means on the next change, or with backoff. */
   readonly retryAfter: number | undefined;
 
   constructor(reason: string, message: string, retryAfter?: number) {
@@ -199,7 +199,7 @@ export class Executor {
     await removeTerminationLog(podsDir, podUid(pod), name, terminationLog);
   }
 
-  /** Takes everything that the runtime has of a stopped pod away, and the pod's logs. */
+  /** Removes a stopped pod's containers, sandboxes and logs. */
   async removePod(runtime: RuntimePod): Promise<void> {
     const { cri, settings } = this.#options;
     for (const container of runtime.containers) await cri.removeContainer(container.id).catch(ignoreNotFound);
@@ -236,7 +236,7 @@ export class Executor {
     const dir = join(terminationLogsDir(this.#options.podsDir, podUid(pod)), container.name);
     await mkdir(dir, { recursive: true, mode: 0o750 });
     const file = join(dir, randomBytes(4).toString('hex'));
-    // Whoever the container runs as must be able to write it.
+    // Must be writable by any container user.
     await writeFile(file, '', { mode: 0o666 });
     await chmod(file, 0o666);
     return file;
@@ -255,8 +255,8 @@ function targetOf(runtime: RuntimePod | undefined, name: string | undefined): st
 }
 
 /**
- * How often a container that the runtime has nothing of has been started before, by its logs (`0.log`, `1.log`): after
- * a reboot or `skiff down` the runtime forgets, and a new instance must not write into an old one's log.
+ * Derives a container's earlier starts from its log files (`0.log`, `1.log`). The runtime loses its state in a reboot
+ * or `skiff down`, and a new instance must not write to an old log.
  */
 async function attemptsInLogs(directory: string): Promise<number> {
   let attempts = 0;

@@ -22,8 +22,8 @@ const MAX_OUTPUT_BYTES = 2048;
 const tail = (output: Buffer) => output.subarray(-MAX_OUTPUT_BYTES).toString();
 
 /**
- * Runs a postStart or preStop handler to its end. Rejects with the words of the event (FailedPostStartHook,
- * FailedPreStopHook). https://kubernetes.io/docs/concepts/containers/container-lifecycle-hooks/
+ * Runs a postStart or preStop handler. Rejects with the message for the FailedPostStartHook or FailedPreStopHook event.
+ * https://kubernetes.io/docs/concepts/containers/container-lifecycle-hooks/
  */
 export async function runHook(handler: LifecycleHandler, context: HookContext): Promise<void> {
   const { cri, clock, pod, container, containerId } = context;

@@ -5,7 +5,7 @@ import { hasContent } from './has-content.ts';
 /** The hostname inside the pod, and its domain where it has one. */
 export function podHostname(pod: Pod, clusterDomain: string): { hostname: string; domain: string } {
   if (pod.spec.hostnameOverride) return { hostname: pod.spec.hostnameOverride, domain: '' };
-  // A name may be longer than a hostname; it must not end in a separator where it is cut.
+  // Truncate to 63 characters, without a trailing separator.
   const hostname = pod.spec.hostname || pod.metadata.name.slice(0, 63).replace(/[-.]+$/, '');
   const subdomain = pod.spec.subdomain;
   const domain = subdomain ? `${subdomain}.${pod.metadata.namespace}.svc.${clusterDomain}` : '';

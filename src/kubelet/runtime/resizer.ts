@@ -11,20 +11,20 @@ export interface ResizerOptions {
   readonly cgroups: Pick<PodCgroups, 'current' | 'set' | 'memoryUsage'>;
   readonly memory: NodeMemory;
   readonly cpus?: CpuPlacement;
-  /** A container has been given these amounts. */
+  /** Called after a container's resources were updated. */
   readonly onActuated: (uid: string, container: string, amounts: ContainerUpdate['current']) => void;
 }
 
 /**
- * Does what a plan says: memory, then CPU; the pod's group grows before its containers do, and shrinks after them.
- * Rejects with an Error in Kubernetes' words; what has been done until then stays done, and is known.
+ * Applies a resize plan: memory, then CPU. The pod's cgroup grows before its containers and shrinks after them. Rejects
+ * with Kubernetes' message; completed steps stay applied and recorded.
  */
 export async function resizePod(options: ResizerOptions, pod: Pod, plan: ResizePlan): Promise<void> {
   const { cgroups } = options;
   const desired = podLimits(pod);
   const current = await cgroups.current(pod);
   await checkMemory(options, pod, plan, current, desired);
-  // A limit that the pod had as a whole stays where not all of its containers have one.
+  // Keep the pod's current limit if not all of its containers have one.
   const memory = desired.memory ?? current.memory;
   const quota = desired.quota ?? current.quota;
   const more = (now: number | undefined, before: number | undefined) => (now ?? Infinity) > (before ?? Infinity);
@@ -49,7 +49,7 @@ async function updateContainers(
   resource: 'memory' | 'cpu',
 ): Promise<void> {
   for (const { container, id, current, desired } of updates) {
-    // Memory is changed first: of the other resource each call says what the container has by then.
+    // Each call sets both resources. Memory is resized first, so its calls carry the current CPU.
     const cpu = resource === 'cpu' ? desired : current;
     const memory = desired;
     const amounts = {
@@ -76,7 +76,7 @@ async function updateContainers(
   }
 }
 
-/** A limit below what is in use would end the container: such a resize waits. */
+/** A memory limit below current usage would kill the container, so such a resize waits. */
 async function checkMemory(
   { cgroups }: ResizerOptions,
   pod: Pod,

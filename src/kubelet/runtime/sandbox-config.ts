@@ -36,7 +36,7 @@ const withoutAgentKeys = (given: Pod['metadata']['annotations'] = {}) =>
     Object.entries(given).filter(([key]) => key !== annotations.hostIds && key !== annotations.runtimeHandler),
   );
 
-/** What the runtime needs to know to make a pod's sandbox. */
+/** Builds a sandbox's CRI configuration. */
 export async function sandboxConfig(
   pod: Pod,
   attempt: number,
@@ -51,7 +51,7 @@ export async function sandboxConfig(
   const uid = podUid(pod);
   return {
     metadata: { name: pod.metadata.name, namespace: pod.metadata.namespace ?? '', uid, attempt },
-    // On the host's network the pod has the host's name too, which must not be set.
+    // A hostNetwork pod shares the host's hostname, which must not be set.
     hostname: hostNetwork ? '' : fqdn,
     logDirectory: podLogDir(settings.logDir, pod),
     dnsConfig: await dnsConfig(pod, settings),
@@ -119,7 +119,7 @@ export function namespaceOptions(pod: Pod, idMapping: IdMapping | undefined, tar
   };
 }
 
-/** Groups that all of a pod's processes are in beside their own. */
+/** The supplemental groups of all of a pod's processes. */
 export function podGroups(pod: Pod): number[] {
   const { fsGroup, supplementalGroups = [] } = pod.spec.securityContext ?? {};
   return fsGroup === undefined ? [...supplementalGroups] : [fsGroup, ...supplementalGroups];

@@ -23,7 +23,9 @@ const MINIMUM_GRACE = 2;
 /** Stops containers and sandboxes. https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#pod-termination */
 export class Terminator {
   readonly #options: TerminatorOptions;
-  /** Sandboxes that this process has stopped, by pod UID. CRI does not tell a stopped sandbox from a dead one. */
+  /**
+   * Sandboxes that this process has stopped, by pod UID. CRI does not distinguish a stopped sandbox from a dead one.
+   */
   readonly #stopped = new Map<string, Set<string>>();
 
   constructor(options: TerminatorOptions) {
@@ -83,7 +85,7 @@ export class Terminator {
     for (const { id } of runtime.sandboxes) await this.#stopSandbox(runtime.uid, id);
   }
 
-  /** Gives the containers of a pod that is being stopped already less time than they were given. */
+  /** Shortens the grace period of a pod that is already stopping. */
   async shortenGracePeriod(runtime: RuntimePod, grace: number): Promise<void> {
     const running = runtime.containers.filter((c) => c.state === 'running');
     await Promise.all(running.map((c) => this.#options.cri.stopContainer(c.id, grace)));

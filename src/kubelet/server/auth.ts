@@ -28,7 +28,7 @@ const subjectaccessreviews: ResourceType<SubjectAccessReview> = {
 };
 
 export interface ServerAuthOptions {
-  /** Absent: only tokens say who somebody is. */
+  /** If absent, only bearer tokens authenticate. */
   readonly certificates?: ClientCertificates;
   /** May create TokenReviews and SubjectAccessReviews. */
   readonly client: Client;
@@ -43,12 +43,11 @@ const TOKEN_TTL = 120_000;
 const ALLOWED_TTL = 300_000;
 const REFUSED_TTL = 30_000;
 const MAX_CACHE_ENTRIES = 1024;
-/** Questions to the API server about strangers' tokens at a time: it must hear of the node's own business, too. */
+/** Bounds the TokenReviews that unauthenticated callers cause, so that they cannot starve the node's own requests. */
 const MAX_CONCURRENT_REVIEWS = 32;
 
 /**
- * Who may use the kubelet's server: certificates of the cluster's authority and bearer tokens say who somebody is,
- * the API server says what they may do with the node.
+ * Authenticates requests by client certificate or bearer token, and authorizes them with a SubjectAccessReview.
  * https://kubernetes.io/docs/reference/access-authn-authz/kubelet-authn-authz/
  */
 export class ServerAuth {
@@ -63,7 +62,7 @@ export class ServerAuth {
     this.#decisions = new ExpiringMap(options.clock);
   }
 
-  /** Rejects with HttpError. `verb`: where it does not follow from the method. */
+  /** Rejects with HttpError. `verb` overrides the one derived from the method. */
   async check(request: IncomingMessage, path: string, verb = verbs[request.method ?? ''] ?? ''): Promise<void> {
     const user = this.#certificateUser(request) ?? (await this.#tokenUser(request));
     if (!user) throw new HttpError(401, 'Unauthorized');
@@ -117,7 +116,7 @@ export class ServerAuth {
       : undefined;
   }
 
-  /** `what`: the attributes in words, for errors. */
+  /** `what` describes the attributes in error messages. */
   async #allowed(user: UserInfo, attributes: Attributes, what: string): Promise<boolean> {
     const key = JSON.stringify([user.username, user.groups, user.extra, attributes]);
     const known = this.#decisions.get(key);
@@ -150,7 +149,7 @@ const verbs: Readonly<Record<string, string>> = {
   DELETE: 'delete',
 };
 
-/** What of the node a path is, the narrowest first: whoever may use any of them may use the path. */
+/** The node subresources that authorize a path, most specific first. Any one is sufficient. */
 function subresourcesOf(path: string): string[] {
   const under = (prefix: string) => path === prefix || path.startsWith(`${prefix}/`);
   if (under('/stats')) return ['stats'];
@@ -163,7 +162,7 @@ function subresourcesOf(path: string): string[] {
   return ['proxy'];
 }
 
-/** At most `MAX_CACHE_ENTRIES` values, each for its time; the oldest go first. */
+/** A TTL cache of at most `MAX_CACHE_ENTRIES`. The oldest entry is evicted first. */
 class ExpiringMap<T> {
   readonly #clock: Clock;
   readonly #entries = new Map<string, { readonly value: T; readonly until: number }>();

@@ -5,7 +5,7 @@ import { type ChannelProtocol, Channels } from './websocket.ts';
 
 export interface BridgeOptions {
   readonly client: WebSocket;
-  /** What the client speaks. */
+  /** The client's subprotocol. */
   readonly protocol: ChannelProtocol;
   /** Upgraded to SPDY. */
   readonly runtime: Duplex;
@@ -17,7 +17,7 @@ export interface BridgeOptions {
 export class Bridge {
   readonly session: SpdySession;
   readonly channels: Channels;
-  /** Where what arrives on a channel goes to; a stream's end is its user's business, a channel's the bridge's. */
+  /** The stream of each channel. The caller handles a stream's end, and the bridge a channel's. */
   readonly streams = new Map<number, SpdyStream>();
   readonly #signal: AbortSignal;
 
@@ -40,7 +40,7 @@ export class Bridge {
     signal.addEventListener('abort', this.hangUp, { once: true });
   }
 
-  /** Cuts both sides off. */
+  /** Aborts both sides. */
   readonly hangUp = (): void => {
     this.session.destroy();
     this.channels.terminate();

@@ -9,12 +9,12 @@ import { createHttpServer, type HttpServer } from '../../apiserver/http/server.t
 import { silent } from '../../utils/log.ts';
 import type { FakeSession } from './fake-runtime.ts';
 
-/** The official client, through the real front of the API server, to the kubelet's server. */
+/** Drives the kubelet's server with the official client, through the API server's HTTP front end. */
 let kubelet: TestKubelet;
 let front: HttpServer;
 let config: KubeConfig;
 
-/** Commands say what they are asked, then copy; port 80 answers in capitals. */
+/** Fake sessions: commands echo their input; port 80 echoes in uppercase. */
 function serve(session: FakeSession): void {
   session.onStream = (stream) => {
     if (stream.headers.streamtype === 'data') {

@@ -1,7 +1,7 @@
 import { KUBELET_CONFIG_TYPE } from '../config/load.ts';
 import type { KubeletConfig } from '../config/settings.ts';
 
-/** The body of /configz. What static pods are fetched with may be secret. */
+/** The body of /configz, without the credentials of staticPodURL. */
 export function configz(config: KubeletConfig): string {
   const url = URL.parse(config.staticPodURL);
   const kubeletconfig = {

@@ -33,7 +33,7 @@ export interface FakeRuntime {
   close(): Promise<void>;
 }
 
-/** `serve` is called when a client has upgraded; answering with a text refuses it instead. */
+/** `serve` is called after a client upgrades. If `refuse` returns a message, the upgrade is rejected. */
 export async function fakeRuntime(
   serve: (session: FakeSession) => void,
   refuse: (request: IncomingMessage) => string | undefined = () => undefined,
@@ -74,7 +74,7 @@ function spdyServer(url: string, protocols: readonly string[], socket: Socket, h
   const headers = new HeaderWriter();
   const inflate = createInflate({ dictionary, flush: constants.Z_SYNC_FLUSH });
   let pongs = 0;
-  // Headers are taken apart asynchronously; what comes after them waits.
+  // Headers are inflated asynchronously, and later frames must wait for them.
   let queue = Promise.resolve();
   const inOrder = (run: () => void | Promise<void>) => {
     queue = queue.then(run);
@@ -137,7 +137,7 @@ function spdyServer(url: string, protocols: readonly string[], socket: Socket, h
       inflate.on('data', collect);
       inflate.once('error', reject);
       inflate.write(block, () => {
-        // What the block holds has been given out when the next turn begins.
+        // zlib has emitted the whole block by the next event loop iteration.
         setImmediate(() => {
           inflate.off('data', collect);
           inflate.off('error', reject);

@@ -1,4 +1,4 @@
-/** An answer other than success; `message` is its text. */
+/** An error response; `message` is its body. */
 export class HttpError extends Error {
   readonly code: number;
 

@@ -19,7 +19,7 @@ async function start(limits: Partial<ServerLimits>): Promise<TestKubelet> {
   return kubelet;
 }
 
-/** Who comes as the API server does; the status of the answer, or the error's code where there is none. */
+/** Requests with the API server's certificate. Resolves with the status, or the code of a connection error. */
 const get = (
   { port, ca, client }: TestKubelet,
   path = '/healthz',
@@ -34,7 +34,7 @@ const get = (
     sent.end();
   });
 
-/** A connection on which `words` are said and no more; resolves when the server closes it. */
+/** Sends `words` and then nothing. Resolves when the server closes the connection. */
 function stranger({ port, ca, client }: TestKubelet, words: string): Promise<void> {
   return new Promise((resolve) => {
     const socket = connect({ host: '127.0.0.1', port, ca, ...client }, () => socket.write(words));
@@ -44,7 +44,7 @@ function stranger({ port, ca, client }: TestKubelet, words: string): Promise<voi
   });
 }
 
-test('who is slow to say what it wants, or never ends, is hung up on, and others are served', async () => {
+test('disconnects slow clients while serving others', async () => {
   const own = await start({ handshakeTimeoutMs: 1000, headersTimeoutMs: 1000, bodyTimeoutMs: 1500 });
   const silent = new Promise((resolve) =>
     connectTcp(own.port, '127.0.0.1')
@@ -61,7 +61,7 @@ test('who is slow to say what it wants, or never ends, is hung up on, and others
   await Promise.all(slow);
 });
 
-test('headers may be as long as for the API server, which hands them on, and no longer', async () => {
+test('has the same header size limit as the API server', async () => {
   const own = await start({});
   const long = (kilobytes: number) =>
     Object.fromEntries(Array.from({ length: kilobytes }, (_, i) => [`x-${i}`, 'a'.repeat(1000)]));
@@ -85,7 +85,7 @@ async function idleReader({ port, ca, client, logDir }: TestKubelet): Promise<So
   });
 }
 
-test('no address has all connections', async () => {
+test('limits connections per address', async () => {
   const own = await start({ connectionsPerAddress: 1, stalledMs: 60_000 });
   const reader = await idleReader(own);
   expect(['ECONNRESET', 'EPIPE']).toContain(await get(own));
@@ -93,21 +93,21 @@ test('no address has all connections', async () => {
   await expect.poll(() => get(own)).toBe(200);
 });
 
-test('who does not read its answer loses its connection', async () => {
+test('disconnects a client that does not read its response', async () => {
   const own = await start({ connectionsPerAddress: 1, streamIdleMs: 100 });
   const reader = await idleReader(own);
   await expect.poll(() => get(own)).toBe(200);
   reader.destroy();
 });
 
-test('a session ends when nobody has said anything for long', async () => {
+test('closes an idle session', async () => {
   const { port, ca, client } = await start({ streamIdleMs: 100 });
   const url = `wss://127.0.0.1:${port}/exec/default/web/main?command=sh&output=1`;
   const socket = new WebSocket(url, ['v5.channel.k8s.io'], { ca, ...client });
   expect(await new Promise((resolve) => socket.on('close', resolve))).toBe(1006);
 });
 
-test('strangers cannot have the node ask the API server without end', async () => {
+test('limits concurrent TokenReviews', async () => {
   let asked = 0;
   const resource = () => ({ create: () => new Promise(() => asked++) });
   const auth = new ServerAuth({

@@ -5,7 +5,7 @@ import type { TlsOptions } from 'node:tls';
 import { ConnectionCount } from '../../component-base/http/connection-count.ts';
 import { defaultLimits, type Limits } from '../../component-base/http/limits.ts';
 
-/** What one client may take of the kubelet's server: of the API server's bounds those that fit, and its own. */
+/** The applicable API server limits, plus the kubelet server's own. */
 export interface ServerLimits
   extends Pick<
     Limits,
@@ -17,9 +17,9 @@ export interface ServerLimits
     | 'headersTimeoutMs'
     | 'idleTimeoutMs'
   > {
-  /** How long a client may read nothing of its answer. Milliseconds. */
+  /** How long a client may leave its response unread. */
   readonly stalledMs: number;
-  /** How long a session or a log may be silent or unread (--streaming-connection-idle-timeout). Milliseconds. */
+  /** How long a session or log may be idle or unread (--streaming-connection-idle-timeout). */
   readonly streamIdleMs: number;
 }
 
@@ -29,7 +29,7 @@ export const defaultServerLimits: ServerLimits = {
   streamIdleMs: 4 * 3_600_000,
 };
 
-/** An HTTPS server that holds its clients to the limits; it does not listen yet. */
+/** An HTTPS server that enforces the limits. It is not listening yet. */
 export function createLimitedServer(tls: TlsOptions, limits: ServerLimits, listener: RequestListener): Server {
   const server = createServer(
     {
@@ -48,6 +48,6 @@ export function createLimitedServer(tls: TlsOptions, limits: ServerLimits, liste
     if (!connections.admit(socket)) socket.destroy();
   });
   server.on('tlsClientError', (_error, socket) => socket.destroy());
-  // Who takes nothing of an answer for so long does not get the rest.
+  // Disconnects a client that stops reading its response.
   return server.setTimeout(limits.stalledMs);
 }

@@ -4,11 +4,11 @@ import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ignoreErrno } from '../../utils/errno.ts';
 
-/** What a reader that follows a log must know of the container that writes it. */
+/** The state of the container that writes a followed log. */
 export interface LogSource {
   /** Whether the container may still write. */
   isRunning(): boolean;
-  /** Calls back when that may have changed; returns what stops it. */
+  /** Subscribes to changes of `isRunning`. Returns the function that unsubscribes. */
   onChange(changed: () => void): () => void;
 }
 

@@ -27,7 +27,7 @@ const line = (second: number, text: string, stream = 'stdout', tag = 'F') =>
 const content =
   line(1, 'one') + line(2, 'oops', 'stderr') + line(3, 'half ', 'stdout', 'P') + line(4, 'whole') + line(5, '');
 
-/** A container that runs until it is told otherwise. */
+/** A container that runs until the test ends it. */
 class FakeSource implements LogSource {
   running = true;
   readonly #listeners = new Set<() => void>();
@@ -59,12 +59,12 @@ async function read(options: Partial<LogOptions>, source: LogSource = new FakeSo
   return text;
 }
 
-describe('a log as it is', () => {
+describe('reading a log', () => {
   it.each<[string, Partial<LogOptions>, string]>([
     ['everything', {}, 'one\noops\nhalf whole\n\n'],
     ['one stream', { stream: 'stderr' }, 'oops\n'],
     [
-      'with times, one for a line in parts',
+      'with timestamps, one per reassembled line',
       { timestamps: true, tailLines: 3 },
       '2026-01-02T03:04:03.5Z half whole\n2026-01-02T03:04:05.5Z \n',
     ],
@@ -78,26 +78,26 @@ describe('a log as it is', () => {
     expect(await read(options)).toBe(expected);
   });
 
-  it('leaves out what is not of the format', async () => {
+  it('skips malformed lines', async () => {
     await writeFile(path, `nonsense\n${line(1, 'text')}`);
     expect(await read({})).toBe('text\n');
   });
 
-  it('finds the last lines of a file that is longer than what is read at once', async () => {
+  it('tails a file that is larger than the read buffer', async () => {
     await writeFile(path, Array.from({ length: 5000 }, (_, i) => line(1, `line ${i} ${'x'.repeat(50)}`)).join(''));
     const text = await read({ tailLines: 2500 });
     expect(text.split('\n').length).toBe(2501);
     expect(text).toMatch(/^line 2500 /);
   });
 
-  it('refuses a line that never ends', async () => {
+  it('rejects an oversized line', async () => {
     await writeFile(path, 'x'.repeat(3 * 1024 * 1024));
     await expect(read({})).rejects.toThrow('too long');
   });
 });
 
-describe('a log that is followed', () => {
-  /** Reads on, and lets a test wait for what it expects. */
+describe('following a log', () => {
+  /** Follows the log, and lets a test wait for expected text. */
   function follow(source: LogSource, signal = new AbortController().signal, options: Partial<LogOptions> = {}) {
     let text = '';
     let wake = () => {};
@@ -121,7 +121,7 @@ describe('a log that is followed', () => {
     };
   }
 
-  it('goes on as the container writes, and ends when it has ended and everything is read', async () => {
+  it('streams new lines, and ends after the container exits and all are read', async () => {
     await writeFile(path, line(1, 'one'));
     const source = new FakeSource();
     const reader = follow(source);
@@ -136,7 +136,7 @@ describe('a log that is followed', () => {
     expect(source.listeners).toBe(0);
   });
 
-  it('goes on over rotations without losing or repeating a line', async () => {
+  it('follows rotations without losing or repeating a line', async () => {
     await writeFile(path, line(1, 'one'));
     const source = new FakeSource();
     const reader = follow(source);
@@ -148,12 +148,12 @@ describe('a log that is followed', () => {
     }
     source.end();
     await reader.done;
-    // Files that came and went between two looks cannot be found again; those that were seen are whole.
+    // A file that was rotated away between two checks is lost, but those that were opened are complete.
     expect(reader.text().startsWith('one\nlast of 0\n')).toBe(true);
     expect(reader.text().endsWith('first after 4\n')).toBe(true);
   });
 
-  /** Rotates and deletes the log `count` times while its reader stands still, then reads on. */
+  /** Rotates and deletes the log `count` times while its reader is paused, then resumes reading. */
   async function readAfterRotations(count: number): Promise<string> {
     await writeFile(path, line(1, 'first'));
     const source = new FakeSource();
@@ -178,7 +178,7 @@ describe('a log that is followed', () => {
     await expect(readAfterRotations(MAX_FILES_BEHIND + 3)).rejects.toThrow('log files behind');
   });
 
-  it('begins with the end where no lines are asked for', async () => {
+  it('starts at the end with tailLines 0', async () => {
     await writeFile(path, line(1, 'one'));
     const source = new FakeSource();
     const reader = follow(source, undefined, { tailLines: 0 });
@@ -188,7 +188,7 @@ describe('a log that is followed', () => {
     expect(reader.text()).toBe('');
   });
 
-  it('ends when nobody listens any more', async () => {
+  it('ends when the signal aborts', async () => {
     await writeFile(path, line(1, 'one'));
     const source = new FakeSource();
     const stop = new AbortController();

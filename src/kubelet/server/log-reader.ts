@@ -4,9 +4,9 @@ import { LogFollower, type LogSource } from './log-follower.ts';
 
 export interface LogOptions {
   readonly follow: boolean;
-  /** Each line begins with its time. */
+  /** Prefix each line with its timestamp. */
   readonly timestamps: boolean;
-  /** Only so many of the last lines that are there now. */
+  /** Start with this many of the last lines. */
   readonly tailLines: number | undefined;
   /** Only lines from this moment on: RFC 3339 with nanoseconds, as `logTime` makes it. */
   readonly since: string | undefined;
@@ -18,7 +18,7 @@ const CHUNK = 64 * 1024;
 /** The runtime breaks lines at 16 KiB. */
 const MAX_LINE_BYTES = 1024 * 1024;
 
-/** Opens a log for `readLog`, which closes it. Rejects in the kubelet's words. */
+/** Opens a log for `readLog`, which closes it. Rejects with the kubelet's message. */
 export function openLog(path: string): Promise<FileHandle> {
   return open(path).catch((error: NodeJS.ErrnoException) => {
     const why = error.code === 'ENOENT' ? `lstat ${path}: no such file or directory` : error.message;
@@ -27,9 +27,8 @@ export function openLog(path: string): Promise<FileHandle> {
 }
 
 /**
- * The text of a container's log, in the format of the CRI (`TIME STREAM TAGS TEXT`). With `follow` it goes on as the
- * container writes, over rotations of the file, until the container has ended or the signal aborts; without, it ends
- * where the file does now. `handle` is from `openLog` of the same path.
+ * Reads a container log in CRI format (`TIME STREAM TAGS TEXT`). With `follow` it continues across rotations until the
+ * container exits or the signal aborts; otherwise it stops at the file's current end. `opened` comes from `openLog`.
  */
 export async function* readLog(
   path: string,
@@ -50,7 +49,7 @@ export async function* readLog(
     let at = tailLines === undefined ? 0 : await startOfTail(handle, size, tailLines);
     const buffer = Buffer.allocUnsafe(CHUNK);
     while (!signal.aborted) {
-      // Asked before the read: what is written until the end is read after it.
+      // Checked before the read, so that output written before the exit is not missed.
       const running = follow && source.isRunning();
       const changed = follower?.nextChange();
       const { bytesRead } = await handle.read(buffer, 0, follow ? CHUNK : Math.min(CHUNK, size - at), at);
@@ -92,7 +91,7 @@ async function startOfTail(handle: FileHandle, size: number, count: number): Pro
     const start = Math.max(0, end - CHUNK);
     const { bytesRead } = await handle.read(buffer, 0, end - start, start);
     for (let i = bytesRead - 1; i >= 0; i--) {
-      // The last line's own end does not count.
+      // Ignore the trailing newline.
       if (buffer[i] === 0x0a && start + i !== size - 1 && ++seen === count) return start + i + 1;
     }
     end = start;
@@ -100,11 +99,11 @@ async function startOfTail(handle: FileHandle, size: number, count: number): Pro
   return 0;
 }
 
-/** Takes bytes apart into lines and answers with the text of those that are asked for. */
+/** Splits bytes into log lines, and returns the text of those that match the options. */
 class LineFilter {
   readonly #options: LogOptions;
   #rest: Buffer = Buffer.alloc(0);
-  /** What was sent last was the end of a line. */
+  /** The last output ended a line. */
   #atStart = true;
 
   constructor(options: LogOptions) {
@@ -134,15 +133,15 @@ class LineFilter {
     const first = line.indexOf(0x20);
     const second = line.indexOf(0x20, first + 1);
     const third = line.indexOf(0x20, second + 1);
-    if (first < 0 || second < 0 || third < 0) return undefined; // not of the format: as the kubelet, pass over it
+    if (first < 0 || second < 0 || third < 0) return undefined; // skip malformed lines, as the kubelet does
     const time = line.toString('latin1', 0, first);
     const { since, stream, timestamps } = this.#options;
     if (stream && line.toString('latin1', first + 1, second) !== stream) return undefined;
     if (since && logTime(time) < since) return undefined;
-    const partial = line[second + 1] === 0x50; // "P": the line goes on in the next one
+    const partial = line[second + 1] === 0x50; // "P" marks a partial line
     const parts: Buffer[] = [];
     if (timestamps && this.#atStart) parts.push(line.subarray(0, first + 1));
-    // Another piece of memory than the buffer that is read into.
+    // Buffer.concat copies, which is needed because the read buffer is reused.
     parts.push(line.subarray(third + 1));
     if (!partial) parts.push(Buffer.from('\n'));
     this.#atStart = !partial;
@@ -150,7 +149,7 @@ class LineFilter {
   }
 }
 
-/** A time of RFC 3339 in UTC with nine decimals, so that texts compare as times do; unchanged where it is none. */
+/** Normalizes an RFC 3339 time to UTC with nine decimals, so that times compare as strings. Other text is unchanged. */
 export function logTime(text: string): string {
   const match = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)$/.exec(text);
   if (!match) return text;

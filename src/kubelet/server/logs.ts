@@ -14,7 +14,7 @@ export interface FoundLog {
   readonly source: LogSource;
 }
 
-/** Finds the log that a request means. Throws HttpError in the kubelet's words. */
+/** Finds the log for a request. Throws HttpError with the kubelet's messages. */
 export function findLog(
   backend: ServerBackend,
   clock: Clock,
@@ -41,7 +41,7 @@ export function findLog(
   return { path: found.logPath, options, source };
 }
 
-/** The id of the container whose log is meant: the running one's, or that of the one that ran last. */
+/** The ID of the instance whose log is requested: the running one, or the one that ran last. */
 function containerWithLog(pod: Pod, container: string, previous: boolean): string {
   const { status = {}, metadata } = pod;
   const where = `container ${quote(container)} in pod ${quote(metadata.name)}`;
@@ -81,7 +81,7 @@ function parseOptions(query: URLSearchParams, clock: Clock): LogOptions {
     const text = query.get(name);
     if (text === null || text === '') return undefined;
     if (!/^-?\d{1,15}$/.test(text)) throw new HttpError(400, '{"message": "Unable to decode query."}');
-    // kubectl says -1 for all lines.
+    // kubectl sends -1 for all lines.
     if (name === 'tailLines' && Number(text) < 0) return undefined;
     if (Number(text) < least) throw new HttpError(422, '{"message": "Invalid request."}');
     return Number(text);

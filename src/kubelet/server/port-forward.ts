@@ -1,12 +1,12 @@
 import type { Bridge } from './bridge.ts';
 
 /**
- * A client that speaks channels: two for each port, the first for its data, the second for an error. Each begins with
- * the port's number in two bytes, the lower first.
+ * Port-forward over WebSocket channels. Each port has a data and an error channel, and each channel starts with the
+ * port number as two little-endian bytes.
  */
 export async function bridgePortForward(bridge: Bridge, ports: readonly number[]): Promise<void> {
   const { session, channels, streams } = bridge;
-  // A port that could not be reached ends its data before it says so.
+  // Wait for both streams: for an unreachable port, the data stream ends before the error arrives.
   let open = 2 * ports.length;
   const end = () => {
     if (--open > 0) return;
@@ -23,7 +23,7 @@ export async function bridgePortForward(bridge: Bridge, ports: readonly number[]
       { ...headers, streamType: 'error' },
       { data: (chunk) => channels.send(2 * i + 1, chunk), end },
     );
-    failure.end(); // nothing is ever said on it from here
+    failure.end(); // the error stream is read-only
     const data = session.open(
       { ...headers, streamType: 'data' },
       { data: (chunk) => channels.send(2 * i, chunk), end },

@@ -41,12 +41,12 @@ export async function bridgeCommand(
     streams.set(channel, session.open({ streamType: name }, { data: () => {}, end: () => {} }));
   };
   const finish = () => {
-    if (said === '') return bridge.hangUp(); // the runtime did not say how it ended: neither can we
+    if (said === '') return bridge.hangUp(); // no exit status from the runtime, so abort instead of implying success
     const words = protocol.status ? said : messageOf(said);
     if (words) channels.send(ERROR, Buffer.from(words));
     bridge.end();
   };
-  // The runtime waits for all of them, in whatever order.
+  // The runtime waits until all streams are open, in any order.
   open++;
   session.open(
     { streamType: 'error' },
@@ -63,7 +63,7 @@ export async function bridgeCommand(
   if (flags.stdout) output(STDOUT, 'stdout');
   if (flags.stderr) output(STDERR, 'stderr');
   if (flags.tty) input(RESIZE, 'resize');
-  // Shows the client that the connection stands.
+  // An empty message signals to the client that the connection is established.
   channels.send(flags.stdout ? STDOUT : flags.stderr ? STDERR : ERROR, new Uint8Array());
 
   await bridge.closed();
@@ -71,7 +71,7 @@ export async function bridgeCommand(
 
 const MAX_STATUS_BYTES = 64 * 1024;
 
-/** For clients of old: the text of a failure, nothing of a success. */
+/** Protocols before v4 get the message of a failure, and nothing on success. */
 function messageOf(status: string): string {
   try {
     const parsed: unknown = jsonParse(status);

@@ -49,25 +49,21 @@ async function get(path: string, options: Options = {}): Promise<string> {
   return `${response.statusCode} ${body}`;
 }
 
-describe('who may', () => {
-  it('the API server by its certificate', async () => {
+describe('authentication and authorization', () => {
+  it('allows the API server by its certificate', async () => {
     expect(await get('/healthz')).toBe('200 ok');
   });
 
   it.each<[string, () => Options, string]>([
-    ['nobody without a name', () => ({ certificate: undefined }), '401 Unauthorized'],
+    ['rejects an anonymous request', () => ({ certificate: undefined }), '401 Unauthorized'],
+    ['rejects an unknown token', () => ({ certificate: undefined, token: 'x' }), '401 Unauthorized'],
     [
-      'nobody with a token that the cluster does not know',
-      () => ({ certificate: undefined, token: 'x' }),
-      '401 Unauthorized',
-    ],
-    [
-      'nobody whom the cluster does not allow it',
+      'rejects an unauthorized user',
       () => ({ certificate: kubelet.certificate({ commonName: 'jane', organizations: ['a', 'b'] }) }),
       '403 Forbidden (user=jane, verb=get, resource=nodes, subresource(s)=[pods proxy])\n',
     ],
     [
-      'members of system:masters among other groups',
+      'allows members of system:masters among other groups',
       () => ({ certificate: kubelet.certificate({ commonName: 'root', organizations: ['a', 'system:masters'] }) }),
       '200 {"kind":"PodList"',
     ],
@@ -75,12 +71,12 @@ describe('who may', () => {
     expect((await get('/pods', options())).slice(0, expected.length)).toBe(expected);
   });
 
-  it('nobody whose request has no path that can be read, which is answered all the same', async () => {
+  it('responds with 400 to a malformed path', async () => {
     for (const path of ['//', '//[', 'http://:x/'])
       expect(await get(path, { certificate: undefined })).toBe('400 Bad Request');
   });
 
-  it('nobody a session who may only read, though WebSockets begin with a GET', async () => {
+  it('denies exec to a user with only "get"', async () => {
     await kubelet.api.resource(clusterroles).create('', {
       metadata: { name: 'monitoring' },
       rules: [{ apiGroups: [''], resources: ['nodes/proxy'], verbs: ['get'] }],
@@ -98,7 +94,7 @@ describe('who may', () => {
     expect([error.message, kubelet.asked]).toEqual(['Unexpected server response: 403', []]);
   });
 
-  it('whoever the cluster allows it, by certificate or token', async () => {
+  it('authorizes a certificate or token through the API server', async () => {
     await kubelet.api.resource(serviceaccounts).create('kube-system', { metadata: { name: 'metrics' } });
     const { status } = await kubelet.api
       .resource(serviceaccounts)
@@ -134,7 +130,7 @@ describe('logs', () => {
     return { ...pod, status: { ...pod.status, containerStatuses: [{ ...old, ...status }] } };
   };
 
-  it('are the running container’s', async () => {
+  it('come from the running container', async () => {
     await writeFile(`${kubelet.logDir}/main.log`, log);
     expect(await get(path)).toBe('200 hello\n');
     expect(await get(`${path}?timestamps=true&tailLines=1`)).toBe('200 2026-01-02T03:04:05.5Z hello\n');
@@ -157,7 +153,7 @@ describe('logs', () => {
     expect(kubelet.listeners.size).toBe(0);
   });
 
-  it('are let go of when the client goes', async () => {
+  it('are released when the client disconnects', async () => {
     await writeFile(`${kubelet.logDir}/main.log`, log);
     const response = await open(`${path}?follow=true`);
     while (kubelet.listeners.size === 0) await new Promise((resolve) => setImmediate(resolve));
@@ -165,27 +161,27 @@ describe('logs', () => {
     while (kubelet.listeners.size > 0) await new Promise((resolve) => setImmediate(resolve));
   });
 
-  it('of the container before, by its id', async () => {
+  it('of the previous instance are found by its ID', async () => {
     const previous = { id: 'c0', state: 'CONTAINER_EXITED', restartCount: 0, tty: false, stdin: false } as const;
     kubelet.containers.set('main-previous', { ...previous, logPath: `${kubelet.logDir}/old.log` });
     await writeFile(`${kubelet.logDir}/old.log`, log.replace('hello', 'old'));
     const terminated = { exitCode: 1, containerID: 'containerd://c0' };
     kubelet.pod = withStatus({ lastState: { terminated } });
     expect(await get(`${path}?previous=true`)).toBe('200 old\n');
-    // While it waits to be started again, the log is that of its last run.
+    // During CrashLoopBackOff, the log is that of the last run.
     kubelet.pod = withStatus({ state: { waiting: { reason: 'CrashLoopBackOff' } }, lastState: { terminated } });
     expect(await get(path)).toBe('200 old\n');
   });
 
   it.each<[string, Partial<ContainerStatus>, string, string]>([
     [
-      'the container before, if there was none',
+      'a previous container that does not exist',
       {},
       '?previous=true',
       '400 previous terminated container "main" in pod "web" not found',
     ],
     [
-      'a container that is being made',
+      'a container that is being created',
       { state: { waiting: { reason: 'ContainerCreating' } } },
       '',
       '400 container "main" in pod "web" is waiting to start: ContainerCreating',
@@ -197,27 +193,27 @@ describe('logs', () => {
       '400 container "main" in pod "web" is waiting to start: trying and failing to pull image',
     ],
     [
-      'a container that the runtime has no more',
+      'a container that was removed from the runtime',
       { state: { terminated: { exitCode: 0, containerID: 'containerd://gone' } } },
       '',
       '400 unable to retrieve container logs for containerd://gone',
     ],
-    ['no number', {}, '?tailLines=x', '400 {"message": "Unable to decode query."}'],
-    ['no bytes', {}, '?limitBytes=0', '422 {"message": "Invalid request."}'],
-  ])('not of %s', async (_, status, query, expected) => {
+    ['a non-numeric tailLines', {}, '?tailLines=x', '400 {"message": "Unable to decode query."}'],
+    ['limitBytes=0', {}, '?limitBytes=0', '422 {"message": "Invalid request."}'],
+  ])('are unavailable for %s', async (_, status, query, expected) => {
     kubelet.pod = withStatus(status);
     expect(await get(`${path}${query}`)).toBe(expected);
   });
 
-  it('not of what is not there', async () => {
+  it('are unavailable for a missing pod, container or file', async () => {
     expect(await get('/containerLogs/default/web/other')).toBe('404 container "other" not found in pod "web"\n');
     expect(await get('/containerLogs/default/other/main')).toBe('404 pod "other" does not exist\n');
     expect((await get(path)).slice(0, 10)).toBe('400 failed');
   });
 });
 
-describe('the rest', () => {
-  it('lists pods, runs commands, and knows nothing else', async () => {
+describe('other endpoints', () => {
+  it('lists pods, runs commands, and rejects other paths', async () => {
     expect(JSON.parse((await get('/pods')).slice(4)).items[0].metadata.name).toBe('web');
     expect(await get('/run/default/web/main?cmd=echo%20hi', { method: 'POST' })).toBe('200 outerr');
     expect(kubelet.asked).toEqual([{ method: 'execSync', request: { containerId: 'c1', cmd: ['echo', 'hi'] } }]);
@@ -230,7 +226,7 @@ describe('the rest', () => {
     expect((await get('/pods/%zz')).slice(0, 3)).toBe('400');
   });
 
-  it('measures', async () => {
+  it('serves metrics', async () => {
     const metrics = await get('/metrics/resource');
     expect(metrics).toContain(
       'container_cpu_usage_seconds_total{container="main",namespace="default",pod="web"} 2.5 1767225600000\n',
@@ -256,7 +252,7 @@ describe('the rest', () => {
     expect(await get('/metrics')).toContain('kubelet_running_pods 1\n');
   });
 
-  it('compares times as texts', () => {
+  it('normalizes log timestamps', () => {
     expect(logTime('2026-01-02T03:04:05Z')).toBe('2026-01-02T03:04:05.000000000Z');
     expect(logTime('2026-01-02T05:04:05.123+02:00')).toBe('2026-01-02T03:04:05.123000000Z');
   });

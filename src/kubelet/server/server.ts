@@ -29,16 +29,16 @@ export interface ServerTls {
   /** PEM; the node's serving certificate. */
   readonly cert: string;
   readonly key: string;
-  /** PEM; who signs the certificates of clients. */
+  /** PEM; the client CAs. */
   readonly clientCa: string;
 }
 
 export interface StreamsServerOptions extends ListenerOptions {
-  /** Speaks for the node: asks the API server who callers are and what they may. */
+  /** The node's client, for TokenReviews and SubjectAccessReviews. */
   readonly client: Client;
-  /** Absent: not yet; handshakes fail until `onTlsChange` brings it. */
+  /** While it is undefined, handshakes fail until `onTlsChange` provides it. */
   readonly tls: ServerTls | undefined;
-  /** Registers who is to hear of renewed certificates; connections that stand keep theirs. */
+  /** Subscribes to certificate rotation. Open connections keep their certificate. */
   readonly onTlsChange?: (listener: (tls: ServerTls) => void) => void;
   readonly config?: KubeletConfig;
   readonly limits?: Partial<ServerLimits>;
@@ -162,7 +162,7 @@ export function createStreamsServer(options: StreamsServerOptions): StartStreams
       handOver: () => void,
     ): Promise<void> {
       const { pathname, searchParams: query } = pathOf(request);
-      // A WebSocket begins with a GET. Who may only read nodes/proxy, as monitoring may, runs nothing all the same.
+      // A WebSocket upgrade is a GET. Require "create", so that read-only access to nodes/proxy cannot run commands.
       await auth.check(request, pathname, 'create');
       const path = partsOf(pathname);
       requireEnabled(path[0] ?? '');
@@ -218,7 +218,7 @@ function refusal(error: unknown): { readonly code: number; readonly message: str
   return { code: 500, message: messageOf(error) };
 }
 
-/** Answers an upgrade with no. */
+/** Rejects an upgrade request. */
 function refuse(socket: Duplex, { code, message }: ReturnType<typeof refusal>): void {
   const body = Buffer.from(message);
   socket.end(
@@ -244,7 +244,7 @@ async function sendLog(
   });
   const lines = readLog(file, handle, options, source, signal);
   response.writeHead(200, { 'content-type': 'text/plain' });
-  if (options.follow) response.flushHeaders(); // there may be nothing to say for long
+  if (options.follow) response.flushHeaders(); // the first line may take a long time
   for await (const part of lines) {
     if (response.write(part) || signal.aborted) continue;
     await new Promise<void>((resolve) => {

@@ -42,7 +42,7 @@ const cat =
 
 interface Client {
   readonly socket: WebSocket;
-  /** What has come on each channel so far. */
+  /** The text received on a channel so far. */
   text(channel: number): string;
   readonly closed: Promise<number>;
   until(channel: number, expected: string): Promise<void>;
@@ -126,7 +126,7 @@ describe('exec over a WebSocket', () => {
         for (const stream of session.streams) stream.end();
       });
     });
-    // A terminal has no output of its own for errors.
+    // A TTY has no separate stderr.
     const client = await websocket(`${exec}&input=1&output=1&error=1&tty=1`, ['v4.channel.k8s.io']);
     expect(await client.closed).toBe(1000);
     expect(seen?.protocols).toEqual(['v4.channel.k8s.io']);
@@ -139,7 +139,7 @@ describe('exec over a WebSocket', () => {
     expect(client.text(3)).toBe(failure);
   });
 
-  it('passes the size of the terminal on', async () => {
+  it('forwards terminal resizes', async () => {
     let size = '';
     kubelet = await testKubelet((session) => {
       session.onStream = (stream) => {
@@ -157,7 +157,7 @@ describe('exec over a WebSocket', () => {
     expect(size).toBe('{"Width":80,"Height":24}');
   });
 
-  it('tells clients of before v4 of a failure in words, and of a success nothing', async () => {
+  it('before v4, sends the message of a failure as plain text', async () => {
     kubelet = await testKubelet((session) => {
       void whenComplete(session, 2).then(() => {
         session.stream('stdout').write('out');
@@ -171,7 +171,7 @@ describe('exec over a WebSocket', () => {
     expect(client.text(3)).toBe('command terminated with non-zero exit code');
   });
 
-  it('says at once that the connection stands', async () => {
+  it('sends an empty message as soon as it is connected', async () => {
     kubelet = await testKubelet();
     const socket = new WebSocket(`wss://127.0.0.1:${kubelet.port}${exec}&output=1`, ['v4.channel.k8s.io'], {
       ...kubelet.client,
@@ -182,7 +182,7 @@ describe('exec over a WebSocket', () => {
     socket.terminate();
   });
 
-  it('hangs up without a word when the runtime goes without saying how the command ended', async () => {
+  it('aborts the connection if the runtime closes without an exit status', async () => {
     kubelet = await testKubelet((session) => {
       void whenComplete(session, 2).then(() => session.socket.destroy());
     });
@@ -208,7 +208,7 @@ describe('exec over a WebSocket', () => {
     expect(runtime?.pongs).toBe(1);
   });
 
-  it('moves what no buffers on the way could hold through a client that reads slowly', async () => {
+  it('applies backpressure for a slow client and delivers all output', async () => {
     const total = 64 * 1024 * 1024; // the kernel may hold some 20 MiB of it
     let written = 0;
     kubelet = await testKubelet((session) => {
@@ -231,7 +231,7 @@ describe('exec over a WebSocket', () => {
     let pongs = 0;
     client.socket.on('pong', () => pongs++);
     client.socket.pause();
-    // As long as nobody reads, the runtime gets rid of what the sockets on the way hold, and no more.
+    // While the client does not read, the runtime can write only what the socket buffers hold.
     let before = -1;
     while (before !== written) {
       before = written;
@@ -246,7 +246,7 @@ describe('exec over a WebSocket', () => {
   });
 });
 
-describe('what is wrong with a request is said before the upgrade', () => {
+describe('invalid requests are rejected before the upgrade', () => {
   it.each([
     ['another pod', '/exec/default/other/main?output=1', '404 pod does not exist'],
     ['another container', '/exec/default/web/other?output=1', '500 container not found ("other")'],
@@ -269,7 +269,7 @@ describe('what is wrong with a request is said before the upgrade', () => {
     );
   });
 
-  it('a protocol that nobody knows', async () => {
+  it('an unknown subprotocol', async () => {
     kubelet = await testKubelet();
     await expect(websocket(`${exec}&output=1`, ['v9.channel.k8s.io'])).rejects.toThrow('400 unable to upgrade');
   });
@@ -305,7 +305,7 @@ function get(path: string, method = 'GET'): Promise<[number, string]> {
 }
 
 describe('SPDY', () => {
-  it('goes to the runtime frame for frame, each version of the protocol on a line of its own', async () => {
+  it('is relayed frame by frame, with one header line per protocol version', async () => {
     const sessions: FakeSession[] = [];
     kubelet = await testKubelet((session) => sessions.push(session));
     const socket = connectTls({ port: kubelet.port, host: '127.0.0.1', ...kubelet.client, ca: kubelet.ca });
@@ -329,7 +329,7 @@ describe('SPDY', () => {
 });
 
 describe('port-forward', () => {
-  /** As containerd does: the data ends first, whatever is to be said about it follows. */
+  /** Like containerd: the data stream ends before the error is sent. */
   const finish = (session: FakeSession, data: FakeStream, complaint?: string) => {
     data.end();
     const failure = session.streams.find(
@@ -363,7 +363,7 @@ describe('port-forward', () => {
     expect(kubelet.asked).toEqual([{ method: 'portforward', request: { sandbox: 'sandbox-1', port: [80, 8080] } }]);
   });
 
-  it('says why a port cannot be reached', async () => {
+  it('reports an unreachable port', async () => {
     kubelet = await testKubelet((session) => {
       session.onStream = (stream) => {
         if (stream.headers.streamtype === 'data') finish(session, stream, 'connection refused');
@@ -380,7 +380,7 @@ describe('port-forward', () => {
       sessions.push(session);
       echo(session);
     });
-    // By hand, since the protocol's name has a slash, which the library takes for a mistake.
+    // A manual handshake, because the ws library rejects a subprotocol name with a slash.
     const socket = connectTls({ port: kubelet.port, host: '127.0.0.1', ...kubelet.client, ca: kubelet.ca });
     await once(socket, 'secureConnect');
     socket.write(
@@ -409,7 +409,7 @@ describe('port-forward', () => {
 });
 
 describe('sessions', () => {
-  it('leave nothing behind, whichever side goes, a thousand times', { timeout: 600_000 }, async () => {
+  it('leak nothing over a thousand sessions, whichever side closes', { timeout: 600_000 }, async () => {
     const connections = () =>
       process.getActiveResourcesInfo().filter((name) => /TCP|TLS/.test(name) && !/Server/.test(name)).length;
     const before = connections();
@@ -434,7 +434,7 @@ describe('sessions', () => {
     await waves(1000);
     expect(opened).toBe(1000);
     expect(kubelet.listeners.size).toBe(0);
-    // What the process holds open is back to what it was before the first client.
+    // Wait until no more connections are open than before the first client.
     while (connections() > before) await new Promise((resolve) => setTimeout(resolve, 10));
   });
 

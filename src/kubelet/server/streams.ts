@@ -32,11 +32,11 @@ export interface StreamRequest {
   /** Parts of the path: `exec`, namespace, pod, container. */
   readonly path: readonly string[];
   readonly query: URLSearchParams;
-  /** The server stops. */
+  /** Aborts when the server stops. */
   readonly signal: AbortSignal;
-  /** From here on what is written to the client is the session's: no answer in HTTP any more. */
+  /** Call at the upgrade. No HTTP response may be written afterwards. */
   readonly handOver: () => void;
-  /** The session ends when so long neither side has said anything. Milliseconds. */
+  /** The session's idle timeout. */
   readonly idleMs: number;
   readonly clock: Clock;
 }
@@ -44,10 +44,7 @@ export interface StreamRequest {
 const COMMAND_PROTOCOL = 'v4.channel.k8s.io';
 const PORT_FORWARD_PROTOCOL = 'portforward.k8s.io';
 
-/**
- * Runs a session of exec, attach or port-forward to its end. Rejects with HttpError while the client has not been
- * answered yet.
- */
+/** Runs an exec, attach or port-forward session. Rejects with HttpError before the upgrade. */
 export async function serveStreams(backend: ServerBackend, of: StreamRequest): Promise<void> {
   try {
     if (of.path[0] === 'portForward') await portForward(backend, of);
@@ -66,12 +63,12 @@ async function command(backend: ServerBackend, of: StreamRequest): Promise<void>
   const { request, path, query, signal } = of;
   const [verb = ''] = path;
   const { ref, container } = findContainer(backend, path);
-  // Whether there is a terminal was settled when the container was made.
+  // For attach, the TTY setting was fixed when the container was created.
   const tty = verb === 'attach' ? (container.tty ?? false) : flag(query, 'tty');
   const flags: StreamFlags = {
     stdin: flag(query, 'input'),
     stdout: flag(query, 'output'),
-    // With a terminal there is one output.
+    // A TTY merges stderr into stdout.
     stderr: flag(query, 'error') && !tty,
     tty,
   };
@@ -174,7 +171,7 @@ const spdyProtocols = (request: IncomingMessage): string[] =>
     .flatMap((line) => line.split(','))
     .map((name) => name.trim());
 
-/** The connection's time was that for answers until now. */
+/** Replaces the connection's response timeout with the session's idle timeout. */
 function endWhenIdle({ request, idleMs }: StreamRequest): void {
   request.socket.setTimeout(idleMs, () => request.socket.destroy());
 }
@@ -203,7 +200,7 @@ function findPod(backend: ServerBackend, namespace = '', name = ''): Pod {
 
 /**
  * The running container that a path names: [verb, namespace, pod, container] or [verb, namespace, pod, uid, container].
- * One that has ended, or has not begun, is not found.
+ * A container that is not running is not found.
  */
 export function findContainer(
   backend: ServerBackend,

@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream';
 import { type RawData, type WebSocket, WebSocketServer } from 'ws';
 import { whenClosed } from '../../utils/sockets.ts';
 
-/** How channels are put into messages, and what the last words on the error channel look like. */
+/** The features of a channel subprotocol. */
 export interface ChannelProtocol {
   readonly base64: boolean;
   /** The error channel carries a Status as JSON (v4), or just an error's text. */
@@ -32,9 +32,9 @@ export const portForwardProtocols: Readonly<Record<string, ChannelProtocol>> = {
   '': { base64: false, status: false, close: false },
 };
 
-/** Clients send what they read at once, some 32 KiB; more than this in a message is none of theirs. */
+/** Clients send messages of about 32 KiB. */
 const MAX_MESSAGE_BYTES = 1024 * 1024;
-/** With so many bytes on their way to a client its source is stopped; it goes on when half of them are gone. */
+/** The source is paused at this many unsent bytes, and resumed at half of it. */
 const HIGH_WATER_BYTES = 512 * 1024;
 const CLOSE_CHANNEL = 255;
 
@@ -61,7 +61,7 @@ server.on('headers', (headers, request) => {
   if (protocol) headers.push(`Sec-WebSocket-Protocol: ${protocol}`);
 });
 
-/** The first of the client's subprotocols that is known; "" where it asks for none; undefined: none of them. */
+/** The first known subprotocol that the client offers; "" if it offers none, undefined if none is known. */
 export function chooseProtocol(request: IncomingMessage, known: Iterable<string>): string | undefined {
   const offered = (request.headers['sec-websocket-protocol'] ?? '')
     .split(',')
@@ -112,7 +112,7 @@ export class Channels {
     this.#protocol = protocol;
     this.#outgoing = new Outgoing(socket, flow);
     this.closed = new Promise((resolve) => socket.once('close', () => resolve()));
-    socket.on('error', () => socket.terminate()); // a message against the protocol; 'close' follows
+    socket.on('error', () => socket.terminate()); // a protocol violation; 'close' follows
     socket.on('message', (raw) => {
       const message = bytesOf(raw);
       if (message.length === 0) return;
@@ -123,7 +123,7 @@ export class Channels {
     });
   }
 
-  /** Empty data is a message too: it shows that the channel is there. */
+  /** Empty data is sent too, to announce the channel. */
   send(channel: number, data: Uint8Array): void {
     const message = this.#protocol.base64
       ? `${String.fromCharCode(0x30 + channel)}${Buffer.from(data.buffer, data.byteOffset, data.length).toString('base64')}`
@@ -145,7 +145,7 @@ export class Channels {
     this.#socket.resume();
   }
 
-  /** Ends in the ordinary way once everything has been sent. */
+  /** Closes normally after sending pending messages. */
   close(): void {
     this.#socket.resume();
     this.#socket.close(1000);
@@ -156,7 +156,6 @@ export class Channels {
   }
 }
 
-/** Stops and starts what feeds a socket. */
 export interface FlowControl {
   pause(): void;
   resume(): void;

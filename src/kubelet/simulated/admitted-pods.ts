@@ -15,7 +15,7 @@ export class AdmittedPods {
     return this.#pods.has(pod.metadata.uid);
   }
 
-  /** Counts the pod, or says why there is no room for it. */
+  /** Admits the pod, or returns why it does not fit. */
   admit(pod: Pod, node: Node): AdmissionFailure | undefined {
     const requests = podRequests(pod);
     const refusal = checkResources(requests, node, { requested: this.#requested, pods: this.#pods.size });

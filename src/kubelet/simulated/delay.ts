@@ -1,6 +1,6 @@
 import { parseDuration } from '../../schema/duration.ts';
 
-/** A time that is drawn evenly between two bounds. */
+/** A duration sampled uniformly between two bounds. */
 export interface Delay {
   readonly minMs: number;
   readonly maxMs: number;

@@ -23,13 +23,13 @@ export interface HeartbeatsOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly specs: ReadonlyMap<string, NodeSpec>;
-  /** Nobody registers a deleted node again until its kubelet starts anew, so only these have heartbeats. */
+  /** Only existing Nodes get heartbeats: a deleted one is not registered again until its kubelet restarts. */
   readonly known: Lister<Node>;
-  /** A node is back that was silent, or that was taken for dead. */
+  /** Called when a silent or unreachable node recovers. */
   readonly onBack: (name: string) => void;
 }
 
-/** What nodes say of themselves: that they are there, and that they still are. One timer serves them all. */
+/** Registers simulated nodes and renews their Leases, with one timer for all. */
 export class Heartbeats {
   readonly #options: HeartbeatsOptions;
   readonly #silent = new Set<string>();
@@ -48,7 +48,7 @@ export class Heartbeats {
     this.#silent.add(name);
   }
 
-  /** Never rejects: what fails is made up for by the next heartbeat. */
+  /** Never rejects: the next heartbeat retries. */
   async revive(name: string): Promise<void> {
     const spec = this.#options.specs.get(name);
     if (!spec || !this.#silent.delete(name)) return;
@@ -56,7 +56,7 @@ export class Heartbeats {
     this.#options.onBack(name);
   }
 
-  /** Makes the nodes, or brings back those that an earlier simulation left. */
+  /** Creates the nodes, or reuses those of an earlier simulation. */
   register(): Promise<void> {
     return inParallel(this.#options.specs.values(), (spec) => this.#registerOne(spec));
   }

@@ -1,6 +1,6 @@
 const PARALLEL_WRITES = 64;
 
-/** Works on items with a bounded number under way. Rejects with the first failure, after which no more are begun. */
+/** Runs `work` with bounded concurrency. Rejects with the first failure, and starts no more after it. */
 export async function inParallel<T>(items: Iterable<T>, work: (item: T) => Promise<void>): Promise<void> {
   // A generator is closed for all loops when one of them throws.
   const rest = (function* () {

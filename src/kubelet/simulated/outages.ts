@@ -5,7 +5,7 @@ import type { Heartbeats } from './heartbeats.ts';
 import { isSilenced } from './simulated-node.ts';
 import type { Stages } from './stages.ts';
 
-/** Has nodes fall silent and return, as their stages and their annotation say. Returns what ends that. */
+/** Stops and resumes nodes' heartbeats according to their stages and annotation. Returns a function that stops it. */
 export function startOutages(nodes: Informer<Node>, heartbeats: Heartbeats, stages: Stages, clock: Clock): () => void {
   const timers = new Map<string, Timer>();
 

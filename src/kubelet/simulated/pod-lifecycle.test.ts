@@ -22,7 +22,7 @@ const ownedByJob = {
   ownerReferences: [{ apiVersion: 'batch/v1', kind: 'Job', name: 'j', uid: 'j', controller: true }],
 };
 
-describe('the life of a simulated pod', () => {
+describe('the lifecycle of a simulated pod', () => {
   it('starts after its start-up time', () => {
     expect(stepAt(pod(), start + 400)).toEqual({ do: 'wait', ms: 600 });
     const step = stepAt(pod(), start + 1000);
@@ -52,7 +52,7 @@ describe('the life of a simulated pod', () => {
     });
   });
 
-  it('may say itself how long it runs', () => {
+  it('takes its run time from an annotation', () => {
     const running = pod(
       { annotations: { [runSecondsAnnotation]: '2' } },
       { phase: 'Running', startTime: '2026-01-01T00:00:00Z' },
@@ -60,7 +60,7 @@ describe('the life of a simulated pod', () => {
     expect(stepAt(running, start + 500)).toEqual({ do: 'wait', ms: 1500 });
   });
 
-  it('does nothing when it is over', () => {
+  it('does nothing in a terminal phase', () => {
     expect(stepAt(pod(ownedByJob, { phase: 'Succeeded' }), start)).toEqual({ do: 'nothing' });
   });
 });

@@ -20,7 +20,7 @@ export type PodStep =
   | { readonly do: 'status'; readonly status: PodStatus };
 
 const NOTHING: PodStep = { do: 'nothing' };
-/** Of a process that SIGTERM ends. */
+/** The exit code after SIGTERM. */
 const TERMINATED = 143;
 
 export function stageOf(pod: Pod): 'starting' | 'running' | 'backing off' | 'ended' | 'terminating' {
@@ -30,7 +30,7 @@ export function stageOf(pod: Pod): 'starting' | 'running' | 'backing off' | 'end
   return pod.status.containerStatuses?.[0]?.state.waiting ? 'backing off' : 'running';
 }
 
-/** What a pod that its node has admitted needs next; `since` is when its present stage began (ms since the epoch). */
+/** The next step of an admitted pod. `since` is the start of its current stage, in milliseconds since the epoch. */
 export function nextStep(pod: Pod, place: PodPlacement, life: PodLifecycle, since: number, now: number): PodStep {
   const { deletionGracePeriodSeconds: grace, finalizers } = pod.metadata;
   const wait = (ms: number): PodStep | undefined =>
@@ -47,7 +47,7 @@ export function nextStep(pod: Pod, place: PodPlacement, life: PodLifecycle, sinc
     case 'backing off':
       return wait(backoffMs(pod)) ?? write(restarted(pod, now));
     case 'terminating':
-      // Whoever holds it back, a Job for one, waits for its last phase. For the others that write is saved.
+      // The owner of a finalizer, such as a Job, waits for the terminal phase. Without one, that write is skipped.
       return (
         wait(Math.min(life.terminationMs, (grace ?? 0) * 1000)) ??
         (finalizers?.length ? write(ended(pod, TERMINATED, now)) : { do: 'delete' })
@@ -57,7 +57,7 @@ export function nextStep(pod: Pod, place: PodPlacement, life: PodLifecycle, sinc
   }
 }
 
-/** What a node does when it comes back to a pod that was taken for dead with it: says that the pod still runs. */
+/** Reports a pod as ready again after its node recovers from an outage. */
 export function recoverPod(pod: Pod, now: number): PodStep | undefined {
   const lost = pod.status.conditions?.some(({ type, status }) => type === 'Ready' && status !== 'True');
   return lost && stageOf(pod) === 'running' ? write(readyAgain(pod, now)) : undefined;
@@ -65,7 +65,7 @@ export function recoverPod(pod: Pod, now: number): PodStep | undefined {
 
 const write = (status: PodStatus): PodStep => ({ do: 'status', status });
 
-/** The kubelet's: the first restart at once, then after 10 s, 20 s and so on, up to five minutes. */
+/** The kubelet's crash backoff: the first restart at once, then after 10 s, doubling up to five minutes. */
 function backoffMs({ status }: Pod): number {
   const restarts = status.containerStatuses?.[0]?.restartCount ?? 0;
   return restarts === 0 ? 0 : Math.min(10_000 * 2 ** (restarts - 1), 300_000);

@@ -29,7 +29,7 @@ const conditions = ({ status }: Pod) =>
     .filter(({ type }) => type.startsWith('PodResize'))
     .map(({ type, reason }) => [type, reason]);
 
-test('pods on simulated nodes are resized in place, and wait where there is no room', async () => {
+test('resizes pods in place, and defers a resize that does not fit', async () => {
   await create('a', '500m');
   await create('b', '500m');
   await until('a', has('500m'));

@@ -12,7 +12,7 @@ type Type = 'PodResizePending' | 'PodResizeInProgress';
 
 const ofResizes = ({ type }: PodCondition): boolean => type.startsWith('PodResize');
 
-/** The pod with what its node has granted it, which may be other than what it asks for by now. */
+/** The pod with its allocated resources, which may differ from its spec. */
 export function withAllocatedResources(pod: Pod): Pod {
   if (!pod.status.conditions?.some(ofResizes)) return pod;
   const { initContainerStatuses = [], containerStatuses = [] } = pod.status;
@@ -22,15 +22,16 @@ export function withAllocatedResources(pod: Pod): Pod {
   return withAllocation(pod, { containers: new Map(containers), pod: pod.spec.resources });
 }
 
-/** Whether a running pod asks for something that its node has not looked at, or not finished. */
+/** Whether a running pod has an unobserved or unfinished resize. */
 export const wantsResize = ({ metadata, status }: Pod): boolean =>
   status.phase === 'Running' &&
   metadata.deletionTimestamp === undefined &&
   (status.observedGeneration !== metadata.generation || (status.conditions?.some(ofResizes) ?? false));
 
 /**
- * The next state of a resize in place: granted, then done, or put off for as long as `refuse` says why. Undefined where
- * nothing is new. https://kubernetes.io/docs/tasks/configure-pod-container/resize-container-resources/
+ * The next status of an in-place resize: in progress, then complete, or deferred while `refuse` returns a reason.
+ * Undefined if nothing changes.
+ * https://kubernetes.io/docs/tasks/configure-pod-container/resize-container-resources/
  */
 export function resizeStep(pod: Pod, refuse: () => string | undefined, now: number): PodStatus | undefined {
   const { metadata, spec, status } = pod;

@@ -1,4 +1,4 @@
-/** What a kubelet would say of a pod at each turn of its life, as merge patches of its status. `now` in milliseconds. */
+/** The status that a kubelet would report at each stage of a pod, as merge patches. `now` is in milliseconds. */
 
 import type { Container, ContainerStatus, Pod, PodCondition, PodStatus } from '../../api/core/v1.gen.ts';
 import { isSidecar } from '../../api/pod-containers.ts';
@@ -78,7 +78,7 @@ export function restarted(pod: Pod, now: number): PodStatus {
   };
 }
 
-/** The kubelet's, after those of others. `notReady` is the reason where the pod is not. */
+/** Other writers' conditions, followed by the kubelet's. `notReady` is the reason if the pod is not ready. */
 function conditions(
   pod: Pod,
   now: number,

@@ -69,8 +69,8 @@ const simulationKind = () =>
   });
 
 /**
- * A valid simulation, of a file's path or of a value. Throws a ConfigurationError that begins with `flag` and names every
- * field that is wrong. Pod templates are judged by the API server.
+ * Reads and validates a simulation from a file or a value. Throws a ConfigurationError that starts with `flag` and
+ * names every invalid field. The API server validates pod templates.
  */
 export function readSimulation(source: string | Simulation, flag: string): Simulation {
   const isFile = typeof source === 'string';

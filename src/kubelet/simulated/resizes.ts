@@ -7,7 +7,7 @@ import { checkNode } from '../allocation/admission.ts';
 import type { PodStep } from './pod-lifecycle.ts';
 import { resizeStep, wantsResize, withAllocatedResources } from './pod-resize.ts';
 
-/** Grants pods on simulated nodes other resources, and remembers for whom there was no room. */
+/** Resizes pods on simulated nodes, and tracks deferred resizes. */
 export class Resizes {
   readonly #nodes: Informer<Node>;
   readonly #pods: Informer<Pod>;
@@ -18,7 +18,7 @@ export class Resizes {
     this.#pods = indexByNode(pods);
   }
 
-  /** Undefined where there is nothing new to say of the pod's size. */
+  /** Undefined if the pod's resize status does not change. */
   step(pod: Pod, now: number): PodStep | undefined {
     if (!wantsResize(pod)) return undefined;
     const status = resizeStep(pod, () => this.#checkFit(pod), now);
@@ -28,7 +28,7 @@ export class Resizes {
     return { do: 'status', status };
   }
 
-  /** Keys of the pods that there may be room for now that another one has changed or gone. */
+  /** Keys of the deferred pods to retry after `pod` changed or was deleted. */
   othersThan(pod: Pod): readonly string[] {
     return this.#deferred.size === 0 ? [] : [...this.#deferred].filter((key) => key !== keyOf(pod));
   }

@@ -29,12 +29,12 @@ export function nodeSpecs(groups: readonly NodeGroup[]): ReadonlyMap<string, Nod
 /** Labels that all simulated nodes have. */
 export const simulatedLabels = { 'skiff.dev/simulated': 'true' } as const;
 
-/** On a simulated Node, "true": it plays dead until the annotation is gone. */
+/** "true" on a simulated Node stops its heartbeats until the annotation is removed. */
 export const silentAnnotation = 'simulated.skiff.dev/silent';
 
 export const isSilenced = ({ metadata }: Node): boolean => metadata.annotations?.[silentAnnotation] === 'true';
 
-/** Those of a kubelet that has no trouble, unless the group says otherwise. */
+/** A healthy kubelet's conditions, unless the group overrides them. */
 export function conditionsOf(
   { conditions = [] }: NodeGroup,
   now: number,
@@ -97,7 +97,7 @@ export function simulatedNode({ name, address, zone, group }: NodeSpec, now: num
   };
 }
 
-/** A node's heartbeat. It is the node's, and goes with it. */
+/** The Node owns its Lease, which is deleted with it. */
 export const leaseOf = ({ metadata: { name, uid } }: Node, now: number): Draft<Lease> => ({
   metadata: { name, namespace: 'kube-node-lease', ownerReferences: [{ apiVersion: 'v1', kind: 'Node', name, uid }] },
   spec: { holderIdentity: name, leaseDurationSeconds: 40, renewTime: formatMicroTime(now) },
@@ -106,7 +106,7 @@ export const leaseOf = ({ metadata: { name, uid } }: Node, now: number): Draft<L
 /** From 172.16.0.0/12, a range for private use. */
 const nodeAddress = (index: number): string => addressNumber(172 * 2 ** 24 + 16 * 2 ** 16, index + 1);
 
-/** From 10.128.0.0/9, round and round. */
+/** From 10.128.0.0/9, wrapping around. */
 export const podAddress = (index: number): string => addressNumber(10 * 2 ** 24 + 128 * 2 ** 16, (index + 1) % 2 ** 23);
 
 function addressNumber(base: number, offset: number): string {

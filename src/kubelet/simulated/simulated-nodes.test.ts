@@ -7,7 +7,9 @@ import { settle } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { startSimulatedNodes } from './simulated-nodes.ts';
 
-test('nodes fall silent and come back, by their annotation and with the simulation', { timeout: 60_000 }, async () => {
+test('nodes stop and resume heartbeats with their annotation and with the simulation', {
+  timeout: 60_000,
+}, async () => {
   const clock = new FakeClock();
   const cluster = await startCluster({ nodes: 2, clock });
   const { client } = cluster;

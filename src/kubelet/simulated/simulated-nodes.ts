@@ -20,15 +20,15 @@ export interface SimulatedNodesOptions extends Omit<Simulation, 'pods'> {
 
 export interface SimulatedNodes {
   readonly names: readonly string[];
-  /** A node falls silent (no heartbeats, its pods no longer answer) until `revive`. */
+  /** Makes a node unresponsive (no heartbeats, no pod updates) until `revive`. */
   silence(name: string): void;
   revive(name: string): Promise<void>;
   stop(): Promise<void>;
 }
 
 /**
- * Nodes that exist only in the API: they register, send heartbeats, and play the life of every pod that is bound to
- * them. What comes from users has to go through `readSimulation` first.
+ * Nodes that exist only in the API: they register, send heartbeats, and simulate the lifecycle of their pods. Validate
+ * user input with `readSimulation` first.
  */
 export async function startSimulatedNodes(options: SimulatedNodesOptions): Promise<SimulatedNodes> {
   const { client, informers, clock, log, nodeGroups = [] } = options;

@@ -28,20 +28,20 @@ export interface SimulatedPodsOptions {
   readonly isAlive: (node: string) => boolean;
 }
 
-/** What a node knows of a pod beyond its status. */
+/** Per-pod state that is not in the pod's status. */
 interface PodRecord extends PodPlacement {
   readonly admitted: AdmittedPods;
-  /** When its present stage began, in milliseconds since the epoch: the status has whole seconds only. */
+  /** Start of the current stage, in milliseconds since the epoch. The status has only whole seconds. */
   since: number;
-  /** Its node has been away while it ran. */
+  /** Its node had an outage while it ran. */
   wasLost: boolean;
-  /** Stands even if room is freed later: the write that says so may have taken effect without an answer. */
+  /** Final even if resources are freed later: the status write may have succeeded without a response. */
   refusal: AdmissionFailure | undefined;
 }
 
 const WORKERS = 64;
 
-/** Plays the life of every pod that is bound to a simulated node. One informer and one queue serve all nodes. */
+/** Simulates the lifecycle of pods on simulated nodes. One informer and one queue serve all nodes. */
 export class SimulatedPods {
   readonly #options: SimulatedPodsOptions;
   readonly #api: ResourceClient<Pod>;
@@ -82,7 +82,7 @@ export class SimulatedPods {
     });
   }
 
-  /** A node has come, or come back: its pods catch up. */
+  /** Resyncs the pods of a node that has registered or recovered. */
   resume(node: string): void {
     for (const pod of podsOnNode(this.#pods, node)) {
       const record = this.#records.get(pod.metadata.uid);
@@ -98,7 +98,7 @@ export class SimulatedPods {
     return this.#controller.stop();
   }
 
-  /** Room is freed here, in the order of events, so that a node never has less of it than a scheduler saw. */
+  /** Frees resources in event order, so that a node never has less available than the scheduler saw. */
   #observe(before: Pod | undefined, pod: Pod): void {
     const record = this.#records.get(pod.metadata.uid) ?? this.#remember(pod);
     if (!record) return;
@@ -176,7 +176,8 @@ export class SimulatedPods {
       else if (step.do === 'delete')
         await this.#api.delete(namespace, name, { gracePeriodSeconds: 0, preconditions: { uid } });
       else if (step.do === 'status') {
-        // With the version: the patch replaces all conditions, and others may have added one, or ended the pod.
+        // Conditional on resourceVersion: the patch replaces all conditions, and another writer may have added one or
+        // terminated the pod.
         const body = { metadata: { resourceVersion }, status: step.status };
         await this.#api.patch(namespace, name, { type: 'merge', body }, { subresource: 'status' });
       }

@@ -1,46 +1,46 @@
-/** What users say of a simulation, in a file or to `startCluster`: docs/simulate.md. Delays are "30s" or "500ms..2s". */
+/** A simulation's configuration, from a file or `startCluster`: docs/simulate.md. Delays are "30s" or "500ms..2s". */
 import type { NodeCondition, PodTemplateSpec, Taint } from '../../api/core/v1.gen.ts';
 import type { Labels } from '../../api/labels.ts';
 import type { Draft } from '../../api/resource.ts';
 
 export interface Simulation {
-  /** With the names of pods and nodes it decides everything that is left to chance. Default 0. */
+  /** Together with pod and node names, determines all random choices. Default 0. */
   readonly seed?: number;
   readonly nodeGroups?: readonly NodeGroup[];
-  /** Of each list the first that selects an object applies to it. */
+  /** In each list, the first matching entry applies. */
   readonly podStages?: readonly PodStages[];
   readonly nodeStages?: readonly NodeStages[];
   readonly pods?: readonly PodSet[];
 }
 
-/** Nodes that are alike, called `name`-0 and so on. */
+/** Identical nodes, named `name`-0 and so on. */
 export interface NodeGroup {
   readonly name: string;
   readonly count: number;
-  /** Over 32 CPUs, 256Gi of memory, 1Ti of ephemeral storage and 110 pods. */
+  /** Overrides the defaults: 32 CPUs, 256Gi of memory, 1Ti of ephemeral storage and 110 pods. */
   readonly capacity?: Readonly<Record<string, string>>;
   readonly labels?: Labels;
-  /** Values of topology.kubernetes.io/zone, which the nodes get in turn. */
+  /** Values of topology.kubernetes.io/zone, assigned round-robin. */
   readonly zones?: readonly string[];
   readonly taints?: readonly Taint[];
-  /** Over those of a healthy kubelet. */
+  /** Overrides the conditions of a healthy kubelet. */
   readonly conditions?: readonly Pick<NodeCondition, 'type' | 'status' | 'reason' | 'message'>[];
 }
 
 export interface PodStages {
   readonly namespace?: string;
-  /** Of the pod's labels and of its node's, as `kubectl -l` takes them. */
+  /** Label selectors for the pod and its node, in `kubectl -l` syntax. */
   readonly selector?: string;
   readonly nodeSelector?: string;
   /** From bound to running. */
   readonly startup?: string;
-  /** From running to succeeded, unless the restartPolicy is Always. Default: 0s for pods of Jobs, else for ever. */
+  /** From running to succeeded, unless the restartPolicy is Always. Default: 0s for Job pods, otherwise forever. */
   readonly run?: string;
-  /** The chance that a run fails, 0 to 1. */
+  /** The probability that a run fails, 0 to 1. */
   readonly failureRate?: number;
   /** From running to failed. Default: `run`, else 0s. */
   readonly failAfter?: string;
-  /** Of a run that fails. Default 1. */
+  /** The exit code of a failed run. Default 1. */
   readonly exitCode?: number;
   /** From deleted to gone; at most the grace period. */
   readonly termination?: string;
@@ -48,13 +48,13 @@ export interface PodStages {
 
 export interface NodeStages {
   readonly selector?: string;
-  /** The chance that a node is among those that get lost, 0 to 1. Default 1. */
+  /** The probability that a node has outages, 0 to 1. Default 1. */
   readonly lossRate?: number;
-  /** From the start, or from its return, until it falls silent. */
+  /** Time from the start, or from a recovery, until the outage. */
   readonly lostAfter: string;
-  /** From then until it returns. Default: never. */
+  /** Duration of the outage. Default: forever. */
   readonly backAfter?: string;
-  /** Whether it gets lost again after each return. */
+  /** Whether the outage repeats after each recovery. */
   readonly repeat?: boolean;
 }
 

@@ -35,7 +35,7 @@ async function simulate(simulation: Simulation) {
         metadata: { name, labels: { name } },
         spec: { nodeName: 'node-0', containers, ...spec },
       }),
-    /** Lets time pass, and tells the state of all pods in the order of their names, with their restarts: "Ready/2". */
+    /** Advances the clock and returns each pod's state and restart count, sorted by name: "Ready/2". */
     async after(seconds: number) {
       await settle(30);
       for (let i = 0; i < seconds; i++) await clock.advance(1000).then(() => settle(30));
@@ -44,7 +44,7 @@ async function simulate(simulation: Simulation) {
   };
 }
 
-test('draws keep to their range and rate, and follow from the seed and the name', () => {
+test('random values respect their range and rate, and depend only on the seed and the name', () => {
   const lives = (seed: number) => {
     const stages = new Stages({ seed, podStages: [{ startup: '1s..3s', failureRate: 0.2 }] });
     return Array.from({ length: 2000 }, (_, i) => stages.lifeOf(makePod({ name: `p${i}` }), {}));
@@ -56,7 +56,7 @@ test('draws keep to their range and rate, and follow from the seed and the name'
   expect(lives(1)).not.toEqual(lives(2));
 });
 
-test('the first stages that select a pod are its own', async () => {
+test('the first matching podStages entry applies', async () => {
   const { create, after } = await simulate({
     podStages: [
       { namespace: 'other', startup: '1h' },
@@ -70,7 +70,7 @@ test('the first stages that select a pod are its own', async () => {
   expect(await after(2)).toBe('Ready Ready Ready');
 });
 
-test('what follows a failure is up to the restartPolicy, with the back-off of a kubelet', async () => {
+test('a failed container follows the restartPolicy, with CrashLoopBackOff', async () => {
   const { api, create, after } = await simulate({ podStages: [{ failureRate: 1, failAfter: '4s', exitCode: 42 }] });
   for (const restartPolicy of ['Always', 'Never', 'OnFailure'] as const)
     await create(restartPolicy.toLowerCase(), { restartPolicy });
@@ -82,7 +82,7 @@ test('what follows a failure is up to the restartPolicy, with the back-off of a 
   expect((await api.get('default', 'never')).status.containerStatuses?.[0]?.state.terminated?.exitCode).toBe(42);
 });
 
-test('termination takes its time, but no more than the grace period', async () => {
+test('termination takes the configured time, at most the grace period', async () => {
   const { api, create, after } = await simulate({ podStages: [{ termination: '10s' }] });
   await Promise.all([create('a'), create('b', { terminationGracePeriodSeconds: 3 })]);
   await after(20);
@@ -106,7 +106,7 @@ test("an evicted pod ends as Failed and keeps its DisruptionTarget, which its Jo
   expect(await after(30)).toBe('Succeeded');
 });
 
-test('a node rejects what it has no room for, also beside pods that are still starting', async () => {
+test('a node rejects pods that do not fit, counting pods that are still starting', async () => {
   const { api, create, after } = await simulate({ podStages: [{ startup: '2s' }] });
   const large = { containers: [{ name: 'c', image: 'i', resources: { requests: { cpu: '1500m' } } }] };
   const port = { containers: [{ name: 'c', image: 'i', ports: [{ containerPort: 80, hostPort: 80 }] }] };
@@ -122,7 +122,7 @@ test('a node rejects what it has no room for, also beside pods that are still st
   expect(await after(3)).toBe('Ready Ready');
 });
 
-test('a node is lost and returns, again and again, and its pods with it', async () => {
+test('a repeated outage affects the node and its pods', async () => {
   const { create, after } = await simulate({
     nodeStages: [{ selector: 'kubernetes.io/hostname=node-0', lostAfter: '10s', backAfter: '80s', repeat: true }],
   });
@@ -134,7 +134,7 @@ test('a node is lost and returns, again and again, and its pods with it', async 
   ]);
 });
 
-test('a node that was taken for dead by mistake says so with its next heartbeat', async () => {
+test('a node wrongly marked Unknown recovers with its next heartbeat', async () => {
   const { client, create, after } = await simulate({});
   await create('a');
   await after(1);
@@ -153,6 +153,6 @@ test.each<[object, string]>([
   [{ nodeGroups: [{ name: 'a', count: 1, taints: [{ key: 'k' }] }] }, 'nodeGroups[0].taints[0].effect'],
   [{ nodeGroups: ['a', 'b'].map((name) => ({ name, count: 60_000 })) }, 'nodeGroups[1].count: Invalid value'],
   [{ pods: ['a', 'a'].map((name) => ({ name, count: 1 })) }, 'pods[1].name: Duplicate value'],
-])('%j is refused', (simulation, why) => {
+])('rejects %j', (simulation, why) => {
   expect(() => readSimulation(simulation, 'simulation')).toThrow(why);
 });

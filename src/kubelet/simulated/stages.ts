@@ -9,11 +9,11 @@ import type { Simulation } from './simulation.ts';
 
 export interface Outage {
   readonly lostAfterMs: number;
-  /** Undefined: for ever. */
+  /** Undefined for a permanent outage. */
   readonly backAfterMs: number | undefined;
 }
 
-/** What the stages of a valid simulation mean for one pod or node. */
+/** Resolves a validated simulation's stages for a pod or node. */
 export class Stages {
   readonly #seed: number;
   readonly #ofPods;
@@ -29,7 +29,7 @@ export class Stages {
     this.#ofNodes = nodeStages.map((stages) => ({ ...stages, selector: parseLabelSelector(stages.selector ?? '') }));
   }
 
-  /** Of the pod's present run: each restart draws anew. */
+  /** For the pod's current run; each restart gets new random values. */
   lifeOf(pod: Pod, nodeLabels: Labels | undefined): PodLifecycle {
     const { metadata, spec, status } = pod;
     const stages = this.#ofPods.find(
@@ -53,7 +53,7 @@ export class Stages {
     return { ...around, runMs: ownMs ?? stagedMs ?? defaultMs, exitCode: 0 };
   }
 
-  /** The outage that follows `earlier` ones; undefined where none does. */
+  /** The next outage after `earlier` ones, if any. */
   outageOf(node: string, labels: Labels | undefined, earlier: number): Outage | undefined {
     const stages = this.#ofNodes.find(({ selector }) => selector.matches(labels));
     if (!stages || (earlier > 0 && !stages.repeat) || this.#draw(`${node} loss`) >= (stages.lossRate ?? 1))
@@ -69,7 +69,7 @@ export class Stages {
     return delay && Math.round(delay.minMs + this.#draw(purpose) * (delay.maxMs - delay.minMs));
   }
 
-  /** In [0, 1). A hash and no sequence: it does not depend on the order of events, and outlives a restart. */
+  /** In [0, 1). A hash rather than a PRNG, so that it is independent of event order and restarts. */
   #draw(purpose: string): number {
     return hash('sha256', `${this.#seed} ${purpose}`, 'buffer').readUInt32BE() / 2 ** 32;
   }

@@ -12,7 +12,7 @@ import { formatTime } from '../../schema/time.ts';
 import { hasSeveralDocuments, parseYamlFile } from '../../schema/yaml/file.ts';
 import { type StaticPodSource, staticPodUid } from '../container/static-pod.ts';
 
-/** Applies the API server's defaults to a pod, and returns why it would refuse the mirror pod, if so. */
+/** Applies the API server's defaults to a pod, and returns why the mirror pod would be rejected, if so. */
 export type PreparePod = (pod: Mutable<Pod>) => string | undefined;
 
 export interface ManifestContext {
@@ -50,7 +50,7 @@ function staticPod(value: unknown, { source, nodeName, now, prepare }: ManifestC
   const [badName] = [...dns1123SubdomainProblems(name), ...dns1123LabelProblems(namespace)];
   if (badName) throw new Error(`invalid name or namespace: ${badName}`);
 
-  // Of the manifest and not of the defaulted pod, so that an upgrade of Skiff restarts nothing.
+  // Hashes the manifest rather than the defaulted pod, so that upgrading Skiff restarts nothing.
   const hash = createHash('sha256').update(JSON.stringify([nodeName, value], sortKeys));
   const uid = staticPodUid(source, hash.digest('hex'));
   const seen = formatTime(now);

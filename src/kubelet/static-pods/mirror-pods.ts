@@ -106,7 +106,7 @@ export class MirrorPods {
     try {
       await api.create(namespace, mirrorPod(pod, node));
     } catch (error) {
-      // The informer has yet to show this node's own mirror pod.
+      // The informer has not seen this node's own mirror pod yet.
       const existing = isReason(error, 'AlreadyExists') && (await api.get(namespace, name));
       if (!existing || mirroredUid(existing) === undefined) throw error;
     }

@@ -11,22 +11,22 @@ export interface ManifestSource {
   readonly kind: StaticPodSource;
   /** Undefined if the source is not configured, and thus empty. */
   readonly intervalMs: number | undefined;
-  /** Readers of the manifests, by a name that may be logged. Rejects if the source as a whole is unavailable. */
+  /** Manifest readers, by a name that is safe to log. Rejects if the whole source is unavailable. */
   read(changed: () => void): Promise<ReadonlyMap<string, () => string>>;
   close?(): void;
 }
 
-/** The source is not there, which need not be a request to remove its pods. */
+/** The source does not exist, which does not necessarily mean that its pods should be removed. */
 export class MissingSourceError extends Error {}
 
 const FETCH_TIMEOUT_MS = 10_000;
 
 export const manifestSources = (config: KubeletConfig): ManifestSource[] => [fileSource(config), urlSource(config)];
 
-/** A file, or those in a directory that are not hidden. The path may appear later. */
+/** A file, or a directory's non-hidden files. The path may be created later. */
 function fileSource({ staticPodPath: path, fileCheckFrequency }: KubeletConfig): ManifestSource {
   let watcher: FSWatcher | undefined;
-  /** The path when it last had manifests. */
+  /** The path's stats when it last had manifests. */
   let last: Stats | undefined;
   return {
     kind: 'file',
@@ -42,7 +42,7 @@ function fileSource({ staticPodPath: path, fileCheckFrequency }: KubeletConfig):
         );
       }
       try {
-        // Anew each time, because the path may have been replaced.
+        // Re-created on each read, because the path may have been replaced.
         watcher = watch(path, { persistent: false }, changed).on('error', changed);
       } catch {
         // Out of inotify watches: the periodic check remains.

@@ -29,7 +29,7 @@ describe('a manifest', () => {
     ]);
   });
 
-  test('has a UID that depends on its content and the node, not on its layout', () => {
+  test('has a UID that depends on its content and the node, not on formatting', () => {
     const json =
       '{"spec":{"containers":[{"image":"a","name":"c"}]},"metadata":{"name":"web"},"kind":"Pod","apiVersion":"v1"}';
     const uid = uidOf(manifest());
@@ -47,7 +47,7 @@ describe('a manifest', () => {
     [manifest('a', '', '../x'), 'invalid name'],
     [manifest('a', '', ''), 'metadata.name is required'],
     [`${manifest()}---\n${manifest()}`, 'more than one YAML document'],
-  ])('is refused: %#', (text, message) => {
+  ])('is rejected: %#', (text, message) => {
     expect(() => parse(text)).toThrow(message);
   });
 });

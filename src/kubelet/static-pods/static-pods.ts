@@ -44,7 +44,7 @@ export class StaticPods {
   #manifests = new Map<string, { readonly text: string; readonly pods: readonly Pod[] }>();
   #desired: readonly Pod[] = [];
   #problems = new Set<string>();
-  /** UIDs that were given to the workers, and not taken back. */
+  /** UIDs that were added to the pod workers and not removed. */
   readonly #started = new Set<string>();
   /** UIDs of pods that were removed before all manifests could be read. */
   readonly #removed = new Set<string>();
@@ -147,7 +147,7 @@ export class StaticPods {
     this.#desired = [...desired.values()];
   }
 
-  /** A pod starts only when its predecessor of the same name is gone, which may hold its ports and files. */
+  /** A pod starts only after its predecessor of the same name is gone, because that may hold its ports and files. */
   #reconcile(): void {
     const { clock, onChange, source, workers } = this.#options;
     if (this.#isStopped) return;

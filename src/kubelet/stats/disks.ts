@@ -26,12 +26,12 @@ export interface DiskUsage {
 
 /** A volume may be large, and its driver slow. */
 const CACHE_TTL_MS = 60_000;
-/** A request waits this long for a measurement, and then takes the previous one. */
+/** A request waits this long for a measurement, then uses the previous one. */
 const MAX_WAIT_MS = 2_000;
 /** The volume types that live in the pod's directory on the node's own disk or memory. */
 const EPHEMERAL_KINDS = ['empty-dir', 'configmap', 'secret', 'downward-api', 'projected'];
 
-/** The filesystem that a path is on; `used` replaces its usage with that of a part. */
+/** Stats of the filesystem that holds a path. `used` overrides its usage figures. */
 export async function fsStats(path: string, now: number, used?: DiskUsage): Promise<FsStats> {
   const part = used && { usedBytes: used.bytes, inodesUsed: used.inodes };
   return { time: formatTime(now), ...(await filesystemUsage(path)), ...part };
@@ -46,7 +46,7 @@ interface Measurement {
 
 type Measure = (pod: Pod, now: number) => Promise<readonly VolumeStats[]>;
 
-/** Runs at most one measurement per pod at a time, so that a hung driver holds up neither requests nor other pods. */
+/** Runs at most one measurement per pod at a time, so that a hung driver blocks neither requests nor other pods. */
 class MeasurementCache {
   readonly #measure: Measure;
   readonly #clock: Clock;
@@ -57,7 +57,7 @@ class MeasurementCache {
     this.#clock = clock;
   }
 
-  /** By pod UID. Other pods are forgotten. */
+  /** By pod UID. Evicts the entries of other pods. */
   async of(pods: readonly Pod[]): Promise<ReadonlyMap<string, { readonly stats: readonly VolumeStats[] }>> {
     const now = this.#clock.now();
     const known = new Map(pods.map((pod) => [podUid(pod), this.#current(pod, now)]));
@@ -81,7 +81,7 @@ class MeasurementCache {
   }
 }
 
-/** The usage of pods' volumes. One that cannot be measured is left out. */
+/** The usage of pods' volumes. Omits those that cannot be measured. */
 export class PodVolumes {
   readonly #ephemeral: MeasurementCache;
   readonly #external: MeasurementCache;

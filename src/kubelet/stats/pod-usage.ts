@@ -7,7 +7,7 @@ import type { GroupUsage } from '../cgroups/usage.ts';
 
 export interface ContainerUsage {
   readonly name: string;
-  /** The runtime's id. */
+  /** The container ID. */
   readonly id: string;
   /** Milliseconds since the epoch. */
   readonly startedAt: number | undefined;
@@ -17,7 +17,7 @@ export interface ContainerUsage {
 export interface PodUsage {
   readonly pod: Pod;
   readonly containers: readonly ContainerUsage[];
-  /** Of the pod as a whole, which is a little more than its containers. */
+  /** The pod cgroup's usage, slightly more than the sum of its containers. */
   readonly usage: GroupUsage;
 }
 

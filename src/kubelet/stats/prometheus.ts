@@ -7,7 +7,7 @@ export interface Sample {
   readonly time?: number;
 }
 
-/** One metric in Prometheus' text format; nothing where there are no samples. */
+/** One metric family in the Prometheus text format; empty without samples. */
 export function family(
   name: string,
   type: 'counter' | 'gauge',

@@ -4,7 +4,7 @@ import { machineUsage } from './machine-usage.ts';
 import { usageOfPods } from './pod-usage.ts';
 import { family, type Sample } from './prometheus.ts';
 
-/** The answer of /metrics/resource. https://kubernetes.io/docs/reference/instrumentation/node-metrics/ */
+/** Renders /metrics/resource. https://kubernetes.io/docs/reference/instrumentation/node-metrics/ */
 export async function resourceMetrics(backend: ServerBackend, now: number): Promise<string> {
   const machine = machineUsage(now);
   const pods = await usageOfPods(backend);

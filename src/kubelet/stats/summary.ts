@@ -16,13 +16,13 @@ import { type PodUsage, usageOfPods } from './pod-usage.ts';
 interface StatsSnapshot {
   readonly time: number;
   readonly cpu: number;
-  /** Billionths of a core. */
+  /** Nanocores. */
   readonly rate: number | undefined;
 }
 
 /**
- * The answers of /stats/summary (k8s.io/kubelet/pkg/apis/stats/v1alpha1, Summary). Rates of CPU time need two looks: the
- * last one at each subject is kept for the next.
+ * Builds /stats/summary (k8s.io/kubelet/pkg/apis/stats/v1alpha1, Summary). CPU rates need two samples, so the previous
+ * one is kept.
  */
 export class StatsSummary {
   readonly #backend: ServerBackend;
@@ -38,7 +38,7 @@ export class StatsSummary {
     this.#networks = networks;
   }
 
-  /** `onlyUsage`: CPU and memory, without a look at disks and networks. */
+  /** `onlyUsage`: CPU and memory only, without disk and network stats. */
   async read(onlyUsage: boolean): Promise<object> {
     const backend = this.#backend;
     const now = this.#clock.now();
@@ -162,7 +162,7 @@ const usedOf = (disk: FilesystemUsage | null): DiskUsage => ({
   inodes: Number(disk?.inodesUsed?.value ?? 0),
 });
 
-/** Whether a volume takes of the node's disk: only an emptyDir with the default medium does. */
+/** Only an emptyDir with the default medium uses the node's disk. */
 function isOnDisk({ spec }: Pod, name: string): boolean {
   const emptyDir = spec.volumes?.find((volume) => volume.name === name)?.emptyDir;
   return emptyDir !== undefined && !emptyDir.medium;

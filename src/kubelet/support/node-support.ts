@@ -4,7 +4,7 @@ import { hasHugetlbController } from '../cgroups/huge-pages.ts';
 import type { RuntimeFeatures } from '../cri/features.ts';
 import { hostHasSeLinux } from '../util/selinux.ts';
 
-/** The facts about a node that decide which pods it refuses. */
+/** The node capabilities that decide which pods it refuses. */
 export interface NodeSupport {
   readonly sysctls: readonly string[];
   /** The cause and its remedy, if AppArmor profiles cannot be enforced. */
@@ -28,7 +28,7 @@ export async function detectNodeSupport(
   };
 }
 
-/** containerd's own conditions. */
+/** The same checks as containerd's. */
 async function whyNoAppArmor(): Promise<string | undefined> {
   const enabled = await readFile('/sys/module/apparmor/parameters/enabled', 'utf8').catch(() => '');
   if (!enabled.startsWith('Y') || !existsSync('/sys/kernel/security/apparmor'))

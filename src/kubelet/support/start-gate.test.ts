@@ -45,7 +45,7 @@ it('starts a pod once the refused annotation is removed', async () => {
   expect(await actions(pod())).toMatchObject({ createSandbox: true, start: [a] });
 });
 
-it('refuses an ephemeral container without holding up the others', async () => {
+it('refuses an ephemeral container without blocking the others', async () => {
   const debug = container('debug', { securityContext: { appArmorProfile: { type: 'RuntimeDefault' } } });
   expect((await actions(pod({ ephemeralContainers: [debug] }), runtime([]))).start).toEqual([a]);
   expect([[...gate.refused.keys()], events]).toEqual([['debug'], ['AppArmor']]);

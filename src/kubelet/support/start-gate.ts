@@ -15,7 +15,7 @@ export interface StartGateOptions {
   readonly runtimeHandler: (pod: Pod) => Promise<string>;
 }
 
-/** Keeps one pod's containers from starting with less than they ask for. It never stops a running container. */
+/** Blocks the start of containers whose spec the node cannot honour. Never stops a running container. */
 export class StartGate {
   readonly #options: StartGateOptions;
   #reported = new Set<string>();
@@ -33,15 +33,15 @@ export class StartGate {
   }
 
   /**
-   * Why the pod fails at admission. Only new pods without a controller do: a controller would replace a failed pod in
-   * a hot loop, and failing a pod that has run would delete its emptyDirs. The others wait.
+   * Why the pod fails admission. Only new pods without a controller fail; the others wait. A controller would replace a
+   * failed pod in a hot loop, and failing a pod that has run would delete its emptyDirs.
    */
   async rejection(pod: Pod): Promise<AdmissionFailure | undefined> {
     const waits = pod.status.startTime || pod.metadata.ownerReferences?.some((owner) => owner.controller);
     return waits ? undefined : checkPodSupport(pod, this.#options.support, await this.#classHandler(pod));
   }
 
-  /** Decides again, since annotations and ephemeral containers change, and records an event for each new finding. */
+  /** Re-evaluates the pod, since annotations and ephemeral containers change. Records an event for each new finding. */
   async update(pod: Pod, runtime: RuntimePod | undefined): Promise<void> {
     const { recorder, support } = this.#options;
     const sandbox = runtime?.sandboxes.find(({ ready }) => ready);
@@ -58,7 +58,7 @@ export class StartGate {
     this.#reported = new Set(findings.map(({ message }) => message));
   }
 
-  /** The actions without the starts that are refused. */
+  /** Removes refused container starts from the actions. */
   filter(actions: PodActions, runtime: RuntimePod | undefined): PodActions {
     const start = actions.start.filter(({ name }) => !this.#refused.has(name));
     if (!this.#ofPod || !actions.createSandbox) return { ...actions, start };

@@ -24,7 +24,7 @@ function supports({ runtime }: NodeSupport, handler: Handler, feature: keyof Nod
   return candidates.some((name) => handlerSupports(runtime, name, feature));
 }
 
-/** Why no container of the pod may start. Ephemeral containers do not count: they are refused one by one. */
+/** Why no container of the pod may start. Ephemeral containers are checked individually. */
 export function checkPodSupport(pod: Pod, node: NodeSupport, handler: Handler): AdmissionFailure | undefined {
   const { containers, hostUsers, initContainers = [], securityContext, volumes } = pod.spec;
   const sysctl = forbiddenSysctl(pod, node.sysctls);
@@ -72,7 +72,7 @@ export function checkContainerSupport(
   return undefined;
 }
 
-/** What has no effect, but does not keep the pod from running. */
+/** Fields that have no effect but do not block the pod. */
 export function podWarnings(pod: Pod, node: NodeSupport): AdmissionFailure[] {
   const warnings: AdmissionFailure[] = [];
   const hasLevel = allContainers(pod).some((container) => seLinuxOptions(pod, container).level);

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { FakeClock } from '../../utils/clock.ts';
 import { goDuration, KeyedBackoff } from './backoff.ts';
 
-it('doubles from the first to the longest wait, and starts over after twice the longest', async () => {
+it('doubles from the initial to the maximum delay, and resets after twice the maximum', async () => {
   const clock = new FakeClock();
   const backoff = new KeyedBackoff(clock, 10_000, 300_000);
   expect(backoff.remaining('k', clock.now())).toBe(0);
@@ -20,7 +20,7 @@ it('doubles from the first to the longest wait, and starts over after twice the 
   expect(backoff.get('k')).toBe(10_000);
 });
 
-it('counts the wait from the end of the container', async () => {
+it("measures the delay from the container's exit", async () => {
   const clock = new FakeClock();
   const backoff = new KeyedBackoff(clock, 10_000, 300_000);
   const end = clock.now();

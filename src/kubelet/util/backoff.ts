@@ -6,10 +6,10 @@ interface Entry {
   lastUpdate: number;
 }
 
-/** More keys than containers that a node can hold; the oldest goes first. */
+/** More than a node can have containers. The oldest key is evicted first. */
 const MAX_KEYS = 10_000;
 
-/** Doubling waits by key (client-go's flowcontrol.Backoff), forgotten after twice the longest wait without a failure. */
+/** Exponential backoff by key (client-go's flowcontrol.Backoff). Resets after twice the maximum without a failure. */
 export class KeyedBackoff {
   readonly #clock: Clock;
   readonly #initialMs: number;
@@ -22,12 +22,12 @@ export class KeyedBackoff {
     this.#maximumMs = maximumMs;
   }
 
-  /** The present wait of a key in milliseconds; 0 for one that never failed. */
+  /** A key's current delay in milliseconds; 0 if it never failed. */
   get(key: string): number {
     return this.#entries.get(key)?.backoff ?? 0;
   }
 
-  /** Counts a failure that happened at `eventTime` (milliseconds since the epoch). */
+  /** Records a failure at `eventTime` (milliseconds since the epoch). */
   next(key: string, eventTime: number): void {
     const entry = this.#entries.get(key);
     const now = this.#clock.now();
@@ -41,7 +41,7 @@ export class KeyedBackoff {
     }
   }
 
-  /** Milliseconds still to wait after an event at `eventTime`; 0: no need to. */
+  /** Milliseconds of backoff left after an event at `eventTime`. */
   remaining(key: string, eventTime: number): number {
     const entry = this.#entries.get(key);
     if (!entry || this.#expired(entry, eventTime)) return 0;
@@ -55,7 +55,6 @@ export class KeyedBackoff {
     return this.#left(entry, entry.lastUpdate);
   }
 
-  /** Forgets all keys that begin so. */
   forget(prefix: string): void {
     for (const key of this.#entries.keys()) if (key.startsWith(prefix)) this.#entries.delete(key);
   }
@@ -71,12 +70,15 @@ export class KeyedBackoff {
   }
 }
 
-/** Doubling delays for one retry loop, which start over after twice the longest. No jitter: the peer is on this node, or the loop is slow. */
+/**
+ * Exponential backoff for one retry loop; resets after twice the maximum. No jitter, because the peer is on this node
+ * or the loop is slow.
+ */
 export function retryDelays(clock: Clock, initialMs: number, maximumMs: number): Backoff {
   return new Backoff({ clock, random: () => 0, initialMs, maximumMs, resetMs: 2 * maximumMs });
 }
 
-/** Go's time.Duration as its String prints whole seconds: "10s", "1m20s", "5m0s". */
+/** Formats whole seconds like Go's time.Duration: "10s", "1m20s", "5m0s". */
 export function goDuration(ms: number): string {
   const seconds = Math.round(ms / 1000);
   if (seconds < 60) return `${seconds}s`;

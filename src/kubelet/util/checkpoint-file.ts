@@ -16,7 +16,9 @@ export function writeCheckpoint<T>(path: string, value: T): void {
   replaceFile(path, `${json}\n${checksum(json)}\n`);
 }
 
-/** The checksum vouches for the type. A corrupted file is copied to PATH.corrupted, since the caller will replace it. */
+/**
+ * A valid checksum implies the type. A corrupted file is copied to PATH.corrupted, since the caller will replace it.
+ */
 export async function readCheckpoint<T>(path: string): Promise<Checkpoint<T>> {
   const text = await readFile(path, 'utf8').catch(ignoreErrno('ENOENT'));
   if (text === undefined) return { state: 'missing' };

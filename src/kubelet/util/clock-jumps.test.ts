@@ -2,7 +2,7 @@ import { expect, it, vi } from 'vitest';
 import { FakeClock } from '../../utils/clock.ts';
 import { watchClockJumps } from './clock-jumps.ts';
 
-it.each([3_600_000, -3_600_000])('notices a jump of %i ms once', async (jump) => {
+it.each([3_600_000, -3_600_000])('detects a jump of %i ms once', async (jump) => {
   const clock = new FakeClock();
   let offset = 0;
   const jumped = vi.fn();

@@ -4,8 +4,8 @@ const INTERVAL = 2_000;
 const TOLERANCE = 5_000;
 
 /**
- * Calls `jumped` when the date moves apart from timers: after a suspend, a pause or a step of the clock. Timers set for
- * a date (token refresh, pod deadlines) are wrong from then on.
+ * Calls `jumped` when the wall clock diverges from timers: after a suspend, a pause or a clock step. Timers set for a
+ * wall-clock time (token refresh, pod deadlines) are then wrong.
  */
 export function watchClockJumps(clock: Pick<Clock, 'now' | 'after'>, jumped: () => void): Timer {
   const arm = (): Timer => {

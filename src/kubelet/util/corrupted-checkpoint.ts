@@ -1,9 +1,9 @@
 import type { EventRecorder } from '../../client/recorder.ts';
 
-/** Tells that a state file was unreadable, and how the kubelet makes up for it. */
+/** Reports an unreadable state file and how the kubelet recovers. */
 export type ReportCorruption = (file: string, recovery: string) => void;
 
-/** Reports with an event of the Node. */
+/** Reports it as a Node event. */
 export const corruptionReporter =
   (recorder: Pick<EventRecorder, 'event'>, nodeName: string): ReportCorruption =>
   (file, recovery) =>

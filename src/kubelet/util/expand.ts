@@ -1,6 +1,5 @@
 /**
- * Expands `$(NAME)` in commands, arguments and values of variables: a known name gives its value, an unknown one is
- * left as it stands, `$$` is a `$` that starts nothing.
+ * Expands `$(NAME)` in commands, arguments and env values. Undefined names are left unchanged; `$$` escapes `$`.
  * https://kubernetes.io/docs/tasks/inject-data-application/define-interdependent-environment-variables/
  */
 export function expand(text: string, env: ReadonlyMap<string, string>): string {

@@ -9,7 +9,7 @@ import {
 import type { MethodDefinition, PackageDefinition } from '@grpc/proto-loader';
 import { messageOf } from '../../utils/message-of.ts';
 
-/** Who was asked on a socket of the node said no, or could not be asked. `message` is the other side's own. */
+/** A failed gRPC call. `message` is the status message. */
 export class RpcError extends Error {
   /** A gRPC code's name: "NotFound", "Unavailable", "DeadlineExceeded", ... */
   readonly code: string;
@@ -20,19 +20,19 @@ export class RpcError extends Error {
     this.code = code;
   }
 
-  /** As Go's gRPC prints it, which is what Kubernetes puts in events: `rpc error: code = NotFound desc = ...`. */
+  /** In grpc-go's format, as in Kubernetes events: `rpc error: code = NotFound desc = ...`. */
   get rpcMessage(): string {
     return `rpc error: code = ${this.code} desc = ${this.message}`;
   }
 }
 
-/** The words of an error for an event or a status. */
+/** An error's message for an event or a status. */
 export function rpcMessage(error: unknown): string {
   if (error instanceof RpcError) return error.rpcMessage;
   return messageOf(error);
 }
 
-/** To a UNIX socket. Connects lazily and again after a loss. */
+/** Opens a channel to a Unix socket. Connects lazily and reconnects. */
 export function openChannel(socket: string, options: ChannelOptions = {}): Client {
   return new Client(`unix:${socket}`, credentials.createInsecure(), {
     'grpc.max_receive_message_length': 64 * 1024 * 1024,
@@ -58,7 +58,7 @@ export function methods(loaded: PackageDefinition, service: string): Methods {
   return loaded[service] as unknown as Methods; // proto-loader types services and messages as one union
 }
 
-/** Rejects with RpcError. The caller knows what the service's schema makes of the answer. */
+/** Rejects with RpcError. `R` is not checked against the service's schema. */
 export function callUnary<R>(
   channel: Client,
   service: Methods,

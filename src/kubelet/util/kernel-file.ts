@@ -4,8 +4,8 @@ import { isErrno } from '../../utils/errno.ts';
 const buffer = Buffer.allocUnsafeSlow(8192);
 
 /**
- * Reads a file of /proc or a cgroup. These never wait for a disk, and the thread pool would cost several times the read.
- * Undefined if the file, its cgroup or its process is gone, or the kernel has the feature switched off.
+ * Reads a /proc or cgroup file synchronously: these never block on a disk, and the thread pool would cost several times
+ * the read. Undefined if the file, its cgroup or its process is gone, or the kernel feature is disabled.
  */
 export function readKernelFile(path: string): string | undefined {
   let fd: number | undefined;

@@ -9,7 +9,7 @@ function setUp(code: string) {
   return { clock, listen, started: listenDespiteFullDisk('server', listen, { clock, log: silent }) };
 }
 
-test('retries with backoff until the disk has room', async () => {
+test('retries with backoff until the disk has space', async () => {
   const { clock, listen, started } = setUp('ENOSPC');
   const server = await started;
   await clock.advance(7_000);

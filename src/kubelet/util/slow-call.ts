@@ -9,7 +9,7 @@ export interface SlowCallOptions {
   readonly recorder: Pick<EventRecorder, 'event'>;
 }
 
-/** Records an event if a plugin keeps a pod waiting, long before the call's timeout would. `call` names both. */
+/** Records an event if a plugin call blocks a pod, long before it times out. `call` names the plugin and the call. */
 export async function reportIfSlow<T>(
   { clock, recorder }: SlowCallOptions,
   pod: Pod | ObjectReference,

@@ -2,7 +2,7 @@ import type { Clock, Timer } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
 
-/** Keeps a fight with another writer from becoming a hot loop. */
+/** Keeps conflicts with another writer from becoming a hot loop. */
 const MIN_INTERVAL_MS = 250;
 const MAX_RETRY_MS = 2_000;
 

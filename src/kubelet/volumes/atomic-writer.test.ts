@@ -17,7 +17,7 @@ const names = async () => (await readdir(dir)).filter((name) => !/^\.\.2026/.tes
 const text = (path: string) => readFile(join(dir, path), 'utf8');
 
 describe('an atomic write', () => {
-  it('makes links to files in a directory of its own', async () => {
+  it('creates symlinks to files in a timestamped directory', async () => {
     expect(await writeAtomically(dir, payload({ a: '1', 'd/b': '2', 'd/e/f': '3' }), now)).toBe(true);
     expect(await names()).toEqual(['..data', 'a', 'd']);
     expect(await readlink(join(dir, '..data'))).toMatch(/^\.\.2026_01_02_03_04_05\.\d{10}$/);
@@ -26,14 +26,14 @@ describe('an atomic write', () => {
     expect([await text('a'), await text('d/b'), await text('d/e/f')]).toEqual(['1', '2', '3']);
   });
 
-  it('gives files just their mode', async () => {
-    // Whatever the umask is.
+  it('sets exact file modes', async () => {
+    // Regardless of the umask.
     await writeAtomically(dir, payload({ a: '1' }, 0o626), now);
     expect((await stat(join(dir, 'a'))).mode & 0o7777).toBe(0o626);
     expect((await stat(join(dir, '..data'))).mode & 0o777).toBe(0o755);
   });
 
-  it('replaces everything and leaves nothing of before', async () => {
+  it('replaces all files and removes the old ones', async () => {
     await writeAtomically(dir, payload({ a: '1', old: 'x', 'd/b': '2' }), now);
     await writeAtomically(dir, payload({ a: '11', new: 'y' }), now);
     expect(await names()).toEqual(['..data', 'a', 'new']);
@@ -41,7 +41,7 @@ describe('an atomic write', () => {
     expect((await readdir(dir)).filter((name) => name.startsWith('..2026')).length).toBe(1);
   });
 
-  it('does nothing where nothing changes, but repairs what is missing', async () => {
+  it('skips an unchanged payload, but restores missing links', async () => {
     const files = payload({ a: '1' });
     await writeAtomically(dir, files, now);
     const before = await readlink(join(dir, '..data'));
@@ -55,15 +55,15 @@ describe('an atomic write', () => {
   it.each<[string, () => Promise<void>]>([
     ['contents', () => writeFile(join(dir, 'a'), 'changed')],
     ['a mode', () => chmod(join(dir, 'a'), 0o600)],
-    ['a file more', () => writeFile(join(dir, '..data', 'more'), '')],
-  ])('writes again what somebody has changed: %s', async (_, change) => {
+    ['an extra file', () => writeFile(join(dir, '..data', 'more'), '')],
+  ])('rewrites after an external change: %s', async (_, change) => {
     await writeAtomically(dir, payload({ a: '1' }), now);
     await change();
     expect(await writeAtomically(dir, payload({ a: '1' }), now)).toBe(true);
     expect(await text('a')).toBe('1');
   });
 
-  it('leaves everything as it was when the new files cannot be prepared', async () => {
+  it('changes nothing if preparing the new files fails', async () => {
     await writeAtomically(dir, payload({ a: '1' }), now);
     const refuse = () => Promise.reject(new Error('no'));
     await expect(writeAtomically(dir, payload({ a: '2' }), now, refuse)).rejects.toThrow('no');
@@ -71,7 +71,7 @@ describe('an atomic write', () => {
     expect((await readdir(dir)).length).toBe(3);
   });
 
-  it('takes up what a writer that died left behind', async () => {
+  it('cleans up after a crashed writer', async () => {
     await writeAtomically(dir, payload({ a: '1' }), now);
     await symlink('..nowhere', join(dir, '..data_tmp'));
     await writeAtomically(dir, payload({ a: '2' }), now);
@@ -79,7 +79,7 @@ describe('an atomic write', () => {
     expect(await names()).toEqual(['..data', 'a']);
   });
 
-  it('does not touch what others have put there', async () => {
+  it('leaves unrelated files alone', async () => {
     await writeFile(join(dir, 'mine'), 'x');
     await symlink('mine', join(dir, 'link'));
     await writeAtomically(dir, payload({ a: '1' }), now);
@@ -87,7 +87,7 @@ describe('an atomic write', () => {
     expect(await names()).toEqual(['..data', 'b', 'link', 'mine']);
   });
 
-  it('never shows a reader half of an update', async () => {
+  it('never exposes a partial update to a reader', async () => {
     await writeAtomically(dir, payload({ a: '0', b: '0' }), now);
     let done = false;
     const reader = (async () => {
@@ -104,7 +104,7 @@ describe('an atomic write', () => {
     await reader;
   });
 
-  it.each(['', '/etc/passwd', '../a', 'a/../../b', '..data', 'x'.repeat(5000)])('refuses the path %j', async (path) => {
+  it.each(['', '/etc/passwd', '../a', 'a/../../b', '..data', 'x'.repeat(5000)])('rejects the path %j', async (path) => {
     await expect(writeAtomically(dir, payload({ [path]: '1' }), now)).rejects.toThrow('invalid path');
   });
 });

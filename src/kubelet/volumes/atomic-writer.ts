@@ -22,7 +22,7 @@ export interface FileProjection {
   readonly data: Uint8Array;
   /** Permission bits. */
   readonly mode: number;
-  /** The user whose file it is; root where absent. */
+  /** The owner's UID. Default: root. */
   readonly owner?: number;
 }
 
@@ -34,15 +34,15 @@ const NEW_DATA = '..data_tmp';
 const MAX_PATH_LENGTH = 4096;
 
 /**
- * Makes a volume's files those of the payload, all at once: they are written to a new directory, and the link
- * `..data` is turned to it in one step, so that a reader never sees half of an update.
+ * Replaces a volume's files with the payload. They are written to a new directory and the `..data` symlink is swapped
+ * atomically, so a reader never sees a partial update.
  *
  *     DIR/..2026_01_02_03_04_05.123/KEY     the files
  *     DIR/..data -> ..2026_01_02_03_04_05.123
  *     DIR/KEY -> ..data/KEY                 what containers open
  *
- * `prepare` is given the new directory before it is seen. Answers whether anything has changed. One at a time for each
- * directory.
+ * `prepare` runs on the new directory before the swap. Returns whether anything changed. Calls for one directory must
+ * not overlap.
  */
 export async function writeAtomically(
   dir: string,
@@ -90,12 +90,12 @@ function checkPath(path: string): void {
   if (path.startsWith('..')) throw new Error(`invalid path: must not start with '..': ${path}`);
 }
 
-/** As Go's layout "2006_01_02_15_04_05" writes it. */
+/** Go's layout "2006_01_02_15_04_05". */
 function timestamp(now: Date): string {
   return now.toISOString().slice(0, 19).replaceAll(/[-T:]/g, '_');
 }
 
-/** Whether a directory has just these files. */
+/** Whether a directory contains exactly the payload. */
 async function holds(dir: string, payload: Payload): Promise<boolean> {
   const found = await filesIn(dir).catch(() => undefined);
   if (!found || found.length !== payload.size) return false;
@@ -105,7 +105,7 @@ async function holds(dir: string, payload: Payload): Promise<boolean> {
     const data = await readFile(join(dir, path)).catch(() => undefined);
     if (!data?.equals(file.data)) return false;
     const { mode } = await lstat(join(dir, path));
-    // Read permission for the volume's group is added afterwards.
+    // Ignores the group bits that fsGroup adds later.
     if ((mode & 0o777 & ~0o060) !== (file.mode & 0o777 & ~0o060)) return false;
   }
   return true;
@@ -129,7 +129,7 @@ async function linkNames(dir: string, payload: Payload): Promise<void> {
   }
 }
 
-/** Takes away the names and directories that are not in use any more. */
+/** Removes obsolete symlinks and data directories. */
 async function removeOthers(dir: string, payload: Payload, current: string): Promise<void> {
   const names = firstParts(payload);
   for (const entry of await readdir(dir, { withFileTypes: true })) {
@@ -137,7 +137,7 @@ async function removeOthers(dir: string, payload: Payload, current: string): Pro
     if (entry.name === DATA || entry.name === current) continue;
     if (entry.name.startsWith('..')) await removeTree(path);
     else if (entry.isSymbolicLink() && !names.has(entry.name)) {
-      // Only what this writer has made: somebody may have put something else here.
+      // Remove only this writer's own symlinks.
       if ((await readlink(path)).startsWith(`${DATA}/`)) await unlink(path);
     }
   }

@@ -23,14 +23,13 @@ const propagations = {
 export interface ContainerMountsInput {
   readonly pod: Pod;
   readonly podsDir: string;
-  /** Name of the container. */
   readonly container: string;
   readonly env: ReadonlyMap<string, string>;
   readonly volumes: ReadonlyMap<string, MountedVolume>;
   readonly mounter: Mounter;
 }
 
-/** A container's mounts and devices, its sub-paths made and mounted. Rejects with ContainerConfigError. */
+/** A container's mounts and devices. Creates and mounts its subPaths. Rejects with ContainerConfigError. */
 export async function containerMounts(
   input: ContainerMountsInput,
 ): Promise<{ mounts: ContainerMount[]; devices: ContainerDevice[] }> {
@@ -118,7 +117,7 @@ async function mountSubPath(
       await makeDirectoryWithin(root, path, (await stat(root)).mode & 0o7777);
     }
   } catch {
-    // Why would tell a pod about the node's files.
+    // Omit the cause, which would leak details of the node's files.
     throw new ContainerConfigError(`failed to create subPath directory ${subject}`);
   }
   const target = join(podsDir, podUid(pod), 'volume-subpaths', mount.name, container.name, String(index));
@@ -130,7 +129,7 @@ async function mountSubPath(
   return target;
 }
 
-/** Expands `$(NAME)`; a name that is not there is an error. */
+/** Expands `$(NAME)`; an undefined name is an error. */
 function expandStrictly(text: string, env: ReadonlyMap<string, string>): string {
   const missing = new Set<string>();
   class Recording extends Map<string, string> {

@@ -7,6 +7,6 @@ it.each([
   ['/var/lib/kubelet/plugins_registry', '/data/kubelet/plugins_registry'],
   ['/var/lib/kubelets', '/var/lib/kubelets'],
   ['/var/lib', '/var/lib'],
-])('%s is %s here', (path, expected) => {
+])('resolves %s to %s', (path, expected) => {
   expect(resolveHostPath(path, { '/var/lib/kubelet': '/data/kubelet' })).toBe(expected);
 });

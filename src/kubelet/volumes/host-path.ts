@@ -3,7 +3,9 @@ import { normalize } from 'node:path';
 import type { HostPathVolumeSource } from '../../api/core/v1.gen.ts';
 import { makeDirectories } from '../util/make-directories.ts';
 
-/** Makes or checks what a hostPath volume points at. https://kubernetes.io/docs/concepts/storage/volumes/#hostpath */
+/**
+ * Checks a hostPath volume's type, or creates the path. https://kubernetes.io/docs/concepts/storage/volumes/#hostpath
+ */
 export async function checkHostPath({ path, type = '' }: HostPathVolumeSource): Promise<void> {
   if (type === '') return;
   if (type === 'DirectoryOrCreate' && !(await tryStat(path))) await makeDirectories(path, 0o755);
@@ -35,10 +37,7 @@ export async function checkHostPath({ path, type = '' }: HostPathVolumeSource): 
 
 const tryStat = (path: string) => stat(path).catch(() => undefined);
 
-/**
- * Where directories of this node's agent are that pods expect in the same place on every node, as CSI drivers do
- * /var/lib/kubelet.
- */
+/** Maps well-known host paths to this agent's directories. CSI drivers, for example, expect /var/lib/kubelet. */
 export type PathAliases = Readonly<Record<string, string>>;
 
 /** A further mount that a container gets with a hostPath volume. */
@@ -56,7 +55,7 @@ export interface HostPathHooks {
   ensurePropagation(path: string, mode: 'HostToContainer' | 'Bidirectional'): Promise<void>;
 }
 
-/** The path on this node that a hostPath means. */
+/** Applies the path aliases to a hostPath. */
 export function resolveHostPath(written: string, places: PathAliases): string {
   const path = normalize(written);
   for (const [expected, own] of Object.entries(places))

@@ -11,7 +11,7 @@ export interface HostVolumeRequest {
   readonly mounter: Mounter;
   readonly podsDir: string;
   readonly pod: Pod;
-  /** Of the PersistentVolume, or of the pod's volume. */
+  /** The name of the PersistentVolume, or of the pod's volume. */
   readonly name: string;
   readonly mountOptions: readonly string[];
   readonly readOnly: boolean;

@@ -7,7 +7,7 @@ const PREFIX = 'hugepages-';
 
 export const isHugePagesMedium = (medium: string): boolean => /^HugePages(-|$)/.test(medium);
 
-/** The mount of an emptyDir with the medium `HugePages` or `HugePages-SIZE`. It holds what the pod has requested. */
+/** The mount of an emptyDir with the medium `HugePages` or `HugePages-SIZE`, sized by the pod's requests. */
 export function hugePagesFileSystem(pod: Pod, medium: string, sizeLimit: string | undefined): FileSystem {
   const size = medium.slice('HugePages-'.length);
   const requests = Object.entries(podTotals(pod.spec, 'requests'))

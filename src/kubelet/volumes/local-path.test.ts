@@ -20,7 +20,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(dir, { recursive: true, force: true }));
 
-it('makes a directory that every user may write to, once, and deletes it with what is in it', async () => {
+it('creates a world-writable directory idempotently, and deletes it recursively', async () => {
   const path = await storage().create(volume);
   expect(path).toBe(join(dir, 'volumes', volume));
   expect((await stat(path)).mode & 0o7777).toBe(0o777);
@@ -35,7 +35,7 @@ it('makes a directory that every user may write to, once, and deletes it with wh
   expect(await readdir(join(dir, 'volumes'))).toEqual([]);
 });
 
-it('touches nothing outside, by name, link or mount', async () => {
+it('does not escape its directory through a name, symlink or mount', async () => {
   await mkdir(join(dir, 'precious'));
   await writeFile(join(dir, 'precious', 'file'), 'x');
   for (const name of ['..', '../precious', `${volume}/../../precious`, '', 'precious', `${volume}\n`])
@@ -49,7 +49,7 @@ it('touches nothing outside, by name, link or mount', async () => {
   expect(await readdir(join(dir, 'precious'))).toEqual(['file']);
 });
 
-it('answers what its own node is asked, and no other', async () => {
+it('handles only requests for its own node', async () => {
   const fixture: CoreFixture = coreFixture();
   const informers = new InformerFactory(fixture.client, { clock: fixture.clock, log: silent });
   const api = fixture.client.resource(nodes);

@@ -14,20 +14,20 @@ import { makeDirectory } from '../../utils/make-directory.ts';
 import { removeTree } from '../../utils/remove-tree.ts';
 import type { Mounter } from './util/mounter.ts';
 
-/** Where a node keeps volumes that are directories. */
+/** A node's storage for local-path volumes. */
 export interface LocalPathStorage {
-  /** Makes the directory of a volume, or finds it there; answers with its path. */
+  /** Creates a volume's directory if it is missing, and returns its path. */
   create(volume: string): Promise<string>;
-  /** Deletes it with all that is in it; one that is not there is no error. */
+  /** Deletes it recursively. A missing directory is not an error. */
   remove(volume: string): Promise<void>;
   /** Leaves a directory that has data or is a mount point. */
   removeIfEmpty(volume: string): Promise<void>;
 }
 
-/** Only what the provisioner could have named: nothing else in the directory, or out of it, can be meant. */
+/** Accepts only names that the provisioner generates, so that no other path can be affected. */
 const VOLUME_NAME = /^pvc-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
-/** Directories in `dir`, one a volume. */
+/** One directory per volume in `dir`. */
 export function localPathStorage(dir: string, mounter: Pick<Mounter, 'mountsBelow'>): LocalPathStorage {
   const pathOf = (volume: string): string => {
     if (!VOLUME_NAME.test(volume)) throw new Error(`${volume} is not a valid local-path volume name`);
@@ -38,7 +38,7 @@ export function localPathStorage(dir: string, mounter: Pick<Mounter, 'mountsBelo
       const path = pathOf(volume);
       await makeDirectory(path);
       if ((await lstat(path)).isSymbolicLink()) throw new Error(`cannot create volume ${path}: it is a symlink`);
-      // Whichever user a container runs as may write.
+      // Writable for any container user.
       await chmod(path, 0o777);
       return path;
     },
@@ -58,14 +58,14 @@ export function localPathStorage(dir: string, mounter: Pick<Mounter, 'mountsBelo
 export interface LocalPathAgentOptions {
   readonly client: Client;
   readonly nodes: Informer<Node>;
-  /** Whether the agent speaks for a node. */
+  /** Whether this agent manages a node. */
   readonly isOwn: (nodeName: string) => boolean;
   readonly storage: LocalPathStorage;
   readonly clock: Clock;
   readonly log: Logger;
 }
 
-/** Does what the local-path provisioner asks of nodes: see `local-path-orders.ts`. */
+/** Executes the local-path provisioner's requests on nodes: see `local-path-orders.ts`. */
 export function startLocalPathAgent(options: LocalPathAgentOptions): { stop(): Promise<void> } {
   const { client, isOwn, storage, clock, log } = options;
   const queue = new WorkQueue({ name: 'local-path', clock });
@@ -83,7 +83,7 @@ export function startLocalPathAgent(options: LocalPathAgentOptions): { stop(): P
     async reconcile(key) {
       const [nodeName = '', volume = ''] = key.split('/');
       try {
-        // The informer may show what was asked long ago, and data is at stake.
+        // Read the live Node: acting on a stale request could delete data.
         const order = ordersOf(await client.resource(nodes).get('', nodeName)).get(volume);
         if (!isUnanswered(order)) return;
         if (order === 'delete') await storage.remove(volume);

@@ -10,7 +10,7 @@ export interface ObjectReference {
   readonly name: string;
 }
 
-/** The object that a volume needs is not there. */
+/** A ConfigMap or Secret that a volume needs does not exist. */
 export class MissingObjectError extends Error {
   constructor({ kind, name }: ObjectReference) {
     super(`${kind} ${quote(name)} not found`);
@@ -23,12 +23,12 @@ interface Entry {
   readonly users: Set<string>;
 }
 
-/** How long a volume waits for the first look at an object. */
+/** How long a volume waits for an object's informer to sync. */
 const SYNC_TIMEOUT = 1_000;
 
 /**
- * The config maps and secrets that the node's pods use, each watched by its name for as long as a pod uses it: a
- * kubelet may see no others.
+ * The ConfigMaps and Secrets that the node's pods use. Each is watched by name while in use, because a kubelet is not
+ * authorized to read others.
  */
 export class ObjectCache {
   readonly #client: Client;
@@ -37,14 +37,14 @@ export class ObjectCache {
   readonly #entries = new Map<string, Entry>();
   #stopped = false;
 
-  /** `onChange` is told of each pod that uses an object which has changed. */
+  /** `onChange` is called for each pod that uses a changed object. */
   constructor(client: Client, dependencies: InformerDependencies, onChange: (podUid: string) => void) {
     this.#client = client;
     this.#dependencies = dependencies;
     this.#onChange = onChange;
   }
 
-  /** From now on the pod uses just these objects. */
+  /** Replaces the pod's references. */
   use(podUid: string, references: readonly ObjectReference[]): void {
     const wanted = new Set(references.map(keyOf));
     for (const [key, entry] of this.#entries) {
@@ -61,7 +61,7 @@ export class ObjectCache {
     }
   }
 
-  /** Rejects with MissingObjectError, or with another Error when nothing is known of the object yet. */
+  /** Rejects with MissingObjectError, or with another Error if the informer has not synced. */
   configMap(namespace: string, name: string): Promise<ConfigMap> {
     // Entries of this kind have informers of this type.
     return this.#get({ kind: 'configmap', namespace, name }) as Promise<ConfigMap>;
@@ -120,7 +120,7 @@ export class ObjectCache {
     };
     const seen = (object: T) => {
       changed();
-      // What cannot change need not be watched.
+      // Immutable objects need no watch.
       if (object.immutable) informer.hasSynced.then(() => informer.stop()).catch(() => {});
     };
     informer.addHandler({ onAdd: seen, onUpdate: (_, object) => seen(object), onDelete: changed });

@@ -13,7 +13,7 @@ import type { FileProjection, Payload } from './atomic-writer.ts';
 import { MissingObjectError, type ObjectCache } from './object-cache.ts';
 import type { ServiceAccountTokens } from './util/tokens.ts';
 
-/** Of files whose volume says nothing (the server fills it in). */
+/** The fallback for `defaultMode`, which the API server normally sets. */
 export const DEFAULT_MODE = 0o644;
 const TOKEN_SECONDS = 3600;
 
@@ -25,7 +25,7 @@ export interface PayloadSources {
 
 type Files = Map<string, FileProjection>;
 
-/** The keys of a config map or secret as files: all of them, or the chosen ones. */
+/** A ConfigMap's or Secret's keys as files: all of them, or those in `items`. */
 function keyFiles(
   data: ReadonlyMap<string, Uint8Array>,
   items: readonly KeyToPath[] | undefined,
@@ -82,7 +82,7 @@ function secretData({ data = {} }: Secret): Map<string, Uint8Array> {
   return new Map(Object.entries(data).map(([key, base64]) => [key, Buffer.from(base64, 'base64')]));
 }
 
-/** Fields of the pod's metadata and of its containers' resources as files. */
+/** The files of a downwardAPI volume. */
 export function downwardPayload(
   pod: Pod,
   items: readonly DownwardAPIVolumeFile[] | undefined,
@@ -106,7 +106,7 @@ export function downwardPayload(
   return files;
 }
 
-/** All of a projected volume's sources together, and when its tokens must be looked at again. */
+/** The files of all of a projected volume's sources, and when its tokens need a refresh. */
 export async function projectedPayload(
   sources: PayloadSources,
   pod: Pod,
@@ -136,7 +136,7 @@ export async function projectedPayload(
         const { audience = '', expirationSeconds = TOKEN_SECONDS, path } = serviceAccountToken;
         const issued = await sources.tokens.get(pod, audience, expirationSeconds);
         refreshAt = Math.min(refreshAt ?? Number.MAX_SAFE_INTEGER, issued.refreshAt);
-        // A token is for its pod's processes and nobody else: setGroup lets the fsGroup read it afterwards.
+        // Only the pod's processes may read the token. setGroup gives the fsGroup access afterwards.
         const closed = owner !== undefined || pod.spec.securityContext?.fsGroup !== undefined;
         const data = Buffer.from(issued.token);
         files.set(path, { data, mode: closed ? 0o600 : defaultMode, ...(owner !== undefined && { owner }) });
@@ -158,14 +158,14 @@ function merge(into: Files, payload: Payload): void {
   for (const [path, file] of payload) into.set(path, file);
 }
 
-/** As Kubernetes prints several errors in one. */
+/** Uses the format of Kubernetes' aggregate errors. */
 function throwAll(errors: readonly unknown[]): void {
   const distinct = [...new Set(errors.map(messageOf))];
   if (distinct.length === 0) return;
   throw new AggregateError(errors, distinct.length === 1 ? distinct[0] : `[${distinct.join(', ')}]`);
 }
 
-/** The user as whom all of the pod's containers run, if it is one and is named. */
+/** The runAsUser of the pod's containers, if it is set and the same for all. */
 function commonUser(pod: Pod): number | undefined {
   const shared = pod.spec.securityContext?.runAsUser;
   const users = allContainers(pod).map((c) => c.securityContext?.runAsUser ?? shared);

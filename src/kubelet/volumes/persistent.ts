@@ -14,9 +14,8 @@ import { hasRun } from '../container/history.ts';
 import { UnresolvedVolumeError } from './util/errors.ts';
 
 /**
- * The claim behind a volume of a pod (its own or the one made for it), and the persistent volume that it is bound to.
- * Claims that are being deleted are for pods that have them already, also from before an agent restart.
- * Rejects with UnresolvedVolumeError.
+ * The claim of a persistentVolumeClaim or ephemeral volume, and its bound PersistentVolume. A terminating claim is
+ * available only to pods that already use it, also across an agent restart. Rejects with UnresolvedVolumeError.
  */
 export async function boundVolume(
   client: Client,

@@ -15,7 +15,7 @@ export async function ensureMounted(
   fileSystem: () => FileSystem | Promise<FileSystem>,
   signal: AbortSignal,
 ): Promise<void> {
-  // Looking at `dir` itself would block while its file server is down.
+  // A stat of `dir` itself would block while its file server is down.
   if ((await mounter.mountsBelow(dirname(dir))).includes(dir)) return;
   await mkdir(dir, { recursive: true, mode: 0o750 });
   await mounter.mount(await fileSystem(), dir, signal);

@@ -2,7 +2,7 @@ import type { Pod, Volume } from '../../api/core/v1.gen.ts';
 import { allContainers } from '../../api/pod-containers.ts';
 import type { ObjectReference } from './object-cache.ts';
 
-/** The volumes that some container mounts (or is given as a device): no others are set up. */
+/** The volumes in some container's volumeMounts or volumeDevices. Others are not set up. */
 export function usedVolumes(pod: Pod): Volume[] {
   const names = new Set<string>();
   for (const container of allContainers(pod)) {
@@ -12,7 +12,7 @@ export function usedVolumes(pod: Pod): Volume[] {
   return (pod.spec.volumes ?? []).filter((volume) => names.has(volume.name));
 }
 
-/** The config maps and secrets in those volumes. */
+/** The ConfigMaps and Secrets that those volumes reference. */
 export function referencedObjects(pod: Pod, volumes: readonly Volume[]): ObjectReference[] {
   const namespace = pod.metadata.namespace ?? '';
   const found: ObjectReference[] = [];
@@ -30,9 +30,8 @@ export function referencedObjects(pod: Pod, volumes: readonly Volume[]): ObjectR
   return found;
 }
 
-/** The volume's files follow something that changes. */
+/** Whether the volume's contents follow API objects. */
 export const needsRefresh = (volume: Volume): boolean =>
   !!(volume.configMap ?? volume.secret ?? volume.projected ?? volume.downwardAPI);
 
-/** A CSI driver may be behind the volume. */
 export const mayBeCsi = (volume: Volume): boolean => !!(volume.csi ?? volume.persistentVolumeClaim ?? volume.ephemeral);

@@ -40,16 +40,16 @@ import { applyFsGroup, setGroup } from './util/ownership.ts';
 
 /** A volume that is ready on the node. */
 export interface MountedVolume {
-  /** Directory, file or (where `isBlock`) device on the node. */
+  /** A directory, a file or (if `isBlock`) a device on the node. */
   readonly path: string;
-  /** No container may write to it, whatever its mounts say. */
+  /** Read-only regardless of the containers' volumeMounts. */
   readonly readOnly: boolean;
   readonly isBlock: boolean;
-  /** When it must be set up again though nothing changes (milliseconds since the epoch). */
+  /** When to set it up again even without changes (milliseconds since the epoch). */
   readonly refreshAt: number | undefined;
-  /** Group of files that is on the volume itself (annotation of a persistent volume). */
+  /** The supplemental group from the PersistentVolume's gid annotation. */
   readonly group: number | undefined;
-  /** It may be given the pod's SELinux label. The host's own files and shared file systems may not. */
+  /** Whether it may get the pod's SELinux label. Host files and shared file systems may not. */
   readonly relabel?: boolean;
   readonly keepsHostIds?: boolean;
   /** Set for a hostPath volume. */
@@ -75,7 +75,7 @@ const STICKY = 0o1000;
 const DROPPED_OPTIONS = ['noexec', 'nosuid', 'nodev', 'nosymfollow'];
 const SET_UP = 'MountVolume.SetUp';
 
-/** Sets up volumes one by one. Level-triggered: what is as it should be is left as it is. */
+/** Sets up individual volumes. Idempotent. */
 export class VolumeSetUp {
   readonly #options: SetUpOptions;
 
@@ -84,8 +84,8 @@ export class VolumeSetUp {
   }
 
   /**
-   * Rejects with the message of the event FailedMount. One at a time for each volume. `isMounted`: the pod has run with it
-   * already.
+   * Rejects with the message of a FailedMount event. Calls for one volume must not overlap. `isMounted`: the pod
+   * already uses it.
    */
   async setUp(pod: Pod, volume: Volume, signal: AbortSignal, isMounted: boolean): Promise<MountedVolume> {
     if (volume.persistentVolumeClaim ?? volume.ephemeral) return this.#persistent(pod, volume, signal, isMounted);
@@ -192,7 +192,7 @@ export class VolumeSetUp {
     };
   }
 
-  /** The directory of a volume that lives and dies with its pod. */
+  /** Creates the directory of a volume that has its pod's lifetime. */
   async #directory(pod: Pod, kind: string, name: string, memory: boolean, sizeLimit?: string): Promise<string> {
     const { mounter, podsDir } = this.#options;
     const podDir = join(podsDir, podUid(pod));
@@ -224,7 +224,7 @@ export class VolumeSetUp {
     return dir;
   }
 
-  /** Bytes that a volume in memory may take: what it asks for, its pod's limit, or all that pods may have. */
+  /** A tmpfs volume's size in bytes: the smallest of sizeLimit, the pod's memory limit and node allocatable. */
   #memorySize(pod: Pod, sizeLimit: string | undefined): number {
     const sizes = [quantityNumber(this.#options.allocatable.memory)];
     const { memoryLimit } = podResources(pod);
@@ -244,7 +244,7 @@ export class VolumeSetUp {
   }
 }
 
-/** Looks at the parent, because looking at a mount blocks while its file server is down. */
+/** Queries the parent, because a stat of a mount blocks while its file server is down. */
 const hasSeLinuxLabels = async (mountPoint: string): Promise<boolean> =>
   (await mountsBelow(dirname(mountPoint))).some(({ options }) => options.includes('seclabel'));
 

@@ -20,40 +20,40 @@ beforeEach(async () => {
 afterEach(() => rm(dir, { recursive: true }));
 
 describe('a directory within a volume', () => {
-  it('is made with all that leads to it', async () => {
+  it('is created with its parents', async () => {
     await makeDirectoryWithin(volume, 'inside/a/b', 0o777);
-    // Whatever the umask is.
+    // Regardless of the umask.
     expect((await stat(join(volume, 'inside/a'))).mode & 0o777).toBe(0o777);
     expect((await stat(join(volume, 'inside/a/b'))).mode & 0o777).toBe(0o777);
   });
 
-  it('is left as it is', async () => {
+  it('is unchanged if it exists', async () => {
     await writeFile(join(volume, 'inside/file'), 'x');
     await makeDirectoryWithin(volume, 'inside', 0o700);
     expect(await readFile(join(volume, 'inside/file'), 'utf8')).toBe('x');
   });
 
-  it('may be reached over links that stay inside', async () => {
+  it('follows symlinks that stay inside the volume', async () => {
     await symlink('inside', join(volume, 'link'));
     await makeDirectoryWithin(volume, 'link/new', 0o755);
     expect((await stat(join(volume, 'inside/new'))).isDirectory()).toBe(true);
   });
 
-  it.each(['../outside', '/', '/proc/self/root', '..'])('is not made over a link to %s', async (to) => {
+  it.each(['../outside', '/', '/proc/self/root', '..'])('is not created through a symlink to %s', async (to) => {
     await symlink(to, join(volume, 'link'));
     await expect(makeDirectoryWithin(volume, 'link/new', 0o755)).rejects.toThrow('outside of allowed base');
     await expect(stat(join(outside, 'new'))).rejects.toThrow('ENOENT');
   });
 
-  it('is not made behind a dangling link', async () => {
+  it('is not created through a dangling symlink', async () => {
     await symlink('../outside/new', join(volume, 'link'));
     await expect(makeDirectoryWithin(volume, 'link', 0o755)).rejects.toThrow();
     await expect(stat(join(outside, 'new'))).rejects.toThrow('ENOENT');
   });
 });
 
-describe('a mount of a sub-path', () => {
-  it('is of the very directory or file', async () => {
+describe('a subPath mount', () => {
+  it('binds the resolved directory or file', async () => {
     const mounter = fakeMounter();
     await writeFile(join(volume, 'inside/file'), 'x');
     await symlink('inside/file', join(volume, 'link'));
@@ -64,7 +64,7 @@ describe('a mount of a sub-path', () => {
     expect((await stat(join(dir, 'pod/1'))).isFile()).toBe(true);
   });
 
-  it('takes the place of that of an earlier start, be it a file or a directory', async () => {
+  it('replaces the mount of an earlier start, whether file or directory', async () => {
     const mounter = fakeMounter();
     await writeFile(join(volume, 'file'), 'x');
     await bindWithin(mounter, volume, 'inside', target);
@@ -74,15 +74,15 @@ describe('a mount of a sub-path', () => {
     expect((await stat(target)).isDirectory()).toBe(true);
   });
 
-  it.each(['../outside', '/etc'])('is not made of a link to %s', async (to) => {
+  it.each(['../outside', '/etc'])('rejects a symlink to %s', async (to) => {
     const mounter = fakeMounter();
     await symlink(to, join(volume, 'link'));
     await expect(bindWithin(mounter, volume, 'link', target)).rejects.toThrow('outside of allowed base');
     expect(mounter.log).toEqual([]);
   });
 
-  it('is not made of what becomes a link between the look and the mount', async () => {
-    // The pod's own process would swap it; here the mounter is asked at just that moment.
+  it('ignores a symlink swapped in between the check and the mount', async () => {
+    // Simulates the pod's race by swapping the path inside a mounter call.
     const mounter = fakeMounter();
     const swapping = {
       ...mounter,
@@ -94,7 +94,7 @@ describe('a mount of a sub-path', () => {
     };
     await bindWithin(swapping, volume, 'inside', target);
     expect(await readlink(join(volume, 'inside'))).toBe('../outside');
-    // What was looked at, though it has been removed, and not where the link leads.
+    // The directory that was checked, although deleted, not the symlink's target.
     expect(mounter.log).toEqual([`bind ${volume}/inside (deleted)`]);
   });
 });

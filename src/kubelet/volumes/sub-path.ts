@@ -9,8 +9,8 @@ import { removeTree } from '../../utils/remove-tree.ts';
 import type { Mounter } from './util/mounter.ts';
 
 /**
- * Makes the directory `path` of a volume unless something is there. A volume's contents are the pod's, so links are
- * followed only inside the volume, and no part of the way can be swapped for a link meanwhile.
+ * Creates the directory `path` in a volume if it is missing. The pod controls the volume's contents, so symlinks are
+ * followed only inside it, and no path component can be swapped for a symlink meanwhile.
  */
 export async function makeDirectoryWithin(volume: string, path: string, mode: number): Promise<void> {
   const base = await realpath(volume);
@@ -35,21 +35,21 @@ export async function makeDirectoryWithin(volume: string, path: string, mode: nu
       const next = await openNoLink(child);
       await handle.close();
       handle = next;
-      await chmod(`/proc/self/fd/${handle.fd}`, mode); // whatever the umask is
+      await chmod(`/proc/self/fd/${handle.fd}`, mode); // regardless of the umask
     }
   } finally {
     await handle.close();
   }
 }
 
-/** Mounts `path` of a volume on `target`, which is made; links in `path` are followed inside the volume only. */
+/** Creates `target` and bind-mounts a volume's `path` on it. Symlinks are followed only inside the volume. */
 export async function bindWithin(mounter: Mounter, volume: string, path: string, target: string): Promise<void> {
   const base = await realpath(volume);
   const real = await realpath(join(base, path));
   if (!isWithin(base, real)) throw new Error(`path ${real} is outside of allowed base ${base}`);
   const handle = await openWithin(base, relative(base, real));
   try {
-    // A restarted container finds its old target, which is the volume's own file for as long as it is mounted.
+    // After a container restart the old target is still mounted, and deleting it would delete the volume's data.
     await mounter.unmount(target);
     await removeTree(target);
     const isDirectory = (await handle.stat()).isDirectory();
@@ -84,7 +84,7 @@ export async function readFileWithin(volume: string, path: string, maxBytes: num
   }
 }
 
-/** Opens a path step by step, none of which may be a link. */
+/** Opens a path one component at a time, rejecting symlinks. */
 async function openWithin(base: string, path: string): Promise<FileHandle> {
   let handle = await open(base, O_PATH | constants.O_NOFOLLOW);
   for (const part of path.split(sep).filter((p) => p !== '')) {

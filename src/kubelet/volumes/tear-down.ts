@@ -4,8 +4,8 @@ import { removeTree, StillMountedError } from '../../utils/remove-tree.ts';
 import type { Mounter } from './util/mounter.ts';
 
 /**
- * Takes down whatever is mounted in a pod's directory, and only then removes what is in it: a mount that is left may
- * be a directory of the node or of other pods, so that nothing is removed while there is one.
+ * Unmounts everything in a pod's directory, then deletes its contents. Deletes nothing while a mount remains, because
+ * that may hold the data of the node or of other pods.
  */
 export async function tearDown(mounter: Mounter, podDir: string, everything: boolean): Promise<void> {
   await mounter.unmount(podDir);
@@ -14,7 +14,7 @@ export async function tearDown(mounter: Mounter, podDir: string, everything: boo
   const parts = everything ? [''] : ['volumes', 'volume-subpaths', 'plugins'];
   for (const part of parts) await removeTree(join(podDir, part));
   await rmdir(podDir).catch((error: NodeJS.ErrnoException) => {
-    // Termination messages of containers may be there until the containers are gone.
+    // Termination message files remain until the containers are removed.
     if (error.code !== 'ENOENT' && error.code !== 'ENOTEMPTY') throw error;
   });
 }

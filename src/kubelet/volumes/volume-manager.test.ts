@@ -73,7 +73,7 @@ function newManager(log: Logger = silent): VolumeManager {
   });
 }
 
-/** The same client, but tokens are the test's. */
+/** Wraps the client to stub TokenRequests. */
 function withTokens(client: Client): Client {
   const resource: Client['resource'] = (type) =>
     new Proxy(client.resource(type), {
@@ -126,12 +126,12 @@ const mount = (of: Pod) => manager.mount(of, never, async (_, { image }) => `/im
 const createConfigMap = (name: string, data: Record<string, string>, more: object = {}) =>
   fixture.client.resource(configmaps).create('default', { metadata: { name }, data, ...more });
 
-/** Waits for what live updates bring, which may arm timers that are due already. */
+/** Polls for a live update, firing the timers that are already due. */
 async function eventually(check: () => Promise<boolean>): Promise<void> {
   while (!(await check().catch(() => false))) await fixture.clock.advance(0);
 }
 
-/** Mounts while the clock goes on, for what waits in vain. */
+/** Mounts while advancing the clock past the sync timeout, and returns the error message. */
 async function mountFails(of: Pod): Promise<string> {
   const failed = mount(of).then(
     () => 'mounted',
@@ -142,7 +142,7 @@ async function mountFails(of: Pod): Promise<string> {
   return failed;
 }
 
-it('an image is whatever the kubelet says, and never written', async () => {
+it('an image volume is read-only, at the path that the kubelet provides', async () => {
   const volumes = await mount(pod([{ name: 'v', image: { reference: 'kitten' } }]));
   const { mounts } = await volumes.mountsFor('main', none);
   expect(mounts).toMatchObject([
@@ -150,8 +150,8 @@ it('an image is whatever the kubelet says, and never written', async () => {
   ]);
 });
 
-describe('a config map', () => {
-  it('is a directory of files, in the kubelet’s place and with its modes', async () => {
+describe('a configMap volume', () => {
+  it("has a file per key, with the kubelet's path and modes", async () => {
     await createConfigMap('c', { a: '1', b: '2' }, { binaryData: { x: base64('\x00\xff') } });
     const volumes = await mount(pod([{ name: 'v', configMap: { name: 'c', defaultMode: 0o640 } }]));
     expect((await readdir(volumeDir('configmap'))).sort().slice(1)).toEqual(['..data', 'a', 'b', 'x']);
@@ -173,7 +173,7 @@ describe('a config map', () => {
     });
   });
 
-  it('shows chosen keys at chosen paths', async () => {
+  it('projects items to their paths', async () => {
     await createConfigMap('c', { a: '1', b: '2' });
     const items = [{ key: 'b', path: 'deep/er', mode: 0o600 }];
     await mount(pod([{ name: 'v', configMap: { name: 'c', items } }]));
@@ -181,7 +181,7 @@ describe('a config map', () => {
     expect(await mode(join(volumeDir('configmap'), 'deep/er'))).toBe('600');
   });
 
-  it('keeps current while the pod runs, and is left as it was when it is deleted', async () => {
+  it('follows updates, and keeps its files when the ConfigMap is deleted', async () => {
     const map = await createConfigMap('c', { a: '1', old: 'x' });
     await mount(pod([{ name: 'v', configMap: { name: 'c' } }]));
     await fixture.client.resource(configmaps).update({ ...map, data: { a: '2', new: 'y' } });
@@ -218,7 +218,7 @@ describe('a config map', () => {
     expect(await mountFails(pod([volume]))).toBe(`MountVolume.SetUp failed for volume "v" : ${message}`);
   });
 
-  it('may come later', async () => {
+  it('mounts once the ConfigMap is created', async () => {
     const of = pod([{ name: 'v', configMap: { name: 'c' } }]);
     expect(await mountFails(of)).toContain('not found');
     await createConfigMap('c', { a: '1' });
@@ -227,21 +227,21 @@ describe('a config map', () => {
     expect(await text('configmap', 'a')).toBe('1');
   });
 
-  it('may be missing where it is optional, and appears when it comes', async () => {
+  it('is empty while an optional ConfigMap is missing, and updated when it is created', async () => {
     await mount(pod([{ name: 'v', configMap: { name: 'c', optional: true } }]));
     expect(await readdir(volumeDir('configmap'))).toContain('..data');
     await createConfigMap('c', { a: '1' });
     await eventually(async () => (await text('configmap', 'a')) === '1');
   });
 
-  it('that nobody mounts is not set up', async () => {
+  it('is not set up if no container mounts it', async () => {
     await mount(pod([{ name: 'v', configMap: { name: 'no' } }], {}, []));
     expect(await manager.mountedPods()).toEqual([]);
   });
 });
 
-describe('secrets and projections', () => {
-  it('are in memory', async () => {
+describe('secret and projected volumes', () => {
+  it('use tmpfs', async () => {
     await fixture.client.resource(secrets).create('default', { metadata: { name: 's' }, data: { p: base64('pw') } });
     await mount(pod([{ name: 'v', secret: { secretName: 's', defaultMode: 0o400 } }]));
     expect(mounter.log).toEqual([`tmpfs ${2 ** 30}`]);
@@ -249,7 +249,7 @@ describe('secrets and projections', () => {
     expect(await mode(join(volumeDir('secret'), 'p'))).toBe('400');
   });
 
-  it('put several sources together, live', async () => {
+  it('combine several sources and follow updates', async () => {
     await createConfigMap('c', { a: '1' });
     const of = pod([
       {
@@ -293,7 +293,7 @@ describe('secrets and projections', () => {
       spec,
     );
 
-  it('have tokens bound to the pod, fetched again after 80 % of their life', async () => {
+  it('have pod-bound tokens, renewed after four fifths of their lifetime', async () => {
     await mount(withToken());
     expect(await text('projected', 'token')).toBe('token-1');
     expect(tokensAsked).toEqual([
@@ -320,7 +320,7 @@ describe('secrets and projections', () => {
     await eventually(async () => (await text('projected', 'token')) === 'token-3');
   });
 
-  it('keep a token that is still good when there is no other, and try again', async () => {
+  it('keep a valid token when renewal fails, and retry', async () => {
     const good = issued;
     await mount(withToken());
     issued = () => Promise.reject(new Error('no server'));
@@ -349,14 +349,14 @@ describe('secrets and projections', () => {
     expect(waits).toEqual([10, 20, 40, 60, 60, 10]);
   });
 
-  it('do not start without a token', async () => {
+  it('fail to mount without a token', async () => {
     issued = () => Promise.reject(new Error('no server'));
     expect(await mountFails(withToken())).toBe(
       'MountVolume.SetUp failed for volume "v" : failed to fetch token: no server',
     );
   });
 
-  it.runIf(root)('show a token to the pod’s user or group only', async () => {
+  it.runIf(root)("restrict a token to the pod's runAsUser or fsGroup", async () => {
     await mount(withToken({ securityContext: { fsGroup: 2000 } }));
     const file = join(volumeDir('projected'), 'token');
     expect([await mode(file), (await stat(file)).gid]).toEqual(['640', 2000]);
@@ -381,7 +381,7 @@ describe('a refresh that fails', () => {
     expect(lines[0]?.match(/"component":/g)).toHaveLength(1);
   });
 
-  it('is no warning if the source was deleted, and backs off although the token is overdue', async () => {
+  it('logs no warning if the source was deleted, and backs off although the token is overdue', async () => {
     const log = silent.child({});
     const [info, warn] = [vi.spyOn(log, 'info'), vi.spyOn(log, 'warn')];
     manager = newManager(log);
@@ -397,8 +397,8 @@ describe('a refresh that fails', () => {
   });
 });
 
-describe('after a restart of the agent', () => {
-  it('files go on changing, and nothing is mounted again', async () => {
+describe('after an agent restart', () => {
+  it('updates continue without a remount', async () => {
     const map = await createConfigMap('c', { a: '1' });
     const of = pod([
       { name: 'v', configMap: { name: 'c' } },
@@ -419,7 +419,7 @@ describe('after a restart of the agent', () => {
     expect(await manager.mountedPods()).toEqual([]);
   });
 
-  it('is tried again until the server answers', async () => {
+  it('a refresh is retried until the API server responds', async () => {
     const of = pod([
       { name: 't', projected: { sources: [{ serviceAccountToken: { expirationSeconds: 1000, path: 'token' } }] } },
     ]);
@@ -436,7 +436,7 @@ describe('after a restart of the agent', () => {
     await eventually(async () => (await text('projected', 'token', 't')) === 'token-2');
   });
 
-  it('pods that are new, done or going are left to their workers', async () => {
+  it('new, terminal and terminating pods are not adopted', async () => {
     await createConfigMap('c', { a: '1' });
     const of = pod([{ name: 'v', configMap: { name: 'c' } }]);
     manager.update(of);
@@ -450,25 +450,25 @@ describe('after a restart of the agent', () => {
   });
 });
 
-describe('an empty directory', () => {
-  it('is everybody’s, and keeps what is in it', async () => {
+describe('an emptyDir volume', () => {
+  it('is world-writable and keeps its contents', async () => {
     const of = pod([{ name: 'v', emptyDir: {} }]);
     await mount(of);
     expect(await mode(volumeDir('empty-dir'))).toBe('777');
     await writeFile(join(volumeDir('empty-dir'), 'x'), 'data');
     await chmod(volumeDir('empty-dir'), 0o700);
     await manager.stop();
-    manager = newManager(); // after a restart of the agent
+    manager = newManager(); // agent restart
     await mount(of);
     expect(await text('empty-dir', 'x')).toBe('data');
     expect(await mode(volumeDir('empty-dir'))).toBe('700');
   });
 
   it.each<[string, string | undefined, PodSpec['containers'][number]['resources'], number]>([
-    ['asks for', '10Mi', { limits: { memory: '20Mi' } }, 10 * 2 ** 20],
-    ['is limited to', '30Mi', { limits: { memory: '20Mi' } }, 20 * 2 ** 20],
-    ['finds on the node', undefined, {}, 2 ** 30],
-  ])('in memory is as large as its pod %s', async (_, sizeLimit, resources, size) => {
+    ['sizeLimit', '10Mi', { limits: { memory: '20Mi' } }, 10 * 2 ** 20],
+    ['the memory limit', '30Mi', { limits: { memory: '20Mi' } }, 20 * 2 ** 20],
+    ['node allocatable', undefined, {}, 2 ** 30],
+  ])('in memory is sized by %s', async (_, sizeLimit, resources, size) => {
     const of = pod([{ name: 'v', emptyDir: { medium: 'Memory', sizeLimit } }]);
     const [container] = of.spec.containers;
     if (!container) throw new Error('no container');
@@ -477,7 +477,7 @@ describe('an empty directory', () => {
     expect(await mode(volumeDir('empty-dir'))).toBe('1777');
   });
 
-  it.runIf(root)('is the group’s where the pod has one', async () => {
+  it.runIf(root)("belongs to the pod's fsGroup", async () => {
     await mount(pod([{ name: 'v', emptyDir: {} }], { securityContext: { fsGroup: 2000 } }));
     expect(await mode(volumeDir('empty-dir'))).toBe('2777');
     expect((await stat(volumeDir('empty-dir'))).gid).toBe(2000);
@@ -500,11 +500,11 @@ it('reads env files only from regular files of at most 1 MiB within the volume',
   await expect(volumes.readFile('other', 'env')).rejects.toThrow('no container mounts the volume');
 });
 
-describe('a path of the host', () => {
+describe('a hostPath volume', () => {
   const at = (path: string, type?: NonNullable<Volume['hostPath']>['type']) =>
     pod([{ name: 'v', hostPath: { path, ...(type && { type }) } }]);
 
-  it('is made where that is asked for', async () => {
+  it('is created for DirectoryOrCreate and FileOrCreate', async () => {
     const dir = join(podsDir, 'host/new');
     const file = join(podsDir, 'host/new/file');
     await mount(at(dir, 'DirectoryOrCreate'));
@@ -516,7 +516,7 @@ describe('a path of the host', () => {
   });
 
   it.each(['Directory', 'File', 'Socket', 'CharDevice', 'BlockDevice'] as const)(
-    'is not taken for a %s',
+    'fails the type check for %s if it is missing',
     async (type) => {
       const what = {
         Directory: 'a directory',
@@ -530,7 +530,7 @@ describe('a path of the host', () => {
     },
   );
 
-  it('may be anything where no type is asked for', async () => {
+  it('is not checked without a type', async () => {
     const volumes = await mount(at('/nowhere'));
     expect((await volumes.mountsFor('main', none)).mounts[0]).toMatchObject({ hostPath: '/nowhere' });
     await mount(at('/dev/null', 'CharDevice'));
@@ -560,7 +560,7 @@ describe('a claim', () => {
   const unresolved = (why: string) =>
     `Unable to attach or mount volumes: unmounted volumes=[v], unattached volumes=[], failed to process volumes=[v]: ${why}`;
 
-  it('leads to its volume’s directory', async () => {
+  it("resolves to its volume's directory", async () => {
     await mkdir(join(podsDir, 'disk'));
     await create({ local: { path: join(podsDir, 'disk') } });
     const { mounts } = await (await mount(claimed)).mountsFor('main', none);
@@ -697,7 +697,7 @@ describe('a claim', () => {
     });
   });
 
-  it('leads to a device', async () => {
+  it('resolves to a device in Block mode', async () => {
     await create({ hostPath: { path: '/dev/null' }, volumeMode: 'Block' });
     const [container] = claimed.spec.containers;
     if (!container) throw new Error('no container');
@@ -709,7 +709,7 @@ describe('a claim', () => {
     });
   });
 
-  it('must be there, bound, and to something that this node can mount', async () => {
+  it('must exist and be bound to a supported volume type', async () => {
     await expect(mount(claimed)).rejects.toThrow(
       unresolved(
         'error processing PVC default/data: failed to fetch PVC from API server: persistentvolumeclaims "data" not found',
@@ -734,7 +734,7 @@ describe('mounts of a container', () => {
       mounts.map((m) => ({ name: 'v', mountPath: '/v', ...m })),
     );
 
-  it('say who may write and what is seen of later mounts', async () => {
+  it('have the readOnly and mountPropagation of their volumeMounts', async () => {
     const of = withMounts(
       { readOnly: true, mountPath: 'v' },
       { mountPropagation: 'Bidirectional' },
@@ -748,7 +748,7 @@ describe('mounts of a container', () => {
     ]);
   });
 
-  it('of sub-paths are mounts of their own, made with names from the environment', async () => {
+  it('bind-mount subPath and subPathExpr separately', async () => {
     const of = withMounts({ subPath: 'a/b' }, { subPathExpr: '$(POD)/logs' });
     const { mounts } = await (await mount(of)).mountsFor('main', new Map([['POD', 'web']]));
     const target = (i: number) => join(podsDir, 'uid-1', 'volume-subpaths', 'v', 'main', String(i));
@@ -758,18 +758,18 @@ describe('mounts of a container', () => {
   });
 
   it.each<[string, Partial<VolumeMount>, string]>([
-    ['a name that is not there', { subPathExpr: '$(NO)' }, 'missing value for "NO"'],
-    ['a path from the root', { subPath: '/etc' }, 'error SubPath `/etc` must not be an absolute path'],
-    ['a way out', { subPath: 'a/../..' }, "unable to provision SubPath `a/../..`: must not contain '..'"],
-    ['another volume', { name: 'no' }, 'cannot find volume "no" to mount into container "main"'],
-  ])('cannot be made of %s', async (_, mountOf, message) => {
+    ['an undefined variable', { subPathExpr: '$(NO)' }, 'missing value for "NO"'],
+    ['an absolute subPath', { subPath: '/etc' }, 'error SubPath `/etc` must not be an absolute path'],
+    ['a subPath with ..', { subPath: 'a/../..' }, "unable to provision SubPath `a/../..`: must not contain '..'"],
+    ['an unknown volume', { name: 'no' }, 'cannot find volume "no" to mount into container "main"'],
+  ])('reject %s', async (_, mountOf, message) => {
     const mounted = await mount(withMounts(mountOf));
     await expect(mounted.mountsFor('main', none)).rejects.toEqual(new ContainerConfigError(message));
   });
 });
 
-describe('the end of a pod', () => {
-  it('takes everything away, and twice is no harm', async () => {
+describe('pod teardown', () => {
+  it('removes everything and is idempotent', async () => {
     await createConfigMap('c', { a: '1' });
     const of = pod(
       [
@@ -835,7 +835,7 @@ describe('the end of a pod', () => {
     expect(await manager.mountedPods()).toEqual([]);
   });
 
-  it('ends watches and timers', async () => {
+  it('stops watches and timers', async () => {
     await createConfigMap('c', { a: '1' });
     await mount(
       pod([

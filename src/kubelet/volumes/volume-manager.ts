@@ -26,7 +26,7 @@ import { ServiceAccountTokens } from './util/tokens.ts';
 import type { VolumeUsage } from './util/volume-usage.ts';
 
 export interface VolumeManagerOptions {
-  /** Speaks for the node. */
+  /** Uses the node's credentials. */
   readonly client: Client;
   /** DATA_DIR/kubelet/pods */
   readonly podsDir: string;
@@ -34,9 +34,9 @@ export interface VolumeManagerOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly random?: () => number;
-  /** Default: the system's. */
+  /** Default: `systemMounter`. */
   readonly mounter?: Mounter;
-  /** Absent: the node has no volumes of CSI drivers. */
+  /** Absent if the node does not support CSI. */
   readonly csi?: CsiVolumes;
   readonly places?: PathAliases;
   readonly hostPathHooks?: HostPathHooks;
@@ -45,26 +45,26 @@ export interface VolumeManagerOptions {
 }
 
 const INITIAL_RETRY_MS = 10_000;
-/** Shorter than the last fifth of the shortest token lifetime, in which a token is renewed. */
+/** Shorter than the renewal window, the last fifth of the shortest token lifetime. */
 const MAX_RETRY_MS = 60_000;
 const TORN_DOWN = "the pod's volumes have been torn down";
 const MAX_ENV_FILE_BYTES = 1 << 20;
 
 interface PodState {
   pod: Pod;
-  /** Ran before this agent did: its files are taken over though nobody asks for them. */
+  /** The pod predates this agent, so its volumes are refreshed without a call to `mount`. */
   readonly adopted: boolean;
-  /** It has volumes of CSI drivers, by what is on disk. */
+  /** The pod has CSI volumes on disk. */
   readonly hasCsi: boolean;
   readonly mounted: Map<string, MountedVolume>;
-  /** What is done to the pod's volumes is done one after the other. */
+  /** Serializes operations on the pod's volumes. */
   work: Promise<void>;
-  /** A refresh is due already. */
+  /** A refresh is already queued. */
   queued: boolean;
   /** Consecutive failed refreshes. */
   failures: number;
   timer: Timer | undefined;
-  /** Over when the pod's volumes are taken down. */
+  /** Aborted on teardown. */
   readonly abort: AbortController;
 }
 
@@ -135,7 +135,7 @@ class NodeVolumes implements VolumeManager {
       for (const volume of volumes) {
         if (signal.aborted) throw signal.reason;
         state.abort.signal.throwIfAborted();
-        // Live files are kept current by themselves once they are there.
+        // Mounted volumes are refreshed in the background.
         if (state.mounted.has(volume.name)) continue;
         // An image of several layers is an overlay, which cannot be idmapped.
         const ready = volume.image
@@ -198,7 +198,7 @@ class NodeVolumes implements VolumeManager {
     this.#pods.delete(podUid);
     this.#tokens.forget(podUid);
     const podDir = join(this.#podsDir, podUid);
-    // Parts of volumes are mounted on top of them.
+    // subPath mounts refer to the volumes, so unmount them first.
     await this.#mounter.unmount(join(podDir, 'volume-subpaths'));
     await this.#csi?.unmount(podUid);
     await tearDown(this.#mounter, podDir, everything);
@@ -244,7 +244,7 @@ class NodeVolumes implements VolumeManager {
     return state;
   }
 
-  /** After a restart of the agent pods go on running, and their files must go on changing. */
+  /** Pods keep running across an agent restart, so their volumes still need updates. */
   #adopt(pod: Pod): void {
     const uid = podUid(pod);
     if (this.#stopped || this.#tornDown.has(uid)) return;
@@ -262,12 +262,12 @@ class NodeVolumes implements VolumeManager {
     const result = state.work.then(run);
     state.work = result.then(
       () => {},
-      () => {}, // whoever waits for the result is told
+      () => {}, // the caller gets the error from `result`
     );
     return result;
   }
 
-  /** Makes live files current; several changes at once are one refresh. */
+  /** Queues a refresh of the pod's volumes, coalescing changes. */
   #refreshSoon(uid: string): void {
     const state = this.#pods.get(uid);
     if (!state || state.queued || state.abort.signal.aborted) return;
@@ -319,7 +319,7 @@ function isSourceDeleted(error: unknown): boolean {
   return error instanceof Error && isSourceDeleted(error.cause);
 }
 
-/** Whether a volume must be set up again, now that something has changed or it is time. */
+/** Whether a refresh must set up this volume again. */
 function isDue({ adopted, hasCsi, mounted }: PodState, volume: Volume): boolean {
   const known = mounted.get(volume.name);
   if (known) return needsRefresh(volume) || known.refreshAt !== undefined;

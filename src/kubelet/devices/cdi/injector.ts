@@ -40,7 +40,7 @@ export async function injectCdiDevices(edits: ContainerEdits, options: CdiOption
 
 /** The runtime knows nothing of redirected host paths, so edits that have one are copied to a spec of Skiff's own. */
 async function namesForRuntime(names: string[], dirs: readonly string[], options: CdiOptions): Promise<string[]> {
-  // The runtime has the last word on specs, and reports a device that it cannot resolve.
+  // The runtime is authoritative, and reports a device that it cannot resolve.
   const resolved = await resolveDevices(names, dirs).catch(() => []);
   const redirected = resolved.map((one) => redirect(one, options));
   if (deepEqual(redirected, resolved)) return names;

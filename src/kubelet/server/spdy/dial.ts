@@ -3,10 +3,10 @@ import type { Socket } from 'node:net';
 import { RuntimeSocket } from './runtime-socket.ts';
 
 const CONNECT_TIMEOUT = 30_000;
-/** As much of a refusal as anybody reads. */
+/** Maximum bytes read of an error response. */
 const MAX_ERROR_BYTES = 2048;
 
-/** The runtime's streaming server would not talk; `message` is its answer. */
+/** The runtime's streaming server rejected the upgrade; `message` is its response. */
 export class StreamRefusedError extends Error {
   readonly code: number;
 
@@ -18,8 +18,8 @@ export class StreamRefusedError extends Error {
 }
 
 /**
- * Upgrades a connection to one of the runtime's streaming URLs to SPDY/3.1. Rejects with StreamRefusedError, or with
- * another Error when nobody listens there.
+ * Connects to a streaming URL of the runtime and upgrades to SPDY/3.1. Rejects with StreamRefusedError, or with another
+ * Error if the connection fails.
  */
 export function dialSpdy(
   url: string,

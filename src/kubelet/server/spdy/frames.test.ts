@@ -24,7 +24,7 @@ describe('frames', () => {
     Buffer.from('!!'),
   ]);
 
-  it('come apart as they were put together', () => {
+  it('round-trip through the parser', () => {
     expect(parse(bytes, bytes.length)).toEqual([
       'control 6 0 00000007',
       'data 3 hello',
@@ -34,7 +34,7 @@ describe('frames', () => {
     ]);
   });
 
-  it('come apart the same when they arrive byte by byte', () => {
+  it('parse the same when they arrive byte by byte', () => {
     const control = (lines: string[]) => lines.filter((line) => line.startsWith('control'));
     const text = (lines: string[]) =>
       lines
@@ -53,7 +53,7 @@ describe('frames', () => {
   });
 });
 
-describe('blocks of headers', () => {
+describe('header blocks', () => {
   it('are one zlib stream with the dictionary of SPDY/3', () => {
     const writer = new HeaderWriter();
     const first = writer.synStream(1, { streamType: 'error' }).subarray(18);

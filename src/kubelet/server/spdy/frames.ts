@@ -1,9 +1,9 @@
 import { constants, deflateRawSync } from 'node:zlib';
 
 /**
- * SPDY/3.1 as Kubernetes' streams use it: https://www.chromium.org/spdy/spdy-protocol/spdy-protocol-draft3-1/.
- * Its peers (Go's spdystream in containerd and in clients) neither grant nor keep to flow-control windows, so that
- * windows are ignored here too, and back pressure is TCP's.
+ * SPDY/3.1 as Kubernetes' streams use it. Its peers (Go's spdystream, in containerd and in clients) ignore flow-control
+ * windows, so this does too and relies on TCP backpressure.
+ * https://www.chromium.org/spdy/spdy-protocol/spdy-protocol-draft3-1/
  */
 export const FrameType = {
   synStream: 1,
@@ -23,7 +23,7 @@ export const Cancel = 5;
 const VERSION = 3;
 /** zlib's header (deflate, 32 KiB window, with dictionary), and the checksum of SPDY/3's dictionary. */
 const ZLIB_HEADER = Buffer.from([0x78, 0xbb, 0xe3, 0xc6, 0xa7, 0xc2]);
-/** Control frames are headers of streams and numbers; data frames are passed on as they come and need no limit. */
+/** Control frames are small. Data frames are streamed and need no limit. */
 const MAX_CONTROL_FRAME_BYTES = 64 * 1024;
 
 export function controlFrame(type: number, flags: number, payload: Uint8Array): Buffer {
@@ -56,8 +56,8 @@ export const ping = (id: number): Buffer => controlFrame(FrameType.ping, 0, word
 export const goAway = (lastStreamId: number): Buffer => controlFrame(FrameType.goAway, 0, words(lastStreamId, 0));
 
 /**
- * Writes the frames that have headers. Their blocks are one zlib stream over the whole session; each is compressed by
- * itself here, which is a valid continuation of that stream and needs no state but whether it has begun.
+ * Writes frames with header blocks. The blocks form one zlib stream per session. Compressing each separately is a valid
+ * continuation of it, and needs no state except whether the stream has started.
  */
 export class HeaderWriter {
   #begun = false;
@@ -92,12 +92,11 @@ export class HeaderWriter {
 }
 
 export interface FrameHandler {
-  /** Part of a stream's data, as it comes; `fin` with the last of a frame that ends the stream. */
+  /** A chunk of a stream's data. `fin` is set on the last chunk of a frame that ends the stream. */
   data(streamId: number, chunk: Buffer, fin: boolean): void;
   control(type: number, flags: number, payload: Buffer): void;
 }
 
-/** Takes bytes apart into frames. */
 export class FrameParser {
   readonly #handler: FrameHandler;
   #pending: Buffer = Buffer.alloc(0);
@@ -140,7 +139,7 @@ export class FrameParser {
       rest = rest.subarray(8 + length);
       this.#handler.control(first & 0xffff, flags, payload);
     }
-    // A copy, so that a few bytes do not hold on to the buffer that they came in.
+    // Copy, so that a few bytes do not retain the whole chunk.
     this.#pending = rest.length ? Buffer.from(rest) : rest;
   }
 }

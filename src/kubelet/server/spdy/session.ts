@@ -58,7 +58,7 @@ export class SpdySession {
     return stream;
   }
 
-  /** Whoever gets the data cannot take more for now. */
+  /** Applies backpressure. */
   pause(): void {
     this.#socket.pause();
   }
@@ -75,7 +75,7 @@ export class SpdySession {
     this.#socket.destroy();
   }
 
-  /** Ends the session when what has been written is out. */
+  /** Ends the session after flushing pending writes. */
   end(): void {
     if (!this.#socket.writable) return;
     this.#write(goAway(0));
@@ -107,12 +107,12 @@ export class SpdySession {
         this.#streams.get(id)?.finish();
         return;
       case FrameType.ping:
-        if (id % 2 === 0) this.#write(ping(id)); // odd ones are answers to our own
+        if (id % 2 === 0) this.#write(ping(id)); // odd IDs are replies to our own pings
     }
   }
 }
 
-/** One stream. What is written goes out in order; a closed stream swallows it. */
+/** Writes to a closed stream are discarded. */
 export class SpdyStream {
   readonly #id: number;
   readonly #handler: StreamHandler;
@@ -128,7 +128,7 @@ export class SpdyStream {
     this.#forget = forget;
   }
 
-  /** False: the connection is behind; wait for its 'drain'. */
+  /** Returns false under backpressure; wait for the connection's 'drain'. */
   write(data: Uint8Array): boolean {
     if (this.#ended) return true;
     let more = true;
@@ -139,7 +139,7 @@ export class SpdyStream {
     return more;
   }
 
-  /** No more will be written. */
+  /** Half-closes the stream. */
   end(): void {
     if (this.#ended) return;
     this.#ended = true;

@@ -6,17 +6,17 @@ import type { Informer } from '../../../client/informer.ts';
 import type { Clock } from '../../../utils/clock.ts';
 import type { VolumeRecord } from './records.ts';
 
-/** As long as a kubelet waits for the volumes of a pod. */
+/** The kubelet's timeout for attaching and mounting a pod's volumes. */
 const TIMEOUT = 123_000;
 
-/** A volume has not been attached to the node in time. */
+/** A volume was not attached to the node in time. */
 export class NotAttachedError extends Error {
   override readonly name = 'NotAttachedError';
 }
 
 /**
- * What the node and the attach-detach controller tell each other in the node's status: which volumes the node uses, so
- * that they are not taken from it, and which are attached to it, so that they can be mounted.
+ * Coordinates with the attach/detach controller through the Node's status: `volumesInUse` prevents a detach, and
+ * `volumesAttached` allows a mount.
  */
 export class Attachments {
   readonly #client: Client;
@@ -26,7 +26,7 @@ export class Attachments {
   readonly #inUse: Set<string>;
   #writing: Promise<void> = Promise.resolve();
 
-  /** `inUse`: what an earlier agent left mounted. */
+  /** `inUse`: volumes left mounted by an earlier agent. */
   constructor(options: {
     readonly client: Client;
     readonly nodes: Informer<Node>;
@@ -43,7 +43,7 @@ export class Attachments {
     );
   }
 
-  /** Resolves when the volume is attached, with what its attacher says about it. */
+  /** Resolves with the publish context once the volume is attached. */
   async wait(driver: string, handle: string, signal: AbortSignal): Promise<Readonly<Record<string, string>>> {
     const name = uniqueVolumeName(driver, handle);
     await this.#use(name, true);
@@ -52,7 +52,7 @@ export class Attachments {
     return (await this.#client.resource(volumeattachments).get('', attachment)).status.attachmentMetadata ?? {};
   }
 
-  /** The node has unmounted a volume: it may be taken away. */
+  /** Removes an unmounted volume from `volumesInUse`, so that it can be detached. */
   release(driver: string, handle: string): Promise<void> {
     return this.#use(uniqueVolumeName(driver, handle), false);
   }

@@ -7,8 +7,8 @@ import type { NodeInfo } from './driver.ts';
 import { driverEntries, nodePatch } from './node-record.ts';
 
 /**
- * Makes the CSINode and the Node agree with the registered drivers, from whatever state they are in. `keep` selects
- * the stored entries that stay although their driver is not registered.
+ * Reconciles the CSINode and the Node with the registered drivers. `keep` selects the stored entries that stay although
+ * their driver is not registered.
  */
 export async function reconcileCsiNode(
   client: Client,

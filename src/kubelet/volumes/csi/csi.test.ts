@@ -25,7 +25,7 @@ import { createVolumeManager } from '../volume-manager.ts';
 import { startCsi } from './csi.ts';
 import { TestDriver, type TestDriverOptions } from './test-driver.ts';
 
-/** Sockets and directories of the system have no clock to turn. */
+/** Real sockets and directories do not follow the fake clock. */
 const eventually = (check: () => unknown) => vi.waitFor(check, 20_000);
 const never = new AbortController().signal;
 const driverName = 'disks.example.com';
@@ -168,7 +168,7 @@ describe('usage', () => {
 });
 
 describe('registration', () => {
-  it('tells the cluster of a driver as long as its socket is there', async () => {
+  it('lists a driver in the CSINode while its socket exists', async () => {
     await eventually(async () => expect(await driversOfNode()).toEqual([]));
     const driver = await register({
       info: { maxVolumesPerNode: '7', accessibleTopology: { segments: { 'disks.example.com/rack': 'r1' } } },
@@ -202,7 +202,7 @@ describe('registration', () => {
     await eventually(async () => expect(await driversOfNode()).toEqual([]));
   });
 
-  it('tells a driver that its topology collides with a label', async () => {
+  it('rejects a driver whose topology conflicts with a node label', async () => {
     await fixture.client
       .resource(nodes)
       .patch('', 'node', { type: 'merge', body: { metadata: { labels: { rack: 'a' } } } });
@@ -213,7 +213,7 @@ describe('registration', () => {
     expect(await driversOfNode()).toEqual([]);
   });
 
-  it('comes again with a node that was made anew', async () => {
+  it('is restored after the Node is re-created', async () => {
     await register();
     await fixture.client.resource(nodes).delete('', 'node');
     await fixture.client.resource(csinodes).delete('', 'node');
@@ -223,7 +223,7 @@ describe('registration', () => {
 });
 
 describe('a persistent volume', () => {
-  it('is staged once for all pods of the node, and unstaged behind the last', async () => {
+  it('is staged once per node, and unstaged after the last pod', async () => {
     await announce({ attachRequired: false });
     await persistent();
     const driver = await register({ capabilities: ['STAGE_UNSTAGE_VOLUME'] });
@@ -264,7 +264,7 @@ describe('a persistent volume', () => {
     expect((await manager.mount(pod('a'), never, async () => '')).groups).toEqual([1234]);
   });
 
-  it('is mounted once it is attached, with what its attacher says', async () => {
+  it('is mounted once attached, with the publish context', async () => {
     await persistent();
     const driver = await register();
     const api = fixture.client.resource(nodes);
@@ -288,7 +288,7 @@ describe('a persistent volume', () => {
     expect((await api.get('', 'node')).status.volumesInUse ?? []).toEqual([]);
   });
 
-  it('that nobody attaches fails its pod in the end', async () => {
+  it('times out if it is never attached', async () => {
     await persistent();
     const failed = mount(pod('a')).catch((error: Error) => error.message);
     await eventually(async () =>
@@ -300,7 +300,7 @@ describe('a persistent volume', () => {
     );
   });
 
-  it('says in the words of the kubelet what is wrong', async () => {
+  it("reports failures with the kubelet's messages", async () => {
     await announce({ attachRequired: false });
     await persistent();
     await expect(mount(pod('a'))).rejects.toThrow(
@@ -323,7 +323,7 @@ describe('a persistent volume', () => {
     expect(driver.take()).toEqual(['stage', 'stage', 'publish', 'publish']);
   });
 
-  it('is taken down by an agent that did not mount it', async () => {
+  it('is torn down after an agent restart', async () => {
     await announce({ attachRequired: false });
     await persistent({ volumeMode: 'Block' });
     const driver = await register({ capabilities: ['STAGE_UNSTAGE_VOLUME'] });
@@ -389,7 +389,7 @@ describe('a persistent volume', () => {
     expect(driver.take()).toEqual(['unpublish']);
   });
 
-  it('grows while it is in use', async () => {
+  it('is expanded online', async () => {
     await announce({ attachRequired: false });
     await persistent();
     let problem: Error | undefined = Object.assign(new Error('not now'), { code: status.INTERNAL });
@@ -437,10 +437,10 @@ describe('a persistent volume', () => {
   });
 });
 
-describe('a volume that lives and dies with its pod', () => {
+describe('an inline ephemeral volume', () => {
   const inline = { csi: { driver: driverName, nodePublishSecretRef: { name: 'key' }, readOnly: true } };
 
-  it('is told of the pod, and again each minute where the driver asks for it', async () => {
+  it('gets pod info, and is republished every minute with requiresRepublish', async () => {
     await announce({ podInfoOnMount: true, volumeLifecycleModes: ['Ephemeral'], requiresRepublish: true });
     await fixture.client.resource(secrets).create('default', {
       metadata: { name: 'key' },
@@ -468,7 +468,7 @@ describe('a volume that lives and dies with its pod', () => {
     expect(driver.take()).toEqual(['unpublish']);
   });
 
-  it('must be announced', async () => {
+  it('requires a CSIDriver with the Ephemeral mode', async () => {
     await register();
     await expect(mount(pod('a', inline))).rejects.toThrow(
       'MountVolume.NewMounter initialization failed for volume "v" : volume mode "Ephemeral" not supported by driver disks.example.com (no CSIDriver object)',
@@ -476,7 +476,7 @@ describe('a volume that lives and dies with its pod', () => {
   });
 });
 
-it('speaks to a driver of paths as its container has them', async () => {
+it('translates paths for a containerized driver', async () => {
   await announce({ attachRequired: false });
   await persistent();
   const dir = join(root, 'plugins', 'disks');

@@ -14,7 +14,7 @@ import { Drivers } from './registration.ts';
 import { CsiVolumes } from './volumes.ts';
 
 export interface CsiOptions {
-  /** Speaks for the node. */
+  /** Uses the node's credentials. */
   readonly client: Client;
   readonly nodes: Informer<Node>;
   readonly nodeName: string;
@@ -26,7 +26,7 @@ export interface CsiOptions {
   readonly log: Logger;
 }
 
-/** Volumes of CSI drivers: lets drivers register, and mounts with them. */
+/** Starts CSI driver registration and volume handling. */
 export async function startCsi(options: CsiOptions): Promise<{ readonly volumes: CsiVolumes; stop(): Promise<void> }> {
   const { client, clock, log, mounter, nodeName, nodes, plugins, rootDir } = options;
   const paths = new CsiPaths(rootDir);

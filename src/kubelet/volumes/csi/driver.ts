@@ -4,7 +4,7 @@ import { methods } from '../../util/grpc.ts';
 import type { VolumeUsage } from '../util/volume-usage.ts';
 import { csiProto } from './schema.ts';
 
-/** What a driver's node service can do beside mounting. */
+/** Node service capabilities. */
 export type Capability =
   | 'STAGE_UNSTAGE_VOLUME'
   | 'EXPAND_VOLUME'
@@ -13,7 +13,7 @@ export type Capability =
   | 'SINGLE_NODE_MULTI_WRITER_CAPABILITY';
 
 export interface VolumeCapability {
-  /** One of the two. */
+  /** Exactly one of `block` and `mount` is set. */
   readonly block?: Readonly<Record<string, never>>;
   readonly mount?: {
     readonly fsType: string;
@@ -27,7 +27,7 @@ type Texts = Readonly<Record<string, string>>;
 
 interface VolumeRequest {
   readonly volumeId: string;
-  /** What the attacher said of the volume. */
+  /** From the VolumeAttachment's attachmentMetadata. */
   readonly publishContext: Texts;
   readonly volumeCapability: VolumeCapability;
   readonly secrets: Texts;
@@ -39,7 +39,7 @@ export interface StageRequest extends VolumeRequest {
 }
 
 export interface PublishRequest extends VolumeRequest {
-  /** "" where the driver does not stage. */
+  /** "" if the driver does not support staging. */
   readonly stagingTargetPath: string;
   readonly targetPath: string;
   readonly readonly: boolean;
@@ -56,21 +56,21 @@ export interface ExpandRequest {
 
 export interface NodeInfo {
   readonly nodeId: string;
-  /** As decimal text; "0" where there is no limit. */
+  /** A decimal string; "0" means no limit. */
   readonly maxVolumesPerNode: string;
   readonly accessibleTopology: { readonly segments: Texts } | null;
 }
 
 const TIMEOUT = 120_000;
 
-/** A CSI driver on this node, asked on its socket. All calls may be repeated, and reject with RpcError. */
+/** A client for a CSI driver's node service. All calls are idempotent and reject with RpcError. */
 export class CsiDriver {
   readonly #connection: PluginConnection;
   readonly #seen: (path: string) => string;
   readonly #node = methods(loadProto('csi.v1', csiProto), 'csi.v1.Node');
   #capabilities: ReadonlySet<Capability> | undefined;
 
-  /** `seen` makes a path of the node what it is in the driver's own file system. */
+  /** `seen` translates a host path to the driver's mount namespace. */
   constructor(socket: string, seen: (path: string) => string) {
     this.#connection = new PluginConnection(socket);
     this.#seen = seen;

@@ -15,14 +15,14 @@ import { RpcError, rpcMessage } from '../../util/grpc.ts';
 import { VolumeError } from '../util/errors.ts';
 import type { CsiSource } from './source.ts';
 
-/** What growing a volume leaves in its claim's conditions until it is done. */
+/** The claim conditions of an unfinished expansion. */
 const resizeConditions: ReadonlySet<string> = new Set([
   'Resizing',
   'FileSystemResizePending',
   'ControllerResizeError',
   'NodeResizeError',
 ]);
-/** The driver may still be at it. */
+/** Non-final errors: the operation may still be in progress. */
 const unclear: ReadonlySet<string> = new Set([
   'Canceled',
   'DeadlineExceeded',
@@ -39,7 +39,7 @@ export interface ExpansionOptions {
   readonly clock: Clock;
 }
 
-/** Whether a volume has grown, and waits for its node to make its file system as large. */
+/** Whether an expanded volume is waiting for its file system resize on the node. */
 export function needsExpansion({ persistent, readOnly }: CsiSource): boolean {
   if (!persistent || readOnly) return false;
   const { capacity, allocatedResourceStatuses } = persistent.claim.status ?? {};
@@ -49,8 +49,8 @@ export function needsExpansion({ persistent, readOnly }: CsiSource): boolean {
 }
 
 /**
- * Lets the driver grow a volume that is in use, and tells the claim and the pod what became of it. Never rejects: a pod
- * can work with a volume that is as large as it was.
+ * Expands a volume in use, and reports the result in the claim's status and in events. Never rejects, because the pod
+ * can run with the old size.
  * https://kubernetes.io/docs/concepts/storage/persistent-volumes/#expanding-persistent-volumes-claims
  */
 export async function expandVolume(
@@ -87,7 +87,7 @@ export async function expandVolume(
     await tell({
       conditions: [...conditions.filter(({ type }) => type !== failed.type), failed],
       ...(infeasible.has(error.code) && { allocatedResourceStatuses: { storage: 'NodeResizeInfeasible' } }),
-    }).catch(() => {}); // the event has said it, and the next try says it again
+    }).catch(() => {}); // already reported as an event; the next attempt writes it again
   }
 }
 

@@ -1,11 +1,14 @@
-/** What the API should say about a node's CSI drivers. Pure. https://kubernetes-csi.github.io/docs/csi-node-object.html */
+/**
+ * Computes the CSINode and Node fields for a node's CSI drivers. Pure.
+ * https://kubernetes-csi.github.io/docs/csi-node-object.html
+ */
 import type { Node } from '../../../api/core/v1.gen.ts';
 import type { CSINodeDriver } from '../../../api/storage/v1.gen.ts';
 import type { NodeInfo } from './driver.ts';
 
 const NODE_IDS = 'csi.volume.kubernetes.io/nodeid';
 
-/** The entries of the CSINode, in the order of their names. */
+/** The CSINode's entries, sorted by name. */
 export function driverEntries(
   registered: ReadonlyMap<string, NodeInfo>,
   kept: readonly CSINodeDriver[],

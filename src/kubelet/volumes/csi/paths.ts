@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 
-/** Where a volume's mounts lie, as the kubelet of Kubernetes has them: drivers look for things there. */
+/** CSI mount paths. They match Kubernetes' kubelet, because drivers depend on the layout. */
 export class CsiPaths {
   /** The kubelet's directory. */
   readonly root: string;
@@ -14,24 +14,24 @@ export class CsiPaths {
     return join(this.root, 'pods');
   }
 
-  /** The directory of a volume that is staged once for all pods of the node. */
+  /** The staging path, shared by all pods on the node. */
   staging(driver: string, handle: string, volume: string, isBlock: boolean): string {
     if (isBlock) return join(this.#plugin, 'volumeDevices', 'staging', volume);
     return join(this.#plugin, driver, createHash('sha256').update(handle).digest('hex'), 'globalmount');
   }
 
-  /** Of all volumes of a pod. */
+  /** The parent directory of a pod's CSI volumes. */
   volumes(podUid: string): string {
     return join(this.pods, podUid, 'volumes', 'kubernetes.io~csi');
   }
 
-  /** Where a pod sees a volume: a directory, or a device. */
+  /** The publish target path: a directory or a device. */
   target(podUid: string, volume: string, isBlock: boolean): string {
     if (isBlock) return join(this.#plugin, 'volumeDevices', 'publish', volume, podUid);
     return join(this.volumes(podUid), volume, 'mount');
   }
 
-  /** What is known of a pod's volume, for taking it down again. */
+  /** The metadata needed to tear down a pod's volume. */
   record(podUid: string, volume: string): string {
     return join(this.volumes(podUid), volume, 'vol_data.json');
   }

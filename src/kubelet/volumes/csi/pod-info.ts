@@ -13,7 +13,7 @@ const TOKEN_SECONDS = 3600;
 type Texts = Readonly<Record<string, string>>;
 
 /**
- * What a driver asks to be told of the pod that mounts a volume, beside the volume's own attributes and secrets.
+ * The pod info and service account tokens that a CSIDriver requests, to add to the volume's attributes and secrets.
  * https://kubernetes-csi.github.io/docs/pod-info.html
  */
 export async function podInfo(
@@ -42,8 +42,8 @@ export async function podInfo(
 }
 
 /**
- * What the cluster knows of a volume's driver. Rejects where the driver has no volumes of the kind: those that live and die
- * with a pod must be announced.
+ * Gets a volume's CSIDriver. Rejects if it does not support the volume's lifecycle mode; inline volumes require a
+ * CSIDriver.
  */
 export async function driverObject(
   client: Client,
@@ -64,7 +64,7 @@ export async function driverObject(
   throw new VolumeError('MountVolume.NewMounter initialization', name, cause);
 }
 
-/** What is in a secret, as text; nothing where none is meant. */
+/** A Secret's decoded data; empty without a reference. */
 export async function secretData(client: Client, reference: SecretReference | undefined): Promise<Texts> {
   if (!reference?.name) return {};
   const { data = {} } = await client.resource(secrets).get(reference.namespace ?? '', reference.name);

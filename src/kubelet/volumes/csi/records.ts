@@ -9,14 +9,14 @@ import { readCheckpoint, writeCheckpoint } from '../../util/checkpoint-file.ts';
 import type { ReportCorruption } from '../../util/corrupted-checkpoint.ts';
 import type { CsiPaths } from './paths.ts';
 
-/** What must be known to take a pod's volume down when nobody remembers it: the kubelet's vol_data.json. */
+/** The kubelet's vol_data.json: what is needed to tear down a volume after its pod is gone. */
 export interface VolumeRecord {
   /** The persistent volume's name, or that of the pod's volume. */
   readonly specVolID: string;
   readonly volumeHandle: string;
   readonly driverName: string;
   readonly nodeName: string;
-  /** Name of the VolumeAttachment; "" where the driver does without. */
+  /** The VolumeAttachment's name; "" if the driver needs no attach. */
   readonly attachmentID: string;
   readonly volumeLifecycleMode: 'Persistent' | 'Ephemeral';
   readonly volumeMode: 'Filesystem' | 'Block';
@@ -26,8 +26,8 @@ export interface VolumeRecord {
 }
 
 /**
- * The records on disk, which are all that is remembered of a node's CSI volumes. Some drivers read vol_data.json, so its
- * format is fixed; a copy with a checksum beside it makes up for the corruption of either.
+ * The only persistent state of a node's CSI volumes. Some drivers read vol_data.json, so its format is fixed. A
+ * checksummed copy beside it allows recovery if either is corrupted.
  */
 export class VolumeRecords {
   readonly #paths: CsiPaths;
@@ -59,7 +59,7 @@ export class VolumeRecords {
     return records.filter((record) => record !== undefined);
   }
 
-  /** Of all pods, or of all but one. */
+  /** The records of all pods but `except`. */
   async all(except?: string): Promise<VolumeRecord[]> {
     const pods = (await entries(this.#paths.pods)).filter((uid) => uid !== except);
     return (await Promise.all(pods.map((uid) => this.of(uid)))).flat();

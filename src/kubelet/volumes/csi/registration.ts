@@ -59,7 +59,7 @@ export class Drivers {
     return this.#instances.findLast((instance) => instance.name === name)?.driver;
   }
 
-  /** Resolves once the API has the driver, with the function that deregisters it. */
+  /** Resolves once the driver is in the CSINode, with a function that deregisters it. */
   async register({ name, socket, versions, toPluginPath }: Plugin): Promise<() => Promise<void>> {
     const { client, nodeName } = this.#options;
     if (!versions.some((version) => /^v?1(\.|$)/.test(version)))

@@ -31,14 +31,14 @@ it.each([
   ['ReadWriteOncePod', 'SINGLE_NODE_WRITER', 'SINGLE_NODE_SINGLE_WRITER'],
   ['ReadOnlyMany', 'MULTI_NODE_READER_ONLY', 'MULTI_NODE_READER_ONLY'],
   ['ReadWriteMany', 'MULTI_NODE_MULTI_WRITER', 'MULTI_NODE_MULTI_WRITER'],
-])('%s is %s to a driver, or %s', (accessMode, plain, precise) => {
+])('%s maps to the CSI mode %s, or %s with SINGLE_NODE_MULTI_WRITER', (accessMode, plain, precise) => {
   const modeFor = (...can: Parameters<typeof capabilityOf>[1][]) =>
     can.map((capabilities) => capabilityOf(source({ accessModes: [accessMode] }), capabilities, undefined));
   const modes = modeFor(new Set(), new Set(['SINGLE_NODE_MULTI_WRITER_CAPABILITY'] as const));
   expect(modes.map(({ accessMode }) => accessMode.mode)).toEqual([plain, precise]);
 });
 
-it('a driver that knows groups is told the pod’s', () => {
+it('passes fsGroup to a driver with VOLUME_MOUNT_GROUP', () => {
   const groupFor = (...capabilities: 'VOLUME_MOUNT_GROUP'[]) =>
     capabilityOf(source(), new Set(capabilities), 2000).mount?.volumeMountGroup;
   expect([groupFor(), groupFor('VOLUME_MOUNT_GROUP')]).toEqual(['', '2000']);
@@ -46,20 +46,20 @@ it('a driver that knows groups is told the pod’s', () => {
 
 it.each([
   ['a disk with a file system', {}, undefined, true],
-  ['a volume whose file system nobody knows', { fsType: '' }, undefined, false],
+  ['a volume without fsType', { fsType: '' }, undefined, false],
   ['ReadWriteOncePod', { accessModes: ['ReadWriteOncePod'] }, undefined, true],
   ['an inline volume', { accessModes: [] }, undefined, true],
-  ['what several nodes write to', { accessModes: ['ReadWriteMany'] }, undefined, false],
-  ['what the driver says has owners', { fsType: '', accessModes: ['ReadWriteMany'] }, 'File', true],
-  ['what the driver says has none', {}, 'None', false],
-  ['what is only read', { readOnly: true }, 'File', false],
+  ['a ReadWriteMany volume', { accessModes: ['ReadWriteMany'] }, undefined, false],
+  ['fsGroupPolicy File', { fsType: '', accessModes: ['ReadWriteMany'] }, 'File', true],
+  ['fsGroupPolicy None', {}, 'None', false],
+  ['a read-only volume', { readOnly: true }, 'File', false],
   ['a device', { isBlock: true }, 'File', false],
 ])('%s: fsGroup', (_, changes, fsGroupPolicy, expected) => {
   const about = fsGroupPolicy === undefined ? undefined : driver({ fsGroupPolicy });
   expect(supportsFsGroup(source(changes), about)).toBe(expected);
 });
 
-it('gives tokens for the audiences that a driver names, where it wants them', async () => {
+it('passes tokens for tokenRequests in the volume context or in secrets', async () => {
   const pod = { metadata: { name: 'p' }, spec: {} } as Pod;
   const tokens = {
     get: async (_: Pod, audience: string, seconds: number) => ({

@@ -9,7 +9,7 @@ import type {
 import type { CSIDriver } from '../../../api/storage/v1.gen.ts';
 import type { Capability, VolumeCapability } from './driver.ts';
 
-/** A volume of a CSI driver, as a pod has it. */
+/** A pod's CSI volume, persistent or inline. */
 export interface CsiSource {
   /** The persistent volume's name, or that of the pod's volume. */
   readonly name: string;
@@ -24,7 +24,7 @@ export interface CsiSource {
   readonly publishSecret: SecretReference | undefined;
   readonly stageSecret: SecretReference | undefined;
   readonly expandSecret: SecretReference | undefined;
-  /** Absent: it lives and dies with its pod. */
+  /** Absent for an inline ephemeral volume. */
   readonly persistent?: { readonly volume: PersistentVolume; readonly claim: PersistentVolumeClaim };
 }
 
@@ -72,7 +72,7 @@ export function inlineSource(pod: Pod, { name, csi }: Volume): CsiSource | undef
   };
 }
 
-/** Kubernetes' access modes in CSI's words, for drivers that know several writers on one node and for others. */
+/** The CSI access mode for each Kubernetes one: with and without the SINGLE_NODE_MULTI_WRITER capability. */
 const modes: Readonly<Record<string, readonly [string, string]>> = {
   ReadWriteOnce: ['SINGLE_NODE_MULTI_WRITER', 'SINGLE_NODE_WRITER'],
   ReadWriteOncePod: ['SINGLE_NODE_SINGLE_WRITER', 'SINGLE_NODE_WRITER'],
@@ -93,8 +93,7 @@ export function capabilityOf(
 }
 
 /**
- * Whether the kubelet gives a volume's files to the pod's fsGroup.
- * https://kubernetes-csi.github.io/docs/support-fsgroup.html
+ * Whether the kubelet applies the pod's fsGroup to a volume. https://kubernetes-csi.github.io/docs/support-fsgroup.html
  */
 export function supportsFsGroup(
   { accessModes, fsType, isBlock, readOnly }: CsiSource,

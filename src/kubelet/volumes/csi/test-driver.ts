@@ -1,4 +1,4 @@
-/** For tests: a CSI driver that records its calls, and does what the test lets it do. */
+/** For tests: a CSI driver that records its calls and runs the test's hook. */
 import { loadProto } from '../../../utils/proto.ts';
 import { unary } from '../../plugins/socket-server.ts';
 import { TestPlugin } from '../../plugins/test-plugin.ts';
@@ -12,11 +12,11 @@ export interface TestDriverOptions {
   readonly name: string;
   readonly capabilities?: readonly Capability[];
   readonly info?: Partial<NodeInfo>;
-  /** The answer to NodeGetVolumeStats. */
+  /** The NodeGetVolumeStats response. */
   readonly usage?: readonly Request[];
-  /** The endpoint that it announces; "" is its socket. */
+  /** The endpoint that it registers; "" means its registration socket. */
   readonly endpoint?: string;
-  /** Called and awaited for each request to mount, unmount or expand; what it throws is the driver's answer. */
+  /** Awaited for each mount, unmount or expand request. Throw to fail the call. */
   readonly does?: (method: string, request: Request) => unknown;
 }
 
@@ -42,7 +42,7 @@ export class TestDriver extends TestPlugin {
     });
   }
 
-  /** The methods since the last call. */
+  /** Returns and clears the recorded method names. */
   take(): string[] {
     return this.calls.splice(0).map(({ method }) => method);
   }

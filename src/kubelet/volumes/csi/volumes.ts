@@ -24,7 +24,7 @@ import { driverObject, podInfo, secretData } from './pod-info.ts';
 import type { VolumeRecord, VolumeRecords } from './records.ts';
 import { type CsiSource, capabilityOf, supportsFsGroup } from './source.ts';
 
-/** How often drivers that want to be asked again are, and volumes are looked at that may have grown. */
+/** Interval for requiresRepublish and for checking whether a volume needs expansion. */
 const REFRESH = 60_000;
 
 export interface CsiVolumesOptions {
@@ -47,15 +47,15 @@ interface Identity {
 
 type Texts = Readonly<Record<string, string>>;
 
-/** Mounts and unmounts volumes of CSI drivers. Level-triggered: what is mounted already is left as it is. */
+/** Mounts and unmounts CSI volumes. Idempotent. */
 export class CsiVolumes {
   readonly #options: CsiVolumesOptions;
   readonly #records: VolumeRecords;
   readonly #tokens: ServiceAccountTokens;
-  /** By volume: the pods of a node share its staging. */
+  /** Per volume, because the pods of a node share its staging path. */
   readonly #lock = new KeyedLock();
   readonly #staged = new Set<string>();
-  /** By target path: whether the driver wants to be asked again and again. */
+  /** By target path: whether the driver has requiresRepublish. */
   readonly #published = new Map<string, boolean>();
 
   constructor(options: CsiVolumesOptions) {
@@ -64,7 +64,7 @@ export class CsiVolumes {
     this.#tokens = new ServiceAccountTokens(options.client, options.clock, options.random ?? Math.random);
   }
 
-  /** Answers with the volume's path, and when to call again. Rejects with the message of a FailedMount event. */
+  /** Returns the volume's path and when to call again. Rejects with the message of a FailedMount event. */
   async mount(
     pod: Pod,
     source: CsiSource,
@@ -78,7 +78,7 @@ export class CsiVolumes {
       if (canGrow && needsExpansion(source)) await this.#serialize(source, () => this.#grow(pod, source, path));
       return canGrow;
     };
-    // A call that is abandoned keeps the volume's lock, so the unmount still comes after it.
+    // An abandoned call keeps the volume's lock, so the unmount still runs after it.
     const canGrow = await untilAborted(update(), signal);
     return { path, refreshAt: canGrow || this.#published.get(path) ? clock.now() + REFRESH : undefined };
   }
@@ -91,7 +91,7 @@ export class CsiVolumes {
     return (await driver.capabilities()).has('GET_VOLUME_STATS') ? driver.usage(handle, path) : undefined;
   }
 
-  /** Takes a pod's volumes down. Nothing of the pod may use them. */
+  /** Tears down a pod's volumes. Its containers must have stopped. */
   async unmount(podUid: string): Promise<void> {
     for (const record of await this.#records.of(podUid)) {
       const { driverName: driver, volumeHandle: handle, specVolID, podName, podNamespace } = record;
@@ -142,7 +142,7 @@ export class CsiVolumes {
       });
       return reportIfSlow(this.#options, pod, `CSI driver ${driver}`, done);
     };
-    // From now on the volume is in use, whatever happens.
+    // From here on the volume counts as in use, even if the mount fails.
     await locked(async () => this.#records.write(podUid(pod), record));
     signal.throwIfAborted();
     const context = isAttached ? await attachments.wait(driver, handle, signal) : {};
@@ -157,7 +157,7 @@ export class CsiVolumes {
     });
   }
 
-  /** Makes a volume ready for all pods of the node. Answers with its path; "" where the driver knows no such thing. */
+  /** Calls NodeStageVolume. Returns the staging path, or "" if the driver does not support staging. */
   async #stage(pod: Pod, source: CsiSource, publishContext: Texts): Promise<string> {
     const { client, paths } = this.#options;
     const { attributes, driver: driverName, handle, isBlock, name, persistent, stageSecret } = source;
@@ -211,7 +211,7 @@ export class CsiVolumes {
     if (supportsFsGroup(source, about) && !capabilities.has('VOLUME_MOUNT_GROUP')) await applyFsGroup(pod, path);
   }
 
-  /** When the last pod of the node has left a volume, the node does. */
+  /** Unstages and releases a volume once no other pod on the node uses it. */
   async #unstage(podUid: string, record: VolumeRecord): Promise<void> {
     const { attachments, paths } = this.#options;
     const { attachmentID, driverName, specVolID, volumeHandle, volumeMode } = record;
@@ -253,7 +253,7 @@ export class CsiVolumes {
     throw new Error(`kubernetes.io/csi: driver name ${name} not found in the list of registered CSI drivers`);
   }
 
-  /** The driver of what may be mounted; undefined where it is gone, or never came, and holds up no pod. */
+  /** The driver for a teardown. Undefined if it is not registered and nothing is mounted, so that it blocks no pod. */
   async #driverBehind(name: string, path: string): Promise<CsiDriver | undefined> {
     const { drivers, mounter } = this.#options;
     return drivers.get(name) ?? ((await mounter.mountsBelow(path)).length > 0 ? this.#driver(name) : undefined);
@@ -264,7 +264,7 @@ export class CsiVolumes {
   }
 }
 
-/** What a driver has left there is its own. */
+/** Keeps any files that a driver left behind. */
 async function removeEmpty(dir: string): Promise<void> {
   await rmdir(dir).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'ENOENT' && error.code !== 'ENOTEMPTY') throw error;

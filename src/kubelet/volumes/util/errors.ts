@@ -4,7 +4,7 @@ import { rpcMessage } from '../../util/grpc.ts';
 const unable = (volume: string, unattached: string, unresolved: string, why: string) =>
   `Unable to attach or mount volumes: unmounted volumes=[${volume}], unattached volumes=[${unattached}], failed to process volumes=[${unresolved}]: ${why}`;
 
-/** The pod's volumes are not all known; the message is that of a FailedMount event. */
+/** A volume cannot be resolved. The message is that of a FailedMount event. */
 export class UnresolvedVolumeError extends Error {
   constructor(volume: string, why: string) {
     super(unable(volume, '', volume, why));
@@ -12,11 +12,11 @@ export class UnresolvedVolumeError extends Error {
   }
 }
 
-/** In the same words: nobody has attached the volume to the node. */
+/** The FailedMount error for an attach timeout. */
 export const notAttached = (volume: string): Error =>
   new Error(unable(volume, volume, '', 'context deadline exceeded'));
 
-/** A step for one volume went wrong, in the words of a FailedMount event. */
+/** A failed volume operation, with the message of a FailedMount event. */
 export class VolumeError extends Error {
   constructor(step: string, volume: string, cause: unknown) {
     super(`${step} failed for volume ${quote(volume)} : ${rpcMessage(cause)}`, { cause });

@@ -1,4 +1,4 @@
-/** For tests: a mounter that only remembers, so that no root is needed and nothing is left mounted. */
+/** For tests: a mounter that only records calls, so it needs no root and leaves nothing mounted. */
 import { readlink } from 'node:fs/promises';
 import { isWithin } from '../../../utils/mount-table.ts';
 import type { Mounter } from './mounter.ts';

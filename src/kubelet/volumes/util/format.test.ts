@@ -29,7 +29,7 @@ describe.runIf(findProgram('mkfs.ext4'))('formatting a device', () => {
     await expectUntouched('xfs', false, 'holds ext4, not xfs');
   });
 
-  it('spares a partition table and a swap area', async () => {
+  it('does not overwrite a partition table or a swap area', async () => {
     const table = blank();
     table.set([0, 0, 0, 0, 0x83, 0, 0, 0, 1, 0, 0, 0, 100], 446);
     table.set([0x55, 0xaa], 510);

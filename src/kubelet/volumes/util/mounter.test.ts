@@ -28,7 +28,7 @@ describe.skipIf(!canMount)('real mounts in a symlinked data directory', () => {
     expect([await readdir(data), await rows()]).toEqual([[], 'precious']);
   });
 
-  it.each(['rows', '.'])('keeps the data of subPath %s even if the mount is overlooked', async (path) => {
+  it.each(['rows', '.'])('keeps the data of subPath %s even if the mount is not detected', async (path) => {
     await bindWithin(mounter, volume, path, `${data}/pod/0`);
     const blind = { ...mounter, mountsBelow: async () => [], unmount: async () => {} };
     await expect(bindWithin(blind, volume, 'rows', `${data}/pod/0`)).rejects.toThrow('still mounted');

@@ -9,8 +9,8 @@ const SET_GID = 0o2000;
 const SEARCH = 0o110;
 
 /**
- * Gives everything in a directory to a group, so that processes of the pod's fsGroup can read (and write) it, and
- * what they make there is the group's too. Other pods may be writing: no symlink is followed and no mount entered.
+ * Recursively applies an fsGroup: sets the group, its read (and write) access, and setgid on directories. Other pods
+ * may be writing, so it follows no symlinks and enters no mounts.
  * https://kubernetes.io/docs/tasks/configure-pod-container/security-context/#set-the-security-context-for-a-pod
  */
 export async function setGroup(path: string, group: number, readOnly: boolean): Promise<void> {
@@ -30,14 +30,14 @@ export async function setGroup(path: string, group: number, readOnly: boolean): 
   await withPinned(await realpath(path), visit);
 }
 
-/** Whether the top of a volume is as `setGroup` leaves it: enough to know for fsGroupChangePolicy OnRootMismatch. */
+/** Whether a volume's root is as `setGroup` leaves it, for fsGroupChangePolicy OnRootMismatch. */
 export async function hasGroup(path: string, group: number, readOnly: boolean): Promise<boolean> {
   const { gid, mode } = await stat(path);
   const mask = (readOnly ? READ_ONLY : READ_WRITE) | SET_GID | SEARCH;
   return gid === group && (mode & mask) === mask;
 }
 
-/** Gives a volume to the pod's fsGroup, where it has one and the volume is not the group's yet. */
+/** Applies the pod's fsGroup, if any, according to its fsGroupChangePolicy. */
 export async function applyFsGroup(pod: Pod, path: string): Promise<void> {
   const { fsGroup, fsGroupChangePolicy } = pod.spec.securityContext ?? {};
   if (fsGroup === undefined) return;

@@ -7,14 +7,14 @@ import { messageOf } from '../../../utils/message-of.ts';
 
 const MAX_TOKEN_AGE_MS = 24 * 3600 * 1000;
 const JITTER = 10_000;
-/** Of its life a token is used this much before another is fetched. */
+/** The fraction of a token's lifetime after which it is renewed. */
 const USED = 0.8;
 const INITIAL_RETRY_MS = 10_000;
 const MAX_RETRY_MS = 60_000;
 
 interface Issued {
   readonly token: string;
-  /** Milliseconds since the epoch, as is `refreshAt`: when to ask again. */
+  /** Milliseconds since the epoch, like `refreshAt`. */
   readonly expires: number;
   readonly refreshAt: number;
   readonly fetchedAt: number;
@@ -23,7 +23,7 @@ interface Issued {
 }
 
 /**
- * Tokens of pods' service accounts, bound to the pod, and renewed when 80 % of their life (at most a day) is over.
+ * Pod-bound service account tokens, renewed after 80% of their lifetime or at most a day.
  * https://kubernetes.io/docs/concepts/storage/projected-volumes/#serviceaccounttoken
  */
 export class ServiceAccountTokens {
@@ -38,7 +38,7 @@ export class ServiceAccountTokens {
     this.#random = random;
   }
 
-  /** A token that is good for a while. */
+  /** Returns a cached token, or requests a new one when renewal is due. */
   async get(pod: Pod, audience: string, expirationSeconds: number): Promise<Issued> {
     const { namespace = '', name, uid = '' } = pod.metadata;
     const key = JSON.stringify([audience, expirationSeconds]);
@@ -85,7 +85,7 @@ export class ServiceAccountTokens {
     const expires = expirationTimestamp ? timeToMs(expirationTimestamp) : now + life;
     const jitter = this.#random() * JITTER;
     const due = expires - life + Math.min(life * USED, MAX_TOKEN_AGE_MS) - jitter;
-    // Where the server's clock is far from ours it would be due at once, over and over.
+    // The minimum delay prevents a hot loop if the API server's clock is skewed.
     return { token, expires, fetchedAt: now, refreshAt: Math.max(due, now + INITIAL_RETRY_MS) };
   }
 }
