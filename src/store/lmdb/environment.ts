@@ -80,9 +80,10 @@ interface Root {
 
 /**
  * Reserves address space only. A small map is remapped as the file grows and the old maps stay, so the same pages count
- * several times towards RSS. A larger file still grows the map.
+ * several times towards RSS. A larger file still grows the map. lmdb crashes if it cannot reserve this much, as under
+ * `ulimit -v` or qemu-user.
  */
-const MAP_BYTES = 2 ** 36;
+const MAP_BYTES = 2 ** 32;
 
 function openRoot(path: string, mode: Mode): Root {
   const options = {
