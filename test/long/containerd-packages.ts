@@ -17,7 +17,12 @@ export function debianMirror(): string {
  * Unpacks packages of a Debian suite into `dir` and returns their /usr/bin. apt runs with
  * its own sources and state, so nothing is installed.
  */
-export function unpackDebianPackage(packages: string | readonly string[], suite: string, dir: string): string {
+export function unpackDebianPackage(
+  packages: string | readonly string[],
+  suite: string,
+  dir: string,
+  architecture?: string,
+): string {
   for (const name of ['lists/partial', 'cache', 'parts']) mkdirSync(join(dir, name), { recursive: true });
   writeFileSync(join(dir, 'sources.list'), `deb [signed-by=${KEYRING}] ${debianMirror()} ${suite} main\n`);
   writeFileSync(join(dir, 'status'), '');
@@ -28,6 +33,7 @@ export function unpackDebianPackage(packages: string | readonly string[], suite:
     'Dir::State::status': join(dir, 'status'),
     'Dir::Cache': join(dir, 'cache'),
     'Acquire::Languages': 'none',
+    ...(architecture && { 'APT::Architecture': architecture, 'APT::Architectures': architecture }),
   }).flatMap(([name, value]) => ['-o', `${name}=${value}`]);
   const run = (program: string, ...args: string[]) => execFileSync(program, args, { cwd: dir, stdio: 'pipe' });
   run('apt-get', ...options, 'update');

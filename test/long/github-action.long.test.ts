@@ -1,0 +1,48 @@
+// distributions.long.test.ts runs the action's script with a Debian package, as a user with sudo.
+import { execFileSync, spawnSync } from 'node:child_process';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { parse } from 'yaml';
+import { PrivateHost } from '../e2e/private-host.ts';
+import { whyNoContainers, whyNoKubectl, whyNoProgram } from '../e2e/requirements.ts';
+
+const repository = join(import.meta.dirname, '../..');
+
+test.skipIf(whyNoProgram('micromamba'))("the manual's workflow and the action pass actionlint and ShellCheck", () => {
+  const dir = mkdtempSync(join(tmpdir(), 'skiff-action-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const channel = ['--override-channels', '-c', 'conda-forge'];
+  execFileSync('micromamba', ['create', '-q', '-y', '-p', join(dir, 'tools'), ...channel, 'actionlint', 'shellcheck']);
+  const lint = (program: string, ...args: string[]) =>
+    spawnSync(join(dir, 'tools/bin', program), args, { cwd: dir, encoding: 'utf8' });
+  for (const name of ['.git', '.github/workflows']) mkdirSync(join(dir, name), { recursive: true });
+  cpSync(join(repository, 'action.yml'), join(dir, 'action.yml'));
+  const example = /```yaml\n(.*?)```/s.exec(readFileSync(join(repository, 'docs/ci.md'), 'utf8'))?.[1] ?? '';
+  const lintWorkflow = (text: string) => {
+    writeFileSync(join(dir, '.github/workflows/test.yml'), text.replace('OWNER/skiff@COMMIT', './'));
+    return lint('actionlint');
+  };
+
+  expect(lintWorkflow(example)).toMatchObject({ status: 0, stdout: '' });
+  expect(lintWorkflow(example.replace('args:', 'flags:')).stdout).toContain('input "flags" is not defined');
+  expect(lint('shellcheck', join(repository, 'scripts/github-action.sh'))).toMatchObject({ status: 0, stdout: '' });
+});
+
+test.skipIf(whyNoContainers() ?? whyNoKubectl())("the action's step starts a cluster from the checkout", async () => {
+  const host = await PrivateHost.create();
+  onTestFinished(() => host.remove());
+  const { run } = parse(readFileSync(join(repository, 'action.yml'), 'utf8')).runs.steps[0];
+  const job = 'export GITHUB_ACTION_PATH=$REPO RUNNER_TEMP=$T/job GITHUB_PATH=$T/path';
+
+  const missing = await host.attempt(`${job} SKIFF_PACKAGE=none.deb; ${run}`);
+  expect(missing).toMatchObject({ code: 1, stdout: expect.stringMatching(/^::error::The input "package"/) });
+  // Inputs are never evaluated by a shell.
+  const injected = await host.attempt(`${job} SKIFF_ARGS='--nodes $(touch\${IFS}x)'; ${run} || ls x`);
+  expect(injected.stderr).toMatch(/is not a number.*No such file/s);
+
+  expect(await host.sh(`${job} SKIFF_ARGS='--nodes 2'; ${run}`)).toContain('The cluster is ready');
+  const later = 'PATH=$(tail -1 path):$PATH; skiff kubectl get nodes -o name; skiff reset --yes >&2';
+  expect(await host.sh(later)).toBe('node/host\nnode/host-2');
+});
