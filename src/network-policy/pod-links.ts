@@ -1,19 +1,10 @@
+import { listMainRoutes } from '../dataplane/main-routes.ts';
 import type { Run } from '../dataplane/run.ts';
 import type { IPFamily } from '../utils/ip.ts';
-import { jsonParse } from '../utils/json-parse.ts';
-
-interface RouteJson {
-  readonly dst: string;
-  readonly dev?: string;
-  readonly gateway?: string;
-}
 
 /** Address to interface, from the host routes that the CNI plugin adds for each pod. */
 export async function readPodLinks(run: Run, families: readonly IPFamily[]): Promise<Map<string, string>> {
-  const listings = await Promise.all(
-    families.map((family) => run('ip', ['-json', family === 'IPv4' ? '-4' : '-6', 'route', 'show'])),
-  );
-  const routes = listings.flatMap((listing): RouteJson[] => jsonParse(listing || '[]'));
+  const routes = (await Promise.all(families.map((family) => listMainRoutes(run, family)))).flat();
   return new Map(
     routes.flatMap(({ dst, dev = '', gateway }) =>
       // The name goes into rules.

@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { listMainRoutes } from '../../dataplane/main-routes.ts';
 import { deleteTableScript } from '../../dataplane/nft.ts';
 import { CommandError, type Run, run } from '../../dataplane/run.ts';
 import { familyOfRange } from '../../utils/ip.ts';
@@ -20,12 +21,6 @@ interface LinkJson {
   readonly addr_info?: readonly { readonly local: string; readonly prefixlen: number }[];
 }
 
-interface RouteJson {
-  readonly dst: string;
-  readonly gateway?: string;
-  readonly dev?: string;
-}
-
 async function readLinks(execute: Run): Promise<LinkState[]> {
   const links: LinkJson[] = jsonParse(await execute('ip', ['-json', '-details', 'address', 'show']));
   return links.map(({ ifname, flags, mtu, master, linkinfo, addr_info = [] }) => ({
@@ -38,12 +33,8 @@ async function readLinks(execute: Run): Promise<LinkState[]> {
   }));
 }
 
-const listRoutes = async (execute: Run, ...args: readonly string[]): Promise<RouteJson[]> =>
-  jsonParse(await execute('ip', ['-json', ...args]));
-
 async function readRoutes(execute: Run, cidrs: readonly string[]): Promise<RouteState[]> {
-  const families = cidrs.map((cidr) => (familyOfRange(cidr) === 'IPv6' ? '-6' : '-4'));
-  const routes = await Promise.all(families.map((family) => listRoutes(execute, family, 'route', 'show')));
+  const routes = await Promise.all(cidrs.map((cidr) => listMainRoutes(execute, familyOfRange(cidr) ?? 'IPv4')));
   return routes.flat().map(({ dst, gateway }) => ({ destination: dst, gateway }));
 }
 
@@ -68,7 +59,7 @@ export const isPartitioned = (node: WorkerNode): boolean => existsSync(node.part
 export async function syncNodeLinks(network: NodeNetwork): Promise<void> {
   let mtu = DEFAULT_MTU;
   await converge(run, async () => {
-    const [links, defaults] = await Promise.all([readLinks(run), listRoutes(run, 'route', 'show', 'default')]);
+    const [links, defaults] = await Promise.all([readLinks(run), listMainRoutes(run, 'IPv4', 'default')]);
     const uplinks = links.filter(({ name }) => defaults.some(({ dev }) => dev === name));
     mtu = Math.min(DEFAULT_MTU, ...uplinks.map((link) => link.mtu));
     const ports = network.workers.filter(isAttached).map((node) => ({ node, partitioned: isPartitioned(node) }));
