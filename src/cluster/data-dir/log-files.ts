@@ -25,8 +25,9 @@ export function openLogCopy(file: string): number | undefined {
   return unlessErrno(['ENOSPC', 'EEXIST', 'ENOTDIR', 'EACCES', 'ELOOP'], () => {
     makeDirectorySync(dirname(file), 0o700);
     const existing = statSync(file, { throwIfNoEntry: false });
-    const stderr = fstatSync(2);
-    if (existing?.dev === stderr.dev && existing.ino === stderr.ino) return undefined;
+    // On Windows, a standard stream can be a handle that cannot be examined.
+    const stderr = unlessErrno(['EBADF'], () => fstatSync(2));
+    if (stderr && existing?.dev === stderr.dev && existing.ino === stderr.ino) return undefined;
     return openSync(file, constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | constants.O_NOFOLLOW, 0o600);
   });
 }
