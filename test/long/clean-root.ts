@@ -54,7 +54,7 @@ export async function cleanRoot(suite: string, packages: readonly string[]): Pro
     sh: async (script) => (await run('nsenter', [...enter, 'sh', '-ec', script], { env })).stdout,
     wrap(command) {
       const file = join(mkdtempSync(join(parent, 'bin-')), 'command');
-      const script = `#!/bin/sh\nPATH=${env.PATH} exec nsenter ${enter.join(' ')} ${command} "$@"\n`;
+      const script = `#!/bin/sh\nunset NODE_EXTRA_CA_CERTS\nPATH=${env.PATH} exec nsenter ${enter.join(' ')} ${command} "$@"\n`;
       writeFileSync(file, script, { mode: 0o755 });
       return file;
     },
