@@ -94,7 +94,7 @@ describe.each([
   ['win32 x64', 'wine', windows],
   ['linux arm64', 'qemu-aarch64-static', arm64],
 ])('%s under %s', (name, emulator, install) => {
-  describe.skipIf(skip ?? whyNoProgram(emulator))('the release', () => {
+  describe.skipIf(skip ?? whyNoProgram(emulator, 'etcd'))('the release', () => {
     let platform: Platform;
     let namespace: NetworkNamespace;
     const home = join(dir, `home of ${name}`);
@@ -147,7 +147,13 @@ describe.each([
         const ready = eventually(() => kubectl('get', 'serviceaccount', 'default'), { withinMs: 120_000 });
         expect(await Promise.race([ready, server.result.then(({ output }) => output)])).toMatch(/^NAME/);
       };
-      let server = skiff('server');
+      // lmdb hangs when it opens any database under Wine 8.
+      const store = emulator === 'wine' ? ['--etcd-servers', 'http://127.0.0.1:2379'] : [];
+      if (store.length > 0) {
+        const etcd = namespace.spawn('sh', ['-c', 'exec etcd --data-dir "$0" 2>/dev/null', join(home, 'etcd')]);
+        onTestFinished(async () => void (etcd.kill('SIGKILL') && (await once(etcd, 'exit'))));
+      }
+      let server = skiff('server', ...store);
       await isReady();
       const nodes = skiff('simulate', '--nodes', '2');
       await kubectl('create', 'deployment', 'web', '--image=web', '--replicas=3');
@@ -158,7 +164,7 @@ describe.each([
 
       await nodes.kill();
       await server.kill();
-      server = skiff('server');
+      server = skiff('server', ...store);
       await isReady();
       expect(await kubectl('get', 'deployment', 'web', '-o', 'name')).toBe('deployment.apps/web\n');
     });
