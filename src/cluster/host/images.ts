@@ -9,7 +9,7 @@ import {
   removeImage,
 } from '../../kubelet/images/inventory.ts';
 import { type LoadResult, loadImage } from '../../kubelet/images/load.ts';
-import { LOADED_LABEL } from '../../kubelet/images/loaded.ts';
+import { isPulledTag, LOADED_LABEL } from '../../kubelet/images/loaded.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { isErrno } from '../../utils/errno.ts';
 import { messageOf } from '../../utils/message-of.ts';
@@ -121,7 +121,13 @@ export function syncImages(first: ClusterPaths, worker: ClusterPaths): Promise<v
     if (!source || !target) return;
     const [wanted, present] = await Promise.all([listImages(source), listImages(target)]);
     const { copy, remove } = planImageSync(wanted, present, pendingImageRemovals(worker.dataDir));
-    await copyImages(source.socket, target, copy);
+    const records = copy.length > 0 ? await source.store.list() : [];
+    const digestsOf = (tag: string) => wanted.find(({ repoTags }) => repoTags.includes(tag))?.repoDigests ?? [];
+    await copyImages(
+      source.socket,
+      target,
+      copy.filter((tag) => !isPulledTag(tag, digestsOf(tag), records)),
+    );
     // Without the label it was imported by the user, with ctr.
     for (const { name, labels } of remove.length > 0 ? await target.store.list() : [])
       if (remove.includes(name) && labels[LOADED_LABEL]) await removeImage(target, name, true);

@@ -23,3 +23,9 @@ export function isLoaded(image: Image, records: readonly ImageRecord[]): boolean
   const replaceable = new Set([STAGING_REPOSITORY, ...image.repoDigests.map(repositoryOf)]);
   return image.repoTags.some((tag) => !replaceable.has(repositoryOf(tag))) || hasLoadedLabel(image, records);
 }
+
+/** A loaded image can also have a tag from a pull. containerd did not fetch that tag's layers, and cannot export it. */
+export function isPulledTag(tag: string, repoDigests: readonly string[], records: readonly ImageRecord[]): boolean {
+  const hasLabel = records.some(({ name, labels, target }) => name === tag && labels[LOADED_LABEL] === target.digest);
+  return !hasLabel && repoDigests.some((digest) => repositoryOf(digest) === repositoryOf(tag));
+}
