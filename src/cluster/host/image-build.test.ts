@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { baseImages, flagsForVersion, passBuildArgs } from './image-build.ts';
+import { baseImages, flagsForVersion, passBuildArgs, ulimitFlags } from './image-build.ts';
 
 test('base images are found behind flags, arguments and COPY --from', () => {
   const dockerfile =
@@ -21,4 +21,10 @@ test("the pull policy and the minimum depend on buildah's version", () => {
   expect([flags('1.24.0'), flags('1.39.3', { pull: true })]).toEqual([['--pull=missing'], ['--pull=always']]);
   expect(() => flags('1.19.6')).toThrow('buildah 1.19.6 is too old: upgrade it to 1.23 or later');
   expect(() => flags('1.23.1', { contexts: new Map([['a', 'b']]) })).toThrow('build contexts: upgrade it to 1.27');
+});
+
+test('asks buildah for no higher limits than this process has', () => {
+  const limits = 'Max processes   unlimited   unlimited   processes\nMax open files   1024   20000   files\n';
+  expect(ulimitFlags(limits)).toEqual(['--ulimit=nofile=20000:20000']);
+  expect(ulimitFlags(limits.replace('20000', '1048576'))).toEqual([]);
 });

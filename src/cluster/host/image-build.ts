@@ -49,6 +49,16 @@ export function passBuildArgs(args: BuildRequest['args']): { flags: string[]; en
   return { flags, env: Object.fromEntries(hidden) };
 }
 
+const BUILDAH_DEFAULT_LIMIT = 1_048_576;
+
+/** buildah raises these limits for RUN, which fails without CAP_SYS_RESOURCE. `limits` is the text of /proc/self/limits. */
+export function ulimitFlags(limits: string): string[] {
+  return Object.entries({ nofile: 'open files', nproc: 'processes' }).flatMap(([name, title]) => {
+    const hard = Number(new RegExp(`^Max ${title} +\\S+ +(\\d+)`, 'm').exec(limits)?.[1]);
+    return hard < BUILDAH_DEFAULT_LIMIT ? `--ulimit=${name}=${hard}:${hard}` : [];
+  });
+}
+
 /** The image of the nodes that a pod would get for this name. */
 export function findImage(images: readonly ClusterImage[], name: string): ClusterImage | undefined {
   const qualified = qualify(name);
@@ -150,6 +160,7 @@ export async function buildImage(
       ...(request.target ? [`--target=${request.target}`] : []),
       ...(request.noCache ? ['--no-cache'] : []),
       ...versionFlags,
+      ...ulimitFlags(readFileSync('/proc/self/limits', 'utf8')),
       ...buildArgs.flags,
       ...secrets,
       ...pairs('--build-context', request.contexts),
