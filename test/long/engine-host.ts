@@ -80,7 +80,8 @@ export class EngineHost {
   #script(script: string, user: 'dev' | 'root'): string {
     const home = user === 'dev' ? '"$T/dev"' : '"$T/home"';
     const become = user === 'dev' ? 'setpriv --reuid=dev --regid=dev --init-groups' : '';
-    return `exec ${become} env -i -C ${home} T="$T" HOME=${home} PATH=${shellQuote(this.#path)} bash -ec ${shellQuote(script)}`;
+    // runc cannot place Podman's build containers in a private host's cgroups.
+    return `exec ${become} env -i -C ${home} T="$T" HOME=${home} BUILDAH_ISOLATION=chroot PATH=${shellQuote(this.#path)} bash -ec ${shellQuote(script)}`;
   }
 
   /** Runs a script in the user's home directory. */

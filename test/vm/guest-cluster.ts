@@ -141,7 +141,7 @@ export class GuestCluster {
 
   async #printLogs(): Promise<void> {
     const logs =
-      'tail -n 25 /var/lib/skiff/logs/*.log /var/lib/docker/volumes/*/_data/logs/*.log /var/lib/skiff/containerd/*.log; journalctl -n 10 -p warning';
+      'tail -n 25 /var/lib/skiff/logs/*.log {/var/lib/docker,/home/*/.local/share/containers/storage}/volumes/*/_data/logs/*.log /var/lib/skiff/containerd/*.log; journalctl -n 10 -p warning';
     const { stdout } = await this.guest.trySh(`set +e; ${logs}`);
     const state = await this.kubectl('get', 'nodes,pods,events').catch(String);
     console.error(`${stdout}\n${state}`);

@@ -98,6 +98,8 @@ export async function up(command: Command): Promise<number | undefined> {
   const flags = { ...readDriverFlags(command), securePort: settings.securePort, serverFlags: settings.serverFlags };
   const request = await choose(dataDir, name, flags, process.platform === 'linux' && process.getuid?.() === 0);
   if (!request) return undefined;
+  if (settings.nodeIp !== undefined)
+    throw new UsageError("--node-ip: the node has its container's address. To serve other machines, use --publish.");
   const [driver, { sharedPath }] = await Promise.all([import('../../cluster/driver/up.ts'), import('./files.ts')]);
   // The node's own data directory is a good place for an audit log.
   return driver.up(request, (cluster) =>

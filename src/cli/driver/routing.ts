@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
-import { driverHost } from '../../cluster/data-dir/driver-host.ts';
+import { DRIVER_HOST_VARIABLE, type DriverHost, driverHost } from '../../cluster/data-dir/driver-host.ts';
 import { driverRecordFile } from '../../cluster/data-dir/driver-record.ts';
 import { resolveSymlinks } from '../../cluster/data-dir/files.ts';
 import { commandFor } from '../../cluster/data-dir/invocation.ts';
@@ -16,13 +16,15 @@ export function addDriverRouting(program: Command): void {
   recordOptions(program);
   program.hook('preAction', async (_, action) => {
     const inContainer = driverHost();
-    if (inContainer) return inContainer.onInputEnd === 'SIGTERM' ? endWithInput() : undefined;
+    if (inContainer) return inContainer.onInputEnd === 'SIGTERM' ? endWithInput(inContainer) : undefined;
     const exitCode = await route(action);
     if (exitCode !== undefined) throw new Handled(exitCode);
   });
 }
 
-function endWithInput(): void {
+function endWithInput(host: DriverHost): void {
+  // The skiff commands that this one starts have another input.
+  process.env[DRIVER_HOST_VARIABLE] = JSON.stringify({ ...host, onInputEnd: '' });
   process.stdin.once('end', () => process.kill(process.pid, 'SIGTERM')).resume();
   process.stdin.unref?.();
 }

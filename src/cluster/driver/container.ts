@@ -1,5 +1,4 @@
 // A cluster's container and volume.
-import { posix } from 'node:path';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
 import { messageOf } from '../../utils/message-of.ts';
@@ -45,11 +44,11 @@ export interface Container {
 
 /** Undefined if there is none. Throws if the name belongs to something without this cluster's label. */
 async function inspect({ engine, record }: DriverCluster, kind: 'container' | 'volume', name: string) {
-  const text = await engine.run([kind, 'inspect', '--format', '{{json .}}', name]).catch((error: unknown) => {
+  const text = await engine.run([kind, 'inspect', name]).catch((error: unknown) => {
     if (!/no such (container|volume|object)/i.test(messageOf(error))) throw error;
   });
   if (!text) return undefined;
-  const fields = new Fields(jsonParse(text));
+  const fields = new Fields([jsonParse(text)].flat()[0]);
   const labels = (kind === 'container' ? fields.object('Config') : fields).object('Labels');
   if (!labels.has(CLUSTER_LABEL) || labels.string(CLUSTER_LABEL) !== record.id)
     throw new ConfigurationError(
@@ -112,7 +111,7 @@ export async function startContainer(cluster: DriverCluster, old: Container | un
     if (old) {
       const paths = pathsToCarryOver(await engine.run(['diff', old.id]), old.mounts, spec.mounts.map(nodePath));
       const id = (await create(nextName(cluster))).trim();
-      for (const path of paths) await copyPath(engine, old.id, id, path);
+      if (paths.length > 0) await copyPaths(engine, old.id, id, paths);
       await engine.run(['rm', old.id]);
       await engine.run(['rename', id, record.container]);
     } else await create(record.container);
@@ -120,17 +119,25 @@ export async function startContainer(cluster: DriverCluster, old: Container | un
   await engine.run(['start', record.container]);
 }
 
-async function copyPath(engine: Engine, from: string, to: string, path: string): Promise<void> {
-  const reader = engine.spawn(['cp', `${from}:${path}`, '-'], { stdio: ['ignore', 'pipe', 'inherit'] });
-  // With --archive, Podman's default, the files would belong to root.
-  const writer = engine.spawn(['cp', '--archive=false', '-', `${to}:${posix.dirname(path)}`], {
-    stdio: [reader.stdout, 'ignore', 'inherit'],
-  });
-  reader.stdout?.destroy();
-  if ((await Promise.all([engine.wait(reader), engine.wait(writer)])).some((code) => code !== 0))
-    throw new Error(
-      `Cannot copy ${path} into the cluster's new container; the old one is kept. Free some disk space, and try again.`,
-    );
+/** Reads with tar from a temporary image of the container, because `podman cp` would give every file to root. */
+async function copyPaths(engine: Engine, from: string, to: string, paths: readonly string[]): Promise<void> {
+  const image = (await engine.run(['commit', from])).trim();
+  try {
+    const run = ['run', '--rm', '--interactive', '--network=none', '--log-driver=none', '--entrypoint=tar', image];
+    const tar = ['--create', '--numeric-owner', '--directory=/', '--null', '--files-from=-'];
+    const reader = engine.spawn([...run, ...tar], { stdio: ['pipe', 'pipe', 'inherit'] });
+    const writer = engine.spawn(['cp', '--archive=false', '-', `${to}:/`], {
+      stdio: [reader.stdout, 'ignore', 'inherit'],
+    });
+    reader.stdout?.destroy();
+    reader.stdin?.on('error', () => {}).end(paths.map((path) => `${path.slice(1)}\0`).join(''));
+    if ((await Promise.all([engine.wait(reader), engine.wait(writer)])).some((code) => code !== 0))
+      throw new Error(
+        "Cannot copy the pods' hostPath files into the new container, so the old one is kept. See the error above.",
+      );
+  } finally {
+    await engine.run(['rmi', image]);
+  }
 }
 
 /** Copies a directory of the volume to the host, if it exists. `image` is needed only if the container is gone. */
