@@ -61,7 +61,9 @@ export class Engine {
 
   failure(command: string, cause: string): Error {
     const remedy = unreachableRemedy(this.name, cause);
-    return new Error(`"${this.name} ${command}" failed: ${cause}${remedy ? ` ${remedy}` : ''}`);
+    return new Error(
+      `"${this.name} ${command}" failed: ${remedy ? `${cause.replace(/[.?]$/, '')}. ${remedy}` : cause}`,
+    );
   }
 
   #missing(error: unknown): Error | undefined {
