@@ -60,6 +60,9 @@ function changed({ invoked, again }: Rounds): void {
   invoked.clear();
 }
 
+/** A copy to detect changes with, which matter only if a policy waits for one. */
+const snapshot = ({ invoked }: Rounds, object: object): unknown => (invoked.size > 0 ? cloneJson(object) : undefined);
+
 /**
  * The MutatingAdmissionPolicy plugin.
  * https://kubernetes.io/docs/reference/access-authn-authz/mutating-admission-policy/
@@ -147,7 +150,7 @@ class Pass {
       const { name, namespace } = params?.metadata ?? {};
       const key = JSON.stringify([policy.metadata.name, binding.metadata.name, namespace, name]);
       if (again && !rounds.again.has(key)) continue;
-      const before = cloneJson(object);
+      const before = snapshot(rounds, object);
       for (const mutation of evaluator.mutations) {
         try {
           await this.#mutate(object, mutation, invocation);
@@ -163,7 +166,7 @@ class Pass {
     }
     // After any mutation, earlier policies and plugins are reinvoked.
     if (mutated) changed(rounds);
-    rounds.output = cloneJson(object);
+    rounds.output = snapshot(rounds, object);
   }
 
   /** Evaluates one mutation and applies it to the object. */
