@@ -8,7 +8,7 @@ import { declare } from './declare.ts';
 import type { Environment, ObjectType } from './environment.ts';
 import { kubernetesEnvironment } from './kubernetes.ts';
 import { objectOfTypes, objectType } from './object-types.ts';
-import { type Compiled, compileNow, compiling, type Program } from './program.ts';
+import { type Compiled, compiling, type Program } from './program.ts';
 import { type CelType, DYN, declaredTypeName, sameType, structType } from './types.ts';
 
 const groupVersion = { group: 'string', version: 'string' };
@@ -185,19 +185,19 @@ export class TypeChecker {
   }
 
   /** Declares a variable for later expressions, as dyn if it has a type error. */
-  variable(name: string, expression: string): void {
-    const compiled = this.#compile(expression);
+  *variable(name: string, expression: string): Steps<void> {
+    const compiled = yield* this.#compile(expression);
     this.#variables.set(name, 'program' in compiled ? variableType(compiled.program.ast.type) : DYN);
   }
 
   /** The expression's compile errors, if any. */
-  issues(expression: string): string | undefined {
-    const compiled = this.#compile(expression);
+  *issues(expression: string): Steps<string | undefined> {
+    const compiled = yield* this.#compile(expression);
     return 'issues' in compiled ? compiled.issues : undefined;
   }
 
-  #compile(expression: string): Compiled {
-    return compileNow(expression, withVariables(this.#env, this.#variables));
+  #compile(expression: string): Steps<Compiled> {
+    return compiling(expression, withVariables(this.#env, this.#variables));
   }
 }
 

@@ -1,5 +1,6 @@
 /** The typing rules of CEL. https://github.com/google/cel-spec/blob/master/doc/langdef.md#type-checking */
 
+import type { Steps } from '../utils/turns.ts';
 import { type Ast, type CallExpr, type ComprehensionExpr, type Expr, qualifiedName, type StructExpr } from './ast.ts';
 import type { CheckedAst, Reference } from './checked-ast.ts';
 import type { Environment } from './environment.ts';
@@ -41,16 +42,16 @@ const BASE_STEPS = 50_000;
 const STEPS_PER_NODE = 100;
 
 /** Checks a parsed expression against an environment. */
-export function check(ast: Ast, env: Environment): Checked {
+export function* checking(ast: Ast, env: Environment): Steps<Checked> {
   try {
-    return checkWithin(ast, env, BASE_STEPS + STEPS_PER_NODE * ast.offsets.length);
+    return yield* checkWithin(ast, env, BASE_STEPS + STEPS_PER_NODE * ast.offsets.length);
   } catch (error) {
     if (!(error instanceof TypeBudgetExceeded)) throw error;
     return { issues: [{ message: 'the types of the expression are too large to check; nest fewer lists and maps' }] };
   }
 }
 
-function checkWithin(ast: Ast, env: Environment, steps: number): Checked {
+function* checkWithin(ast: Ast, env: Environment, steps: number): Steps<Checked> {
   const issues: Issue[] = [];
   const scope: Scope = {
     env,
@@ -65,9 +66,12 @@ function checkWithin(ast: Ast, env: Environment, steps: number): Checked {
   };
   const root = infer(ast.expr, scope);
   if (issues.length > 0) return { issues };
+  yield;
   const final = (type: CelType) => scope.inference.resolve(type, DYN);
-  const types = new Map(Array.from(scope.types, ([id, type]) => [id, final(type)]));
+  const { types } = scope;
+  for (const [id, type] of types) types.set(id, final(type));
   const checked = { ...ast, types, references: scope.references, type: final(root) };
+  yield;
   const invalid = validate(checked);
   return invalid.length > 0 ? { issues: invalid } : { ast: checked };
 }

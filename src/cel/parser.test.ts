@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { check } from './checker.ts';
+import { atOnce } from '../utils/turns.ts';
+import { checking } from './checker.ts';
 import { kubernetesEnvironment } from './kubernetes.ts';
 import { parse } from './parser.ts';
 import { compile } from './program.ts';
@@ -47,7 +48,7 @@ test('any text gives a tree or issues', () => {
       (text) => {
         const parsed = parse(text, kubernetesEnvironment.macros);
         if ('issues' in parsed) expect(parsed.issues.length).toBeGreaterThan(0);
-        else check(parsed.ast, kubernetesEnvironment);
+        else atOnce(checking(parsed.ast, kubernetesEnvironment));
       },
     ),
     { numRuns: 500 },

@@ -5,7 +5,7 @@ import { LruMap } from '../utils/lru-map.ts';
 import { messageOf } from '../utils/message-of.ts';
 import { atOnce, type Steps } from '../utils/turns.ts';
 import type { CheckedAst } from './checked-ast.ts';
-import { check } from './checker.ts';
+import { checking } from './checker.ts';
 import type { Environment } from './environment.ts';
 import { displayIssues } from './issues.ts';
 import { parse } from './parser.ts';
@@ -123,7 +123,7 @@ export function* compiling(source: string, env: Environment): Steps<Compiled> {
   const parsed = parse(source, env.macros);
   if ('issues' in parsed) return { issues: displayIssues(source, parsed.issues) };
   yield;
-  const checked = check(parsed.ast, env);
+  const checked = yield* checking(parsed.ast, env);
   if ('issues' in checked) return { issues: displayIssues(source, checked.issues) };
   yield;
   try {

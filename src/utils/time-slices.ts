@@ -1,5 +1,5 @@
 import { afterMicrotasks, setImmediate } from './event-loop.ts';
-import { turns } from './turns.ts';
+import { type Steps, turns } from './turns.ts';
 
 /** How long background work may run in one iteration of the event loop. */
 const SLICE_MS = 8;
@@ -90,4 +90,13 @@ export async function mapInSlices<T, R>(items: Iterable<T>, convert: (item: T) =
     results.push(convert(item));
   }
   return results;
+}
+
+/** `paced` for background work. */
+export async function runInSlices<T>(steps: Steps<T>): Promise<T> {
+  for (;;) {
+    if (timeSlices.over) await timeSlices.enter();
+    const step = steps.next();
+    if (step.done) return step.value;
+  }
 }

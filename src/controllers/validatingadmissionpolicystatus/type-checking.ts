@@ -8,7 +8,7 @@ import { model } from '../../api/model.ts';
 import { parseApiVersion } from '../../api/resource.ts';
 import { TypeChecker } from '../../cel/admission.ts';
 import { DYN } from '../../cel/types.ts';
-import { mapInSlices } from '../../utils/time-slices.ts';
+import { mapInSlices, runInSlices } from '../../utils/time-slices.ts';
 import { type Kind, typesOfKind } from './schema-types.ts';
 
 /** Maximum kinds checked per rule. */
@@ -32,10 +32,10 @@ export async function expressionWarnings(
   for (const { group, version, kind } of await matchedKinds(spec.matchConstraints?.resourceRules ?? [], definitions)) {
     const checker = await checkerOf({ group, version, kind }, spec, definitions);
     if (!checker) continue;
-    await mapInSlices(expressions.entries(), ([i, { expression }]) => {
-      const issues = checker.issues(expression);
+    for (const [i, { expression }] of expressions.entries()) {
+      const issues = await runInSlices(checker.issues(expression));
       if (issues !== undefined) found[i]?.push(`${group}/${version}, Kind=${kind}: ${issues}\n`);
-    });
+    }
   }
   return expressions.flatMap(({ fieldRef }, i) =>
     found[i]?.length ? [{ fieldRef, warning: found[i].join('\n') }] : [],
@@ -56,7 +56,7 @@ async function checkerOf(
     ...(gv && { params: params?.type ?? DYN }),
     resolve: (name) => object.resolve(name) ?? params?.resolve(name),
   });
-  await mapInSlices(variables ?? [], ({ name, expression }) => checker.variable(name, expression));
+  for (const { name, expression } of variables ?? []) await runInSlices(checker.variable(name, expression));
   return checker;
 }
 
