@@ -14,7 +14,9 @@ export function templateHash(template: PodTemplateSpec, collisionCount = 0): str
 
 function fnv32a(text: string): number {
   let hash = 0x811c9dc5;
-  for (const byte of Buffer.from(text)) hash = Math.imul(hash ^ byte, 0x01000193);
+  const bytes = Buffer.from(text);
+  // An iterator would allocate for each byte.
+  for (let i = 0; i < bytes.length; i++) hash = Math.imul(hash ^ (bytes[i] ?? 0), 0x01000193);
   return hash >>> 0;
 }
 

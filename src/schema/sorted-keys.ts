@@ -1,9 +1,11 @@
-import { isJsonObject } from './json.ts';
+import { sortStrings } from '../utils/small-sort.ts';
+import { isJsonObject, type JsonObject, setOwn } from './json.ts';
 
 /** Sorts keys recursively, as Go does for maps. */
 export function sorted(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(sorted);
   if (!isJsonObject(value)) return value;
-  const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
-  return Object.fromEntries(entries.map(([key, one]) => [key, sorted(one)]));
+  const out: JsonObject = {};
+  for (const key of sortStrings(Object.keys(value))) setOwn(out, key, sorted(value[key]));
+  return out;
 }

@@ -1,9 +1,11 @@
 import type { Pod, Service } from '../../api/core/v1.gen.ts';
+import type { Labels } from '../../api/labels.ts';
 import { isPodReady, isPodTerminal } from '../../api/pod-status.ts';
 import type { Informer, ResourceEventHandler } from '../../client/informer.ts';
 import { indexBySelector } from '../../client/selector-index.ts';
 import { keyOf } from '../../client/store.ts';
 import { deepEqual } from '../../schema/equal.ts';
+import { memoized } from '../../utils/lookup.ts';
 import { podsSelected } from '../shared/pods-by-label.ts';
 
 /** An index from a pod to the Services that select it. */
@@ -37,9 +39,12 @@ export class ServiceMembership {
   }
 }
 
+/** A frozen selector is compiled once. */
+const selectorOf = memoized((matchLabels: Labels) => Object.freeze({ matchLabels }));
+
 /** A Service without a selector selects nothing. */
 export const podsOf = (pods: Informer<Pod>, { metadata, spec }: Service): Pod[] =>
-  spec.selector ? podsSelected(pods, metadata.namespace ?? '', { matchLabels: spec.selector }) : [];
+  spec.selector ? podsSelected(pods, metadata.namespace ?? '', selectorOf(spec.selector)) : [];
 
 function endpointChanged(a: Pod, b: Pod): boolean {
   return (
