@@ -5,7 +5,7 @@ import { model as builtinModel } from '../api/model.ts';
 import { groupResourceName, type KubeObject, type Mutable } from '../api/resource.ts';
 import type { Model } from '../schema/resolve.ts';
 import type { Clock } from '../utils/clock.ts';
-import { Pacer, paced, type Steps } from '../utils/turns.ts';
+import { Pacer, paced, type Steps, turns } from '../utils/turns.ts';
 import { AdmissionChain } from './admission/chain.ts';
 import { authorizationError, denialReason } from './authorization/forbidden.ts';
 import { WatchCaches } from './cache/caches.ts';
@@ -48,8 +48,9 @@ import { managerOf } from './metadata/manager-names.ts';
 import { AdmissionMetrics } from './metrics/admission.ts';
 import { decodingObject, type ExpectedKind, kindOf } from './registry/body.ts';
 import { deleteObject, warnOfOrphans } from './registry/delete.ts';
+import { TooManyEntries } from './registry/entry-limit.ts';
 import { evictPod } from './registry/eviction.ts';
-import { exceedsLimits } from './registry/object-size.ts';
+import { exceedsLimits, LARGE_BYTES } from './registry/object-size.ts';
 import { isDryRun, validateDeleteOptions, validatePatchOptions, validateWriteOptions } from './registry/options.ts';
 import { patcher } from './registry/patcher.ts';
 import { bindPod } from './registry/pods.ts';
@@ -298,15 +299,27 @@ export class Core implements ApiCore {
     requireVerb(target, 'update');
     if (this.#virtualOf(target)) throw errors.methodNotAllowed();
     const expected = expectedKind(this.#model, target);
-    const decoding = paced(this.#decode(context, expected, body, options));
-    const decoded = decoding instanceof Promise ? await decoding : decoding;
+    const versions = this.#versions(target.resource);
+    let before: KubeObject | undefined;
+    let decoded: Mutable<KubeObject>;
+    try {
+      const decoding = paced(this.#decode(context, expected, body, options));
+      decoded = decoding instanceof Promise ? await decoding : decoding;
+    } catch (error) {
+      if (!(error instanceof TooManyEntries)) throw error;
+      // The stored object may have as many.
+      const old = await this.#reader.get(versions.storage, target.namespace, target.name);
+      if (!old) throw error;
+      before = (await toServedVersion(versions, old)).object;
+      await turns.take();
+      decoded = await paced(this.#decode(context, expected, body, options, before));
+    }
     checkIdentity(decoded, target);
     const write = this.#write(context, target, options);
-    const versions = this.#versions(target.resource);
     if (target.subresource === 'scale') return updateScale(this.#registry, versions, write, () => decoded);
     let fresh: Mutable<KubeObject> | undefined = decoded;
     const decodeAgain = async () =>
-      this.#forWriting(write, versions, await paced(decodingObject(expected, body, 'Ignore', () => {})));
+      this.#forWriting(write, versions, await paced(decodingObject(expected, body, 'Ignore', () => {}, before)));
     const { stored, created } = await this.#registry.update(write, () => {
       // Preparation changes the object, so a second attempt needs another copy.
       const object = fresh;
@@ -331,8 +344,12 @@ export class Core implements ApiCore {
     const change = patcher(context, target, patch, options, { model: this.#model, clock: this.#clock });
     const versions = this.#versions(target.resource);
     if (target.subresource === 'scale') return updateScale(this.#registry, versions, write, change);
-    const make = async (old: Entry | undefined) =>
-      this.#forWriting(write, versions, await change(old && (await toServedVersion(versions, old)).object));
+    const make = async (old: Entry | undefined) => {
+      const before = old && (await toServedVersion(versions, old)).object;
+      // Reading it may have parsed it.
+      if (old && old.bytes >= LARGE_BYTES) await turns.take();
+      return this.#forWriting(write, versions, await change(before));
+    };
     const { stored, created } = await this.#registry.update(write, make, patch.type === 'apply');
     return { stored: await toServedVersion(versions, stored), created };
   }
@@ -448,8 +465,10 @@ export class Core implements ApiCore {
     expected: ExpectedKind,
     body: Body,
     options: WriteParameters,
+    stored?: KubeObject,
   ): Steps<Mutable<KubeObject>> {
-    const object = yield* decodingObject(expected, body, options.fieldValidation, (message) => context.warn(message));
+    const warn = (message: string) => context.warn(message);
+    const object = yield* decodingObject(expected, body, options.fieldValidation, warn, stored);
     context.observer?.decoded(object);
     yield;
     return object;

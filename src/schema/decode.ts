@@ -429,7 +429,7 @@ function decodeMap(node: Node, value: JsonObject, context: Context, owner: Plan 
   if (name !== '') context.path.push(name);
   const keys = Object.keys(value);
   // Go writes keys sorted but reports the first error in input order, and custom unmarshalers fail at once.
-  const isSorted = items.op === STRING && !context.inOrder;
+  const isSorted = (items.op === STRING || items.op === BYTES) && !context.inOrder;
   for (const key of isSorted ? sortStrings(keys) : keys) {
     const item = value[key];
     if (item === undefined) continue;

@@ -78,6 +78,54 @@ describe('too many values', () => {
   });
 });
 
+describe('too many labels, selector requirements and resources', () => {
+  const SERVICES = `${ROOT}/services`;
+  const service = (name: string, count: number) => ({
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name, namespace: 'default' },
+    spec: { clusterIP: 'None', clusterIPs: ['None'], selector: keys(count) },
+  });
+  const refusal = async (...request: Parameters<TestApiServer['ask']>) => {
+    const { status, body } = await server.ask(...request);
+    return [status, /has \d+ labels.*at most \d+/.exec(body.message)?.[0].replace(/ labels.*most/, ' of')];
+  };
+
+  it('are refused by every kind of write', async () => {
+    const path = `${SERVICES}/selecting`;
+    const large = service('selecting', 10_001);
+    const refused = [413, 'has 10001 of 10000'];
+    expect(await refusal('POST', SERVICES, large)).toEqual(refused);
+    expect(await refusal('PUT', path, large)).toEqual(refused);
+    await server.done('POST', SERVICES, service('selecting', 1));
+    expect(await refusal('PUT', path, large)).toEqual(refused);
+    expect(await refusal('PATCH', path, large)).toEqual(refused);
+    expect(await refusal('PATCH', `${path}?fieldManager=m`, large, typed('apply-patch+yaml'))).toEqual(refused);
+  });
+
+  it('cannot come from defaults', async () => {
+    const limits = [{ type: 'Container', max: Object.fromEntries(times(3400, (i) => [`a.io/r${i}`, '1'])) }];
+    const range = { metadata: { name: 'defaulted' }, spec: { limits } };
+    expect(await refusal('POST', `${ROOT}/limitranges`, range)).toEqual([413, 'has 10200 of 10000']);
+  });
+
+  it('may stay in an object of an earlier release', async () => {
+    const path = `${SERVICES}/old`;
+    const old = service('old', 10_001);
+    const stored = { ...old, metadata: { ...old.metadata, uid: 'u' }, status: { loadBalancer: {} } };
+    await store.txn([
+      { type: 'put', key: '/registry/services/specs/default/old', value: Buffer.from(JSON.stringify(stored)) },
+    ]);
+    const read = await server.done('GET', path);
+    await server.done('PUT', path, { ...read, metadata: { ...read.metadata, finalizers: ['example.com/f'] } });
+    await server.done('PATCH', path, { metadata: { labels: { more: '' } } });
+    expect(await refusal('PATCH', path, service('old', 19_999))).toEqual([413, 'has 20000 of 19999']);
+    await server.done('DELETE', path);
+    await server.done('PATCH', path, { metadata: { finalizers: null } });
+    expect((await server.ask('GET', path)).status).toBe(404);
+  });
+});
+
 describe('responses', () => {
   it('list 500 errors, and say that there are more', async () => {
     const { status, body } = await server.ask('POST', PODS, pod('p', { containers: times(2000, () => ({})) }));

@@ -86,7 +86,8 @@ const restrictedPaths = (path: (i: number) => string) =>
     return [service({ spec: { ports: [{ port: 80 }] } }), ingress({ spec: { rules } }, NAME, restricted)];
   });
 
-export const addonCombinations: Readonly<Record<string, Combination>> = {
+/** A name starts with the add-on that the case needs, or with `claims`. */
+const addonCombinations: Readonly<Record<string, Combination>> = {
   'queues/tolerations': inQueue(60_000, (n) => ({
     containers,
     tolerations: [...times(n, (i) => ({ key: `t${i}` })), { operator: 'Exists' }],
@@ -165,3 +166,11 @@ export const addonCombinations: Readonly<Record<string, Combination>> = {
     ];
   }),
 };
+
+/** Without its add-on a case measures something else: a Job that no queue holds back creates all its pods. */
+export const addonCombinationsFor = (addons: readonly string[]): Record<string, Combination> =>
+  Object.fromEntries(
+    Object.entries(addonCombinations).filter(([name]) =>
+      ['claims', ...addons].some((one) => name.startsWith(`${one}/`)),
+    ),
+  );

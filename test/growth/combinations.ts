@@ -31,6 +31,8 @@ const endpoints = inNamespace('/api/v1', 'endpoints');
 const roles = inNamespace('/apis/rbac.authorization.k8s.io/v1', 'roles');
 const bindings = inNamespace('/apis/rbac.authorization.k8s.io/v1', 'rolebindings');
 const widgets = inNamespace('/apis/growth.example.com/v1', 'widgets');
+const limitRanges = inNamespace('/api/v1', 'limitranges');
+const jobs = inNamespace('/apis/batch/v1', 'jobs');
 const cronJobs = inNamespace('/apis/batch/v1', 'cronjobs');
 const crds = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const reviews = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
@@ -243,6 +245,37 @@ export const combinations: Readonly<Record<string, Combination>> = {
       ];
     },
   },
+  // Refused. The generated cases shrink until they fit the limit on entries.
+  'entries/selector': on(jobs, 49_990, (n) => {
+    const job = { apiVersion: 'batch/v1', kind: 'Job', metadata, spec: { selector: { matchLabels: mapOf(n, 'a') } } };
+    return [post(jobs, job), apply(one(jobs), job)];
+  }),
+  'entries/quantities': on(limitRanges, 28_000, (n) => {
+    const all = mapOf(n, '1');
+    const item = {
+      type: 'Container',
+      min: all,
+      max: all,
+      default: all,
+      defaultRequest: all,
+      maxLimitRequestRatio: all,
+    };
+    const range = { apiVersion: 'v1', kind: 'LimitRange', metadata, spec: { limits: [item] } };
+    return [
+      post(limitRanges, range),
+      post(limitRanges, { metadata }),
+      apply(one(limitRanges), range),
+      patch(one(limitRanges), 'merge-patch+json', range),
+      { method: 'PUT', path: one(limitRanges), body: range },
+    ];
+  }),
+  // The most that Kubernetes accepts: 20 rules of 64 KiB.
+  'job/success-rules': on(jobs, 12_000, (n) => {
+    const rules = times(20, () => ({ succeededIndexes: names(n, '').join(), succeededCount: 1 }));
+    const template = { spec: { restartPolicy: 'Never', containers: [container] } };
+    const spec = { suspend: true, completionMode: 'Indexed', completions: n, successPolicy: { rules }, template };
+    return [post(jobs, { metadata, spec }), patch(one(jobs), 'merge-patch+json', { spec: { parallelism: 2 } })];
+  }),
   'metadata/controllers': on(configMaps, 20_000, (n) => {
     const ownerReferences = names(n, 'o').map((name) => ({
       apiVersion: 'v1',

@@ -27,7 +27,7 @@ function estimatedSize({ sample }: Kind, site: Site, maxItems: number): number {
 }
 
 /** Smaller objects fit whatever their defaults are. */
-const SAFE_SIZE = 5000;
+const SAFE_SIZE = 1000;
 
 /** About the largest size at which the site fits a request and, with its defaults, an object. */
 export async function largestSize(send: Send, kind: Kind, site: Site, maxItems: number): Promise<number> {

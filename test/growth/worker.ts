@@ -18,7 +18,7 @@ if (options.counts) turns.stopTiming();
 const { startGrowthCluster } = await import('./cluster.ts');
 const { largestSize, runCombination, runScenario } = await import('./scenario.ts');
 const { combinations } = await import('./combinations.ts');
-const { addonCombinations } = await import('./addon-combinations.ts');
+const { addonCombinationsFor } = await import('./addon-combinations.ts');
 const { siteName, sitesOf } = await import('./sites.ts');
 
 const { send, kinds } = await startGrowthCluster(options.addons);
@@ -34,11 +34,13 @@ const generated = kinds.flatMap((kind) =>
     run: (size: number) => runScenario(bench, kind, site, size),
   })),
 );
-const written = Object.entries({ ...combinations, ...addonCombinations }).map(([name, combination]) => ({
-  id: `${name}:combination`,
-  largest: () => Math.min(combination.size, options.items),
-  run: (size: number) => runCombination(bench, combination, size),
-}));
+const written = Object.entries({ ...combinations, ...addonCombinationsFor(options.addons) }).map(
+  ([name, combination]) => ({
+    id: `${name}:combination`,
+    largest: () => Math.min(combination.size, options.items),
+    run: (size: number) => runCombination(bench, combination, size),
+  }),
+);
 const all = [...written, ...generated].map((one) => ({ ...one, rank: chance.below(2 ** 30) }));
 const matching = all.filter(({ id }) => only.test(id));
 const sample = options.sample > 0 ? matching.toSorted((a, b) => a.rank - b.rank).slice(0, options.sample) : matching;

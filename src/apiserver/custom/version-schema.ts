@@ -6,6 +6,7 @@ import { DecodeError } from '../../schema/decode.ts';
 import { cloneJson, DepthError, isJsonObject, type JsonObject, setOwn } from '../../schema/json.ts';
 import { ExcessError } from '../../schema/json-limits.ts';
 import type { ObjectSchema } from '../../schema/model.ts';
+import type { Steps } from '../../utils/turns.ts';
 import type { StrategyContext } from '../interfaces/strategy.ts';
 import type { VersionSchema } from '../interfaces/version-schema.ts';
 import { type CompiledSchema, compileSchema, type PendingFieldErrors } from './schema/compile.ts';
@@ -63,12 +64,13 @@ export class CrdVersionSchema implements VersionSchema {
    * Decodes a request's value: coerces metadata, prunes unknown fields into `unknown`, and applies defaults. Throws
    * DecodeError.
    */
-  decode(value: unknown, unknown: string[] | undefined): Mutable<KubeObject> {
+  *decoding(value: unknown, unknown: string[] | undefined): Steps<Mutable<KubeObject>> {
     if (!isJsonObject(value)) throw new DecodeError('the body is not a JSON object');
     try {
       // `read` makes its own copy of the metadata, in which managedFields stay text.
       const own = cloneJson({ ...value, metadata: undefined }) as JsonObject; // the clone of an object is an object
       if (value.metadata !== undefined) own.metadata = value.metadata;
+      yield;
       return this.#put(this.compiled.read(own, { stored: false, ...(unknown && { unknown }) }));
     } catch (error) {
       if (error instanceof ExcessError) throw errors.entityTooLarge(`${error.message}; split it into several objects`);

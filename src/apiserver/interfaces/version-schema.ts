@@ -1,5 +1,6 @@
 import type { Structural } from '../../api/crd/structural.ts';
 import type { KubeObject, Mutable } from '../../api/resource.ts';
+import type { Steps } from '../../utils/turns.ts';
 
 /** The schema of one version of a CRD, as the generic request path uses it. */
 export interface VersionSchema {
@@ -8,7 +9,7 @@ export interface VersionSchema {
   /** Whether `status` has a default. */
   readonly defaultsStatus: boolean;
   /** Prunes and defaults a request body. Adds the pruned paths to `unknown`. Throws DecodeError. */
-  decode(value: unknown, unknown: string[] | undefined): Mutable<KubeObject>;
+  decoding(value: unknown, unknown: string[] | undefined): Steps<Mutable<KubeObject>>;
   /** Applies the current schema to a stored object. */
   fit(object: KubeObject): KubeObject;
   /** Prunes an object converted from another version, without defaulting it. */

@@ -4,9 +4,10 @@ import { apiVersionOf, type KubeObject, type Mutable, parseApiVersion } from '..
 import { DecodeError } from '../../schema/decode.ts';
 import type { FieldSet } from '../../schema/field-set.ts';
 import { isJsonObject, type JsonObject } from '../../schema/json.ts';
-import { Pacer } from '../../utils/turns.ts';
+import { Pacer, paced } from '../../utils/turns.ts';
 import { WorkerLimitError } from '../../utils/worker-queue.ts';
-import { decodeExpected, type ExpectedKind } from './body.ts';
+import { decodingExpected, type ExpectedKind } from './body.ts';
+import { checkEntries } from './entry-limit.ts';
 import { objectTooLarge } from './object-size.ts';
 import { applyOwned } from './ownership.ts';
 import { unstructuredErrorMessage } from './patch.ts';
@@ -40,10 +41,11 @@ export async function appliedObject(
     throw errors.badRequest('metadata.managedFields must be nil');
   }
   const pace = new Pacer();
+  checkEntries(expected.schema, config, live);
   try {
     const applied = await applyOwned(expected, live, config, { ...options, apiVersion: apiVersionOf(expected) });
     if (pace.over) await pace.rest();
-    const { object } = decodeExpected(expected, applied.object);
+    const { object } = await paced(decodingExpected(expected, applied.object));
     if (pace.over) await pace.rest();
     // Safe cast: the entries are new and owned by the object.
     object.metadata.managedFields = applied.managedFields as Mutable<typeof applied.managedFields>;

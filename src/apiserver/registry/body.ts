@@ -14,9 +14,10 @@ import type { ObjectSchema } from '../../schema/model.ts';
 import { quote } from '../../schema/quote.ts';
 import { mayHaveDuplicates, strictProblems, withSortedNames } from '../../schema/strict.ts';
 import { strictError } from '../../schema/strict-error.ts';
-import type { Steps } from '../../utils/turns.ts';
+import { atOnce, type Steps } from '../../utils/turns.ts';
 import type { Body, ServedResource } from '../interfaces/core.ts';
 import type { VersionSchema } from '../interfaces/version-schema.ts';
+import { checkEntries } from './entry-limit.ts';
 
 /** The kind that a request body must have. */
 export interface ExpectedKind {
@@ -71,6 +72,7 @@ function* parsingBody(body: Body, expected: ExpectedKind): Steps<ParsedBody> {
 /**
  * Decodes a client's object to a private, defaulted, canonical copy. Unknown fields are dropped, with a warning or an
  * error according to `fieldValidation` (default Warn). Duplicate fields are reported too if the text is known.
+ * `stored` matters only to the limit on entries.
  * https://kubernetes.io/docs/reference/using-api/api-concepts/#field-validation
  */
 export function* decodingObject(
@@ -78,18 +80,20 @@ export function* decodingObject(
   body: Body,
   fieldValidation: string | undefined,
   warn: (message: string) => void,
+  stored?: KubeObject,
 ): Steps<Mutable<KubeObject>> {
   const parsed = yield* parsingBody(body, expected);
   const { value } = parsed;
   yield;
   checkKind(expected, value);
+  checkEntries(expected.schema, value, stored);
   const literal = parsed.text === undefined || expected.shape ? undefined : withFloatLiterals(parsed.text);
   if (literal) {
     yield;
     decodeAs({ ...expected, setDefaults: undefined }, literal, cannotHandle(expected));
     yield;
   }
-  const { object, unknown } = decodeInOrder(expected, parsed);
+  const { object, unknown } = yield* decodingInOrder(expected, parsed);
   keepReset(object, value);
   yield;
   const problems = fieldValidation === 'Ignore' ? [] : problemsOf(expected, parsed, unknown);
@@ -103,12 +107,12 @@ interface DecodedBody {
 }
 
 /** On failure, a non-JSON body is decoded again with sorted keys, to get the error that Kubernetes reports first. */
-function decodeInOrder(expected: ExpectedKind, { value, text }: ParsedBody): ReturnType<typeof decodeAs> {
+function* decodingInOrder(expected: ExpectedKind, { value, text }: ParsedBody): Steps<DecodedValue> {
   try {
-    return decodeAs(expected, value, cannotHandle(expected));
+    return yield* decodingExpected(expected, value);
   } catch (error) {
     if (text === undefined) decodeAs(expected, withSortedNames(value), cannotHandle(expected));
-    throw error;
+    throw asBadRequest(error, cannotHandle(expected));
   }
 }
 
@@ -147,32 +151,37 @@ function applyFieldValidation(
 const cannotHandle = ({ kind, version }: ExpectedKind): string =>
   `${kind} in version ${quote(version)} cannot be handled as a ${kind}`;
 
-/** Decodes and defaults a value, and returns the paths of its unknown fields. Throws DecodeError. */
-export function decodeExpected(
-  expected: ExpectedKind,
-  value: unknown,
-): { readonly object: Mutable<KubeObject>; readonly unknown: readonly string[] } {
+export interface DecodedValue {
+  readonly object: Mutable<KubeObject>;
+  /** The paths of unknown fields. */
+  readonly unknown: readonly string[];
+}
+
+/** Decodes and defaults a value. Throws DecodeError. */
+export function* decodingExpected(expected: ExpectedKind, value: unknown): Steps<DecodedValue> {
   if (expected.shape) {
     const unknown: string[] = [];
-    return { object: expected.shape.decode(value, unknown), unknown };
+    return { object: yield* expected.shape.decoding(value, unknown), unknown };
   }
   const gvk = { apiVersion: apiVersionOf(expected), kind: expected.kind };
   const decoded = decodeKind<Mutable<KubeObject>>(expected.schema, gvk, value, { defaults: true });
+  yield;
   expected.setDefaults?.(decoded.object);
   return decoded;
 }
 
+export const decodeExpected = (expected: ExpectedKind, value: unknown): DecodedValue =>
+  atOnce(decodingExpected(expected, value));
+
+const asBadRequest = (error: unknown, what: string): unknown =>
+  error instanceof DecodeError ? errors.badRequest(`${what}: ${error.message}`) : error;
+
 /** The same without checking kind and apiVersion, for the server's own values. */
-export function decodeAs(
-  expected: ExpectedKind,
-  value: unknown,
-  what: string,
-): { readonly object: Mutable<KubeObject>; readonly unknown: readonly string[] } {
+export function decodeAs(expected: ExpectedKind, value: unknown, what: string): DecodedValue {
   try {
     return decodeExpected(expected, value);
   } catch (error) {
-    if (error instanceof DecodeError) throw errors.badRequest(`${what}: ${error.message}`);
-    throw error;
+    throw asBadRequest(error, what);
   }
 }
 

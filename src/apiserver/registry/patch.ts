@@ -20,7 +20,15 @@ import { applyingStrategicMerge, restOfPatch } from '../../schema/strategic-merg
 import type { Steps } from '../../utils/turns.ts';
 import type { PatchBody } from '../interfaces/core.ts';
 import { canonicalMetadata } from '../metadata/object-meta.ts';
-import { checkCustomKind, decodeExpected, type ExpectedKind, kindMismatch } from './body.ts';
+import {
+  checkCustomKind,
+  type DecodedValue,
+  decodeExpected,
+  decodingExpected,
+  type ExpectedKind,
+  kindMismatch,
+} from './body.ts';
+import { checkEntries } from './entry-limit.ts';
 
 /** Any patch except apply. */
 export type ValuePatch = PatchBody & { readonly type: 'json' | 'merge' | 'strategic' };
@@ -47,8 +55,9 @@ export function* patchedObject(
   checkType(patching, value);
   try {
     yield;
+    checkEntries(expected.schema, value, original);
     if (patch.text !== undefined) yield* checkFloatLiterals(patching);
-    const { object, unknown } = decodePatched(patching, value);
+    const { object, unknown } = yield* decodingPatched(patching, value);
     yield;
     if (fieldValidation !== 'Ignore') {
       const problems = [...(patch.repeated ?? []), ...unknownFieldProblems(expected, value, patch, unknown)];
@@ -83,10 +92,10 @@ function* checkFloatLiterals({ expected, original, patch }: Patching): Steps<voi
   yield;
 }
 
-function decodePatched({ expected, original }: Patching, value: unknown): ReturnType<typeof decodeExpected> {
+function* decodingPatched({ expected, original }: Patching, value: unknown): Steps<DecodedValue> {
   const { setStatusDefaults } = expected;
   if (!setStatusDefaults || !isJsonObject(value) || !('spec' in original) || value.spec !== original.spec)
-    return decodeExpected(expected, value);
+    return yield* decodingExpected(expected, value);
   // Stored parts are already decoded, and a status patch mutates only the top level of the metadata.
   const metadata = deepEqual(value.metadata, original.metadata) ? { ...original.metadata } : undefined;
   const rest = { ...value, spec: undefined, metadata: metadata ? undefined : value.metadata };

@@ -17,6 +17,7 @@ import type { RequestContext, ServedResource, Stored, Target } from '../interfac
 import type { ExtraAuthorization, StrategyContext } from '../interfaces/strategy.ts';
 import { generateName } from '../metadata/names.ts';
 import { canonicalMetadata } from '../metadata/object-meta.ts';
+import { checkEntries } from './entry-limit.ts';
 import type { RegistryHooks, Reservation } from './hooks.ts';
 import { dedupeOwnerReferences, runMutatingAdmission } from './mutating-admission.ts';
 import { checkValues, LARGE_BYTES, maxStoredBytes, objectTooLarge } from './object-size.ts';
@@ -118,7 +119,10 @@ export class Registry {
       if (validated) await validated;
       if (pace?.over) await pace.rest();
       // Admission and the strategy may have added to every item.
-      if (pace) checkValues(object);
+      if (pace) {
+        checkValues(object);
+        checkEntries(write.storage.schema, object, undefined);
+      }
       if (request) await this.admission.validate(request);
       if (pace?.over) await pace.rest();
       if (meta.resourceVersion && !dryRun) {
@@ -211,6 +215,7 @@ export class Registry {
       object.metadata = canonicalMetadata(object.metadata);
       // Convert to the storage version too, since that may drop fields.
       const saved = formed(storage, await toStorage(object));
+      if (pace?.over) await pace.rest();
       return old && isNoOpUpdate(saved, old.object) ? old : Entry.unstored(key, old?.revision ?? 0, saved);
     }
     const converted = write.versions ? await toStorage(object) : object;
@@ -324,7 +329,10 @@ export class Registry {
       if (validated) await validated;
       if (pace?.over) await pace.rest();
       // Admission and the strategy may have added to every item.
-      if (pace) checkValues(object, old);
+      if (pace) {
+        checkValues(object, old);
+        checkEntries(storage.schema, object, before);
+      }
       if (request) await this.admission.validate(request);
       if (pace?.over) await pace.rest();
       if (this.#goesNow(storage, object, before)) return await this.remove(write, old, object);

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { type JsonSchema, structuralOf } from '../../../api/crd/structural.ts';
 import { fieldsOfText, sourceOf } from '../../../schema/fields-v1.ts';
 import type { JsonObject } from '../../../schema/json.ts';
+import { atOnce } from '../../../utils/turns.ts';
 import { objectJson } from '../../cache/stored-text.ts';
 import { CrdVersionSchema } from '../version-schema.ts';
 import { compileSchema } from './compile.ts';
@@ -302,9 +303,8 @@ describe('large values', () => {
   test('decoding leaves managedFields as text', () => {
     const fieldsV1 = fieldsOfText('{"f:spec":{"f:large":{}}}') ?? {};
     const version = new CrdVersionSchema({ group: 'crda.dev', version: 'v1', kind: 'Thing' }, () => undefined, true);
-    const decoded = version.decode(
-      { ...thing(1), metadata: { managedFields: [{ manager: 'm', fieldsV1 }] } },
-      undefined,
+    const decoded = atOnce(
+      version.decoding({ ...thing(1), metadata: { managedFields: [{ manager: 'm', fieldsV1 }] } }, undefined),
     );
     const text = objectJson(decoded);
     expect(sourceOf(fieldsV1)).toMatchObject({ parsed: undefined });
