@@ -46,6 +46,8 @@ test('starts when the CRDs appear, also with some missing or too old', async () 
 
 test("the leader records a route's host, which an older Ingress does not get by an edit", async () => {
   const owners = async () => (await client.resource(configmaps).get(OWNERS.namespace, OWNERS.name)).data?.owners;
+  await patch(httproutes, 'web', { spec: { hostnames: ['first.test'] } });
+  await eventually(async () => expect(await owners()).toBe('first.test Gateway\n'));
   await create(ingresses, ingressOf('old'));
   await patch(httproutes, 'web', { spec: { hostnames: ['shop.test'] } });
   await eventually(async () => expect(await owners()).toContain('shop.test Gateway'));

@@ -9,8 +9,10 @@ export function startOnDemand(context: AddonContext, definitions: readonly Sourc
   const active = new Map<string, boolean>();
   let controller: Loop | undefined;
   // Until its watch has reported, a source stays as the previous leader left it.
-  const activeSources = () =>
-    definitions.map(({ name }) => name).filter((name) => active.get(name) ?? sourcesIn(status.get()).includes(name));
+  const isActive = (name: string) => active.get(name) ?? sourcesIn(status.get()).includes(name);
+  const names = definitions.map(({ name }) => name);
+  // A source records which hosts the later ones had first, so it runs whenever they do.
+  const activeSources = () => names.slice(0, names.findLastIndex(isActive) + 1);
   const loop = startLoop(context, 'ingress-activation', async () => {
     if (!status.synced || (!controller && !status.get() && activeSources().length === 0)) return;
     controller ??= (await import('./controller.ts')).startController(context, definitions, { status, activeSources });
@@ -18,9 +20,9 @@ export function startOnDemand(context: AddonContext, definitions: readonly Sourc
   });
   const status = watchStatus(context, () => loop.trigger());
   const watches = definitions.map(({ name, watch }) =>
-    watch(context, (isActive) => {
-      if (active.get(name) !== isActive) loop.trigger();
-      active.set(name, isActive);
+    watch(context, (value) => {
+      if (active.get(name) !== value) loop.trigger();
+      active.set(name, value);
     }),
   );
   return {

@@ -14,6 +14,16 @@ export function hostnameCovers(pattern: Hostname | undefined, host: Hostname | u
   return pattern.startsWith('?.') && !host.startsWith('*') && host.slice(host.indexOf('.')) === pattern.slice(1);
 }
 
+/** Most specific first: a.b.c, *.b.c, *.c, and no hostname. */
+export function coveringHostnames(hostname: Hostname | undefined): (Hostname | undefined)[] {
+  const labels = hostname?.split('.') ?? [];
+  const wildcards = labels.slice(1).map((_, index) => `*.${labels.slice(index + 1).join('.')}`);
+  return [...new Set([hostname, ...wildcards, undefined])];
+}
+
+/** The Ingress wildcard that matches a host. */
+export const wildcardOf = (host: string): Hostname => host.replace(/^[^.]*/, '?');
+
 /** Of two hostnames that match the same host, the one with the higher number is more specific. */
 export function specificity(hostname: Hostname | undefined): number {
   if (hostname === undefined) return 0;

@@ -40,8 +40,10 @@ export interface HttpListener extends ListenerBase {
   readonly tls?: ServerTls;
   /** Only the most specific match is searched, so it must repeat the rules that it inherits from others. */
   readonly virtualHosts: readonly VirtualHost[];
-  /** Hosts that other owners' listeners on the socket may not serve, with what their route is told. */
-  readonly reservedHosts?: readonly { readonly hostname: Hostname; readonly problem: Problem }[];
+  /** Hosts that other owners' listeners on the socket may not serve. */
+  readonly reservedHosts?: readonly Hostname[];
+  /** What other owners' routes are told because this listener has their requests. */
+  readonly routeProblems?: readonly Problem[];
 }
 
 /** Routes connections by TLS server name. May share a socket with HTTPS listeners. */
@@ -51,7 +53,7 @@ export interface TlsListener extends ListenerBase {
   /** Terminates TLS. Default: passthrough. */
   readonly tls?: ServerTls;
   /** The most specific hostname wins, then the earlier route. */
-  readonly routes: readonly (StreamRoute & { readonly hostname?: Hostname })[];
+  readonly routes: readonly (StreamRoute & { readonly hostname?: Hostname; readonly created?: string })[];
 }
 
 export interface TcpListener extends ListenerBase {
@@ -112,6 +114,8 @@ export interface VirtualHost {
   readonly rules: readonly HttpRule[];
   /** Tried after the `rules` of all listeners of the socket. */
   readonly lastRules?: readonly HttpRule[];
+  /** Requests that match no rule are served as if this exact host did not exist. */
+  readonly fallsThrough?: boolean;
 }
 
 export interface HttpRule {

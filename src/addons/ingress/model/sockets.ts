@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import { getOrCreate } from '../../../utils/get-or-create.ts';
-import { bestMatch, hostnameCovers, isHostname } from './hostnames.ts';
+import { bestMatch, coveringHostnames, hostnameCovers, isHostname, wildcardOf } from './hostnames.ts';
 import {
   type Hostname,
   type HttpListener,
@@ -28,6 +28,8 @@ export const socketKey = ({ protocol, address = '', port }: Pick<Listener, 'prot
 
 export const isNamed = (listener: Listener): listener is HttpListener | TlsListener =>
   listener.protocol === 'HTTP' || listener.protocol === 'TLS';
+
+const isHttp = (listener: Listener): listener is HttpListener => listener.protocol === 'HTTP';
 
 export const tlsOf = (listener: Listener) => (isNamed(listener) ? listener.tls : undefined);
 
@@ -57,7 +59,8 @@ export function groupListeners(listeners: readonly Listener[]): { sockets: Socke
       problems.push(listenerProblem(listener, 'ProtocolConflict', message));
     }
   }
-  for (const problem of new Set(reservedHostsOf(listeners).map((one) => one.problem))) problems.push(problem);
+  for (const problem of new Set(listeners.filter(isHttp).flatMap((one) => one.routeProblems ?? [])))
+    problems.push(problem);
   return { sockets: [...sockets.values()], problems };
 }
 
@@ -85,8 +88,8 @@ export interface Host {
   readonly route?: StreamRoute;
 }
 
-const reservedHostsOf = (listeners: readonly Listener[]) =>
-  listeners.flatMap((listener) => (listener.protocol === 'HTTP' && listener.reservedHosts) || []);
+/** On one socket. Hosts that fall through copy rules, so their product must be bounded. */
+const MAX_INHERITED_RULES = 5000;
 
 /** Merges the virtual hosts and TLS routes of a socket's listeners. The key is the hostname, or "" for none. */
 export function hostsOf(socket: Socket): Map<string, Host> {
@@ -94,7 +97,8 @@ export function hostsOf(socket: Socket): Map<string, Host> {
   const byOwner = Map.groupBy(listeners, ({ owner }) => refKey(owner));
   const hosts = new Map<string, Host>();
   const lastRules: [string, readonly HttpRule[]][] = [];
-  const reserved = new Set(reservedHostsOf(listeners).map(({ hostname }) => hostname));
+  const fallingThrough: Hostname[] = [];
+  const reserved = new Set(listeners.filter(isHttp).flatMap((one) => one.reservedHosts ?? []));
   const isExcluded = (listener: Listener, hostname = '') =>
     reserved.has(hostname) && !(listener.protocol === 'HTTP' && listener.reservedHosts);
   const append = (host: Host, rules: readonly HttpRule[]) => ({ ...host, rules: [...host.rules, ...rules] });
@@ -112,6 +116,7 @@ export function hostsOf(socket: Socket): Map<string, Host> {
       const earlier = hosts.get(hostname ?? '');
       hosts.set(hostname ?? '', earlier ? append(earlier, entry.rules) : { ...entry, hostname });
       if (entry.lastRules) lastRules.push([hostname ?? '', entry.lastRules]);
+      if (entry.fallsThrough && hostname) fallingThrough.push(hostname);
     }
   }
   for (const [hostname, rules] of lastRules) {
@@ -121,6 +126,16 @@ export function hostsOf(socket: Socket): Map<string, Host> {
   // A listener claims its hostname even without routes.
   for (const listener of listeners.filter((one) => !isExcluded(one, one.hostname))) {
     getOrCreate(hosts, listener.hostname ?? '', () => ({ hostname: listener.hostname, listener, rules: [] }));
+  }
+  let budget = MAX_INHERITED_RULES;
+  for (const hostname of fallingThrough) {
+    const wider = [wildcardOf(hostname), ...coveringHostnames(hostname).slice(1)];
+    const [host, next] = [hosts.get(hostname), wider.map((one) => hosts.get(one ?? '')).find(Boolean)];
+    if (!host || !next || next.rules.length > budget) continue;
+    budget -= next.rules.length;
+    // A TLS route needs the whole connection.
+    if (next.route) hosts.delete(hostname);
+    else hosts.set(hostname, append(host, next.rules));
   }
   return hosts;
 }

@@ -10,9 +10,11 @@ const CHALLENGE_PREFIX = '/.well-known/acme-challenge';
 export const isChallenge = ({ path = '' }: IngressEntry): boolean =>
   /^\/\.well-known\/acme-challenge\/[\w-]+$/.test(path);
 
+export const isSolver = ({ entries }: TranslatedIngress): boolean => entries.every(isChallenge);
+
 /** Whether the Ingress only answers challenges, from a namespace that may do so for every host. */
-export const isTrustedSolver = ({ source, entries }: TranslatedIngress, { acmeNamespaces }: Settings): boolean =>
-  acmeNamespaces.includes(source.namespace) && entries.every(isChallenge);
+export const isTrustedSolver = (ingress: TranslatedIngress, { acmeNamespaces }: Settings): boolean =>
+  acmeNamespaces.includes(ingress.source.namespace) && isSolver(ingress);
 
 const rule: HttpRule = {
   source: OWNER,

@@ -1,5 +1,5 @@
-// Tells an Ingress which of its paths another rule hides.
-import type { ObjectRef } from '../model/model.ts';
+// Tells an Ingress or route which of its paths another rule hides.
+import type { HttpRule, ObjectRef } from '../model/model.ts';
 import { normalizePath, prefixOf } from '../model/paths.ts';
 import { CHALLENGE_GUARD } from './acme.ts';
 import type { Warning } from './annotation-reader.ts';
@@ -44,6 +44,8 @@ export function reportHidden(ordered: readonly RankedEntry[], host: string, repo
         const message = `Path ${path} of ${host} ${causeOf(hider, current, isCertain ? 'is' : 'may be')}.`;
         report(https.source, { reason: isCertain ? 'PathConflict' : 'PathOverlap', message });
       }
+      // Gateway API defines the precedence among routes.
+      if (https.source.kind !== 'Ingress') continue;
     }
     if (!earlier.has(key)) earlier.set(key, current);
     if (type === 'Regex' && current.rank < (ordered.at(-1)?.rank ?? 0)) {
@@ -51,6 +53,19 @@ export function reportHidden(ordered: readonly RankedEntry[], host: string, repo
       if (!expressions.has(literal)) expressions.set(literal, { ...current, isCatchAll });
     }
   }
+}
+
+/** Reports the rules of Gateway routes that come after `entries` and are hidden by them. */
+export function reportHiddenRoutes(
+  entries: readonly IngressEntry[],
+  rules: readonly HttpRule[],
+  host: string,
+  report: Report,
+): void {
+  const behind = rules.map((rule) => ({ entry: { path: rule.match.path.value, http: rule, https: rule }, rank: 1 }));
+  reportHidden([...entries.map((entry) => ({ entry, rank: 0 })), ...behind], host, (source, warning) => {
+    if (source.kind !== 'Ingress') report(source, warning);
+  });
 }
 
 function expressionBefore<T extends RankedEntry>(text: string, rank: number, byLiteral: ReadonlyMap<string, T>) {
@@ -67,7 +82,8 @@ function causeOf({ entry, rank }: RankedEntry, hidden: RankedEntry, verb: string
   const winner = `${kind} ${namespace}/${name}`;
   if (entry === CHALLENGE_GUARD)
     return "answers 404, because only the host's owner may answer its ACME challenges. Create the Certificate in the owner's namespace, or add this one to acme-namespaces in ConfigMap kube-system/skiff-ingress";
-  if (kind !== 'Ingress') return `${verb} served by the ${winner}, which had the host first`;
+  if (kind !== 'Ingress' || hidden.entry.https.source.kind !== 'Ingress')
+    return `${verb} served by the ${winner}, which had the host first`;
   if (rank < hidden.rank)
     return `${verb} served by the ${winner}, whose namespace had the host first. Its owner can add the annotation ${SHARE_ANNOTATION}: ${hidden.entry.https.source.namespace}`;
   return entry.role ? `answers 503 because of the ${winner}; see its events` : `is served by the older ${winner}`;

@@ -1,10 +1,12 @@
 // Decides who owns each host.
+import { wildcardOf } from '../model/hostnames.ts';
 import type { Hostname, ObjectRef } from '../model/model.ts';
 import type { Settings } from '../model/settings.ts';
-import { isTrustedSolver } from './acme.ts';
+import { isSolver, isTrustedSolver } from './acme.ts';
 import { GATEWAY, type HostOwners, SHARE_ANNOTATION } from './host-owners.ts';
 import { type HostUse, sharesWith } from './host-rules.ts';
 import type { RouteHost } from './route-hosts.ts';
+import type { TranslatedIngress } from './translate-ingress.ts';
 
 interface Claim {
   /** A namespace, or `GATEWAY`. */
@@ -13,19 +15,19 @@ interface Claim {
   readonly created: string;
 }
 
-interface Reservation {
+export interface Reservation {
+  /** The wildcard's Ingress. */
   readonly source: ObjectRef;
+  isSharedWith(namespace: string): boolean;
   allows(claim: Claim): boolean;
 }
 
 export interface Ownership {
   /** The key "" is for rules without a host. */
   readonly owners: ReadonlyMap<Hostname, string>;
-  /** Hosts that are left to a wildcard, with its Ingress. */
-  readonly reserved: ReadonlyMap<Hostname, ObjectRef>;
+  /** Hosts that are left to a wildcard. */
+  readonly reserved: ReadonlyMap<Hostname, Reservation>;
 }
-
-export const wildcardOf = (host: string): Hostname => host.replace(/^[^.]*/, '?');
 
 export const reservedMessage = (host: Hostname, { namespace, name }: ObjectRef, applicant: string): string =>
   `Host ${host} is not served: the wildcard of the Ingress ${namespace}/${name} reserves it. Its owner can add the annotation ${SHARE_ANNOTATION}: ${applicant}.`;
@@ -34,25 +36,29 @@ export const reservedMessage = (host: Hostname, { namespace, name }: ObjectRef, 
 export function decideOwners(
   uses: ReadonlyMap<Hostname | undefined, HostUse>,
   routes: ReadonlyMap<Hostname | undefined, RouteHost>,
+  listeners: readonly { readonly hostname?: Hostname; readonly owner: ObjectRef }[],
   recorded: HostOwners,
   settings: Settings,
 ): Ownership {
   const owners = new Map<Hostname, string>();
-  const reserved = new Map<Hostname, ObjectRef>();
+  const reserved = new Map<Hostname, Reservation>();
   const reservations = new Map<Hostname, Reservation>();
+  // A Gateway's wildcard is less specific than an Ingress's.
+  const reservationOf = (host: string) => (/^[^*?]/.test(host) ? reservations.get(wildcardOf(host)) : undefined);
   const all = [...new Set([...uses.keys(), ...routes.keys()])];
   const { wildcards = [], others = [] } = Object.groupBy(all, (host) => (host?.[0] === '?' ? 'wildcards' : 'others'));
   for (const hostname of [...wildcards, ...others]) {
     const host = hostname ?? '';
     const use = uses.get(hostname);
-    const claims = claimsOf(use, routes.get(hostname), settings);
-    // A Gateway's wildcard is less specific than an Ingress's.
-    const reservation = /^[^*?]/.test(host) ? reservations.get(wildcardOf(host)) : undefined;
+    const reservation = reservationOf(host);
+    // A solver that owned a reserved name would open the name's other paths to every namespace.
+    const claiming = use?.ingresses.filter((one) => !(reservation ? isSolver(one) : isTrustedSolver(one, settings)));
+    const claims = claimsOf(claiming ?? [], routes.get(hostname));
     const winner =
       claims.find(({ owner }) => owner === recorded.get(host)) ??
       claims.find((claim) => reservation?.allows(claim) ?? true);
     if (!winner) {
-      if (reservation && claims.length > 0) reserved.set(host, reservation.source);
+      if (reservation) reserved.set(host, reservation);
       continue;
     }
     const { owner } = winner;
@@ -64,17 +70,21 @@ export function decideOwners(
     const since = recorded.get(host) === owner ? '' : winner.created;
     reservations.set(host, {
       source: reserving.source,
+      isSharedWith: isShared,
       allows: ({ source, created }) => isShared(source.namespace) || created < since,
     });
+  }
+  // A listener has its hostname even without routes.
+  for (const { hostname = '', owner } of listeners) {
+    const reservation = owners.has(hostname) ? undefined : reservationOf(hostname);
+    if (reservation && !reservation.isSharedWith(owner.namespace)) reserved.set(hostname, reservation);
   }
   return { owners, reserved };
 }
 
-/** Oldest first. A solver that may answer for any host claims none. */
-function claimsOf(use: HostUse | undefined, route: RouteHost | undefined, settings: Settings): Claim[] {
-  const claims = (use?.ingresses ?? [])
-    .filter((ingress) => !isTrustedSolver(ingress, settings))
-    .map(({ source, created }): Claim => ({ owner: source.namespace, source, created }));
+/** Oldest first. */
+function claimsOf(ingresses: readonly TranslatedIngress[], route: RouteHost | undefined): Claim[] {
+  const claims = ingresses.map(({ source, created }): Claim => ({ owner: source.namespace, source, created }));
   if (!route) return claims;
   const later = claims.findIndex(({ created }) => created > route.created);
   const { source, created } = route;

@@ -4,6 +4,8 @@ import { type IngressOptions, ingressOf, serviceOf } from '../../../../test/supp
 import { testAuthority } from '../../../../test/support/x509-testing.ts';
 import type { Ingress } from '../../../api/networking/v1.gen.ts';
 import { atOnce } from '../../../utils/turns.ts';
+import { planCertificates } from '../haproxy/certificates.ts';
+import { readKeyPair } from '../model/key-pair.ts';
 import type { Listener } from '../model/model.ts';
 import { routeRequest } from '../model/route-request.ts';
 import { readSettings } from '../model/settings.ts';
@@ -11,7 +13,7 @@ import { groupListeners } from '../model/sockets.ts';
 import type { References } from '../model/source.ts';
 import { GATEWAY, RESERVE_ANNOTATION, SHARE_ANNOTATION } from './host-owners.ts';
 import { mergeIngresses } from './merge.ts';
-import { translateIngress } from './translate-ingress.ts';
+import { closeIngress, translateIngress } from './translate-ingress.ts';
 
 const pair = testAuthority('ca').issue({ commonName: 'web' });
 const secret = tlsSecret('tls', pair);
@@ -44,7 +46,8 @@ function serve(
   const outcome = (target: string) => {
     const url = new URL(target, 'http://a.test');
     const socket = sockets[url.protocol === 'https:' ? 1 : 0];
-    const rule = socket && routeRequest(socket, { url, method: 'GET', headers: [] }).rule;
+    const { host, rule } = socket ? routeRequest(socket, { url, method: 'GET', headers: [] }) : {};
+    if (host?.route) return host.route.source.name;
     return rule?.filters?.find((filter) => 'status' in filter)?.status ?? rule?.source.name ?? 404;
   };
   const warnings = [...translated.flatMap((one) => one.warnings), ...[...conflicts.values()].flat()];
@@ -179,7 +182,31 @@ function gateway(created: string, namespace = 'routes'): { more: Listener[] } {
   return { more: [{ owner, name: 'http', protocol: 'HTTP', hostname: 'a.test', port: 80, virtualHosts }] };
 }
 
+/** The same for a TLSRoute with passthrough. */
+function passthrough(created: string): { more: Listener[] } {
+  const source = { kind: 'TLSRoute', namespace: 'routes', name: 'stream' };
+  const routes = [{ source, hostname: 'a.test', created, backends: [] }];
+  const owner = { kind: 'Gateway', namespace: 'infra', name: 'gateway' };
+  return { more: [{ owner, name: 'tls', protocol: 'TLS', port: 443, routes }] };
+}
+
 describe('between an Ingress and a Gateway route', () => {
+  test('a hidden route is told', () => {
+    const messages = (one: Ingress) => serve([one], gateway(NEW)).problems.map(({ message }) => message);
+    expect(messages(open)).toEqual([
+      'Path / of a.test is served by the Ingress default/open, which had the host first.',
+    ]);
+    expect(messages(ingress('part', { paths: ['/app'] }))).toEqual([]);
+  });
+
+  test("an Ingress does not take a TLSRoute's host, nor the reverse, and the later one is told", () => {
+    const [older, newer] = [serve([open], passthrough(OLD)), serve([open], passthrough(NEW))];
+    expect(older.outcomes('https://a.test/', '/')).toEqual(['stream', 'open']);
+    expect(older.messages).toEqual([expect.stringContaining('served by the TLSRoute routes/stream')]);
+    expect(newer.outcomes('https://a.test/')).toEqual(['open']);
+    expect(newer.problems).toMatchObject([{ object: { name: 'stream' } }]);
+  });
+
   test('a new host goes to the older one, and a hidden Ingress is told', () => {
     const { outcomes, messages, owners } = serve([open], gateway(OLD));
     expect([outcomes('/'), owners]).toEqual([['route'], { 'a.test': GATEWAY }]);
@@ -227,6 +254,20 @@ describe('a wildcard', () => {
     expect(serve([wildcard()], { ...gateway(NEW), ...known }).outcomes('/')).toEqual(['route']);
   });
 
+  test('reserves its names against TLSRoutes, and against listeners without routes', () => {
+    const { outcomes, problems } = serve([wildcard(staff)], { ...passthrough(OLD), ...known });
+    expect(outcomes('https://a.test/')).toEqual(['all']);
+    expect(problems).toMatchObject([{ object: { name: 'stream' }, message: expect.stringContaining('reserves it') }]);
+    const more = gateway(OLD).more.map((listener) => ({ ...listener, virtualHosts: [] }));
+    expect(serve([wildcard(staff)], { more, ...known }).outcomes('/')).toEqual(['all']);
+  });
+
+  test('keeps its names while it is quarantined', () => {
+    const settings = readSettings(references);
+    const both = [closeIngress(wildcard(staff), ''), atOnce(translateIngress(team, references, settings))];
+    expect(mergeIngresses(both, references, settings, known.owners).owners).toEqual(known.owners);
+  });
+
   test('takes no host that was in use before it', () => {
     expect(serve([createdAt(OLD, team), wildcard(staff)]).outcomes('/')).toEqual(['app']);
     expect(serve([createdAt(OLD, wildcard(staff)), team], recorded(['a.test', 'team'])).outcomes('/')).toEqual(['app']);
@@ -241,6 +282,62 @@ describe('a wildcard', () => {
     const all = ingress('platform/all', { host: '*.test', tls: tls('*.test') });
     const { listeners } = serve([ingress('team/other', { host: 'x.example', tls: tls('a.test') }), all]);
     expect(listeners[1]?.tls?.certificates.map(({ hostnames }) => hostnames)).toEqual([[], ['*.test']]);
+  });
+});
+
+describe("the certificate of a host's owner", () => {
+  const authority = testAuthority('ca');
+  const secrets = new Map(
+    Object.entries({ default: '*.test', own: '*.test', foreign: '*.test', exact: 'a.test' }).map(([name, dnsName]) => [
+      name,
+      tlsSecret(name, authority.issue({ commonName: name, names: { dns: [dnsName], ips: [] } })),
+    ]),
+  );
+  const withSecrets: References = { ...references, secret: (_, name) => secrets.get(name) };
+  const keyPairOf = (name: string) => {
+    const found = secrets.get(name);
+    return found && readKeyPair(found).value;
+  };
+  const shop = (secretName?: string, annotations = {}) =>
+    ingress('shop/shop', { annotations, tls: [{ hosts: ['*.test'], secretName }] });
+  const other = (host: string) =>
+    ingress('other/old', { host: 'b.example', tls: [{ hosts: [host], secretName: 'foreign' }] });
+  function gatewayWith(name: string): Listener[] {
+    const keyPair = keyPairOf(name);
+    const tls = { certificates: keyPair ? [{ keyPair }] : [] };
+    return gateway(NEW).more.map((one) => ({ ...one, hostname: undefined, port: 443, tls }));
+  }
+
+  /** The Secret that a.test is served with. */
+  function served(ingresses: Ingress[], more: Listener[] = []) {
+    const settings = { ...readSettings(references), defaultCertificate: { namespace: 'kube-system', name: 'default' } };
+    const translated = ingresses.map((one) => atOnce(translateIngress(one, withSecrets, settings)));
+    const { listeners } = mergeIngresses(translated, withSecrets, settings, new Map(), more);
+    const [, socket] = groupListeners([...listeners, ...more]).sockets;
+    const plans = socket ? planCertificates(socket, 'list', '', () => true) : [];
+    const [plan] = ['a.test', '*.test', '!*'].flatMap((name) =>
+      plans.filter(({ names }) => names.split(' ').includes(name)),
+    );
+    return [...secrets.keys()].find((name) => keyPairOf(name)?.pem === plan?.pem);
+  }
+
+  test.each([
+    ['own', 'own'],
+    ['default', undefined],
+  ])('is not replaced by another namespace or a Gateway: %s', (expected, secretName) => {
+    expect([
+      served([other('a.test'), shop(secretName)]),
+      served([other('*.test'), shop(secretName)]),
+      served([shop(secretName)], gatewayWith('exact')),
+    ]).toEqual([expected, expected, expected]);
+  });
+
+  test('is not replaced by a wildcard name if the owner is a Gateway', () => {
+    expect(served([other('*.test')], gatewayWith('own'))).toBe('own');
+  });
+
+  test('may come from a namespace that the host is shared with', () => {
+    expect(served([other('a.test'), shop(undefined, { [SHARE_ANNOTATION]: 'other' })])).toBe('foreign');
   });
 });
 
@@ -272,9 +369,42 @@ describe('an ACME challenge', () => {
     const ingresses = [ingress('platform/all', { host: '*.test', annotations: staff }), ingress('other/all')];
     const outcomes = (namespace: string) => serve([...ingresses, solver(namespace)]).outcomes(path, '/');
     expect([outcomes('cert-manager'), outcomes('other')]).toEqual([
-      ['solver', 404],
+      ['solver', 'all'],
       ['all', 'all'],
     ]);
+  });
+
+  test.each([
+    ['cert-manager', {}],
+    ['platform', {}],
+    ['cert-manager', staff],
+    ['platform', staff],
+  ])('from %s leaves the other paths to a wildcard with %j', (namespace, annotations) => {
+    const all = ingress('platform/all', { host: '*.test', annotations });
+    const late = annotations === staff ? [ingress('other/late')] : [];
+    const { outcomes } = serve([all, solver(namespace), ...late]);
+    expect(outcomes(path, '/', 'https://a.test/x')).toEqual(['solver', 'all', 'all']);
+  });
+
+  test("leaves the other paths to a Gateway's wildcard, and a TLSRoute its port", () => {
+    const more = gateway(OLD).more.flatMap((one) =>
+      one.protocol === 'HTTP'
+        ? {
+            ...one,
+            hostname: '*.test',
+            virtualHosts: one.virtualHosts.map((host) => ({ ...host, hostname: '*.test' })),
+          }
+        : [],
+    );
+    expect(serve([solver('infra')], { more }).outcomes(path, '/')).toEqual(['solver', 'route']);
+    expect(serve([solver('routes')], passthrough(OLD)).outcomes(path, 'https://a.test/')).toEqual(['solver', 'stream']);
+  });
+
+  test("copies a bounded number of a wildcard's rules", () => {
+    const all = ingress('all', { host: '*.test', paths: Array.from({ length: 2000 }, (_, i) => `/${i}`) });
+    const hosts = ['a.test', 'b.test', 'c.test'];
+    const { outcomes } = serve([all, ...hosts.map((host) => ingress(host, { host, paths: [path] }))]);
+    expect(outcomes(...hosts.map((host) => `http://${host}/0`))).toEqual(['all', 'all', 404]);
   });
 
   test("is not answered by another namespace, even where the host's owner has no rule", () => {

@@ -1,16 +1,24 @@
 import { getOrCreate } from '../../../utils/get-or-create.ts';
 import { readKeyPair } from '../model/key-pair.ts';
-import type { Certificate, Hostname, HttpListener, Listener, ObjectRef, Problem } from '../model/model.ts';
+import {
+  type Hostname,
+  type HttpListener,
+  type Listener,
+  type ObjectRef,
+  type Problem,
+  refKey,
+} from '../model/model.ts';
 import type { Settings } from '../model/settings.ts';
 import type { References } from '../model/source.ts';
-import { isTrustedSolver } from './acme.ts';
+import { isSolver, isTrustedSolver } from './acme.ts';
 import type { Warning } from './annotation-reader.ts';
 import { OWNER } from './class.ts';
-import type { Report } from './hidden-paths.ts';
-import { decideOwners, type Ownership, reservedMessage, wildcardOf } from './host-claims.ts';
+import { type Report, reportHiddenRoutes } from './hidden-paths.ts';
+import { ownersCertificates } from './host-certificates.ts';
+import { decideOwners, type Reservation, reservedMessage } from './host-claims.ts';
 import { GATEWAY, type HostOwners } from './host-owners.ts';
-import { type HostUse, orderEntries } from './host-rules.ts';
-import { type RouteHost, routeHosts } from './route-hosts.ts';
+import { type HostEntries, type HostUse, orderEntries } from './host-rules.ts';
+import { routeHosts, sharedListeners } from './route-hosts.ts';
 import type { TranslatedIngress } from './translate-ingress.ts';
 
 /** For each Ingress. */
@@ -23,6 +31,13 @@ export interface MergedIngresses {
   readonly owners: HostOwners;
 }
 
+interface MergedHost extends HostEntries {
+  readonly hostname: Hostname | undefined;
+  readonly fallsThrough?: boolean;
+  /** A TLSRoute has its HTTPS port. */
+  readonly isHttpOnly?: boolean;
+}
+
 /** Combines Ingresses, oldest first, into the HTTP and HTTPS listeners. */
 export function mergeIngresses(
   ingresses: readonly TranslatedIngress[],
@@ -33,47 +48,54 @@ export function mergeIngresses(
 ): MergedIngresses {
   const conflicts = new Map<ObjectRef, Warning[]>();
   const uses = usesByHost(ingresses);
-  const routes = routeHosts(gatewayListeners, settings);
-  const ownership = decideOwners(uses, routes, recorded, settings);
+  const gateways = sharedListeners(gatewayListeners, settings);
+  const routes = routeHosts(gateways);
+  const ownership = decideOwners(uses, routes, gateways, recorded, settings);
   const { owners, reserved } = ownership;
   if (ingresses.length === 0) return { listeners: [], conflicts, owners };
   const report: Report = (source, warning) => {
     const warnings = getOrCreate(conflicts, source, () => []);
     if (warnings.length < MAX_CONFLICTS) warnings.push(warning);
   };
+  const problems = new Map<string, Problem>();
+  const tellRoute = (object: ObjectRef, { message }: { readonly message: string }) =>
+    getOrCreate(problems, refKey(object), (): Problem => ({ object, reason: 'Invalid', message }));
   const fallback = uses.get(undefined)?.entries.find(({ path, role }) => path === undefined && !role);
-  const hosts = [...uses.values()].flatMap((use) => {
+  const hosts = [...uses.values()].flatMap((use): MergedHost[] => {
     const { hostname } = use;
-    const wildcard = hostname === undefined ? undefined : reserved.get(hostname);
-    if (hostname !== undefined && wildcard) return reservedHost(use, hostname, wildcard, settings, report);
+    const reservation = hostname === undefined ? undefined : reserved.get(hostname);
+    if (hostname !== undefined && reservation) return reservedHost(use, hostname, reservation, settings, report);
     const owner = owners.get(hostname ?? '') ?? use.ingresses[0]?.source.namespace ?? '';
-    const { first, last } = orderEntries(use, owner, routes.get(hostname), settings, report);
+    const route = routes.get(hostname);
+    const { first, last } = orderEntries(use, owner, route, settings, report);
+    if (!route && /^[^?]/.test(hostname ?? '') && use.ingresses.every(isSolver))
+      return [{ hostname, first, last, fallsThrough: true }];
     // Another namespace's default backend would get the host's requests and cookies.
     const mayFallBack = settings.shareHosts || [owner, 'kube-system'].includes(fallback?.https.source.namespace ?? '');
-    if (!fallback || hostname === undefined || !mayFallBack) return [{ hostname, first, last }];
-    return [
-      owner === GATEWAY
-        ? { hostname, first, last: [...last, fallback] }
-        : { hostname, first: [...first, fallback], last },
-    ];
+    const rest = fallback && hostname !== undefined && mayFallBack ? [fallback] : [];
+    const stream = route?.stream;
+    if (owner === GATEWAY) {
+      for (const { source } of use.ingresses.filter((one) => !isSolver(one)))
+        if (stream) report(source, { reason: 'PathConflict', message: httpsTaken(hostname, stream) });
+      return [{ hostname, first, last: [...last, ...rest], isHttpOnly: stream !== undefined }];
+    }
+    const entries = [...first, ...rest];
+    if (stream && first[0]) tellRoute(stream, { message: httpsTaken(hostname, first[0].https.source) });
+    if (route) reportHiddenRoutes(entries, route.rules, hostname ?? 'every host', tellRoute);
+    return [{ hostname, first: entries, last }];
   });
-  const reservedHosts = [...reserved].flatMap(([hostname, wildcard]) => {
-    const object = routes.get(hostname)?.source;
-    if (!object) return [];
-    const problem: Problem = {
-      object,
-      reason: 'Invalid',
-      message: reservedMessage(hostname, wildcard, object.namespace),
-    };
-    return [{ hostname, problem }];
-  });
+  for (const [hostname, { source }] of reserved) {
+    const route = routes.get(hostname);
+    for (const object of [route?.source, route?.stream])
+      if (object) tellRoute(object, { message: reservedMessage(hostname, source, object.namespace) });
+  }
 
-  const certificates = settings.shareHosts
-    ? ingresses.flatMap((ingress) => ingress.certificates)
-    : permittedCertificates(ingresses, ownership, routes, report);
   const { defaultCertificate: name, address, httpPort, httpsPort } = settings;
   const secret = name && references.secret(name.namespace, name.name);
   const keyPair = secret && readKeyPair(secret).value;
+  const certificates = settings.shareHosts
+    ? ingresses.flatMap((ingress) => ingress.certificates)
+    : ownersCertificates({ ingresses, uses, routes, gateways, ownership, defaultPair: keyPair }, report);
   if (keyPair) certificates.push({ keyPair });
   else if (name) {
     const message = `The default-certificate ${name.namespace}/${name.name} is missing or invalid; a self-signed one is served.`;
@@ -81,11 +103,14 @@ export function mergeIngresses(
   }
   const listener = (name: 'http' | 'https', port: number | undefined): HttpListener[] => {
     if (!port) return [];
-    const virtualHosts = hosts.map(({ hostname, first, last }) => ({
-      hostname,
-      rules: first.map((entry) => entry[name]),
-      lastRules: last.length > 0 ? last.map((entry) => entry[name]) : undefined,
-    }));
+    const virtualHosts = hosts
+      .filter(({ isHttpOnly }) => name === 'http' || !isHttpOnly)
+      .map(({ hostname, first, last, fallsThrough }) => ({
+        hostname,
+        fallsThrough,
+        rules: first.map((entry) => entry[name]),
+        lastRules: last.length > 0 ? last.map((entry) => entry[name]) : undefined,
+      }));
     return [
       {
         owner: OWNER,
@@ -95,21 +120,32 @@ export function mergeIngresses(
         port,
         tls: name === 'https' ? { certificates } : undefined,
         virtualHosts,
-        reservedHosts,
+        reservedHosts: [...reserved.keys()],
+        routeProblems: [...problems.values()],
       },
     ];
   };
   return { listeners: [...listener('http', httpPort), ...listener('https', httpsPort)], conflicts, owners };
 }
 
-/** The wildcard gets the host's requests, except while an ACME solver needs it. */
-function reservedHost(use: HostUse, hostname: Hostname, wildcard: ObjectRef, settings: Settings, report: Report) {
-  const isSolver = (ingress: TranslatedIngress) => isTrustedSolver(ingress, settings);
-  for (const { source } of use.ingresses.filter((one) => !isSolver(one)))
+const httpsTaken = (hostname: Hostname | undefined, { kind, namespace, name }: ObjectRef) =>
+  `The HTTPS port of ${hostname} is served by the ${kind} ${namespace}/${name}, which had the host first.`;
+
+/** The wildcard gets the host's requests, except for those of permitted ACME solvers. */
+function reservedHost(
+  use: HostUse,
+  hostname: Hostname,
+  { source: wildcard, isSharedWith }: Reservation,
+  settings: Settings,
+  report: Report,
+): MergedHost[] {
+  const maySolve = (one: TranslatedIngress) =>
+    isTrustedSolver(one, settings) || (isSolver(one) && isSharedWith(one.source.namespace));
+  for (const { source } of use.ingresses.filter((one) => !maySolve(one)))
     report(source, { reason: 'HostReserved', message: reservedMessage(hostname, wildcard, source.namespace) });
-  const solvers = new Set(use.ingresses.filter(isSolver).map(({ source }) => source));
+  const solvers = new Set(use.ingresses.filter(maySolve).map(({ source }) => source));
   const first = use.entries.filter(({ https }) => solvers.has(https.source));
-  return first.length > 0 ? [{ hostname, first, last: [] }] : [];
+  return first.length > 0 ? [{ hostname, first, last: [], fallsThrough: true }] : [];
 }
 
 function usesByHost(ingresses: readonly TranslatedIngress[]): Map<Hostname | undefined, HostUse> {
@@ -123,35 +159,4 @@ function usesByHost(ingresses: readonly TranslatedIngress[]): Map<Hostname | und
     }
   }
   return uses;
-}
-
-/** Leaves out other namespaces' names that are reserved, or for which the owner has a certificate of its own. */
-function permittedCertificates(
-  ingresses: readonly TranslatedIngress[],
-  { owners, reserved }: Ownership,
-  routes: ReadonlyMap<Hostname | undefined, RouteHost>,
-  report: Report,
-): Certificate[] {
-  const offered = new Set(
-    ingresses.flatMap(({ source, certificates }) =>
-      certificates.flatMap(({ hostnames = [] }) => hostnames.map((host) => `${source.namespace} ${host}`)),
-    ),
-  );
-  for (const [host, { hasTls }] of routes) if (hasTls) offered.add(`${GATEWAY} ${host}`);
-  return ingresses.flatMap(({ source, certificates }) =>
-    certificates.map((certificate) => {
-      const hostnames = certificate.hostnames?.filter((host) => {
-        const owner =
-          (host[0] === '*' ? undefined : owners.get(host)) ?? owners.get(wildcardOf(host)) ?? source.namespace;
-        const isTaken = [host, host.replace(/^[^.]*/, '*')].some((name) => offered.has(`${owner} ${name}`));
-        if (owner === source.namespace || !(isTaken || reserved.has(host))) return true;
-        report(source, {
-          reason: 'CertificateConflict',
-          message: `${host} has the certificate of ${owner === GATEWAY ? 'a Gateway' : `namespace ${owner}`}.`,
-        });
-        return false;
-      });
-      return hostnames?.length === certificate.hostnames?.length ? certificate : { ...certificate, hostnames };
-    }),
-  );
 }

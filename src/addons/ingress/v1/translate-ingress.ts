@@ -52,7 +52,7 @@ const hostnameOf = (host: string | undefined): Hostname | undefined => host?.rep
 const hostnamesOf = (rules: readonly IngressRule[]) => new Set(rules.map(({ host }) => hostnameOf(host)));
 const unavailable = (reason: string): Filter[] => [{ type: 'Respond', status: 503, reason }];
 
-/** For an Ingress that must not be read: it may be restricted, so its hosts answer 503 and stay its namespace's. */
+/** For an Ingress that must not be read: it may be restricted, so its hosts answer 503 and stay reserved. */
 export function closeIngress({ metadata, spec }: Ingress, reason: string): TranslatedIngress {
   const { namespace = '', name, creationTimestamp: created } = metadata;
   const source = { kind: 'Ingress', namespace, name };
@@ -62,7 +62,7 @@ export function closeIngress({ metadata, spec }: Ingress, reason: string): Trans
     hostnames,
     (hostname): IngressEntry => ({ hostname, role: 'closes-host', http: rule, https: rule }),
   );
-  return { source, created, entries, certificates: NONE, warnings: NONE };
+  return { source, created, reservesHosts: true, entries, certificates: NONE, warnings: NONE };
 }
 
 /** Translates one Ingress, without regard to others. */

@@ -1,4 +1,5 @@
 import { getOrCreate } from '../../../../utils/get-or-create.ts';
+import { coveringHostnames } from '../../model/hostnames.ts';
 import type { Hostname, Listener, VirtualHost } from '../../model/model.ts';
 import type { Attachment } from './attachments.ts';
 import { namespaceOf, refOf } from './input.ts';
@@ -23,8 +24,8 @@ export function modelListeners(
     if (protocol !== 'TLS') {
       return { ...base, protocol: 'HTTP', hostname, tls, virtualHosts: virtualHosts(attached) };
     }
-    const routes = attached.flatMap(({ route: { stream }, hostnames }) =>
-      stream ? hostnames.map((one) => ({ ...stream, hostname: one })) : [],
+    const routes = attached.flatMap(({ route: { stream }, created, hostnames }) =>
+      stream ? hostnames.map((one) => ({ ...stream, hostname: one, created })) : [],
     );
     return { ...base, protocol, hostname, tls, routes };
   });
@@ -48,11 +49,4 @@ function virtualHosts(attached: readonly Attachment[]): VirtualHost[] {
     oldest: oldest.get(hostname),
     rules: [...new Set(coveringHostnames(hostname).flatMap((one) => own.get(one) ?? []))],
   }));
-}
-
-/** Most specific first: a.b.c, *.b.c, *.c, and no hostname. */
-function coveringHostnames(hostname: Hostname | undefined): (Hostname | undefined)[] {
-  const labels = hostname?.split('.') ?? [];
-  const wildcards = labels.slice(1).map((_, index) => `*.${labels.slice(index + 1).join('.')}`);
-  return [...new Set([hostname, ...wildcards, undefined])];
 }
