@@ -83,3 +83,11 @@ test.each([
 ])('the message %s', (message, expected) => {
   expect(redact({ message })).toEqual({ message: expected });
 });
+
+test.each([
+  ['Error', '[redacted]'],
+  ['Completed', '[redacted]'],
+  ['StartError', 'text'],
+])('the termination message with the reason %s becomes %s', (reason, message) => {
+  expect(redact({ terminated: { reason, message: 'text' } })).toEqual({ terminated: { reason, message } });
+});

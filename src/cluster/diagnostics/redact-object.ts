@@ -21,6 +21,9 @@ export interface RedactOptions extends Included {
 /** They repeat the object, environment and all. */
 const COPIES = new Set(['managedFields', 'kubectl.kubernetes.io/last-applied-configuration', 'kapp.k14s.io/original']);
 
+/** With these, the container did not end by itself, and the message is the runtime's or the kubelet's. */
+const RUNTIME_REASONS = new Set<unknown>(['StartError', 'ContainerStatusUnknown']);
+
 /** A copy of an API object with only the strings that allow-list.ts names. Numbers, booleans and keys stay. */
 export function redactObject(object: unknown, options: RedactOptions): unknown {
   const { includeArguments, includeAnnotations, salt, onValue } = options;
@@ -59,6 +62,8 @@ export function redactObject(object: unknown, options: RedactOptions): unknown {
     if (key === 'values' && Array.isArray(value)) return value.map((one) => label(String(owner.key), one));
     if (typeof value !== 'string') return visit(value, key, field);
     if (LABEL_MAPS.has(field)) return label(key, value);
+    // The container wrote it, or it is the end of the container's log.
+    if (key === 'message' && field === 'terminated' && !RUNTIME_REASONS.has(owner.reason)) return REDACTED;
     if (key === 'value' && (field === 'env' || field === 'httpHeaders')) onValue(value);
     const isKept =
       QUANTITY_MAPS.has(field) || (key === 'value' && ['taints', 'tolerations', 'sysctls'].includes(field));

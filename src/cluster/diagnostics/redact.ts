@@ -13,6 +13,8 @@ const patterns: readonly RegExp[] = [
   /()\b[a-z0-9]{6}\.[a-z0-9]{16}\b[^\s"']*/g,
   /\b((?:Bearer|Basic) )[\w.~+/=-]{8,}/g,
   /(:\/\/[^\s/:@"]{0,256}:)[^\s/@"]{1,1024}(?=@)/g,
+  // A URL's query, as in the event of a failed HTTP probe.
+  /(\bhttps?:\/\/[^\s"?]{1,1024}\?)[^\s"\\]+/g,
   new RegExp(String.raw`((?<![\w.-])${secretName}\\?"?[ \t]*[=:][ \t]*\\?["'])[^"'\\\n]+`, 'gi'),
   new RegExp(String.raw`((?<![\w.-])(?:${secretName}=|--${secretName} (?!-)))[^\s"'\\&,]+`, 'gi'),
 ];
@@ -21,9 +23,15 @@ const patterns: readonly RegExp[] = [
 export const redactPatterns = (text: string): string =>
   patterns.reduce((result, pattern) => result.replace(pattern, `$1${REDACTED}`), text);
 
-/** The kubelet's messages about probes and hooks quote their commands and output. This cuts the rest of the line. */
+/** Messages that quote a command or its output. runc's counts only if the program is more than a plain name or path. */
+const commandPatterns: readonly RegExp[] = [
+  /(command timed out|Exec lifecycle hook)(?! \[redacted\]).+/g,
+  /(exec: \\*"[\w./-]*)(?![\w./-]|\\*"| ?\[redacted\]).+/g,
+];
+
+/** Cuts the rest of such a line. */
 export const redactCommands = (text: string): string =>
-  text.replace(/(command timed out|Exec lifecycle hook)(?! \[redacted\]).+/g, `$1 ${REDACTED}`);
+  commandPatterns.reduce((result, pattern) => result.replace(pattern, `$1 ${REDACTED}`), text);
 
 const secretFlag = new RegExp(`^--?${secretName}$`, 'i');
 
