@@ -9,6 +9,8 @@ export const minimumVersions = {
   haproxy: '2.4',
   buildah: '1.23',
   kubectl: '1.32',
+  docker: '20.10',
+  podman: '3.4',
 } as const;
 
 /** The first version number in a program's output. */

@@ -1,9 +1,11 @@
+import { isOlderThan, minimumVersions } from '../../utils/program-versions.ts';
 import { Fields } from '../data-dir/files.ts';
 
 /** What decides whether, and how, an engine can run a node. */
 export interface EngineInfo {
   /** Also for a `docker` that is Podman's wrapper. */
   readonly isPodman: boolean;
+  readonly version: string;
   readonly os: string;
   readonly rootless: boolean;
   readonly cgroupVersion: number;
@@ -21,6 +23,7 @@ export function parseEngineInfo(json: unknown): EngineInfo {
     const host = info.object('host');
     return {
       isPodman: true,
+      version: info.object('version').string('Version'),
       os: host.string('os'),
       rootless: host.object('security').isTrue('rootless'),
       cgroupVersion: host.string('cgroupVersion') === 'v1' ? 1 : 2,
@@ -29,6 +32,7 @@ export function parseEngineInfo(json: unknown): EngineInfo {
   }
   return {
     isPodman: false,
+    version: info.string('ServerVersion'),
     os: info.string('OSType'),
     rootless: list(info, 'SecurityOptions').includes('name=rootless'),
     cgroupVersion: info.has('CgroupVersion') ? Number(info.string('CgroupVersion')) : 1,
@@ -41,6 +45,10 @@ export function parseEngineInfo(json: unknown): EngineInfo {
 
 /** Cause and remedy if the engine cannot run a node. */
 export function engineProblem(name: string, info: EngineInfo): string | undefined {
+  const minimum = info.isPodman ? minimumVersions.podman : minimumVersions.docker;
+  // Docker's versions have been 17 or higher since 2017. A lower one is that of another engine with its API, such as Podman.
+  if (isOlderThan(info.version, minimum) && (info.isPodman || !isOlderThan(info.version, '17.0')))
+    return `${name} ${info.version} is too old: upgrade it to ${minimum} or later.`;
   if (info.os !== 'linux')
     return `${name} runs ${info.os} containers, and a node needs Linux: switch it to Linux containers.`;
   if (info.rootless && info.cgroupVersion === 1)
