@@ -109,6 +109,17 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('the container driver', () 
       expect(await run('pushed', 'localhost:5001/mine:2', '/bin/busybox echo pulled')).toBe('pulled');
     });
 
+    it('keeps pods and other containers away from the registry', async () => {
+      const address = await sh('kubectl get node skiff -o jsonpath={.status.addresses[0].address}');
+      const probe = `for port in 6443 5001; do if /bin/busybox nc -w 2 ${address} $port -e /bin/busybox true; then echo $port; fi; done 2>/dev/null`;
+      expect(await onNode('probe', probe)).toBe('6443');
+      expect(await sh(`${engine} run --rm mine:1 /bin/busybox sh -c '${probe}'`)).toBe('6443');
+    });
+
+    it('gives the node a machine ID', async () => {
+      expect(await sh('kubectl get node skiff -o jsonpath={.status.nodeInfo.machineID}')).toMatch(/^[0-9a-f]{32}$/);
+    });
+
     it('runs a Compose project with a build, a bind mount and a published port', async () => {
       await sh(`mkdir -p app/html; cd app; echo first >html/index.html; echo 'FROM busybox:1.36' >Dockerfile
         cat >compose.yaml <<'END'\n${composeFile}\nEND`);
@@ -155,6 +166,11 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('the container driver', () 
       expect(await onNode('read', 'cat /data/file; stat -c %u /data/file')).toBe('kept\n1234');
     });
 
+    it('takes new flags after the engine has stopped the container', async () => {
+      await sh(`${engine} stop $(${engine} ps -q)`);
+      expect(await sh('skiff up --server-flag vxlan-port=4790')).toMatch(/The cluster is ready[\s\S]*vxlan-port/);
+    });
+
     it('removes only its own container and volume, and restores a backup into a new cluster', async () => {
       await sh(
         `${engine} volume create skiff-other; kubectl create configmap saved; skiff backup cluster.tar.gz; skiff reset --yes`,
@@ -173,6 +189,14 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('the container driver', () 
         ${engine} rm -f $(${engine} ps -qf name=skiff-c-)`);
       const [, backups] = /Kept the backups in (.*)\.$/.exec(await sh('skiff reset --name c --yes')) ?? [];
       expect(await sh(`ls ${backups}`)).toContain('kept.tar.gz');
+    });
+
+    it('stores no port that cannot be published, and selects the context after an interrupted first start', async () => {
+      expect((await attempt(`skiff up --name d ${create} --publish 192.0.2.1:9091:80`)).code).toBe(1);
+      await sh('skiff up --name d; kubectl config use-context skiff');
+      await sh(`rm "$(skiff list | awk '$1 == "d" { print $NF }')/admin.kubeconfig"; skiff up --name d`);
+      expect(await sh('kubectl config current-context')).toBe('skiff-d');
+      await sh('skiff reset --name d --yes');
     });
 
     it('does not start an empty cluster in place of a lost volume', async () => {

@@ -2,6 +2,12 @@ import { jsonParse } from '../../utils/json-parse.ts';
 import { Fields } from './files.ts';
 
 export const DRIVER_HOST_VARIABLE = 'SKIFF_DRIVER_HOST';
+/** The registry's port, if the engine publishes it. The node image's entry point then guards it with a firewall rule. */
+export const REGISTRY_PORT_VARIABLE = 'SKIFF_DRIVER_REGISTRY_PORT';
+
+/** The engine connects to the container's own address. That is not a setting, which a backup would take to other hosts. */
+export const defaultRegistryAddress = (port: number, env: NodeJS.ProcessEnv = process.env): string =>
+  env[REGISTRY_PORT_VARIABLE] === String(port) ? '0.0.0.0' : '127.0.0.1';
 
 /** What a command in the container driver's container knows of the user's machine. Paths are the container's. */
 export interface DriverHost {

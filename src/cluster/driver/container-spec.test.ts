@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { exampleRecord } from '../../../test/support/driver-record.ts';
+import { defaultRegistryAddress } from '../data-dir/driver-host.ts';
 import { type ContainerSpec, containerArgs, proxyVariables } from './container-spec.ts';
 import { loopbackPort } from './ports.ts';
 
@@ -38,6 +39,15 @@ describe('containerArgs', () => {
     const { args } = containerArgs({ ...spec, variables: { HTTPS_PROXY: 'http://u:secret@proxy' } });
     expect(args).toContain('--env=HTTPS_PROXY');
     expect(args.join()).not.toContain('secret');
+  });
+
+  it('opens the registry beyond loopback only on the port that the entry point guards', () => {
+    const { args } = containerArgs({ ...spec, record: { ...exampleRecord, registryPort: 5001 } });
+    expect(args).toContain('--env=SKIFF_DRIVER_REGISTRY_PORT=5001');
+    const env = { SKIFF_DRIVER_REGISTRY_PORT: '5001' };
+    expect(defaultRegistryAddress(5001, env)).toBe('0.0.0.0');
+    expect(defaultRegistryAddress(5002, env)).toBe('127.0.0.1');
+    expect(defaultRegistryAddress(5001, {})).toBe('127.0.0.1');
   });
 
   it('has another digest for whatever needs a new container', () => {

@@ -1,6 +1,6 @@
 // The arguments with which the engine creates a cluster's container.
 import { createHash } from 'node:crypto';
-import { DRIVER_HOST_VARIABLE } from '../data-dir/driver-host.ts';
+import { DRIVER_HOST_VARIABLE, REGISTRY_PORT_VARIABLE } from '../data-dir/driver-host.ts';
 import type { DriverRecord } from '../data-dir/driver-record.ts';
 import { systemDataDir } from '../data-dir/paths.ts';
 import { formatPort, type PublishedPort } from './ports.ts';
@@ -54,6 +54,7 @@ export function containerArgs({ record, isPodman, image, mounts, ports, variable
     ...mounts.map((dir) => `--mount=${['type=bind', `source=${dir}`, `target=${nodePath(dir)}`].map(csvField).join()}`),
     ...ports.map((port) => `--publish=${formatPort(port)}`),
     ...Object.keys(variables).map((name) => `--env=${name}`),
+    ...(record.registryPort ? [`--env=${REGISTRY_PORT_VARIABLE}=${record.registryPort}`] : []),
     `--env=${DRIVER_HOST_VARIABLE}={}`,
   ];
   const digest = createHash('sha256')

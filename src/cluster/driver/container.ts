@@ -1,4 +1,7 @@
 // A cluster's container and volume.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
 import { messageOf } from '../../utils/message-of.ts';
@@ -115,8 +118,19 @@ export async function startContainer(cluster: DriverCluster, old: Container | un
       await engine.run(['rm', old.id]);
       await engine.run(['rename', id, record.container]);
     } else await create(record.container);
-  }
+  } else await cancelResume(engine, old.id);
   await engine.run(['start', record.container]);
+}
+
+/** A container that was stopped without `down` would start the cluster by itself, with the previous flags. */
+async function cancelResume(engine: Engine, id: string): Promise<void> {
+  const dir = mkdtempSync(join(tmpdir(), 'skiff-resume-'));
+  try {
+    writeFileSync(join(dir, 'resume'), '');
+    await engine.run(['cp', join(dir, 'resume'), `${id}:/var/cache/skiff/`]);
+  } finally {
+    rmSync(dir, { recursive: true });
+  }
 }
 
 /** Reads with tar from a temporary image of the container, because `podman cp` would give every file to root. */

@@ -50,6 +50,7 @@ describe('planPorts', () => {
 
   it('names the flag for a port that is taken', async () => {
     await expect(plan({}, { 6443: 'taken' })).rejects.toThrow('--secure-port PORT');
+    await expect(plan({ publish: ['8081'] }, { 8081: 'taken' })).rejects.toThrow('--publish=""');
     await expect(plan({}, { 80: 'taken', 18080: 'taken' })).rejects.toThrow('--publish PORT:80');
   });
 });

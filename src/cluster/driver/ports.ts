@@ -97,6 +97,13 @@ export async function planPorts(
     if (reason) throw new ConfigurationError(`${reason}. Choose another port: skiff up ${flag}.`);
     if (port) ports.push(loopbackPort(port));
   }
+  for (const { address, hostPort, protocol } of given) {
+    const reason = protocol === 'tcp' && [LOOPBACK, '0.0.0.0'].includes(address) && (await problem(hostPort));
+    if (reason)
+      throw new ConfigurationError(
+        `${reason}. Give --publish another port, or remove the stored ones with --publish="".`,
+      );
+  }
   ports.push(...given);
   const notes: string[] = [];
   for (const nodePort of [80, 443].filter((port) => !has(port))) {

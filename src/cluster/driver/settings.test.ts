@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { exampleRecord } from '../../../test/support/driver-record.ts';
-import { chooseDriver, containerOnlyFlags, type DriverFacts, withFlags } from './settings.ts';
+import { chooseDriver, containerOnlyFlags, type DriverFacts, portFlags, withFlags } from './settings.ts';
 
 describe('chooseDriver', () => {
   const user: DriverFacts = {
@@ -56,6 +56,13 @@ describe('withFlags', () => {
     const on = withFlags({ ...exampleRecord, ordinal: 2 }, { serverFlags: ['registry-port=auto'] }, false);
     expect(withFlags(on, { serverFlags: ['a=b'] }, true).registryPort).toBe(5003);
     expect(withFlags(on, { serverFlags: ['registry-port='] }, false).registryPort).toBeUndefined();
+  });
+
+  it('stores no address of the registry, and refuses one', () => {
+    expect(portFlags({ ...exampleRecord, registryPort: 5001 })).toContain('--server-flag=registry-bind-address=');
+    expect(() => withFlags(exampleRecord, { serverFlags: ['registry-bind-address=0.0.0.0'] }, false)).toThrow(
+      '--publish',
+    );
   });
 
   it('refuses a base image that nothing would be built from', () => {

@@ -58,6 +58,10 @@ const isRegistryPort = (flag: string) => flagName(flag) === 'registry-port';
 
 /** The record with the flags applied. The container has to be replaced for that, so `running` refuses any change. */
 export function withFlags(stored: DriverRecord, flags: DriverFlags, running: boolean): DriverRecord {
+  if (flags.serverFlags?.some((flag) => flagName(flag) === 'registry-bind-address'))
+    throw new ConfigurationError(
+      'registry-bind-address: the engine publishes the registry. For another address, use --publish ADDRESS:PORT:REGISTRY_PORT.',
+    );
   const mounts = flags.mounts?.filter(Boolean);
   mounts?.forEach(checkMount);
   const record = {
@@ -81,9 +85,10 @@ export function withFlags(stored: DriverRecord, flags: DriverFlags, running: boo
   return record;
 }
 
-/** Flags of the container's `up` for the ports that the engine publishes. It connects to the container's own address. */
+/** Flags of the container's `up` for the ports that the engine publishes. */
 export const portFlags = ({ securePort, registryPort }: DriverRecord): string[] => [
   `--secure-port=${securePort}`,
   `--server-flag=registry-port=${registryPort ?? ''}`,
-  `--server-flag=registry-bind-address=${registryPort ? '0.0.0.0' : ''}`,
+  // A restored backup may have one.
+  '--server-flag=registry-bind-address=',
 ];

@@ -69,10 +69,12 @@ export async function up(
   const { code } = await execInNode(cluster, target, ['up', ...portFlags(cluster.record), ...args]);
   // The container keeps running: its logs tell why, and what did start may be of use.
   if (code !== 0) return code;
-  const [container] = await Promise.all([findContainer(cluster), copyKubeconfig(cluster, target)]);
   const paths = clusterPaths(dataDir);
+  // The first `up` may have been interrupted after the container had started.
+  const isFresh = started || !existsSync(paths.adminKubeconfig);
+  const [container] = await Promise.all([findContainer(cluster), copyKubeconfig(cluster, target)]);
   await requireReachable(cluster, paths.adminKubeconfig);
-  progress.say(`API server: https://${LOOPBACK}:${cluster.record.securePort}, ${configureKubectl(cluster, started)}.`);
+  progress.say(`API server: https://${LOOPBACK}:${cluster.record.securePort}, ${configureKubectl(cluster, isFresh)}.`);
   if (!(await forwarderStatus(dataDir))) await startForwarder(dataDir);
   for (const line of describe(cluster, container)) progress.say(line);
   for (const problem of (await forwarderStatus(dataDir))?.problems ?? []) progress.say(`Warning: ${problem}`);
@@ -80,7 +82,7 @@ export async function up(
     progress.say(
       `Warning: another build of Skiff is running. To run this one: ${commandFor(paths, 'down')} && ${commandFor(paths, 'up')}`,
     );
-  for (const paragraph of nextSteps(paths, started)) progress.say(`\n${paragraph}`);
+  for (const paragraph of nextSteps(paths, isFresh)) progress.say(`\n${paragraph}`);
   return 0;
 }
 
@@ -97,9 +99,10 @@ async function start({ name, progress }: DriverRequest, plan: Awaited<ReturnType
     .map((dir) => `${dir} is gone, and no longer shared.`);
   const { variables, notes: proxyNotes } = proxyVariables(process.env);
   for (const note of [...notes, ...gone, ...proxyNotes]) progress.say(`Warning: ${note}`);
-  if (!stored) createHostDir(plan.cluster, name);
+  const previous = driverCluster(dataDir, stored ?? { ...record, publish: [] });
+  if (!stored) createHostDir(previous, name);
   return progress.step(`Container ${record.container} (${engine.name})`, async () => {
-    const { record: before } = await ensureVolume(driverCluster(dataDir, stored ?? record));
+    const { record: before } = await ensureVolume(previous);
     const cluster = driverCluster(dataDir, { ...record, mounts, hasVolume: before.hasVolume });
     await startContainer(cluster, container, { record, isPodman: info.isPodman, image, mounts, ports, variables });
     // Only now, so that a flag with which the container cannot start is not stored.

@@ -11,6 +11,7 @@ import { Registry } from '../../utils/metrics.ts';
 import { addons } from '../addons/catalog.ts';
 import { formatNetworkSettings } from '../addressing/network-settings.ts';
 import { startCrashGuard } from '../crash-guard/crash-guard.ts';
+import { defaultRegistryAddress } from '../data-dir/driver-host.ts';
 import { Membership } from '../ha/membership.ts';
 import { type ReloadableServer, reloadWhenInvalidated } from '../ha/reload.ts';
 import { type NetworkConfig, publishNetworkConfig } from '../join/network-config.ts';
@@ -60,7 +61,8 @@ async function startOnce(config: ServerConfig, runtime: Runtime, ownsProcess: bo
   const identity = startIdentity(config, runtime);
   if (flags.registryPort) {
     const { startRegistryProcess } = await import('../registry/process.ts');
-    const listener = { address: flags.registryBindAddress ?? '127.0.0.1', port: flags.registryPort };
+    const address = flags.registryBindAddress ?? defaultRegistryAddress(flags.registryPort);
+    const listener = { address, port: flags.registryPort };
     const context = { dir: paths.registry, clock, log: log.child({ component: 'registry' }) };
     manager.add('registry', await startRegistryProcess({ ...listener, ...context }));
   }
