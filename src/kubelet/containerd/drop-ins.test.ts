@@ -1,3 +1,4 @@
+import { parse } from 'smol-toml';
 import { expect, test } from 'vitest';
 import { handlerNames, mergeDropIns } from './drop-ins.ts';
 
@@ -31,32 +32,32 @@ text = """
 containerd.runtimes.kata = { type = "kata" }`,
     'plugins."a.cri"."lines" = 3',
   );
-  expect(merged).toBe(`version = 2
-root = "/data"
+  expect(parse(merged)).toEqual({
+    version: 2,
+    root: '/data',
+    plugins: {
+      'a.cri': {
+        lines: 3,
+        ports: true,
+        list: ['a # ]', 'b"'],
+        text: '[not.a.table] """ ',
+        containerd: { runtimes: { runc: { type: 'runc' }, kata: { type: 'kata' } } },
+      },
+    },
+  });
+  expect(handlerNames(merged)).toEqual(['runc', 'kata']);
+});
 
-[plugins."a.cri"]
-lines = 3
-ports = true
-list = [
-  "a # ]", 'b"',
-]
-text = """
-[not.a.table] \\""" """
-
-[plugins."a.cri".containerd.runtimes]
-kata = { type = "kata" }
-
-[plugins."a.cri".containerd.runtimes.runc]
-type = "runc"
-`);
-  expect(handlerNames(merged)).toEqual(['kata', 'runc']);
+test('keeps integers, floats and arrays of tables, and an empty table removes nothing', () => {
+  const merged = merge('int = 9007199254740993\nfloat = 1.0\n[[a]]\nb = 1\n[plugins."a.cri"]');
+  for (const line of ['int = 9007199254740993', 'float = 1.0', '[[a]]', 'ports = true']) expect(merged).toContain(line);
 });
 
 test.each([
   ['root = "/other"', 'root is set by Skiff'],
   ['version = 3', 'the installed containerd needs the format of version = 2'],
   ['imports = ["x"]', 'imports are not supported'],
-  ['[[a]]\nb = 1', 'a.b is in a [[table]]'],
+  ['plugins."a.cri" = 1', 'plugins."a.cri" must be a table'],
   ['a = 1\n[b', 'invalid TOML in line 2'],
   ['a = "b', 'invalid TOML in line 1'],
   ['a = [1,', 'invalid TOML in line 1'],

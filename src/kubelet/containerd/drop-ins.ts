@@ -2,10 +2,10 @@ import { execFile } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { isDeepStrictEqual, promisify } from 'node:util';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import { joinKey, type TomlEntry, tomlEntries, tomlText } from './toml-entries.ts';
+import { isTable, joinKey, type TomlEntry, tomlEntries, tomlText } from './toml-entries.ts';
 
 export interface DropIn {
   readonly file: string;
@@ -47,11 +47,12 @@ export function mergeDropIns(generated: string, dropIns: readonly DropIn[]): str
   if (dropIns.length === 0) return generated;
   const base = tomlEntries(generated);
   const own = new Map(base.map(({ path, value }) => [joinKey(path), value]));
-  const check = (file: string, { path, value, inArray }: TomlEntry) => {
+  const ownTables = new Set(base.flatMap(({ path }) => prefixesOf(path.slice(0, -1))));
+  const check = (file: string, { path, value }: TomlEntry) => {
     const key = joinKey(path);
-    if (inArray) throw refusal(file, `${key} is in a [[table]]; write that as an inline array`);
     if (key === 'imports') throw refusal(file, 'imports are not supported; put those files beside it');
-    if (!own.has(key) || own.get(key) === value.replaceAll("'", '"')) return;
+    if (ownTables.has(key) && !isTable(value)) throw refusal(file, `${key} must be a table`);
+    if (!own.has(key) || isDeepStrictEqual(own.get(key), value)) return;
     if (key === 'version')
       throw refusal(file, `the installed containerd needs the format of version = ${own.get(key)}`);
     if (RESERVED.test(path.at(-1) ?? '')) throw refusal(file, `${key} is set by Skiff`);
@@ -59,11 +60,12 @@ export function mergeDropIns(generated: string, dropIns: readonly DropIn[]): str
   const added = dropIns.flatMap((dropIn) => {
     const entries = entriesOf(dropIn);
     for (const entry of entries) check(dropIn.file, entry);
-    // The generated spelling stays, for `configuredSnapshotter`.
-    return entries.filter(({ path }) => !(own.has(joinKey(path)) && RESERVED.test(path.at(-1) ?? '')));
+    return entries;
   });
   return tomlText([...base, ...added]);
 }
+
+const prefixesOf = (path: readonly string[]) => path.map((_, i) => joinKey(path.slice(0, i + 1)));
 
 function entriesOf({ file, text }: DropIn): TomlEntry[] {
   try {
@@ -98,16 +100,16 @@ export async function verifyDropIns(
       throw refusal(dropIns.map(({ file }) => file).join(' or '), `${reason}`);
     })
     .finally(() => rm(scratchFile, { force: true }));
-  const known = new Set(loaded.flatMap(({ path }) => path.map((_, i) => joinKey(path.slice(0, i + 1)))));
+  const known = new Set(loaded.flatMap(({ path }) => prefixesOf(path)));
   const plugins = new Set(defaults.map(({ path }) => path[1]));
   const versionIn = (entries: readonly TomlEntry[]) => entries.find(({ path }) => path[0] === 'version')?.value;
   // A later containerd moves top-level keys when it migrates the format.
   const isMigrated = versionIn(loaded) !== versionIn(tomlEntries(merged));
-  const isUnknown = ({ path, value }: TomlEntry) =>
-    path[0] === 'plugins' ? !plugins.has(path[1]) || isDropped(path, value) : !isMigrated && isDropped(path, value);
+  const isUnknown = (entry: TomlEntry) =>
+    entry.path[0] === 'plugins' ? !plugins.has(entry.path[1]) || isDropped(entry) : !isMigrated && isDropped(entry);
   // Empty values are not always printed.
-  const isDropped = (path: readonly string[], value: string) =>
-    !known.has(joinKey(path)) && !/^(""|''|\[\]|\{\})$/.test(value);
+  const isDropped = ({ path, value }: TomlEntry) =>
+    !known.has(joinKey(path)) && value !== '' && !(typeof value === 'object' && Object.keys(value).length === 0);
   for (const dropIn of dropIns) {
     const unknown = entriesOf(dropIn).find(isUnknown);
     if (unknown) throw refusal(dropIn.file, `the installed containerd has no setting ${joinKey(unknown.path)}`);

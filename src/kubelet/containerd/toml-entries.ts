@@ -1,78 +1,49 @@
-import { jsonParse } from '../../utils/json-parse.ts';
+import { parse, stringify, TomlError, type TomlTable, type TomlValue } from 'smol-toml';
 
-/** One `key = value` of a TOML document. */
+/** One setting of a TOML document. An array is one value, and so is an empty table. */
 export interface TomlEntry {
-  /** The table's name and the key, split at dots. */
+  /** The names of its tables, then its key. */
   readonly path: readonly string[];
-  /** As written. containerd is the one to interpret it. */
-  readonly value: string;
-  /** Below a `[[header]]`. */
-  readonly inArray: boolean;
+  readonly value: TomlValue;
 }
 
-const STRING = String.raw`"(?:[^"\\\n]|\\.)*"|'[^'\n]*'`;
-const NAME = String.raw`[\w-]+|${STRING}`;
-const KEY = String.raw`[ \t]*(?:${NAME})(?:[ \t]*\.[ \t]*(?:${NAME}))*[ \t]*`;
-const BLANK = /\s+|#.*/y;
-const HEADER = new RegExp(String.raw`\[(${KEY})\]|\[\[(${KEY})\]\]`, 'y');
-const ASSIGNMENT = new RegExp(`(${KEY})=`, 'y');
-const VALUE_TOKEN = new RegExp(String.raw`"""(?:[^\\]|\\[^])*?"{3,5}|'''[^]*?'{3,5}|${STRING}|#.*|[^"']`, 'y');
-
-const splitKey = (key: string): string[] =>
-  (key.match(new RegExp(NAME, 'g')) ?? []).map((name) =>
-    name.startsWith('"') ? jsonParse(name) : name.replace(/^'|'$/g, ''),
-  );
+export const isTable = (value: TomlValue | undefined): value is TomlTable =>
+  typeof value === 'object' && !Array.isArray(value) && !(value instanceof Date);
 
 export const joinKey = (path: readonly string[]): string =>
   path.map((name) => (/^[\w-]+$/.test(name) ? name : JSON.stringify(name))).join('.');
 
-/** Splits a document into its assignments. Throws an error that names the line. https://toml.io/en/v1.0.0 */
+const entriesBelow = (path: readonly string[], table: TomlTable): TomlEntry[] =>
+  Object.entries(table).flatMap(([key, value]) =>
+    isTable(value) && Object.keys(value).length > 0
+      ? entriesBelow([...path, key], value)
+      : { path: [...path, key], value },
+  );
+
+/** Throws an error that names the line. It does not quote it, since a file may hold a registry's password. */
 export function tomlEntries(text: string): TomlEntry[] {
-  let position = 0;
-  const take = (pattern: RegExp) => {
-    pattern.lastIndex = position;
-    const match = pattern.exec(text);
-    if (match) position = pattern.lastIndex;
-    return match;
-  };
-  const syntaxError = () => new Error(`invalid TOML in line ${text.slice(0, position).split('\n').length}`);
-  const takeValue = () => {
-    let [value, depth] = ['', 0];
-    while (depth > 0 || (position < text.length && text[position] !== '\n')) {
-      const token = take(VALUE_TOKEN)?.[0];
-      if (token === undefined) throw syntaxError();
-      if (token === '[' || token === '{') depth++;
-      if (token === ']' || token === '}') depth--;
-      if (!token.startsWith('#')) value += token;
-    }
-    if (value.trim() === '') throw syntaxError();
-    return value.trim();
-  };
-  const entries: TomlEntry[] = [];
-  let table = { path: splitKey(''), inArray: false };
-  while (position < text.length) {
-    if (take(BLANK)) continue;
-    const [, name, arrayName] = take(HEADER) ?? [];
-    const header = name ?? arrayName;
-    if (header !== undefined) {
-      table = { path: splitKey(header), inArray: arrayName !== undefined };
-      continue;
-    }
-    const key = take(ASSIGNMENT)?.[1];
-    if (key === undefined) throw syntaxError();
-    entries.push({ ...table, path: [...table.path, ...splitKey(key)], value: takeValue() });
+  try {
+    // As bigints, integers stay distinct from floats, which containerd requires.
+    return entriesBelow([], parse(text, { integersAsBigInt: true, unsafeKeyBehaviour: 'throw', maxDepth: 32 }));
+  } catch (error) {
+    throw error instanceof TomlError ? new Error(`invalid TOML in line ${error.line}`) : error;
   }
-  return entries;
 }
 
-/** Of entries with the same path the last one counts. */
+/** Later entries override earlier ones. */
 export function tomlText(entries: readonly TomlEntry[]): string {
-  const unique = new Map(entries.map((entry) => [joinKey(entry.path), entry]));
-  const sorted = [...unique.values()].sort((a, b) => a.path.length - b.path.length);
-  return [...Map.groupBy(sorted, ({ path }) => joinKey(path.slice(0, -1)))]
-    .flatMap(([table, members]) => [
-      table && `\n[${table}]\n`,
-      ...members.map(({ path, value }) => `${joinKey(path.slice(-1))} = ${value}\n`),
-    ])
-    .join('');
+  const root: TomlTable = {};
+  for (const { path, value } of entries) {
+    let table = root;
+    for (const [i, name] of path.entries()) {
+      if (i === path.length - 1 && !isTable(value)) table[name] = value;
+      else {
+        const existing = table[name];
+        const child = isTable(existing) ? existing : {};
+        table[name] = child;
+        table = child;
+      }
+    }
+  }
+  return stringify(root, { numbersAsFloat: true });
 }
