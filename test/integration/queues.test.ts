@@ -78,6 +78,8 @@ describe.concurrent('Jobs', () => {
   test('are suspended at creation, admitted whole, and release their quota when they finish', async ({ expect }) => {
     const team = await newTeam(cpu(3));
     expect((await team.submit('first', cpu(1), { pods: 2 })).spec.suspend).toBe(true);
+    // Jobs get their place in line when the controller has seen them.
+    await expect.poll(() => team.condition('first', 'QuotaReserved'), soon).toMatchObject({ status: 'True' });
     await team.submit('second', cpu(1), { pods: 2, seconds: 0 });
     await expect
       .poll(() => team.condition('second', 'QuotaReserved'), soon)
