@@ -49,6 +49,9 @@ test('a confirmed object is skipped through time and status writes, until it is 
   expect([skips(), skips(itemOf('sibling')), skips(itemOf('bad', 'other'))]).toEqual([true, true, false]);
   expect(skips({ ...itemOf('stranger'), template: undefined })).toBe(false);
   await label();
+  // The controller's cache may still hold the bad version.
+  expect([skips(), resume.mock.calls]).toEqual([true, []]);
+  await cluster.advance(1000);
   expect(resume).toHaveBeenCalledOnce();
   expect(skips()).toBe(false);
   expect(saved()).toMatchObject([{ isSkipped: false, strikes: 4 }]);
@@ -61,6 +64,8 @@ test('deleting the object forgets it', async () => {
   expect(skips()).toBe(true);
   await cluster.client.resource(pods).delete(NAMESPACE, 'bad');
   await cluster.quiet();
+  expect(skips()).toBe(true);
+  await cluster.advance(1000);
   expect(resume).toHaveBeenCalledOnce();
   expect(saved()).toEqual([]);
 });
@@ -79,6 +84,7 @@ test('the pods of a template stay skipped until the last of them is deleted', as
   const remove = async (name: string) => {
     await cluster.client.resource(pods).delete(NAMESPACE, name);
     await cluster.quiet();
+    await cluster.advance(1000);
   };
   for (const name of ['bad', 'a']) {
     await remove(name);
@@ -126,6 +132,7 @@ test('event handlers get a skipped object as new when it is released', async () 
   await cluster.ready();
   expect([informer.store.size, seen, begin.mock.calls]).toEqual([1, [], []]);
   await label();
+  await cluster.advance(1000);
   expect(seen.filter((event) => event === 'add')).toHaveLength(1);
   expect(seen[0]).toBe('add');
   expect(begin).toHaveBeenCalled();

@@ -16,6 +16,8 @@ import { recordedKeys } from './marker.ts';
 
 /** Suspects are retried one after the other, so that the next crash tells them apart. */
 const RETRY_SPACING_MS = 2000;
+/** A controller has its own watch. Released at once, it could reconcile the bad object again from its cache. */
+const CACHE_LAG_MS = 1000;
 /** How long a released item's strikes are remembered. */
 const PROBATION_MS = 3_600_000;
 /** So many completed reconciles clear the strikes of an ordinary kill. One is too few: the next may be what crashes. */
@@ -33,6 +35,8 @@ interface Case {
   suspect: Suspect;
   completions: number;
   timer?: Timer;
+  lagTimer?: Timer;
+  pending?: () => void;
   informer?: Informer<KubeObject>;
   readonly waiting: Set<() => void>;
 }
@@ -85,8 +89,9 @@ export class Quarantine {
 
   stop(): void {
     this.#isStopped = true;
-    for (const { timer, informer } of this.#cases) {
+    for (const { timer, lagTimer, informer } of this.#cases) {
       timer?.stop();
+      lagTimer?.stop();
       informer?.stop();
     }
   }
@@ -109,17 +114,28 @@ export class Quarantine {
     one.timer ??= this.#options.clock.after(delay, () => this.#release(one, 'retrying'));
   }
 
+  /** A later action replaces a pending one, without postponing it. */
+  #afterCacheLag(one: Case, action: () => void): void {
+    one.pending = action;
+    one.lagTimer ??= this.#options.clock.after(CACHE_LAG_MS, () => {
+      one.lagTimer = undefined;
+      one.pending?.();
+    });
+  }
+
   /** `mayBeMissing`: nobody has read the object since the crash. */
   #follow(one: Case, { type, key }: WorkObject, mayBeMissing: boolean): void {
     const { client, recorder, clock, log } = this.#options;
     const { namespace, name } = splitKey(key);
-    const onDeleted = () => {
+    const onDeleted = (isInitial = false) => {
       informer.stop();
-      void this.#passOn(one, type, namespace);
+      const passOn = () => void this.#passOn(one, type, namespace);
+      if (isInitial) passOn();
+      else this.#afterCacheLag(one, passOn);
     };
     const onMissing = () => {
       if (!one.suspect.isSkipped) return;
-      if (!mayBeMissing || one.suspect.fingerprint !== undefined) return onDeleted();
+      if (!mayBeMissing || one.suspect.fingerprint !== undefined) return onDeleted(mayBeMissing);
       // It may be its deletion that crashes, or it is an object of another cluster.
       this.#update(one, { isConfirmed: false });
       this.#startTimer(one, 0);
@@ -129,7 +145,8 @@ export class Quarantine {
       if (object.metadata.deletionTimestamp && coversTemplate(one.suspect)) return onDeleted();
       const fingerprint = fingerprintOf(object);
       const known = one.suspect.fingerprint ?? (isInitial ? fingerprint : undefined);
-      if (fingerprint !== known) return this.#release(one, 'the object has changed');
+      const release = () => this.#release(one, 'the object has changed');
+      if (fingerprint !== known) return isInitial ? release() : this.#afterCacheLag(one, release);
       if (!isInitial) return;
       this.#update(one, { fingerprint });
       const { message, remedy } = describeSuspect(one.suspect);
@@ -141,7 +158,7 @@ export class Quarantine {
       { clock, log, onSyncError: (error) => isNotFound(error) && onMissing() },
     );
     one.informer = informer;
-    informer.addHandler({ onAdd: onSeen, onUpdate: (_, object) => onSeen(object, false), onDelete: onDeleted });
+    informer.addHandler({ onAdd: onSeen, onUpdate: (_, object) => onSeen(object, false), onDelete: () => onDeleted() });
     informer.hasSynced.then(
       () => informer.store.size === 0 && onMissing(),
       () => {}, // stopped before the first list
@@ -187,6 +204,7 @@ export class Quarantine {
   #forget(one: Case): void {
     if (one.suspect.isSkipped) this.#release(one, 'the object is gone');
     one.timer?.stop();
+    one.lagTimer?.stop();
     one.informer?.stop();
     this.#cases.delete(one);
     this.#changed();
