@@ -73,9 +73,10 @@ const noProperties: ReadonlyMap<string, Structural> = new Map();
 
 /** Expects a validated schema: constructs that structural schemas forbid are ignored. */
 export function structuralOf(schema: JsonSchema): Structural {
-  const { items, additionalProperties } = schema;
-  const properties = schema.properties
-    ? new Map(Object.entries(schema.properties).map(([name, property]) => [name, structuralOf(property)] as const))
+  const { items, additionalProperties, properties: given } = schema;
+  // Object.entries is much slower on a large map.
+  const properties = given
+    ? new Map(Object.keys(given).map((name) => [name, structuralOf(given[name] ?? {})] as const))
     : noProperties;
   const additional = typeof additionalProperties === 'object' ? structuralOf(additionalProperties) : undefined;
   const ofItems = items && isSchema(items) ? structuralOf(items) : undefined;

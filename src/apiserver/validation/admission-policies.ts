@@ -140,7 +140,7 @@ const validation = define<Validation, PolicyScope>(() => ({
   reason: oneOf('Forbidden', 'Invalid', 'RequestEntityTooLarge'),
 }));
 
-const auditAnnotations = define<readonly AuditAnnotation[], PolicyScope>(() => [
+const auditAnnotationList = define<readonly AuditAnnotation[], PolicyScope>(() => [
   invalidIf(
     ({ length }) => length > 20,
     'must not have more than 20 auditAnnotations',
@@ -164,6 +164,11 @@ const auditAnnotations = define<readonly AuditAnnotation[], PolicyScope>(() => [
     { key: unique() },
   ),
 ]);
+
+/** A longer list is refused anyway, and fills the message. */
+const auditAnnotations = define<readonly AuditAnnotation[], PolicyScope>(() =>
+  derived((all) => all.slice(0, MAX_EXPRESSIONS), auditAnnotationList),
+);
 
 const nothingToDo = define<unknown>(() =>
   required([], 'validations or auditAnnotations must contain at least one item'),

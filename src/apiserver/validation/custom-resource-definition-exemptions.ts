@@ -45,7 +45,7 @@ const needsStructure = (definition: CustomResourceDefinition): boolean =>
 export const isEstablished = ({ status }: CustomResourceDefinition): boolean =>
   status?.conditions?.some(({ type, status: is }) => type === 'Established' && is === 'True') ?? false;
 
-export function exemptionsOf({ object, old }: Write<CustomResourceDefinition>): Exemptions {
+export const exemptionsOf = memoized(({ object, old }: Write<CustomResourceDefinition>): Exemptions => {
   const stored = schemasOf(old);
   const webhook = old?.spec.conversion?.webhook;
   const bundle = webhook?.clientConfig?.caBundle;
@@ -60,4 +60,4 @@ export function exemptionsOf({ object, old }: Write<CustomResourceDefinition>): 
     // Installers create a CRD with a placeholder, and inject the bundle afterwards.
     caBundle: !old || !isEstablished(old) || Boolean(bundle && !isBundle(bundle)),
   };
-}
+});

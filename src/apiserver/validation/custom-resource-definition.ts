@@ -49,8 +49,9 @@ import {
   withContext,
 } from '../../api/validation/rules.ts';
 import { deepEqual } from '../../schema/equal.ts';
-import { asJson, Path } from '../../schema/field-error.ts';
+import { asJson, type FieldError, Path } from '../../schema/field-error.ts';
 import { contains, hasName, lookupBy, memoized } from '../../utils/lookup.ts';
+import type { Steps } from '../../utils/turns.ts';
 import { goVersion } from '../custom/schema/go-schema.ts';
 import { unsupportedKeyword } from '../custom/schema/structural-problems.ts';
 import { APPROVAL, approvalOf } from './crd-approval.ts';
@@ -335,8 +336,14 @@ const updated = define<Definition, Update<Definition>, undefined>(() => [
 ]);
 
 /** Real schemas have tens of thousands of nodes, so validation yields to the event loop. */
-export const validatingDefinition = (object: Definition, old?: Definition) =>
-  old ? validating(updated, object, { object, old }) : validating(created, object, { object, old });
+export function* validatingDefinition(object: Definition, old?: Definition): Steps<FieldError[]> {
+  if (!old) return yield* validating(created, object, { object, old });
+  const write = { object, old };
+  // This walks the stored schemas, so it gets a step of its own.
+  exemptionsOf(write);
+  yield;
+  return yield* validating(updated, object, write);
+}
 
 export const validateCustomResourceDefinitionStatus = validator<Definition>(() => ({
   status: { acceptedNames: crdNames },

@@ -6,7 +6,7 @@ import { custom, define, derived, each, type Getter, orEmpty, type Write } from 
 import { AdmissionCompiler, type Condition } from '../../cel/admission.ts';
 import { BOOL } from '../../cel/types.ts';
 import { type FieldError, fieldErrors, type Path } from '../../schema/field-error.ts';
-import { isJsonContainer } from '../../schema/json.ts';
+import { isJsonObject } from '../../schema/json.ts';
 import type { Steps } from '../../utils/turns.ts';
 
 const spaces = /^[\t-\r \u0085\p{Z}]+|(?<![\t-\r \u0085\p{Z}])[\t-\r \u0085\p{Z}]+$/gu;
@@ -31,7 +31,10 @@ const MAX_CHARACTERS = 512 * 1024;
 
 const lengthOf = (value: unknown, key = ''): number => {
   if (typeof value === 'string') return /^(?:e|messageE|valueE)xpression$/.test(key) ? value.length : 0;
-  return isJsonContainer(value) ? Object.entries(value).reduce((sum, [name, one]) => sum + lengthOf(one, name), 0) : 0;
+  let sum = 0;
+  if (Array.isArray(value)) for (const item of value) sum += lengthOf(item);
+  else if (isJsonObject(value)) for (const name in value) sum += lengthOf(value[name], name);
+  return sum;
 };
 
 /** Limits the CEL in a field of a policy or webhook configuration. A stored object may keep what it has. */

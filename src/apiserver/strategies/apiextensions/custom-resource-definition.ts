@@ -4,7 +4,7 @@ import type { Mutable } from '../../../api/resource.ts';
 import { deepEqual } from '../../../schema/equal.ts';
 import { countValues } from '../../../schema/json-limits.ts';
 import { quote } from '../../../schema/quote.ts';
-import { atOnce, paced } from '../../../utils/turns.ts';
+import { atOnce, paced, turns } from '../../../utils/turns.ts';
 import { anySchema } from '../../custom/schema/any-schema.ts';
 import { knownFormat } from '../../custom/schema/formats.ts';
 import {
@@ -38,9 +38,15 @@ function unknownFormats({ spec }: CustomResourceDefinition): string[] {
 }
 
 const SMALL_VALUES = 200;
+/** Comparing and counting this many has used up the turn. */
+const LARGE_VALUES = 20_000;
 
-const validate = (definition: CustomResourceDefinition, old?: CustomResourceDefinition) =>
-  (countValues(definition.spec) < SMALL_VALUES ? atOnce : paced)(validatingDefinition(definition, old));
+function validate(definition: CustomResourceDefinition, old?: CustomResourceDefinition) {
+  const values = countValues(definition.spec);
+  const steps = validatingDefinition(definition, old);
+  if (values < SMALL_VALUES) return atOnce(steps);
+  return values < LARGE_VALUES ? paced(steps) : turns.take().then(() => paced(steps));
+}
 
 /** https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/ */
 export const customResourceDefinition = define<CustomResourceDefinition>({
