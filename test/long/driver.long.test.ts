@@ -179,7 +179,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('the container driver', () 
         'skiff-other',
       );
       expect(await sh('ls -d .kube/config .local/share/skiff /var/lib/skiff 2>/dev/null || true')).toBe('');
-      await sh(`skiff restore cluster.tar.gz ${create}; skiff up`);
+      expect(await sh(`skiff restore cluster.tar.gz ${create}; skiff up`)).toContain('Not restored: --registry');
       expect(await sh('kubectl get configmap saved -o name')).toBe('configmap/saved');
     });
 

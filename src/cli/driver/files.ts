@@ -85,11 +85,11 @@ export async function restore(request: DriverRequest, command: Command): Promise
   const scratch = scratchPath();
   const omit = ['driver', 'image', 'base-image', 'mount', 'publish'];
   const args = commandLine(command, { omit, path: (path) => sharedPath(plan.cluster, path), operands: [scratch] });
-  return printAs(
-    file,
-    scratch,
-    await execInNode(plan.cluster, target, ['with-input', scratch, ...args], { input, errors: 'capture' }),
-  );
+  const result = await execInNode(plan.cluster, target, ['with-input', scratch, ...args], { input, errors: 'capture' });
+  const code = printAs(file, scratch, result);
+  if (code === 0 && !plan.stored)
+    console.log('Not restored: --registry, --secure-port, --publish and --mount. Pass them to "skiff up" again.');
+  return code;
 }
 
 /** Like the native command, it continues after a failure. */
