@@ -1,5 +1,11 @@
-import { errors } from '../src/api/errors.ts';
-import { apiVersionOf, type Draft, type KubeList, type KubeObject, type ResourceType } from '../src/api/resource.ts';
+import { errors } from '../src/api/machinery/errors.ts';
+import {
+  apiVersionOf,
+  type Draft,
+  type KubeList,
+  type KubeObject,
+  type ResourceType,
+} from '../src/api/machinery/resource.ts';
 import type {
   Client,
   DeleteOptions,

@@ -6,8 +6,8 @@
  */
 import { type Deployment, deployments } from '../src/api/apps/v1.gen.ts';
 import { pods, services } from '../src/api/core/v1.gen.ts';
+import type { Draft } from '../src/api/machinery/resource.ts';
 import { poddisruptionbudgets } from '../src/api/policy/v1.gen.ts';
-import type { Draft } from '../src/api/resource.ts';
 import { InformerFactory, startCluster } from '../src/testing/index.ts';
 import { silent } from '../src/utils/log.ts';
 

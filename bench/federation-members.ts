@@ -6,9 +6,9 @@ import { type Deployment, deployments } from '../src/api/apps/v1.gen.ts';
 import { createControlPlane } from '../src/cluster/server/control-plane.ts';
 import { MemoryStore } from '../src/store/memory.ts';
 import { serveHttps } from '../src/testing/https.ts';
-import { realClock as clock } from '../src/utils/clock.ts';
+import { realClock as clock } from '../src/utils/async/clock.ts';
 import { silent as log } from '../src/utils/log.ts';
-import { generateKey, privateKeyPem } from '../src/utils/x509.ts';
+import { generateKey, privateKeyPem } from '../src/utils/x509/x509.ts';
 
 async function startMember(): Promise<string> {
   const plane = await createControlPlane({

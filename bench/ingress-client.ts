@@ -5,9 +5,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { services } from '../src/api/core/v1.gen.ts';
 import { endpointslices } from '../src/api/discovery/v1.gen.ts';
+import { SERVICE_NAME_LABEL } from '../src/api/helpers/service-slices.ts';
 import { ingresses } from '../src/api/networking/v1.gen.ts';
-import { SERVICE_NAME_LABEL } from '../src/api/service-slices.ts';
-import { connect } from '../src/cluster/pki/connect.ts';
+import { connect } from '../src/pki/connect.ts';
 import { send } from '../test/support/haproxy.ts';
 import { ingressOf } from '../test/support/ingress-fixtures.ts';
 

@@ -6,11 +6,11 @@ import { namespaces, nodes, pods, serviceaccounts } from '../src/api/core/v1.gen
 import { networkpolicies } from '../src/api/networking/v1.gen.ts';
 import { InformerFactory } from '../src/client/informer.ts';
 import { createEventRecorder } from '../src/client/recorder.ts';
-import { connect } from '../src/cluster/pki/connect.ts';
 import { kernelNames } from '../src/dataplane/names.ts';
 import { type Run, run } from '../src/dataplane/run.ts';
 import { Enforcer } from '../src/network-policy/enforcer.ts';
-import { realClock as clock } from '../src/utils/clock.ts';
+import { connect } from '../src/pki/connect.ts';
+import { realClock as clock } from '../src/utils/async/clock.ts';
 import { silent as log } from '../src/utils/log.ts';
 import { Server } from './server.ts';
 

@@ -3,8 +3,8 @@ import { existsSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync, w
 import { request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { nodeFlags } from '../src/cluster/supervisor/process.ts';
-import { isErrno } from '../src/utils/errno.ts';
+import { nodeFlags } from '../src/supervisor/process.ts';
+import { isErrno } from '../src/utils/errors/errno.ts';
 import { freePort } from '../test/support/free-port.ts';
 
 export const TOKEN = 'bench-token';

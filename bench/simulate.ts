@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { nodeFlags } from '../src/cluster/supervisor/process.ts';
+import { nodeFlags } from '../src/supervisor/process.ts';
 import { PROGRAM, residentBytes, Server } from './server.ts';
 
 /** Two rounds of heartbeats: once to come to rest, once to measure. */

@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LmdbStore } from '../src/store/lmdb/lmdb-store.ts';
-import { realClock } from '../src/utils/clock.ts';
+import { realClock } from '../src/utils/async/clock.ts';
 import { silent } from '../src/utils/log.ts';
 
 const IN_FLIGHT = 128;

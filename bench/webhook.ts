@@ -4,7 +4,7 @@
  */
 
 import { WebhookClient } from '../src/component-base/webhook/client.ts';
-import { realClock } from '../src/utils/clock.ts';
+import { realClock } from '../src/utils/async/clock.ts';
 import { startWebhook } from '../test/support/webhook-server.ts';
 import { Client, createAll } from './load.ts';
 import { configMap } from './objects.ts';

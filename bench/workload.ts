@@ -16,7 +16,7 @@ import { createEventRecorder } from '../src/client/recorder.ts';
 import { createControlPlane } from '../src/cluster/server/control-plane.ts';
 import { startScheduler } from '../src/scheduler/scheduler.ts';
 import { LmdbStore } from '../src/store/lmdb/lmdb-store.ts';
-import { realClock as clock } from '../src/utils/clock.ts';
+import { realClock as clock } from '../src/utils/async/clock.ts';
 import { silent as log } from '../src/utils/log.ts';
 import { Registry } from '../src/utils/metrics.ts';
 import { BareApi } from './bare-api.ts';

@@ -6,7 +6,7 @@ import type {
   Service,
   TopologySpreadConstraint,
 } from '../src/api/core/v1.gen.ts';
-import type { Draft } from '../src/api/resource.ts';
+import type { Draft } from '../src/api/machinery/resource.ts';
 
 /** What is done in turn; kube-scheduler's benchmarks call them opcodes. `i` counts the objects of a step. */
 export type Step =

@@ -69,7 +69,7 @@ const programs = await Promise.all([
     ...script,
     entryPoints: { program: 'src/cli/program.ts' },
     // The launcher runs the commands that import these from the other two bundles.
-    external: [...common.external, ...['server/run', 'agent/run', 'envtest/run'].map((f) => `./src/cluster/${f}.ts`)],
+    external: [...common.external, ...['cluster/server', 'cluster/agent', 'envtest'].map((f) => `./src/${f}/run.ts`)],
   }),
   build({ ...script, entryPoints: { agent: 'src/cli/agent-program.ts' } }),
   build({
@@ -107,7 +107,7 @@ const { metafile } = await build({
     client: 'src/client/public/index.ts',
     scheduler: 'src/scheduler/index.ts',
     testing: 'src/testing/index.ts',
-    'manifests-worker': 'src/cluster/manifests/manifests-worker.ts',
+    'manifests-worker': 'src/manifests/manifests-worker.ts',
     'ownership-worker': 'src/apiserver/registry/ownership-worker.ts',
     'yaml-worker': 'src/apiserver/http/encoding/yaml-worker.ts',
   },
@@ -125,7 +125,7 @@ const made = new Set(Object.keys(metafile.outputs).map((file) => basename(file))
 for (const file of readdirSync('dist'))
   if (/^chunk-.*\.mjs(\.map)?$/.test(file) && !made.has(file)) rmSync(`dist/${file}`);
 chmodSync('dist/skiff.mjs', 0o755);
-cpSync('src/cluster/driver/image', 'dist/node-image', { recursive: true });
+cpSync('src/driver/image', 'dist/node-image', { recursive: true });
 
 const dashboard = await buildDashboard('dist/dashboard');
 

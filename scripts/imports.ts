@@ -6,7 +6,10 @@ const apiLibraries = ['utils', 'schema', 'api', 'cel'];
 const libraries = [...apiLibraries, 'client', 'component-base', 'dataplane'];
 /** Ordinary API clients. Each may import the libraries, and none imports another. */
 const components = ['controllers', 'scheduler', 'kubelet', 'proxy', 'network', 'network-policy', 'tunnel', 'addons/*'];
-const wiring = [...libraries, ...components, 'addons', 'store', 'apiserver'];
+/** What a cluster keeps on one machine. */
+const machine = ['addressing', 'data-dir', 'pki', 'cluster-state', 'supervisor'];
+const wiring = [...libraries, ...components, ...machine, 'addons', 'addon-manager', 'store', 'apiserver'];
+const features = ['membership', 'manifests', 'backup', 'host', 'diagnostics', 'explain'];
 
 /** What each folder of src may import besides itself. "addons/*" stands for each add-on's folder. */
 const allowed: Readonly<Record<string, readonly string[]>> = {
@@ -24,10 +27,37 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   'addons/*': [...libraries, 'packages', 'addons'],
   addons: [...libraries, 'addons/*'],
   compose: [...apiLibraries, 'client'],
-  cluster: wiring,
+  'addon-manager': [...libraries, 'addons', 'addons/*'],
+  addressing: [...libraries, 'controllers', 'network'],
+  'data-dir': [...libraries, 'addressing', 'network', 'addons/*'],
+  pki: [...libraries, 'data-dir', 'apiserver'],
+  'cluster-state': [...libraries, 'data-dir', 'pki', 'store'],
+  supervisor: [...libraries, 'data-dir'],
+  membership: wiring,
+  manifests: wiring,
+  backup: wiring,
+  host: [...wiring, 'membership', 'manifests', 'backup'],
+  diagnostics: [...wiring, 'host'],
+  explain: [...wiring, 'membership'],
+  cluster: [...wiring, ...features],
+  driver: [...libraries, ...machine, 'host', 'kubelet', 'tunnel'],
+  envtest: [...wiring, 'cluster'],
   testing: [...wiring, 'cluster'],
-  dashboard: [...wiring, 'packages', 'cluster'],
-  cli: [...libraries, ...components, 'packages', 'addons', 'compose', 'cluster', 'dashboard'],
+  dashboard: [...wiring, ...features, 'packages'],
+  cli: [
+    ...libraries,
+    ...components,
+    ...machine,
+    ...features,
+    'addons',
+    'addon-manager',
+    'packages',
+    'compose',
+    'cluster',
+    'driver',
+    'envtest',
+    'dashboard',
+  ],
 };
 
 /** Paths are relative to the project's root. */
@@ -70,6 +100,9 @@ function forbidden({ file, target }: Import): string | undefined {
   if (target === 'package.json') return undefined;
   if (!target.startsWith('src/')) return `${file}: only test files may import from outside src (${target})`;
   if (target.endsWith('.test.ts')) return `${file}: only test files may import a test (${target})`;
+  if (target.endsWith('.testing.ts') && !file.endsWith('.testing.ts')) {
+    return `${file}: only tests may import a test helper (${target})`;
+  }
   const [from, to] = [unitOf(file), unitOf(target)];
   if (from === to || (allowed[ruleOf(from)]?.includes(ruleOf(to)) ?? true)) return undefined;
   return `${file}: src/${from} may not import src/${to} (${target})`;

@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { load } from 'js-yaml';
 import { customresourcedefinitions } from '../../src/api/apiextensions/v1.gen.ts';
 import type { Client } from '../../src/client/client.ts';
-import { clusterPaths } from '../../src/cluster/data-dir/paths.ts';
 import { waitUntilEstablished } from '../../src/component-base/install-crds.ts';
-import { isJsonObject } from '../../src/schema/json.ts';
-import { realClock } from '../../src/utils/clock.ts';
-import { createCertificate, generateKey, privateKeyPem } from '../../src/utils/x509.ts';
+import { clusterPaths } from '../../src/data-dir/paths.ts';
+import { isJsonObject } from '../../src/schema/json/json.ts';
+import { realClock } from '../../src/utils/async/clock.ts';
+import { createCertificate, generateKey, privateKeyPem } from '../../src/utils/x509/x509.ts';
 import type { Server } from '../server.ts';
 
 /** The concurrency that Kueue ships with, and the client limits that its performance test gives its load generator. */

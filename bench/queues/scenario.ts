@@ -19,7 +19,7 @@ import { Informer } from '../../src/client/informer.ts';
 import { ExponentialLimiter } from '../../src/client/rate-limiter.ts';
 import { keyOf, splitKey } from '../../src/client/store.ts';
 import { WorkQueue } from '../../src/client/work-queue.ts';
-import { realClock } from '../../src/utils/clock.ts';
+import { realClock } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 
 // The queues and the mix of workloads are those of the baseline of Kueue's own performance test.

@@ -2,8 +2,8 @@
  * The feature gates of v1.36.
  * https://kubernetes.io/docs/reference/command-line-tools-reference/feature-gates/
  */
-import { parseBool } from '../schema/go-type-names.ts';
-import { quote } from '../schema/quote.ts';
+import { parseBool } from '../schema/errors/go-type-names.ts';
+import { quote } from '../schema/messages/quote.ts';
 
 /** The gates that Skiff implements. */
 const supported = ['GenericWorkload', 'GangScheduling', 'MaxUnavailableStatefulSet', 'StorageVersionMigrator'] as const;

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { decodeKind } from '../schema/decode.ts';
+import { decodeKind } from '../schema/decode/decode.ts';
+import { generateObject } from '../schema/fixtures/generate.testing.ts';
+import { decodeProto, encodeProto } from '../schema/fixtures/protobuf.testing.ts';
 import type { Schema } from '../schema/model.ts';
-import { generateObject } from '../schema/testing/generate.ts';
-import { decodeProto, encodeProto } from '../schema/testing/protobuf.ts';
 import { model } from './model.ts';
 
 const kinds = model.groups.flatMap(({ group, version, resources }) =>

@@ -1,4 +1,4 @@
-import { errors } from '../api/errors.ts';
+import { errors } from '../api/machinery/errors.ts';
 import type { VirtualHandler } from './interfaces/core.ts';
 
 /** Returns why the component is unhealthy, or undefined. */

@@ -1,7 +1,7 @@
 import type { FeatureGates } from '../api/feature-gates.ts';
 import type { Model } from '../schema/resolve.ts';
 import type { Store } from '../store/store.ts';
-import type { Clock } from '../utils/clock.ts';
+import type { Clock } from '../utils/async/clock.ts';
 import type { Logger } from '../utils/log.ts';
 import { type Family, labelText, type Registry, Values } from '../utils/metrics.ts';
 import type { WatchCaches } from './cache/caches.ts';
@@ -11,9 +11,9 @@ import type { AdmissionPlugin } from './interfaces/admission.ts';
 import type { Authorizer } from './interfaces/authorizer.ts';
 import type { VirtualHandler } from './interfaces/core.ts';
 import type { RegistryHooks } from './registry/hooks.ts';
-import { IpRange } from './registry/ip-range.ts';
 import { namespaceHooks } from './registry/namespaces.ts';
-import { nodePortsInUse, ServiceAllocator } from './registry/service-allocator.ts';
+import { IpRange } from './registry/services/ip-range.ts';
+import { nodePortsInUse, ServiceAllocator } from './registry/services/service-allocator.ts';
 import type { Resources } from './resources/resource-table.ts';
 
 export interface CoreOptions {

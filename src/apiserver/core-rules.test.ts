@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { coreFixture, problems } from '../../test/support/core-fixture.ts';
-import type { JsonObject } from '../schema/json.ts';
+import type { JsonObject } from '../schema/json/json.ts';
 import { strategies } from './strategies/index.ts';
 
 type Body = JsonObject;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { type CoreFixture, coreFixture } from '../../test/support/core-fixture.ts';
-import { errors } from '../api/errors.ts';
+import { errors } from '../api/machinery/errors.ts';
 import type { AdmissionPlugin } from './interfaces/admission.ts';
 import type { DeleteParameters, ListParameters } from './interfaces/core.ts';
 

@@ -7,7 +7,7 @@ import { events } from '../api/core/v1.gen.ts';
 import { events as newEvents } from '../api/events/v1.gen.ts';
 import { LmdbStore } from '../store/lmdb/lmdb-store.ts';
 import type { Store } from '../store/store.ts';
-import { FakeClock } from '../utils/clock.ts';
+import { FakeClock } from '../utils/async/clock.ts';
 import { silent } from '../utils/log.ts';
 import { strategies } from './strategies/index.ts';
 

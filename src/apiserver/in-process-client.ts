@@ -1,5 +1,11 @@
-import { errors } from '../api/errors.ts';
-import { apiVersionOf, type Draft, type KubeList, type KubeObject, type ResourceType } from '../api/resource.ts';
+import { errors } from '../api/machinery/errors.ts';
+import {
+  apiVersionOf,
+  type Draft,
+  type KubeList,
+  type KubeObject,
+  type ResourceType,
+} from '../api/machinery/resource.ts';
 import type {
   Client,
   DeleteOptions,
@@ -15,8 +21,8 @@ import type {
 } from '../client/client.ts';
 import { checkDeleteCollection, checkListNamespace, checkNamespace, checkObject } from '../client/request-target.ts';
 import type { UserInfo } from '../component-base/authentication/user.ts';
-import { deepFreeze } from '../schema/freeze.ts';
-import { timeSlices } from '../utils/time-slices.ts';
+import { deepFreeze } from '../schema/json/freeze.ts';
+import { timeSlices } from '../utils/async/time-slices.ts';
 import type { ApiCore, DeleteParameters, RequestContext, Stored, Target, WatchEventType } from './interfaces/core.ts';
 
 export interface InProcessOptions {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { coreFixture } from '../../test/support/core-fixture.ts';
 import { configmaps, serviceaccounts } from '../api/core/v1.gen.ts';
-import { ApiError } from '../api/errors.ts';
+import { ApiError } from '../api/machinery/errors.ts';
 import { encodeContinue } from './cache/continue-token.ts';
 
 const named = (name: string, labels?: Record<string, string>) => ({ metadata: { name, labels } });

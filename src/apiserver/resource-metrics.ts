@@ -1,7 +1,9 @@
 /** Serves metrics.k8s.io/v1beta1, computed on request. */
 
 import type { Node, Pod } from '../api/core/v1.gen.ts';
-import { errors } from '../api/errors.ts';
+import { addResources } from '../api/helpers/pod-resources.ts';
+import { errors } from '../api/machinery/errors.ts';
+import { apiVersionOf, type KubeObject, type ResourceType } from '../api/machinery/resource.ts';
 import {
   type NodeMetrics,
   nodes as nodeMetrics,
@@ -10,13 +12,11 @@ import {
 } from '../api/metrics/v1beta1.gen.ts';
 import { metricsV1beta1 } from '../api/metrics/v1beta1.ts';
 import { model } from '../api/model.ts';
-import { addResources } from '../api/pod-resources.ts';
-import { apiVersionOf, type KubeObject, type ResourceType } from '../api/resource.ts';
 import type { Informer } from '../client/informer.ts';
 import type { Metered, Usage } from '../component-base/resource-usage.ts';
-import { formatDuration } from '../schema/duration.ts';
-import { formatQuantity } from '../schema/quantity.ts';
-import { formatTime } from '../schema/time.ts';
+import { formatDuration } from '../schema/scalars/duration.ts';
+import { formatQuantity } from '../schema/scalars/quantity.ts';
+import { formatTime } from '../schema/scalars/time.ts';
 import { selectComputed } from './cache/select-computed.ts';
 import type { ServedResource } from './interfaces/core.ts';
 

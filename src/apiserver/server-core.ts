@@ -1,11 +1,11 @@
 import type { Binding } from '../api/core/v1.gen.ts';
-import { errors, isNotFound } from '../api/errors.ts';
 import { noGates } from '../api/feature-gates.ts';
+import { errors, isNotFound } from '../api/machinery/errors.ts';
+import { groupResourceName, type KubeObject, type Mutable } from '../api/machinery/resource.ts';
 import { model as builtinModel } from '../api/model.ts';
-import { groupResourceName, type KubeObject, type Mutable } from '../api/resource.ts';
 import type { Model } from '../schema/resolve.ts';
-import type { Clock } from '../utils/clock.ts';
-import { Pacer, paced, type Steps, turns } from '../utils/turns.ts';
+import type { Clock } from '../utils/async/clock.ts';
+import { Pacer, paced, type Steps, turns } from '../utils/async/turns.ts';
 import { AdmissionChain } from './admission/chain.ts';
 import { authorizationError, denialReason } from './authorization/forbidden.ts';
 import { WatchCaches } from './cache/caches.ts';

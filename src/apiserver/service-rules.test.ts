@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { coreFixture, problems } from '../../test/support/core-fixture.ts';
 import { type Service, services } from '../api/core/v1.gen.ts';
-import type { Draft } from '../api/resource.ts';
+import type { Draft } from '../api/machinery/resource.ts';
 import { strategies } from './strategies/index.ts';
 
 type Spec = Readonly<Record<string, unknown>>;

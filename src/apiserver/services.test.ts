@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { coreFixture } from '../../test/support/core-fixture.ts';
 import { type Service, services } from '../api/core/v1.gen.ts';
+import type { Draft } from '../api/machinery/resource.ts';
 import { ipaddresses } from '../api/networking/v1.gen.ts';
-import type { Draft } from '../api/resource.ts';
 import { MemoryStore } from '../store/memory.ts';
-import { IpRange } from './registry/ip-range.ts';
+import { IpRange } from './registry/services/ip-range.ts';
 
 const service = (name: string, spec: object = {}): Draft<Service> => ({
   metadata: { name },

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
-import { ApiError } from '../api/errors.ts';
-import { parseApiVersion } from '../api/resource.ts';
-import { deepEqual } from '../schema/equal.ts';
-import { isJsonObject, parseExactJson } from '../schema/json.ts';
+import { ApiError } from '../api/machinery/errors.ts';
+import { parseApiVersion } from '../api/machinery/resource.ts';
+import { deepEqual } from '../schema/json/equal.ts';
+import { isJsonObject, parseExactJson } from '../schema/json/json.ts';
 import type { Model } from '../schema/resolve.ts';
 import { MappedStore } from '../store/mapped-store.ts';
 import type { KeyValue, Store } from '../store/store.ts';

@@ -1,9 +1,9 @@
 /** Serves history.skiff.dev/v1. */
 
-import { errors } from '../api/errors.ts';
 import { historyV1 } from '../api/history/v1.ts';
+import { errors } from '../api/machinery/errors.ts';
+import type { KubeObject } from '../api/machinery/resource.ts';
 import { model } from '../api/model.ts';
-import type { KubeObject } from '../api/resource.ts';
 import {
   HISTORY_RETENTION_MS,
   type History,
@@ -11,8 +11,8 @@ import {
   type HistorySubject,
   historySubjects,
 } from '../component-base/usage-history.ts';
-import { parseDuration } from '../schema/duration.ts';
-import { quote } from '../schema/quote.ts';
+import { quote } from '../schema/messages/quote.ts';
+import { parseDuration } from '../schema/scalars/duration.ts';
 import { selectComputed } from './cache/select-computed.ts';
 import type { Authorizer } from './interfaces/authorizer.ts';
 import type { RequestContext, ServedResource } from './interfaces/core.ts';

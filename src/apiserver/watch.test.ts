@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { coreFixture } from '../../test/support/core-fixture.ts';
 import { configmaps, pods } from '../api/core/v1.gen.ts';
-import { ApiError } from '../api/errors.ts';
-import { settle } from '../utils/clock.ts';
+import { ApiError } from '../api/machinery/errors.ts';
+import { settle } from '../utils/async/clock.ts';
 import { MAX_QUEUED } from './cache/watcher.ts';
 
 const map = (name: string, labels?: Record<string, string>, data?: Record<string, string>) => ({

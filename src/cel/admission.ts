@@ -2,14 +2,14 @@
  * The CEL environment for admission: object, oldObject, request, namespaceObject, params, variables and authorizer.
  * https://kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/
  */
-import type { Steps } from '../utils/turns.ts';
-import { AUTHORIZER_TYPE, authorizerTypes } from './authorizer.ts';
-import { declare } from './declare.ts';
-import type { Environment, ObjectType } from './environment.ts';
-import { kubernetesEnvironment } from './kubernetes.ts';
-import { objectOfTypes, objectType } from './object-types.ts';
+import type { Steps } from '../utils/async/turns.ts';
+import { declare } from './declarations/declare.ts';
+import type { Environment, ObjectType } from './declarations/environment.ts';
+import { objectOfTypes, objectType } from './declarations/object-types.ts';
+import { AUTHORIZER_TYPE, authorizerTypes } from './library/authorizer.ts';
+import { kubernetesEnvironment } from './library/kubernetes.ts';
 import { type Compiled, compiling, type Program } from './program.ts';
-import { type CelType, DYN, declaredTypeName, sameType, structType } from './types.ts';
+import { type CelType, DYN, declaredTypeName, sameType, structType } from './values/types.ts';
 
 const groupVersion = { group: 'string', version: 'string' };
 

@@ -4,9 +4,9 @@
  */
 
 import { type Structural, withTypeAndMetadata } from '../api/crd/structural.ts';
-import type { ObjectType } from './environment.ts';
-import type { Estimate } from './estimate.ts';
-import { escapeProperty, fieldCalled } from './object-types.ts';
+import type { Estimate } from './cost/estimate.ts';
+import type { ObjectType } from './declarations/environment.ts';
+import { escapeProperty, fieldCalled } from './declarations/object-types.ts';
 import {
   BOOL,
   BYTES,
@@ -20,7 +20,7 @@ import {
   STRING,
   structType,
   TIMESTAMP,
-} from './types.ts';
+} from './values/types.ts';
 
 /** Maximum request size in bytes, which bounds values that the schema does not. */
 export const MAX_REQUEST = 3 * 1024 * 1024;

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Device } from '../api/resource/v1.gen.ts';
 import { beginDeviceMatch } from './device-value.ts';
 import { compileDeviceSelector } from './devices.ts';
-import { CelError } from './values.ts';
+import { CelError } from './values/values.ts';
 
 const gpu: Device = {
   name: 'gpu-0',

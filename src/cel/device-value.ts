@@ -1,13 +1,13 @@
 /** The `device` variable of CEL device selectors, and their evaluation. */
 
 import type { Device, DeviceAttribute } from '../api/resource/v1.gen.ts';
-import { comparable } from '../schema/int64.ts';
-import { parseQuantity } from '../schema/quantity.ts';
+import { comparable } from '../schema/json/int64.ts';
+import { parseQuantity } from '../schema/scalars/quantity.ts';
 import { MAX_REGEXP_ELEMENTS, REGEXP_PROBLEM } from './devices.ts';
-import { CelQuantity, parseSemver } from './numbers.ts';
+import { CelQuantity, parseSemver } from './library/numbers.ts';
 import type { Program } from './program.ts';
-import { withRegExpBudget } from './regexp.ts';
-import { CelError, display, EntryMap, type Value, valueType } from './values.ts';
+import { withRegExpBudget } from './values/regexp.ts';
+import { CelError, display, EntryMap, type Value, valueType } from './values/values.ts';
 
 const nothing = EntryMap.of([]);
 

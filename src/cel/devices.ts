@@ -2,16 +2,16 @@
  * CEL device selectors for DRA.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/
  */
-import { LruMap } from '../utils/lru-map.ts';
-import { estimateCost } from './cost.ts';
-import type { Estimate } from './estimate.ts';
-import { kubernetesEnvironment } from './kubernetes.ts';
-import { bindingMacros } from './macros.ts';
-import { QUANTITY_TYPE } from './numbers.ts';
-import { objectOfTypes } from './object-types.ts';
+import { LruMap } from '../utils/collections/lru-map.ts';
+import { estimateCost } from './cost/cost.ts';
+import type { Estimate } from './cost/estimate.ts';
+import { objectOfTypes } from './declarations/object-types.ts';
+import { kubernetesEnvironment } from './library/kubernetes.ts';
+import { QUANTITY_TYPE } from './library/numbers.ts';
 import { cachedBytes, compileNow, type Program } from './program.ts';
-import { withRegExpBudget } from './regexp.ts';
-import { BOOL, type CelType, DYN, declaredTypeName, mapOf, STRING, structType } from './types.ts';
+import { bindingMacros } from './syntax/macros.ts';
+import { withRegExpBudget } from './values/regexp.ts';
+import { BOOL, type CelType, DYN, declaredTypeName, mapOf, STRING, structType } from './values/types.ts';
 
 /** Limit on a selector's estimated worst-case cost. */
 const MAX_COST = 1_000_000;

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { estimateCost } from './cost/cost.ts';
 import {
   AUTHORIZER_TYPE,
   type AuthorizationAnswer,
@@ -6,13 +7,12 @@ import {
   newAuthorizer,
   PendingCheck,
   questionKey,
-} from './authorizer.ts';
-import { estimateCost } from './cost.ts';
-import { fromJson } from './json-values.ts';
-import { kubernetesEnvironment } from './kubernetes.ts';
+} from './library/authorizer.ts';
+import { kubernetesEnvironment } from './library/kubernetes.ts';
 import { compile, type Program } from './program.ts';
-import { DYN, INT, listOf, mapOf, STRING } from './types.ts';
-import { CelDouble, CelError, CelList, CelOptional, CelUint, display, type Value } from './values.ts';
+import { fromJson } from './values/json-values.ts';
+import { DYN, INT, listOf, mapOf, STRING } from './values/types.ts';
+import { CelDouble, CelError, CelList, CelOptional, CelUint, display, type Value } from './values/values.ts';
 
 const env = kubernetesEnvironment.extend({
   variables: {

@@ -1,19 +1,19 @@
 /** Compiles and evaluates expressions. */
 
-import { getOrCreate } from '../utils/get-or-create.ts';
-import { LruMap } from '../utils/lru-map.ts';
-import { messageOf } from '../utils/message-of.ts';
-import { atOnce, type Steps } from '../utils/turns.ts';
-import type { CheckedAst } from './checked-ast.ts';
-import { checking } from './checker.ts';
-import type { Environment } from './environment.ts';
-import { displayIssues } from './issues.ts';
-import { parse } from './parser.ts';
-import type { Step } from './plan-steps.ts';
-import { plan } from './planner.ts';
-import { Cancelled, Paused, Run } from './run.ts';
-import type { CelType } from './types.ts';
-import { CelError, type Value } from './values.ts';
+import { atOnce, type Steps } from '../utils/async/turns.ts';
+import { getOrCreate } from '../utils/collections/get-or-create.ts';
+import { LruMap } from '../utils/collections/lru-map.ts';
+import { messageOf } from '../utils/errors/message-of.ts';
+import type { CheckedAst } from './checker/checked-ast.ts';
+import { checking } from './checker/checker.ts';
+import type { Environment } from './declarations/environment.ts';
+import type { Step } from './runtime/plan-steps.ts';
+import { plan } from './runtime/planner.ts';
+import { Cancelled, Paused, Run } from './runtime/run.ts';
+import { displayIssues } from './syntax/issues.ts';
+import { parse } from './syntax/parser.ts';
+import type { CelType } from './values/types.ts';
+import { CelError, type Value } from './values/values.ts';
 
 /** Kubernetes' runtime cost limit per expression. */
 const COST_LIMIT = 1_000_000;

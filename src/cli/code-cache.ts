@@ -2,7 +2,7 @@ import { lstatSync, readdirSync, readFileSync, renameSync, rmSync, statSync, wri
 import { dirname, join } from 'node:path';
 import { Script } from 'node:vm';
 import { crc32 } from 'node:zlib';
-import { makeDirectorySync } from '../utils/make-directory.ts';
+import { makeDirectorySync } from '../utils/fs/make-directory.ts';
 
 const CHECKSUM_BYTES = 4;
 /** Each install path and Node version adds files of a few megabytes. */

@@ -3,7 +3,7 @@
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { beforeTuning } from '../utils/heap-tuner.ts';
+import { beforeTuning } from '../utils/memory/heap-tuner.ts';
 import { compileCached } from './code-cache.ts';
 
 /** By then a server has answered its first requests, whose code the next start needs too. */

@@ -1,5 +1,5 @@
 import { Command, CommanderError, Help } from 'commander';
-import { messageOf } from '../utils/message-of.ts';
+import { messageOf } from '../utils/errors/message-of.ts';
 import { addClusterNameFlags } from './flags/cluster-name.ts';
 import { Handled, UsageError } from './flags/usage-error.ts';
 

@@ -1,4 +1,4 @@
-import type { KubeObject } from '../api/resource.ts';
+import type { KubeObject } from '../api/machinery/resource.ts';
 import type { Informer } from './informer.ts';
 import { keyOf } from './store.ts';
 

@@ -1,4 +1,4 @@
-import type { Draft, KubeList, KubeObject, ResourceType } from '../api/resource.ts';
+import type { Draft, KubeList, KubeObject, ResourceType } from '../api/machinery/resource.ts';
 
 /**
  * Access to an API server, over HTTP/2 or in process. Returned objects are shared and must not be modified: copy them.

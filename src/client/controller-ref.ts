@@ -1,8 +1,8 @@
-import { isNotFound, isReason } from '../api/errors.ts';
-import type { Selector } from '../api/labels.ts';
+import { isNotFound, isReason } from '../api/machinery/errors.ts';
+import type { Selector } from '../api/machinery/labels.ts';
+import { controllerOf, newControllerRef } from '../api/machinery/owner-references.ts';
+import type { KubeObject, ResourceType } from '../api/machinery/resource.ts';
 import type { OwnerReference } from '../api/meta/v1.gen.ts';
-import { controllerOf, newControllerRef } from '../api/owner-references.ts';
-import type { KubeObject, ResourceType } from '../api/resource.ts';
 import type { Client } from './client.ts';
 import type { Informer } from './informer.ts';
 

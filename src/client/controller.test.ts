@@ -1,8 +1,8 @@
 import { pino } from 'pino';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { meterStalls } from '../../test/support/stalls.ts';
-import { errors } from '../api/errors.ts';
-import { FakeClock, settle } from '../utils/clock.ts';
+import { errors } from '../api/machinery/errors.ts';
+import { FakeClock, settle } from '../utils/async/clock.ts';
 import { silent } from '../utils/log.ts';
 import { runController } from './controller.ts';
 import { NoResponseError } from './no-response-error.ts';

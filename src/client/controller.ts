@@ -1,7 +1,7 @@
-import { ApiError, isConflict } from '../api/errors.ts';
-import { afterMicrotasks } from '../utils/event-loop.ts';
+import { ApiError, isConflict } from '../api/machinery/errors.ts';
+import { afterMicrotasks } from '../utils/async/event-loop.ts';
+import { timeSlices } from '../utils/async/time-slices.ts';
 import type { Logger } from '../utils/log.ts';
-import { timeSlices } from '../utils/time-slices.ts';
 import { NoResponseError } from './no-response-error.ts';
 import { GuardedWork, type WorkObject, type WorkRecord } from './work-guard.ts';
 import type { WorkQueue } from './work-queue.ts';

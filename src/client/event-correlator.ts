@@ -1,8 +1,8 @@
 import { hash } from 'node:crypto';
 import type { Event } from '../api/core/v1.gen.ts';
-import type { Draft } from '../api/resource.ts';
-import type { Clock } from '../utils/clock.ts';
-import { LruMap } from '../utils/lru-map.ts';
+import type { Draft } from '../api/machinery/resource.ts';
+import type { Clock } from '../utils/async/clock.ts';
+import { LruMap } from '../utils/collections/lru-map.ts';
 import { TokenBucket } from './rate-limiter.ts';
 
 export interface CorrelatedEvent {

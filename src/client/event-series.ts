@@ -1,7 +1,7 @@
 import type { Event } from '../api/core/v1.gen.ts';
-import type { Draft } from '../api/resource.ts';
-import type { Clock } from '../utils/clock.ts';
-import { LruMap } from '../utils/lru-map.ts';
+import type { Draft } from '../api/machinery/resource.ts';
+import type { Clock } from '../utils/async/clock.ts';
+import { LruMap } from '../utils/collections/lru-map.ts';
 import type { CorrelatedEvent } from './event-correlator.ts';
 
 const RECORDS = 4096;

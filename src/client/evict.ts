@@ -1,7 +1,7 @@
 import { type Pod, pods } from '../api/core/v1.gen.ts';
-import { isNotFound } from '../api/errors.ts';
-import { formatTime } from '../schema/time.ts';
-import type { Clock } from '../utils/clock.ts';
+import { isNotFound } from '../api/machinery/errors.ts';
+import { formatTime } from '../schema/scalars/time.ts';
+import type { Clock } from '../utils/async/clock.ts';
 import type { Distribution, Registry, Values } from '../utils/metrics.ts';
 import type { Client } from './client.ts';
 

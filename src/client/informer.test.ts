@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { type ConfigMap, configmaps } from '../api/core/v1.gen.ts';
-import { errors } from '../api/errors.ts';
-import { FakeClock, settle } from '../utils/clock.ts';
+import { errors } from '../api/machinery/errors.ts';
+import { FakeClock, settle } from '../utils/async/clock.ts';
 import { silent } from '../utils/log.ts';
 import type { ListOptions, ResourceClient, WatchHandler, WatchOptions } from './client.ts';
 import { Informer } from './informer.ts';

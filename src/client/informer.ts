@@ -1,8 +1,8 @@
-import { isReason } from '../api/errors.ts';
-import type { KubeObject, ResourceType } from '../api/resource.ts';
-import type { Clock } from '../utils/clock.ts';
+import { isReason } from '../api/machinery/errors.ts';
+import type { KubeObject, ResourceType } from '../api/machinery/resource.ts';
+import type { Clock } from '../utils/async/clock.ts';
+import { timeSlices } from '../utils/async/time-slices.ts';
 import type { Logger } from '../utils/log.ts';
-import { timeSlices } from '../utils/time-slices.ts';
 import { Backoff } from './backoff.ts';
 import type { Client, ListOptions, ResourceClient } from './client.ts';
 import { type IndexedPart, Indexer, type IndexFunction, keyOf, type Lister, splitKey } from './store.ts';

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { memoryServer } from '../../test/support/memory-server.ts';
 import { leases } from '../api/coordination/v1.gen.ts';
-import type { KubeObject, ResourceType } from '../api/resource.ts';
-import { FakeClock, settle } from '../utils/clock.ts';
+import type { KubeObject, ResourceType } from '../api/machinery/resource.ts';
+import { FakeClock, settle } from '../utils/async/clock.ts';
 import { silent } from '../utils/log.ts';
 import type { Client, ResourceClient } from './client.ts';
 import { runWhileLeading } from './leader-election.ts';

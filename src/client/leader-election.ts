@@ -1,8 +1,8 @@
-import { isAlreadyExists, isConflict } from '../api/errors.ts';
-import type { Clock, Timer } from '../utils/clock.ts';
-import { within } from '../utils/hedge.ts';
+import { isAlreadyExists, isConflict } from '../api/machinery/errors.ts';
+import type { Clock, Timer } from '../utils/async/clock.ts';
+import { within } from '../utils/async/hedge.ts';
+import { untilAborted } from '../utils/async/until-aborted.ts';
 import type { Logger } from '../utils/log.ts';
-import { untilAborted } from '../utils/until-aborted.ts';
 import type { Client } from './client.ts';
 import type { RunningController } from './controller.ts';
 import { LeaseLock } from './lease.ts';

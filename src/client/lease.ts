@@ -1,7 +1,7 @@
 import { type LeaseSpec, leases } from '../api/coordination/v1.gen.ts';
-import { isConflict, isNotFound } from '../api/errors.ts';
-import { formatMicroTime } from '../schema/time.ts';
-import type { Clock } from '../utils/clock.ts';
+import { isConflict, isNotFound } from '../api/machinery/errors.ts';
+import { formatMicroTime } from '../schema/scalars/time.ts';
+import type { Clock } from '../utils/async/clock.ts';
 import type { Client } from './client.ts';
 
 export interface LeaseLockOptions {

@@ -1,5 +1,5 @@
-import type { ResourceType } from '../api/resource.ts';
-import type { Steps } from '../utils/turns.ts';
+import type { ResourceType } from '../api/machinery/resource.ts';
+import type { Steps } from '../utils/async/turns.ts';
 import { GuardedWork, type WorkItem, type WorkObject } from './work-guard.ts';
 
 /**

@@ -1,4 +1,4 @@
-import type { Clock } from '../utils/clock.ts';
+import type { Clock } from '../utils/async/clock.ts';
 
 /** Computes a key's retry delay. */
 export interface RateLimiter {

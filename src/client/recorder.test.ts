@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { memoryServer } from '../../test/support/memory-server.ts';
 import { events, type ObjectReference } from '../api/core/v1.gen.ts';
-import { FakeClock, settle } from '../utils/clock.ts';
+import { FakeClock, settle } from '../utils/async/clock.ts';
 import { silent } from '../utils/log.ts';
 import { createEventRecorder } from './recorder.ts';
 

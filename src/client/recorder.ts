@@ -1,11 +1,11 @@
 import { hostname } from 'node:os';
 import { type Event, events, type ObjectReference } from '../api/core/v1.gen.ts';
-import { ApiError, isNamespaceTerminating, isNotFound } from '../api/errors.ts';
-import type { Draft, KubeObject } from '../api/resource.ts';
-import { formatMicroTime, formatTime } from '../schema/time.ts';
-import type { Clock } from '../utils/clock.ts';
+import { ApiError, isNamespaceTerminating, isNotFound } from '../api/machinery/errors.ts';
+import type { Draft, KubeObject } from '../api/machinery/resource.ts';
+import { formatMicroTime, formatTime } from '../schema/scalars/time.ts';
+import type { Clock } from '../utils/async/clock.ts';
+import { SizedQueue } from '../utils/collections/sized-queue.ts';
 import type { Logger } from '../utils/log.ts';
-import { SizedQueue } from '../utils/sized-queue.ts';
 import type { Client } from './client.ts';
 import { type CorrelatedEvent, EventCorrelator } from './event-correlator.ts';
 import { EventSeries, truncateNote } from './event-series.ts';

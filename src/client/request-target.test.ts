@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type MemoryServer, memoryServer } from '../../test/support/memory-server.ts';
 import { configmaps, namespaces } from '../api/core/v1.gen.ts';
-import { realClock } from '../utils/clock.ts';
+import { realClock } from '../utils/async/clock.ts';
 import type { Client } from './client.ts';
 import { createHttpClient } from './http/http-client.ts';
 

@@ -1,7 +1,7 @@
 // An empty or path-like name addresses something else: a DELETE without a name deletes the whole collection.
-import { errors } from '../api/errors.ts';
-import { pathSegmentProblems } from '../api/names.ts';
-import { quote } from '../schema/quote.ts';
+import { errors } from '../api/machinery/errors.ts';
+import { pathSegmentProblems } from '../api/machinery/names.ts';
+import { quote } from '../schema/messages/quote.ts';
 
 export interface Scope {
   readonly kind: string;

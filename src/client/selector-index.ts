@@ -1,6 +1,6 @@
-import type { Labels } from '../api/labels.ts';
-import type { KubeObject } from '../api/resource.ts';
-import { getOrCreate } from '../utils/get-or-create.ts';
+import type { Labels } from '../api/machinery/labels.ts';
+import type { KubeObject } from '../api/machinery/resource.ts';
+import { getOrCreate } from '../utils/collections/get-or-create.ts';
 import type { Informer } from './informer.ts';
 import { Tally } from './tally.ts';
 

@@ -1,4 +1,4 @@
-import type { KubeObject } from '../api/resource.ts';
+import type { KubeObject } from '../api/machinery/resource.ts';
 import type { Tally, TallyEntry } from './tally.ts';
 
 /** Returns an object's index keys, usually none or one. */

@@ -1,5 +1,5 @@
-import { controllerOf } from '../api/owner-references.ts';
-import type { KubeObject, ResourceType } from '../api/resource.ts';
+import { controllerOf } from '../api/machinery/owner-references.ts';
+import type { KubeObject, ResourceType } from '../api/machinery/resource.ts';
 
 /** A stored object, by its `keyOf`. */
 export interface WorkObject {

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { FakeClock, settle } from '../utils/clock.ts';
+import { FakeClock, settle } from '../utils/async/clock.ts';
 import { silent } from '../utils/log.ts';
 import { runController } from './controller.ts';
 import { WorkQueue } from './work-queue.ts';

@@ -1,5 +1,5 @@
-import type { Clock, Timer } from '../utils/clock.ts';
-import { Heap } from '../utils/heap.ts';
+import type { Clock, Timer } from '../utils/async/clock.ts';
+import { Heap } from '../utils/collections/heap.ts';
 import { defaultRateLimiter, type RateLimiter } from './rate-limiter.ts';
 
 /** Receives the measurements behind Kubernetes' workqueue_* metrics. */

@@ -1,4 +1,4 @@
-import type { ResourceType } from '../api/resource.ts';
+import type { ResourceType } from '../api/machinery/resource.ts';
 
 /**
  * A JSON request that an add-on answers from data outside the store. The API server authenticates, rate-limits, audits

@@ -2,7 +2,7 @@ import type { PolicyRule } from '../api/rbac/v1.gen.ts';
 import type { Client } from '../client/client.ts';
 import type { ClientConfig } from '../client/http/config.ts';
 import type { InformerFactory } from '../client/informer.ts';
-import type { Clock } from '../utils/clock.ts';
+import type { Clock } from '../utils/async/clock.ts';
 import type { Logger } from '../utils/log.ts';
 import type { Registry } from '../utils/metrics.ts';
 import type { AddonEndpoint } from './addon-endpoint.ts';

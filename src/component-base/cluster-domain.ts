@@ -1,5 +1,5 @@
-import { dns1123LabelProblems } from '../api/names.ts';
-import { ConfigurationError } from '../utils/configuration-error.ts';
+import { dns1123LabelProblems } from '../api/machinery/names.ts';
+import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 
 export const DEFAULT_CLUSTER_DOMAIN = 'cluster.local';
 

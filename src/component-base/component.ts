@@ -1,4 +1,4 @@
-import { messageOf } from '../utils/message-of.ts';
+import { messageOf } from '../utils/errors/message-of.ts';
 
 /** A component that has started. */
 export interface Running {

@@ -1,5 +1,5 @@
-import type { ResourceType } from '../api/resource.ts';
-import type { JsonObject } from '../schema/json.ts';
+import type { ResourceType } from '../api/machinery/resource.ts';
+import type { JsonObject } from '../schema/json/json.ts';
 
 const anyObject = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
 /** A CEL rule needs a schema with a type. */

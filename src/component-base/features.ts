@@ -1,11 +1,11 @@
 import { type FeatureGate, type FeatureGates, noGates, readFeatureGates } from '../api/feature-gates.ts';
 import { groupVersions } from '../api/groups.ts';
-import { apiVersionOf } from '../api/resource.ts';
+import { apiVersionOf } from '../api/machinery/resource.ts';
 import { isUnservedVersion } from '../api/unserved-kinds.ts';
-import { parseBool } from '../schema/go-type-names.ts';
-import { ConfigurationError } from '../utils/configuration-error.ts';
+import { parseBool } from '../schema/errors/go-type-names.ts';
+import { ConfigurationError } from '../utils/errors/configuration-error.ts';
+import { messageOf } from '../utils/errors/message-of.ts';
 import type { Logger } from '../utils/log.ts';
-import { messageOf } from '../utils/message-of.ts';
 
 /** The kube-apiserver flags that enable features and API versions. */
 export interface FeatureFlags {

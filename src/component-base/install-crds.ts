@@ -1,8 +1,8 @@
 import { customresourcedefinitions } from '../api/apiextensions/v1.gen.ts';
-import { findCondition } from '../api/conditions.ts';
-import { unlessNotFound } from '../api/errors.ts';
+import { findCondition } from '../api/machinery/conditions.ts';
+import { unlessNotFound } from '../api/machinery/errors.ts';
 import type { Client } from '../client/client.ts';
-import type { Clock } from '../utils/clock.ts';
+import type { Clock } from '../utils/async/clock.ts';
 import type { CrdManifest } from './crd-schema.ts';
 
 /** Names the add-on that installed a CRD and may update it. */

@@ -1,6 +1,6 @@
 import { type CustomResourceDefinition, customresourcedefinitions } from '../api/apiextensions/v1.gen.ts';
+import type { ResourceType } from '../api/machinery/resource.ts';
 import { model } from '../api/model.ts';
-import type { ResourceType } from '../api/resource.ts';
 import type { Informer, InformerFactory } from '../client/informer.ts';
 import { defaultFeatures, type Features } from './features.ts';
 

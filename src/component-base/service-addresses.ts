@@ -1,4 +1,4 @@
-import { addressInRange } from '../utils/ip.ts';
+import { addressInRange } from '../utils/net/ip.ts';
 
 /** Well-known Services are single-stack, in the first range of --service-cluster-ip-range. */
 const inPrimaryRange = (ranges: string, n: number): string => addressInRange(ranges.split(',')[0] ?? '', n);

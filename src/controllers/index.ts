@@ -1,4 +1,4 @@
-import type { ResourceType } from '../api/resource.ts';
+import type { ResourceType } from '../api/machinery/resource.ts';
 import { podgroups } from '../api/scheduling/v1alpha2.gen.ts';
 import { storageversionmigrations } from '../api/storagemigration/v1beta1.gen.ts';
 import { defaultFeatures } from '../component-base/features.ts';

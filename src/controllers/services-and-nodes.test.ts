@@ -3,7 +3,7 @@ import { deployments } from '../api/apps/v1.gen.ts';
 import { endpoints, nodes, pods, services } from '../api/core/v1.gen.ts';
 import { endpointslices } from '../api/discovery/v1.gen.ts';
 import { FakeClock, startCluster } from '../testing/index.ts';
-import { settle } from '../utils/clock.ts';
+import { settle } from '../utils/async/clock.ts';
 import { seededRandom } from '../utils/seeded-random.ts';
 
 /** Exercises the whole control plane. */

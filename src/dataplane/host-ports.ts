@@ -1,6 +1,6 @@
 import type { ObjectReference, Pod } from '../api/core/v1.gen.ts';
-import { isPodTerminal } from '../api/pod-status.ts';
-import { canonicalAddress, familyOf } from '../utils/ip.ts';
+import { isPodTerminal } from '../api/helpers/pod-status.ts';
+import { canonicalAddress, familyOf } from '../utils/net/ip.ts';
 
 export interface HostPort {
   readonly protocol: 'tcp' | 'udp' | 'sctp';

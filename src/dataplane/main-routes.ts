@@ -1,5 +1,5 @@
-import type { IPFamily } from '../utils/ip.ts';
 import { jsonParse } from '../utils/json-parse.ts';
+import type { IPFamily } from '../utils/net/ip.ts';
 import { CommandError, type Run } from './run.ts';
 
 export interface RouteJson {

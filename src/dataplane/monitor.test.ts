@@ -2,9 +2,9 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
-import { FakeClock } from '../utils/clock.ts';
-import { findProgram } from '../utils/find-program.ts';
+import { FakeClock } from '../utils/async/clock.ts';
 import { silent } from '../utils/log.ts';
+import { findProgram } from '../utils/process/find-program.ts';
 import { startMonitor } from './monitor.ts';
 
 const patiently = { timeout: 20_000 };

@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import type { Clock, Timer } from '../utils/clock.ts';
+import type { Clock, Timer } from '../utils/async/clock.ts';
 import type { Logger } from '../utils/log.ts';
 import { systemEnv } from './run.ts';
 

@@ -1,8 +1,8 @@
-import { collectOutput } from '../utils/collect-output.ts';
-import { isErrno } from '../utils/errno.ts';
-import { searchPath } from '../utils/find-program.ts';
-import { messageOf } from '../utils/message-of.ts';
-import { spawnDirect, spawnPiped } from '../utils/spawn-piped.ts';
+import { isErrno } from '../utils/errors/errno.ts';
+import { messageOf } from '../utils/errors/message-of.ts';
+import { collectOutput } from '../utils/process/collect-output.ts';
+import { searchPath } from '../utils/process/find-program.ts';
+import { spawnDirect, spawnPiped } from '../utils/process/spawn-piped.ts';
 
 /** A system program failed or is missing. `message` has its name and the start of its standard error. */
 export class CommandError extends Error {

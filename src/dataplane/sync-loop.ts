@@ -1,6 +1,6 @@
-import type { Clock, Timer } from '../utils/clock.ts';
+import type { Clock, Timer } from '../utils/async/clock.ts';
+import { messageOf } from '../utils/errors/message-of.ts';
 import type { Logger } from '../utils/log.ts';
-import { messageOf } from '../utils/message-of.ts';
 
 const FIRST_RETRY_MS = 1000;
 const LAST_RETRY_MS = 8000;

@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { findProgram } from '../utils/find-program.ts';
+import { findProgram } from '../utils/process/find-program.ts';
 import { type Run, run } from './run.ts';
 
 /** sd_booted(3). */

@@ -1,4 +1,4 @@
-import { atOnce, type Steps } from '../utils/turns.ts';
+import { atOnce, type Steps } from '../utils/async/turns.ts';
 import type { Fragment } from './fragment.ts';
 
 /** The names in a table as the kernel has it. */

@@ -1,6 +1,6 @@
 import type { Pod } from '../api/core/v1.gen.ts';
 import type { Informer } from '../client/informer.ts';
-import type { Clock } from '../utils/clock.ts';
+import type { Clock } from '../utils/async/clock.ts';
 import type { ContainerRef, KubeletBackend } from './backend/types.ts';
 import type { PodCgroups } from './cgroups/pod-cgroups.ts';
 import { podUid } from './container/pod.ts';

@@ -1,4 +1,4 @@
-import { makeDirectory } from '../utils/make-directory.ts';
+import { makeDirectory } from '../utils/fs/make-directory.ts';
 import { podUid } from './container/pod.ts';
 import { runtimeConfigText } from './containerd/external.ts';
 import type { KubeletCore } from './core.ts';

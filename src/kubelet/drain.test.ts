@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { FakeClock } from '../utils/clock.ts';
+import { FakeClock } from '../utils/async/clock.ts';
 import { silent } from '../utils/log.ts';
 import { labels } from './container/labels.ts';
 import type { LabelFilter } from './cri/client.ts';

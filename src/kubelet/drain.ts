@@ -1,4 +1,4 @@
-import type { Clock } from '../utils/clock.ts';
+import type { Clock } from '../utils/async/clock.ts';
 import type { Logger } from '../utils/log.ts';
 import type { RuntimePod } from './container/state.ts';
 import type { CriClient } from './cri/client.ts';

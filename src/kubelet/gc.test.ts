@@ -2,15 +2,15 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { pauseImage } from '../api/contracts/pause-image.ts';
 import type { Pod } from '../api/core/v1.gen.ts';
-import { pauseImage } from '../api/pause-image.ts';
-import { FakeClock } from '../utils/clock.ts';
+import { FakeClock } from '../utils/async/clock.ts';
 import { silent } from '../utils/log.ts';
 import { kubeletConfig } from './config/load.ts';
 import type { KubeletConfig } from './config/settings.ts';
-import { container, instance, pod, runtime, sandbox } from './container/fixtures.ts';
+import { container, instance, pod, runtime, sandbox } from './container/fixtures.testing.ts';
 import { GarbageCollector, type GarbageOptions } from './gc.ts';
-import { criImage, loadedRecord } from './images/fixtures.ts';
+import { criImage, loadedRecord } from './images/fixtures.testing.ts';
 import { STAGING_REPOSITORY } from './images/loaded.ts';
 
 function setUp(fields: Partial<KubeletConfig> = {}, more: Partial<GarbageOptions> = {}) {

@@ -1,5 +1,5 @@
 import type { Client } from '../client/client.ts';
-import type { Clock } from '../utils/clock.ts';
+import type { Clock } from '../utils/async/clock.ts';
 import type { Logger } from '../utils/log.ts';
 import type { StartStreamsServer } from './backend/types.ts';
 import type { KubeletConfig } from './config/settings.ts';

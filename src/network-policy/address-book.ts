@@ -1,7 +1,7 @@
 import type { Pod } from '../api/core/v1.gen.ts';
-import { podCondition } from '../api/pod-status.ts';
-import { getOrCreate } from '../utils/get-or-create.ts';
-import { looseAddress } from '../utils/ip.ts';
+import { podCondition } from '../api/helpers/pod-status.ts';
+import { getOrCreate } from '../utils/collections/get-or-create.ts';
+import { looseAddress } from '../utils/net/ip.ts';
 import { podAddresses } from './endpoint.ts';
 
 /** A pod's network namespace on this node, as the kubelet reports it. */

@@ -1,5 +1,5 @@
 import { type Chain, elementKey, type Fragment, type SetDeclaration } from '../dataplane/fragment.ts';
-import { familyOf, type IPFamily } from '../utils/ip.ts';
+import { familyOf, type IPFamily } from '../utils/net/ip.ts';
 import { DNS_PORT } from './endpoint.ts';
 import type { Direction, Protocol } from './policy.ts';
 

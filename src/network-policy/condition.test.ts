@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { memoryServer } from '../../test/support/memory-server.ts';
 import { nodes } from '../api/core/v1.gen.ts';
 import { Informer } from '../client/informer.ts';
-import { checkNodeStatus } from '../cluster/host/checks.ts';
-import { realClock as clock } from '../utils/clock.ts';
+import { checkNodeStatus } from '../host/checks/checks.ts';
+import { realClock as clock } from '../utils/async/clock.ts';
 import { silent as log } from '../utils/log.ts';
 import { startConditionReporter } from './condition.ts';
 

@@ -2,8 +2,8 @@ import { type Node, nodes } from '../api/core/v1.gen.ts';
 import type { Client } from '../client/client.ts';
 import type { Informer } from '../client/informer.ts';
 import { SyncLoop } from '../dataplane/sync-loop.ts';
-import { formatTime } from '../schema/time.ts';
-import type { Clock } from '../utils/clock.ts';
+import { formatTime } from '../schema/scalars/time.ts';
+import type { Clock } from '../utils/async/clock.ts';
 import type { Logger } from '../utils/log.ts';
 
 /** A Node has this condition only while its rules do not match the policies. */

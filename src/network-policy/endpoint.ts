@@ -1,7 +1,7 @@
 import type { Pod } from '../api/core/v1.gen.ts';
-import type { Labels } from '../api/labels.ts';
-import { isPodTerminal, podCondition } from '../api/pod-status.ts';
-import { addressInRange, looseAddress } from '../utils/ip.ts';
+import { isPodTerminal, podCondition } from '../api/helpers/pod-status.ts';
+import type { Labels } from '../api/machinery/labels.ts';
+import { addressInRange, looseAddress } from '../utils/net/ip.ts';
 import type { NamedPort, PodPeer, Policy } from './policy.ts';
 
 /** What policies can see of a pod. */

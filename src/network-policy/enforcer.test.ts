@@ -7,7 +7,7 @@ import { Informer } from '../client/informer.ts';
 import type { EventRecorder } from '../client/recorder.ts';
 import { kernelNames } from '../dataplane/names.ts';
 import { CommandError } from '../dataplane/run.ts';
-import { realClock as clock } from '../utils/clock.ts';
+import { realClock as clock } from '../utils/async/clock.ts';
 import { silent as log } from '../utils/log.ts';
 import { Enforcer } from './enforcer.ts';
 

@@ -1,4 +1,4 @@
-import { getOrCreate } from '../utils/get-or-create.ts';
+import { getOrCreate } from '../utils/collections/get-or-create.ts';
 import type { PodIdentity } from './endpoint.ts';
 import type { PodSet } from './policy-rules.ts';
 

@@ -1,8 +1,8 @@
 import { type Namespace, namespaces, type Pod, pods } from '../api/core/v1.gen.ts';
-import type { Labels } from '../api/labels.ts';
+import type { Labels } from '../api/machinery/labels.ts';
 import type { Client } from '../client/client.ts';
 import { Informer, type InformerDependencies } from '../client/informer.ts';
-import { deepEqual } from '../schema/equal.ts';
+import { deepEqual } from '../schema/json/equal.ts';
 import type { AddressBook } from './address-book.ts';
 
 export interface PeerWatch {

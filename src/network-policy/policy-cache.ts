@@ -3,8 +3,8 @@ import type { Client } from '../client/client.ts';
 import { Informer, type InformerDependencies } from '../client/informer.ts';
 import type { EventRecorder } from '../client/recorder.ts';
 import { keyOf } from '../client/store.ts';
-import { deepEqual } from '../schema/equal.ts';
-import { untilAborted } from '../utils/until-aborted.ts';
+import { deepEqual } from '../schema/json/equal.ts';
+import { untilAborted } from '../utils/async/until-aborted.ts';
 import { failClosed, type Policy, parsePolicy } from './policy.ts';
 
 /** While the API server does not answer, pods start with the policies that the node knows. */

@@ -1,8 +1,8 @@
 import { hash } from 'node:crypto';
 import { type Chain, elementKey, type Fragment } from '../dataplane/fragment.ts';
-import { getOrCreate } from '../utils/get-or-create.ts';
-import { addressText, familyOf, type IPFamily } from '../utils/ip.ts';
-import type { Steps } from '../utils/turns.ts';
+import type { Steps } from '../utils/async/turns.ts';
+import { getOrCreate } from '../utils/collections/get-or-create.ts';
+import { addressText, familyOf, type IPFamily } from '../utils/net/ip.ts';
 import { SYNTAX } from './base-rules.ts';
 import { isPeer, type PodIdentity, portsNamed } from './endpoint.ts';
 import type { Interval } from './intervals.ts';

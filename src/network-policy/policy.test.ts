@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { NetworkPolicySpec } from '../api/networking/v1.gen.ts';
-import { atOnce } from '../utils/turns.ts';
+import { atOnce } from '../utils/async/turns.ts';
 import { parsePolicy } from './policy.ts';
 import { policyRules } from './policy-rules.ts';
 

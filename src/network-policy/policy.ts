@@ -1,7 +1,7 @@
-import { labelSelector, type Selector, selectEverything } from '../api/labels.ts';
+import { labelSelector, type Selector, selectEverything } from '../api/machinery/labels.ts';
 import type { IPBlock, NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../api/networking/v1.gen.ts';
-import { addressNumber, familyOf, type IPFamily, looseAddress } from '../utils/ip.ts';
-import { messageOf } from '../utils/message-of.ts';
+import { messageOf } from '../utils/errors/message-of.ts';
+import { addressNumber, familyOf, type IPFamily, looseAddress } from '../utils/net/ip.ts';
 import { type Interval, merge, subtract } from './intervals.ts';
 
 export const DIRECTIONS = ['ingress', 'egress'] as const;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { LabelSelector } from '../api/meta/v1.gen.ts';
-import { atOnce } from '../utils/turns.ts';
+import { atOnce } from '../utils/async/turns.ts';
 import { parsePolicy } from './policy.ts';
 import { type Endpoint, Ruleset, TooManyElementsError } from './ruleset.ts';
 

@@ -1,6 +1,6 @@
 import type { Fragment } from '../dataplane/fragment.ts';
-import type { IPFamily } from '../utils/ip.ts';
-import type { Steps } from '../utils/turns.ts';
+import type { Steps } from '../utils/async/turns.ts';
+import type { IPFamily } from '../utils/net/ip.ts';
 import { baseFragment, dnsRule, localPodElements } from './base-rules.ts';
 import { DNS_PORT, type Party, type PodIdentity, selects } from './endpoint.ts';
 import { Memberships, PodSetIndex } from './memberships.ts';

@@ -2,9 +2,9 @@ import { startMonitor } from '../dataplane/monitor.ts';
 import { type KernelNames, policyTableName } from '../dataplane/names.ts';
 import { nftEventReader } from '../dataplane/nft-events.ts';
 import { SyncLoop } from '../dataplane/sync-loop.ts';
-import type { Clock } from '../utils/clock.ts';
+import type { Clock } from '../utils/async/clock.ts';
+import { poll } from '../utils/async/poll.ts';
 import type { Logger } from '../utils/log.ts';
-import { poll } from '../utils/poll.ts';
 
 /** `nft monitor` misses events while it starts and when it overflows, so the table's presence is polled as well. */
 const POLL_MS = 5000;

@@ -3,9 +3,9 @@ import { type KernelNames, policyTableName, TRANSACTION_MARKER } from '../datapl
 import { bisectRejected, checkScript, createNft, deleteTableScript, type Nft } from '../dataplane/nft.ts';
 import type { Run } from '../dataplane/run.ts';
 import { TableModel } from '../dataplane/table.ts';
-import type { IPFamily } from '../utils/ip.ts';
-import { messageOf } from '../utils/message-of.ts';
-import { paced } from '../utils/turns.ts';
+import { paced } from '../utils/async/turns.ts';
+import { messageOf } from '../utils/errors/message-of.ts';
+import type { IPFamily } from '../utils/net/ip.ts';
 import type { Policy } from './policy.ts';
 import { policyRules } from './policy-rules.ts';
 import type { FragmentChanges } from './ruleset.ts';

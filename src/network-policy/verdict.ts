@@ -1,4 +1,4 @@
-import { addressNumber, familyOf } from '../utils/ip.ts';
+import { addressNumber, familyOf } from '../utils/net/ip.ts';
 import { isPeer, type Party, portsNamed, selects } from './endpoint.ts';
 import { includes } from './intervals.ts';
 import type { Direction, Peers, Policy, Ports, Protocol } from './policy.ts';

@@ -1,5 +1,5 @@
 import type { Run } from '../dataplane/run.ts';
-import { addressInRange, rangeContains } from '../utils/ip.ts';
+import { addressInRange, rangeContains } from '../utils/net/ip.ts';
 
 /** Sends an empty datagram to the discard port, for each pair of source and destination. */
 const program = `

@@ -4,7 +4,7 @@ import { pods } from '../api/core/v1.gen.ts';
 import type { EventRecorder } from '../client/recorder.ts';
 import { kernelNames } from '../dataplane/names.ts';
 import type { Run } from '../dataplane/run.ts';
-import { FakeClock } from '../utils/clock.ts';
+import { FakeClock } from '../utils/async/clock.ts';
 import { silent } from '../utils/log.ts';
 import { startBandwidthLimits } from './bandwidth.ts';
 

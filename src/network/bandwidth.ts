@@ -1,14 +1,14 @@
 import type { Pod } from '../api/core/v1.gen.ts';
-import { isPodTerminal } from '../api/pod-status.ts';
+import { isPodTerminal } from '../api/helpers/pod-status.ts';
 import type { Informer } from '../client/informer.ts';
 import type { EventRecorder } from '../client/recorder.ts';
 import type { KernelNames } from '../dataplane/names.ts';
 import type { Run } from '../dataplane/run.ts';
 import { SyncLoop } from '../dataplane/sync-loop.ts';
-import { QuantityError, quantityNumber } from '../schema/quantity.ts';
-import type { Clock } from '../utils/clock.ts';
+import { QuantityError, quantityNumber } from '../schema/scalars/quantity.ts';
+import type { Clock } from '../utils/async/clock.ts';
+import { messageOf } from '../utils/errors/message-of.ts';
 import type { Logger } from '../utils/log.ts';
-import { messageOf } from '../utils/message-of.ts';
 import { runBatch } from './batch.ts';
 import { podLinks, readHostState } from './host-state.ts';
 import { type Bandwidth, planShaping, readQdiscs, shapingLinks } from './shaping.ts';

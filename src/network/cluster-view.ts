@@ -2,7 +2,7 @@ import type { Node } from '../api/core/v1.gen.ts';
 import { servicecidrs } from '../api/networking/v1.gen.ts';
 import { agentNodes } from '../client/agent-nodes.ts';
 import type { InformerFactory } from '../client/informer.ts';
-import { familyOfRange } from '../utils/ip.ts';
+import { familyOfRange } from '../utils/net/ip.ts';
 import { canonicalRange } from './host-state.ts';
 import { listPeers, type Peer, peerOf, podCIDRsOf } from './peers.ts';
 

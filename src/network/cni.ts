@@ -2,9 +2,9 @@ import { existsSync } from 'node:fs';
 import { rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { isJsonObject } from '../schema/json.ts';
-import { ignoreErrno } from '../utils/errno.ts';
-import { familyOfRange } from '../utils/ip.ts';
+import { isJsonObject } from '../schema/json/json.ts';
+import { ignoreErrno } from '../utils/errors/errno.ts';
+import { familyOfRange } from '../utils/net/ip.ts';
 import { lastAddress } from './host-state.ts';
 import { readStateFile, writeStateFile } from './state-file.ts';
 

@@ -1,5 +1,5 @@
 import type { KernelNames } from '../dataplane/names.ts';
-import { familyOfRange } from '../utils/ip.ts';
+import { familyOfRange } from '../utils/net/ip.ts';
 import { planAcceptRules } from './firewall/chains.ts';
 import type { FirewallTable } from './firewall/host-firewall.ts';
 import { FORWARDING } from './forwarding.ts';

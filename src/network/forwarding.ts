@@ -1,6 +1,6 @@
-import { ConfigurationError } from '../utils/configuration-error.ts';
-import { ignoreErrno } from '../utils/errno.ts';
-import type { IPFamily } from '../utils/ip.ts';
+import { ConfigurationError } from '../utils/errors/configuration-error.ts';
+import { ignoreErrno } from '../utils/errors/errno.ts';
+import type { IPFamily } from '../utils/net/ip.ts';
 import { type HostState, isPodLinkName, type Link, otherClusterLinks } from './host-state.ts';
 import type { Sysctls } from './sysctl.ts';
 

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { makeLink } from '../../test/support/pod-network.ts';
 import { FakeCluster, makeService } from '../../test/support/proxy-fixtures.ts';
+import { LOAD_BALANCER_NODE_ANNOTATION } from '../api/contracts/load-balancer.ts';
 import { services } from '../api/core/v1.gen.ts';
-import { LOAD_BALANCER_NODE_ANNOTATION } from '../api/load-balancer.ts';
 import type { Run } from '../dataplane/run.ts';
-import { FakeClock } from '../utils/clock.ts';
+import { FakeClock } from '../utils/async/clock.ts';
 import { silent } from '../utils/log.ts';
 import { planLoadBalancerIPs, startLoadBalancerIPs } from './load-balancer-ips.ts';
 

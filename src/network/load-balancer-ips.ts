@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
+import { LOAD_BALANCER_NODE_ANNOTATION } from '../api/contracts/load-balancer.ts';
 import { type Service, services } from '../api/core/v1.gen.ts';
-import { LOAD_BALANCER_NODE_ANNOTATION } from '../api/load-balancer.ts';
 import type { Informer, InformerFactory } from '../client/informer.ts';
 import type { Run } from '../dataplane/run.ts';
 import { SyncLoop } from '../dataplane/sync-loop.ts';
-import type { Clock } from '../utils/clock.ts';
-import { canonicalAddress, familyOf, rangeContains, rangesContain } from '../utils/ip.ts';
+import type { Clock } from '../utils/async/clock.ts';
 import type { Logger } from '../utils/log.ts';
+import { canonicalAddress, familyOf, rangeContains, rangesContain } from '../utils/net/ip.ts';
 import { announce } from './announce.ts';
 import { runBatch } from './batch.ts';
 import { addressCommand, type Link, readLinks } from './host-state.ts';

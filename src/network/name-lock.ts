@@ -3,8 +3,8 @@
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { kernelNames } from '../dataplane/names.ts';
-import { ConfigurationError } from '../utils/configuration-error.ts';
-import { isErrno } from '../utils/errno.ts';
+import { ConfigurationError } from '../utils/errors/configuration-error.ts';
+import { isErrno } from '../utils/errors/errno.ts';
 
 const lockName = (clusterId: string) => `${kernelNames(clusterId).table}.network-lock`;
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { FakeCluster } from '../../test/support/proxy-fixtures.ts';
 import { type Node, nodes } from '../api/core/v1.gen.ts';
-import { FakeClock, settle } from '../utils/clock.ts';
+import { FakeClock, settle } from '../utils/async/clock.ts';
 import { watchClusterView } from './cluster-view.ts';
 import { cniConfigList } from './cni.ts';
 import { Sysctls } from './sysctl.ts';

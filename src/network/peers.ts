@@ -1,6 +1,6 @@
+import { isSimulated } from '../api/contracts/simulated-usage.ts';
 import type { Node } from '../api/core/v1.gen.ts';
-import { isSimulated } from '../api/simulated-usage.ts';
-import { canonicalAddress, familyOf, familyOfRange, rangeContains, rangesContain } from '../utils/ip.ts';
+import { canonicalAddress, familyOf, familyOfRange, rangeContains, rangesContain } from '../utils/net/ip.ts';
 import { baseAddress, canonicalRange, type HostState, isPodLinkName, prefixLength, type Route } from './host-state.ts';
 
 /** Another node, as far as routing needs it. */

@@ -2,7 +2,7 @@ import { type Pod, pods } from '../api/core/v1.gen.ts';
 import type { Client } from '../client/client.ts';
 import { Informer } from '../client/informer.ts';
 import { type HostPort, hostPortsOf } from '../dataplane/host-ports.ts';
-import type { Clock } from '../utils/clock.ts';
+import type { Clock } from '../utils/async/clock.ts';
 import type { Logger } from '../utils/log.ts';
 
 /** Reports the host ports of all of the node's pods whenever one of them may have changed. */

@@ -1,8 +1,8 @@
 import { readFileSync, statSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { join } from 'node:path';
-import { isErrno } from '../utils/errno.ts';
-import { addressBytes } from '../utils/ip.ts';
+import { isErrno } from '../utils/errors/errno.ts';
+import { addressBytes } from '../utils/net/ip.ts';
 import { isPodLinkName } from './host-state.ts';
 
 /**

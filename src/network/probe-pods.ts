@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 import { createInterface } from 'node:readline';
 import { run, systemEnv } from '../dataplane/run.ts';
-import { realClock } from '../utils/clock.ts';
-import { addressInRange, familyOf } from '../utils/ip.ts';
+import { realClock } from '../utils/async/clock.ts';
 import { jsonParse } from '../utils/json-parse.ts';
+import { addressInRange, familyOf } from '../utils/net/ip.ts';
 import { addressCommand, gatewayOf, hostRange, lastAddress } from './host-state.ts';
 
 export interface ProbeTargets {

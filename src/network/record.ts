@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { familyOfRange } from '../utils/ip.ts';
+import { familyOfRange } from '../utils/net/ip.ts';
 import { readStateFile, writeStateFile } from './state-file.ts';
 
 /** The part of a cluster's paths that the network uses. */

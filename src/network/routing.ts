@@ -1,4 +1,4 @@
-import { familyOf, familyOfRange, rangeContains, rangesContain } from '../utils/ip.ts';
+import { familyOf, familyOfRange, rangeContains, rangesContain } from '../utils/net/ip.ts';
 import {
   addressCommand,
   baseAddress,

@@ -1,6 +1,6 @@
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { ignoreErrno } from '../utils/errno.ts';
+import { ignoreErrno } from '../utils/errors/errno.ts';
 import { jsonParse } from '../utils/json-parse.ts';
 
 const readText = async (path: string): Promise<string> =>

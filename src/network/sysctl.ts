@@ -1,6 +1,6 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ignoreErrno } from '../utils/errno.ts';
+import { ignoreErrno } from '../utils/errors/errno.ts';
 import { readStateFile, writeStateFile } from './state-file.ts';
 
 /** Sysctls that Skiff changes. Their previous values are kept in a file, so that teardown works after a crash. */

@@ -1,7 +1,7 @@
 import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { chartArchive, webChart } from '../../test/support/charts.ts';
-import { packTar } from '../utils/tar.ts';
+import { packTar } from '../utils/fs/tar.ts';
 import { readChartDetails, unpackChart } from './chart-archive.ts';
 
 const file = (path: string, data = Buffer.from('a')) => gzipSync(packTar([{ path, type: 'file', mode: 0o644, data }]));

@@ -2,11 +2,11 @@ import { buffer } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { createGzip, gunzip } from 'node:zlib';
 import { extract, pack } from 'tar-stream';
-import { isJsonObject } from '../schema/json.ts';
+import { isJsonObject } from '../schema/json/json.ts';
 import { parseYaml } from '../schema/yaml/parse.ts';
-import { isErrno } from '../utils/errno.ts';
-import { messageOf } from '../utils/message-of.ts';
-import { Pacer } from '../utils/turns.ts';
+import { Pacer } from '../utils/async/turns.ts';
+import { isErrno } from '../utils/errors/errno.ts';
+import { messageOf } from '../utils/errors/message-of.ts';
 import type { ChartDetails } from './types.ts';
 
 /** Helm's own limit for an unpacked chart. */

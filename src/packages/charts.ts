@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { messageOf } from '../utils/message-of.ts';
+import { messageOf } from '../utils/errors/message-of.ts';
 import { MAX_CHART_BYTES, readChartDetails } from './chart-archive.ts';
 import { defaultIndex } from './default-index.ts';
 import { flags, type Helm } from './helm.ts';

@@ -1,6 +1,6 @@
 // Finds the objects that hold data in a release's manifest, without parsing the rest. This runs in the server too.
-import type { KubeObject } from '../api/resource.ts';
-import { Pacer } from '../utils/turns.ts';
+import type { KubeObject } from '../api/machinery/resource.ts';
+import { Pacer } from '../utils/async/turns.ts';
 import { DATA_TYPES, holdsData, objectsIn } from './objects.ts';
 
 const KINDS = DATA_TYPES.map(({ kind }) => kind).join('|');

@@ -1,7 +1,7 @@
 import { structuredPatch } from 'diff';
 import { stringify } from 'yaml';
-import type { KubeObject } from '../api/resource.ts';
-import { isJsonObject, type JsonObject } from '../schema/json.ts';
+import type { KubeObject } from '../api/machinery/resource.ts';
+import { isJsonObject, type JsonObject } from '../schema/json/json.ts';
 import { holdsData, isKept, objectKey } from './objects.ts';
 import type { ObjectChange } from './types.ts';
 

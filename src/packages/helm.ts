@@ -1,9 +1,9 @@
 import { execFile } from 'node:child_process';
 import { resolve } from 'node:path';
-import { realClock } from '../utils/clock.ts';
-import { findProgram } from '../utils/find-program.ts';
-import { getOrCreate } from '../utils/get-or-create.ts';
+import { realClock } from '../utils/async/clock.ts';
+import { getOrCreate } from '../utils/collections/get-or-create.ts';
 import { jsonParse } from '../utils/json-parse.ts';
+import { findProgram } from '../utils/process/find-program.ts';
 
 /** The first release with --reset-then-reuse-values. */
 const OLDEST_HELM_3_MINOR = 14;

@@ -1,9 +1,9 @@
 import { parseDocument } from 'yaml';
 import { customresourcedefinitions } from '../api/apiextensions/v1.gen.ts';
 import { namespaces, persistentvolumeclaims, persistentvolumes } from '../api/core/v1.gen.ts';
-import { isManifest } from '../api/manifests.ts';
-import { apiVersionOf, type KubeObject, parseApiVersion, type ResourceType } from '../api/resource.ts';
-import { isJsonObject } from '../schema/json.ts';
+import { isManifest } from '../api/machinery/manifests.ts';
+import { apiVersionOf, type KubeObject, parseApiVersion, type ResourceType } from '../api/machinery/resource.ts';
+import { isJsonObject } from '../schema/json/json.ts';
 import { splitDocuments } from '../schema/yaml/documents.ts';
 import { parseYaml } from '../schema/yaml/parse.ts';
 

@@ -1,5 +1,5 @@
 // Changing releases. Nothing here uninstalls or rolls back by itself: a failed release stays for the user to look at.
-import type { KubeObject } from '../api/resource.ts';
+import type { KubeObject } from '../api/machinery/resource.ts';
 import { jsonParse } from '../utils/json-parse.ts';
 import type { Chart } from './charts.ts';
 import { diffObjects } from './diff.ts';

@@ -3,11 +3,11 @@ import { existsSync, readFileSync } from 'node:fs';
 import { get as httpGet, type IncomingMessage } from 'node:http';
 import { get as httpsGet } from 'node:https';
 import { join } from 'node:path';
-import { isJsonObject } from '../schema/json.ts';
+import { isJsonObject } from '../schema/json/json.ts';
 import { parseYaml } from '../schema/yaml/parse.ts';
+import { messageOf } from '../utils/errors/message-of.ts';
+import { replaceFile } from '../utils/fs/replace-file.ts';
 import { jsonParse } from '../utils/json-parse.ts';
-import { messageOf } from '../utils/message-of.ts';
-import { replaceFile } from '../utils/replace-file.ts';
 import { flags, type Helm } from './helm.ts';
 import type { ChartEntry, Repository } from './types.ts';
 

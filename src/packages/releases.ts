@@ -1,6 +1,6 @@
 // Reading releases.
 import { secrets } from '../api/core/v1.gen.ts';
-import { isReason } from '../api/errors.ts';
+import { isReason } from '../api/machinery/errors.ts';
 import { flags, HelmError } from './helm.ts';
 import type { Session } from './session.ts';
 import type { ReleaseSummary, Revision } from './types.ts';

@@ -1,5 +1,5 @@
 // The user's chart repositories, which are Helm's own, and OCI registries.
-import { messageOf } from '../utils/message-of.ts';
+import { messageOf } from '../utils/errors/message-of.ts';
 import { defaultIndex } from './default-index.ts';
 import { flags, type Helm, HelmError } from './helm.ts';
 import { listRegistry, readRegistries, type Transport, transportFlags, writeRegistry } from './registries.ts';

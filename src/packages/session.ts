@@ -1,9 +1,9 @@
 import { namespaces } from '../api/core/v1.gen.ts';
-import { isNotFound } from '../api/errors.ts';
+import { isNotFound } from '../api/machinery/errors.ts';
 import type { Client } from '../client/client.ts';
 import type { ClientConfig } from '../client/http/config.ts';
 import { createHttpClient } from '../client/http/http-client.ts';
-import type { Clock } from '../utils/clock.ts';
+import type { Clock } from '../utils/async/clock.ts';
 import type { Helm } from './helm.ts';
 import { type Workspace, withWorkspace } from './workspace.ts';
 

@@ -1,4 +1,4 @@
-import { isJsonObject } from '../schema/json.ts';
+import { isJsonObject } from '../schema/json/json.ts';
 import {
   lineInStream,
   locateError,
@@ -7,7 +7,7 @@ import {
   type YamlDocument,
 } from '../schema/yaml/documents.ts';
 import { YamlError } from '../schema/yaml/error.ts';
-import { Pacer } from '../utils/turns.ts';
+import { Pacer } from '../utils/async/turns.ts';
 import { HelmError } from './helm.ts';
 import type { Session } from './session.ts';
 import type { ValuesProblem } from './types.ts';

@@ -1,8 +1,8 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { secrets } from '../api/core/v1.gen.ts';
-import { unlessNotFound } from '../api/errors.ts';
-import type { KubeObject } from '../api/resource.ts';
-import { isJsonObject, parseExactJson } from '../schema/json.ts';
+import { unlessNotFound } from '../api/machinery/errors.ts';
+import type { KubeObject } from '../api/machinery/resource.ts';
+import { isJsonObject, parseExactJson } from '../schema/json/json.ts';
 import { MAX_CHART_BYTES } from './chart-archive.ts';
 import { dataObjectsIn } from './data-objects.ts';
 import { DATA_TYPES, holdsData, isKept, objectKey, objectsIn, RESOURCE_POLICY } from './objects.ts';

@@ -1,9 +1,9 @@
 import { daemonsets, deployments, statefulsets } from '../api/apps/v1.gen.ts';
 import { type Pod, pods } from '../api/core/v1.gen.ts';
-import { labelSelector } from '../api/labels.ts';
+import { podCondition } from '../api/helpers/pod-status.ts';
+import { labelSelector } from '../api/machinery/labels.ts';
+import type { KubeObject } from '../api/machinery/resource.ts';
 import type { LabelSelector } from '../api/meta/v1.gen.ts';
-import { podCondition } from '../api/pod-status.ts';
-import type { KubeObject } from '../api/resource.ts';
 import type { Client } from '../client/client.ts';
 import type { WorkloadProgress } from './types.ts';
 

@@ -1,6 +1,6 @@
 import { type Chain, elementKey, type Fragment, type SetDeclaration } from '../dataplane/fragment.ts';
 import { CLUSTER_TRAFFIC_MARK, kernelNames, MASQUERADE_MARK } from '../dataplane/names.ts';
-import { familyOf, familyOfRange, type IPFamily } from '../utils/ip.ts';
+import { familyOf, familyOfRange, type IPFamily } from '../utils/net/ip.ts';
 import { endpointMapDeclarations } from './endpoint-maps.ts';
 import { isLoopback, type NodeInfo, podRangeOf } from './node-info.ts';
 import { syntaxOf } from './syntax.ts';

@@ -1,6 +1,6 @@
 import { type Chain, elementKey, type Fragment } from '../dataplane/fragment.ts';
 import { MASQUERADE_MARK, type VxlanIdentity } from '../dataplane/names.ts';
-import { familyOf, type IPFamily } from '../utils/ip.ts';
+import { familyOf, type IPFamily } from '../utils/net/ip.ts';
 import { type NodeInfo, podRangeOf } from './node-info.ts';
 import { syntaxOf } from './syntax.ts';
 

@@ -1,5 +1,5 @@
 import { elementKey, type Fragment, type SetDeclaration } from '../dataplane/fragment.ts';
-import type { IPFamily } from '../utils/ip.ts';
+import type { IPFamily } from '../utils/net/ip.ts';
 import type { ProxyEndpoint, ServicePortInfo } from './service-ports.ts';
 import { syntaxOf } from './syntax.ts';
 

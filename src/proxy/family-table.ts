@@ -2,7 +2,7 @@ import type { Fragment } from '../dataplane/fragment.ts';
 import { kernelNames } from '../dataplane/names.ts';
 import type { Run } from '../dataplane/run.ts';
 import { type Plan, type TableListing, TableModel } from '../dataplane/table.ts';
-import type { IPFamily } from '../utils/ip.ts';
+import type { IPFamily } from '../utils/net/ip.ts';
 import { baseFragment } from './base-rules.ts';
 import { ConntrackCleaner, hostPortFrontends, serviceFrontends, type UdpFrontends } from './conntrack.ts';
 import { selectorFragment } from './endpoint-maps.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { freePort } from '../../test/support/free-port.ts';
 import { makeService, makeSlice } from '../../test/support/proxy-fixtures.ts';
-import { realClock } from '../utils/clock.ts';
+import { realClock } from '../utils/async/clock.ts';
 import { HealthCheckServers, healthCheckOf } from './health-check.ts';
 
 const spec = { type: 'LoadBalancer', externalTrafficPolicy: 'Local', healthCheckNodePort: 31000 } as const;

@@ -1,7 +1,7 @@
 import type { RequestListener } from 'node:http';
 import type { Service } from '../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../api/discovery/v1.gen.ts';
-import type { Clock } from '../utils/clock.ts';
+import type { Clock } from '../utils/async/clock.ts';
 import { listenHttp } from './http-listener.ts';
 
 /** What an external load balancer is told about a Service with externalTrafficPolicy Local. */

@@ -1,6 +1,6 @@
 import { type Chain, elementKey, type Fragment } from '../dataplane/fragment.ts';
 import type { HostPort } from '../dataplane/host-ports.ts';
-import { type IPFamily, joinHostPort } from '../utils/ip.ts';
+import { type IPFamily, joinHostPort } from '../utils/net/ip.ts';
 import { LOCALHOST, publishOnLocalhost } from './localhost.ts';
 import { syntaxOf } from './syntax.ts';
 

@@ -1,5 +1,5 @@
 import { createServer, type RequestListener } from 'node:http';
-import type { Clock, Timer } from '../utils/clock.ts';
+import type { Clock, Timer } from '../utils/async/clock.ts';
 
 const REQUEST_TIMEOUT_MS = 5000;
 const MAX_CONNECTIONS = 64;

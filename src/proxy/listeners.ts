@@ -1,7 +1,7 @@
 import { open } from 'node:fs/promises';
-import { ignoreErrno } from '../utils/errno.ts';
-import { getOrCreate } from '../utils/get-or-create.ts';
-import { addressText, looseAddress } from '../utils/ip.ts';
+import { getOrCreate } from '../utils/collections/get-or-create.ts';
+import { ignoreErrno } from '../utils/errors/errno.ts';
+import { addressText, looseAddress } from '../utils/net/ip.ts';
 
 /** The addresses that the host's programs listen on, by port ("tcp . 5432"). Wildcards are "0.0.0.0" and "::". */
 export type Listeners = ReadonlyMap<string, readonly string[]>;

@@ -1,7 +1,7 @@
 import type { EndpointSlice } from '../api/discovery/v1.gen.ts';
-import type { Clock } from '../utils/clock.ts';
-import type { IPFamily } from '../utils/ip.ts';
+import type { Clock } from '../utils/async/clock.ts';
 import { exponential, labelText, Registry } from '../utils/metrics.ts';
+import type { IPFamily } from '../utils/net/ip.ts';
 
 const TRIGGER_TIME = 'endpoints.kubernetes.io/last-change-trigger-time';
 const SYNC_BOUNDS = exponential(0.001, 2, 15);

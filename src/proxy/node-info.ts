@@ -1,5 +1,5 @@
 import type { KernelNames, VxlanIdentity } from '../dataplane/names.ts';
-import { familyOf, familyOfRange, type IPFamily, rangeContains } from '../utils/ip.ts';
+import { familyOf, familyOfRange, type IPFamily, rangeContains } from '../utils/net/ip.ts';
 import type { NodeTopology } from './topology.ts';
 
 /** Everything besides Services that a node's rules depend on. */

@@ -1,6 +1,6 @@
 import type { Fragment } from '../dataplane/fragment.ts';
 import type { HostPort } from '../dataplane/host-ports.ts';
-import { familyOf, type IPFamily } from '../utils/ip.ts';
+import { familyOf, type IPFamily } from '../utils/net/ip.ts';
 import { clusterTrafficFragment } from './cluster-traffic.ts';
 import { hostPortFragment } from './host-ports.ts';
 import type { Listeners } from './listeners.ts';

@@ -1,8 +1,8 @@
 /** Decides which ports Services, pods and Gateways get on this node. DNAT precedes sockets, so the kernel would not object. */
-import { grantAdvice, isPortGranted, type PortGrants } from '../api/port-grants.ts';
+import { grantAdvice, isPortGranted, type PortGrants } from '../api/contracts/port-grants.ts';
 import type { PortRequest } from '../component-base/addon.ts';
 import type { HostPort } from '../dataplane/host-ports.ts';
-import { familyOf, rangesContain } from '../utils/ip.ts';
+import { familyOf, rangesContain } from '../utils/net/ip.ts';
 import { type Listeners, portKey } from './listeners.ts';
 import { isLoopback } from './node-info.ts';
 import type { ServicePortInfo } from './service-ports.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { type EndpointDraft, makeService, makeSlice } from '../../test/support/proxy-fixtures.ts';
+import { LOAD_BALANCER_NODE_ANNOTATION } from '../api/contracts/load-balancer.ts';
 import type { Service, ServiceSpec } from '../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../api/discovery/v1.gen.ts';
-import { LOAD_BALANCER_NODE_ANNOTATION } from '../api/load-balancer.ts';
 import { elementKey, type Fragment } from '../dataplane/fragment.ts';
 import { baseFragment } from './base-rules.ts';
 import type { NodeInfo } from './node-info.ts';

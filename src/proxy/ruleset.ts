@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type Chain, elementKey, type Fragment, type SetDeclaration } from '../dataplane/fragment.ts';
-import { type IPFamily, joinHostPort, rangeContains } from '../utils/ip.ts';
+import { type IPFamily, joinHostPort, rangeContains } from '../utils/net/ip.ts';
 import { addMappedEndpoints, MAX_MAPPED_ENDPOINTS } from './endpoint-maps.ts';
 import { LOCALHOST, publishOnLocalhost } from './localhost.ts';
 import { localhostSource, type NodeInfo, podRangeOf } from './node-info.ts';

@@ -1,8 +1,8 @@
+import { assignedPorts, LOAD_BALANCER_NODE_ANNOTATION } from '../api/contracts/load-balancer.ts';
 import type { Service } from '../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../api/discovery/v1.gen.ts';
-import { assignedPorts, LOAD_BALANCER_NODE_ANNOTATION } from '../api/load-balancer.ts';
-import { getOrCreate } from '../utils/get-or-create.ts';
-import { familyOf, familyOfRange, type IPFamily, looseAddress } from '../utils/ip.ts';
+import { getOrCreate } from '../utils/collections/get-or-create.ts';
+import { familyOf, familyOfRange, type IPFamily, looseAddress } from '../utils/net/ip.ts';
 
 /** One address behind a service port. */
 export interface ProxyEndpoint {

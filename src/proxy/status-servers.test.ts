@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
 import { freePort } from '../../test/support/free-port.ts';
-import { FakeClock } from '../utils/clock.ts';
+import { FakeClock } from '../utils/async/clock.ts';
 import { silent } from '../utils/log.ts';
 import { ProxyMetrics } from './metrics.ts';
 import { startStatusServers } from './status-servers.ts';

@@ -1,8 +1,8 @@
 import type { RequestListener, ServerResponse } from 'node:http';
-import type { Clock } from '../utils/clock.ts';
-import { joinHostPort } from '../utils/ip.ts';
+import type { Clock } from '../utils/async/clock.ts';
 import type { Logger } from '../utils/log.ts';
 import { METRICS_TYPE, metricsText } from '../utils/metrics.ts';
+import { joinHostPort } from '../utils/net/ip.ts';
 import { type ListenAddress, listenHttp } from './http-listener.ts';
 import type { ProxyMetrics } from './metrics.ts';
 

@@ -1,4 +1,4 @@
-import type { IPFamily } from '../utils/ip.ts';
+import type { IPFamily } from '../utils/net/ip.ts';
 
 /** The nft keywords that differ between IP families. */
 export interface FamilySyntax {

@@ -1,7 +1,7 @@
 import { type Pod, pods } from '../api/core/v1.gen.ts';
-import { ApiError, isNotFound } from '../api/errors.ts';
+import { ApiError, isNotFound } from '../api/machinery/errors.ts';
 import type { Client } from '../client/client.ts';
-import type { Clock } from '../utils/clock.ts';
+import type { Clock } from '../utils/async/clock.ts';
 import type { Logger } from '../utils/log.ts';
 import type { Cache } from './cache/cache.ts';
 import type { PodGroups } from './cache/pod-groups.ts';

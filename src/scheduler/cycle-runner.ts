@@ -1,6 +1,6 @@
 import type { WorkRecord } from '../client/work-guard.ts';
-import { setImmediate } from '../utils/event-loop.ts';
-import { turns } from '../utils/turns.ts';
+import { setImmediate } from '../utils/async/event-loop.ts';
+import { turns } from '../utils/async/turns.ts';
 
 /** Milliseconds of scheduling after which the runner yields to the event loop. */
 export const SLICE_MS = 8;

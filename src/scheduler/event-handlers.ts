@@ -1,8 +1,8 @@
 import { type Node, namespaces, nodes, type Pod, pods } from '../api/core/v1.gen.ts';
-import { isPodTerminal } from '../api/pod-status.ts';
+import { isPodTerminal } from '../api/helpers/pod-status.ts';
 import { podgroups } from '../api/scheduling/v1alpha2.gen.ts';
 import type { InformerFactory } from '../client/informer.ts';
-import { deepEqual } from '../schema/equal.ts';
+import { deepEqual } from '../schema/json/equal.ts';
 import type { Cache } from './cache/cache.ts';
 import type { GroupMembers, PodGroups } from './cache/pod-groups.ts';
 import type { ClusterEvent } from './model/events.ts';

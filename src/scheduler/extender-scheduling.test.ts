@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { NAMESPACE } from '../../test/support/controller-cluster.ts';
 import { testScheduler } from '../../test/support/test-scheduler.ts';
 import { nodes, pods } from '../api/core/v1.gen.ts';
-import { type ExtenderRequest, startExtender } from './extenders/testing.ts';
+import { type ExtenderRequest, startExtender } from './extenders/extender.testing.ts';
 
 const gpu = { 'example.com/gpu': '1' };
 const managedResources = [{ name: 'example.com/gpu', ignoredByScheduler: true }];

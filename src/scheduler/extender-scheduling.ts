@@ -1,5 +1,5 @@
 import type { Pod } from '../api/core/v1.gen.ts';
-import { Heap } from '../utils/heap.ts';
+import { Heap } from '../utils/collections/heap.ts';
 import type { Binder } from './binder.ts';
 import type { Cache } from './cache/cache.ts';
 import type { Cycle, CycleRunner } from './cycle-runner.ts';

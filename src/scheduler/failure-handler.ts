@@ -1,10 +1,10 @@
 import { type Pod, pods } from '../api/core/v1.gen.ts';
-import { isNamespaceTerminating, isNotFound } from '../api/errors.ts';
+import { isNamespaceTerminating, isNotFound } from '../api/machinery/errors.ts';
 import type { Client } from '../client/client.ts';
-import { formatTime } from '../schema/time.ts';
-import type { Clock } from '../utils/clock.ts';
+import { formatTime } from '../schema/scalars/time.ts';
+import type { Clock } from '../utils/async/clock.ts';
+import { messageOf } from '../utils/errors/message-of.ts';
 import type { Logger } from '../utils/log.ts';
-import { messageOf } from '../utils/message-of.ts';
 import type { Cache } from './cache/cache.ts';
 import type { QueuedPodInfo } from './framework/types.ts';
 import { podInfo } from './model/pod-info.ts';

@@ -1,4 +1,4 @@
-import type { KubeObject, ResourceType } from '../api/resource.ts';
+import type { KubeObject, ResourceType } from '../api/machinery/resource.ts';
 import type { InformerFactory, InformerOptions } from '../client/informer.ts';
 import { DefaultSelectors } from './cache/default-selectors.ts';
 import { type OnEvent, VolumeCache } from './cache/volume-cache.ts';

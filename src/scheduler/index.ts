@@ -1,4 +1,4 @@
-/** `skiff/scheduler`: the API for writing plugins. See docs/scheduler-plugins.md. */
+/** `skiff/scheduler`: the API for writing plugins. See docs/guides/scheduler-plugins.md. */
 
 import type { Pod } from '../api/core/v1.gen.ts';
 import type { NodeInfo } from './cache/node-info.ts';
@@ -7,7 +7,7 @@ import type { CycleState } from './model/cycle-state.ts';
 import type { PodInfo } from './model/pod-info.ts';
 
 export type { Node, Pod } from '../api/core/v1.gen.ts';
-export type { ResourceType } from '../api/resource.ts';
+export type { ResourceType } from '../api/machinery/resource.ts';
 export { maxNodeScore, normalizeByMaximum, type QueuedPodInfo } from './framework/types.ts';
 export type { CycleState } from './model/cycle-state.ts';
 export type { ClusterEvent } from './model/events.ts';

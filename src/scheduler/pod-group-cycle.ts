@@ -1,5 +1,5 @@
-import { messageOf } from '../utils/message-of.ts';
-import type { Steps } from '../utils/turns.ts';
+import type { Steps } from '../utils/async/turns.ts';
+import { messageOf } from '../utils/errors/message-of.ts';
 import type { Cache } from './cache/cache.ts';
 import type { Nomination, QueuedPodInfo, Status } from './framework/types.ts';
 import type { WaitingPods } from './framework/waiting-pods.ts';

@@ -1,4 +1,4 @@
-import { ConfigurationError } from '../utils/configuration-error.ts';
+import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { expand, scoreWeight } from './config/plugin-sets.ts';
 import type { ProfileConfiguration } from './config/read.ts';
 import { type AnyPlugin, byExtensionPoint, type Handle, hasPoint, type Profile } from './framework/types.ts';

@@ -1,4 +1,4 @@
-import { Pacer } from '../utils/turns.ts';
+import { Pacer } from '../utils/async/turns.ts';
 import type {
   Change,
   KeyValue,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { FakeClock } from '../utils/clock.ts';
-import { storeConformance } from './conformance.ts';
+import { FakeClock } from '../utils/async/clock.ts';
+import { storeConformance } from './conformance.testing.ts';
 import { MemoryStore } from './memory.ts';
 import { CompactedError } from './store.ts';
 

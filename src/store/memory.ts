@@ -1,7 +1,7 @@
-import { type Clock, realClock, type Timer } from '../utils/clock.ts';
+import { type Clock, realClock, type Timer } from '../utils/async/clock.ts';
+import { SizedQueue } from '../utils/collections/sized-queue.ts';
+import { SortedMap } from '../utils/collections/sorted-map.ts';
 import { type Logger, silent } from '../utils/log.ts';
-import { SizedQueue } from '../utils/sized-queue.ts';
-import { SortedMap } from '../utils/sorted-map.ts';
 import { compareKeys } from './keys.ts';
 import { checkOperations } from './operations.ts';
 import {

@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createHttpServer } from '../apiserver/http/server.ts';
-import { ensureCertificates } from '../cluster/pki/certificates.ts';
-import { buildKubeconfig } from '../cluster/pki/kubeconfig.ts';
-import { issueLocalConfig } from '../cluster/pki/local-access.ts';
 import type { ControlPlane } from '../cluster/server/control-plane.ts';
+import { ensureCertificates } from '../pki/certificates.ts';
+import { buildKubeconfig } from '../pki/kubeconfig.ts';
+import { issueLocalConfig } from '../pki/local-access.ts';
 import type { Logger } from '../utils/log.ts';
 
 export async function serveHttps(plane: ControlPlane, log: Logger) {

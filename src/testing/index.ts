@@ -1,11 +1,11 @@
 import { generateKeyPairSync } from 'node:crypto';
+import { setAddon } from '../addon-manager/commands.ts';
+import { addons as catalog } from '../addons/catalog.ts';
 import { metricsServer } from '../addons/metrics-server/addon.ts';
 import { type Node, namespaces, nodes as nodeType, serviceaccounts } from '../api/core/v1.gen.ts';
-import { isNotFound } from '../api/errors.ts';
 import type { FeatureGate } from '../api/feature-gates.ts';
+import { isNotFound } from '../api/machinery/errors.ts';
 import type { Client } from '../client/client.ts';
-import { addons as catalog } from '../cluster/addons/catalog.ts';
-import { setAddon } from '../cluster/addons/commands.ts';
 import { startComponents } from '../cluster/server/components.ts';
 import { createControlPlane } from '../cluster/server/control-plane.ts';
 import type { Addon } from '../component-base/addon.ts';
@@ -17,11 +17,11 @@ import { type SimulatedNodes, startSimulatedNodes } from '../kubelet/simulated/s
 import type { NodeGroup, Simulation } from '../kubelet/simulated/simulation.ts';
 import { readSchedulerConfiguration } from '../scheduler/config/read.ts';
 import { MemoryStore } from '../store/memory.ts';
-import { type Clock, FakeClock, realClock, settle } from '../utils/clock.ts';
+import { type Clock, FakeClock, realClock, settle } from '../utils/async/clock.ts';
+import { turns } from '../utils/async/turns.ts';
 import { type Logger, silent } from '../utils/log.ts';
-import { startLargeGarbagePacer } from '../utils/memory-reclaimer.ts';
-import { processMemory } from '../utils/process-memory.ts';
-import { turns } from '../utils/turns.ts';
+import { startLargeGarbagePacer } from '../utils/memory/memory-reclaimer.ts';
+import { processMemory } from '../utils/memory/process-memory.ts';
 import { serveHttps } from './https.ts';
 import { waitFor } from './wait-for.ts';
 
@@ -33,21 +33,21 @@ export {
   overridepolicies,
   propagationpolicies,
 } from '../addons/federation/api/policies.ts';
-export { ApiError, isAlreadyExists, isConflict, isNotFound } from '../api/errors.ts';
-export type { Draft, KubeList, KubeObject, ResourceType } from '../api/resource.ts';
+export { ApiError, isAlreadyExists, isConflict, isNotFound } from '../api/machinery/errors.ts';
+export type { Draft, KubeList, KubeObject, ResourceType } from '../api/machinery/resource.ts';
 export type { Client } from '../client/client.ts';
 export { InformerFactory } from '../client/informer.ts';
 export * from '../client/public/api.ts';
 export type { Simulation } from '../kubelet/simulated/simulation.ts';
-export { int64, toBigInt } from '../schema/int64.ts';
-export { type Clock, FakeClock, realClock } from '../utils/clock.ts';
+export { int64, toBigInt } from '../schema/json/int64.ts';
+export { type Clock, FakeClock, realClock } from '../utils/async/clock.ts';
 export { federate } from './federate.ts';
 
 export interface TestClusterOptions extends Pick<NodeGroup, 'capacity' | 'labels'> {
   /** How many simulated nodes; default 1. */
   readonly nodes?: number;
   /**
-   * Stages of pods and nodes, or the path of a file with them (docs/simulate.md). Its `nodeGroups`, if it has any, take the
+   * Stages of pods and nodes, or the path of a file with them (docs/guides/simulate.md). Its `nodeGroups`, if it has any, take the
    * place of `nodes`, `capacity` and `labels`.
    */
   readonly simulation?: Simulation | string;

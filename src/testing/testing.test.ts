@@ -2,10 +2,10 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { deployments, replicasets } from '../api/apps/v1.gen.ts';
 import { jobs } from '../api/batch/v1.gen.ts';
 import { configmaps, nodes, pods } from '../api/core/v1.gen.ts';
-import { isNotFound } from '../api/errors.ts';
+import { isNotFound } from '../api/machinery/errors.ts';
 import { createHttpClient } from '../client/http/http-client.ts';
 import { parseKubeconfig } from '../client/http/kubeconfig.ts';
-import { FakeClock, realClock, settle } from '../utils/clock.ts';
+import { FakeClock, realClock, settle } from '../utils/async/clock.ts';
 import { seededRandom } from '../utils/seeded-random.ts';
 import { startCluster, type TestCluster, type TestClusterOptions } from './index.ts';
 

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { untilAborted } from '../utils/until-aborted.ts';
+import { untilAborted } from '../utils/async/until-aborted.ts';
 
 const POLL_MS = 5;
 /** A longer timer would fire at once. */

@@ -1,11 +1,11 @@
 import type { WebSocket } from 'ws';
-import { ApiError } from '../api/errors.ts';
+import { ApiError } from '../api/machinery/errors.ts';
 import type { Running } from '../component-base/component.ts';
-import type { Clock } from '../utils/clock.ts';
-import { isHostLocal } from '../utils/ip.ts';
+import type { Clock } from '../utils/async/clock.ts';
+import { poll } from '../utils/async/poll.ts';
+import { messageOf } from '../utils/errors/message-of.ts';
 import type { Logger } from '../utils/log.ts';
-import { messageOf } from '../utils/message-of.ts';
-import { poll } from '../utils/poll.ts';
+import { isHostLocal } from '../utils/net/ip.ts';
 import { LIFETIME_MS, SILENCE_MS } from './limits.ts';
 import { Multiplexer } from './multiplexer.ts';
 import { serveDials } from './serve-dials.ts';

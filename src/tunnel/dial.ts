@@ -1,5 +1,5 @@
 import { WebSocket } from 'ws';
-import { ApiError } from '../api/errors.ts';
+import { ApiError } from '../api/machinery/errors.ts';
 import type { ClientConfig } from '../client/http/config.ts';
 import { openSocket } from '../client/http/connection.ts';
 import { MAX_TUNNEL_MESSAGE_BYTES, TUNNEL_PROTOCOL } from '../component-base/node-tunnel.ts';

@@ -1,5 +1,5 @@
 import type { WebSocket } from 'ws';
-import { messageOf } from '../utils/message-of.ts';
+import { messageOf } from '../utils/errors/message-of.ts';
 import { MAX_STREAMS, MAX_UNSENT_BYTES } from './limits.ts';
 import { FRAME, type SendFrame, TunnelStream } from './stream.ts';
 

@@ -1,5 +1,5 @@
 import { connect, isIP } from 'node:net';
-import { joinSockets } from '../utils/sockets.ts';
+import { joinSockets } from '../utils/net/sockets.ts';
 import type { OnOpen } from './multiplexer.ts';
 
 /** Connects each stream that the server opens to its target, if `allows` accepts the address. */

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
 import type { NodeTunnel } from '../component-base/node-tunnel.ts';
-import type { Clock } from '../utils/clock.ts';
+import type { Clock } from '../utils/async/clock.ts';
 import { LIFETIME_MS, SILENCE_MS } from './limits.ts';
 import { Multiplexer } from './multiplexer.ts';
 

@@ -9,7 +9,7 @@ import { WebSocket, WebSocketServer } from 'ws';
 import { listenOnLoopback, TestRelay } from '../../test/support/test-relay.ts';
 import { testServerCertificate } from '../../test/support/x509-testing.ts';
 import { TunnelAgent } from '../component-base/node-tunnel.ts';
-import { FakeClock } from '../utils/clock.ts';
+import { FakeClock } from '../utils/async/clock.ts';
 import { silent } from '../utils/log.ts';
 import { startTunnelAgent } from './agent.ts';
 import { dialTunnel } from './dial.ts';

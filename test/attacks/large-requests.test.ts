@@ -1,8 +1,8 @@
 /** What large requests are answered with. What they cost is measured by ../growth. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { MemoryStore } from '../../src/store/memory.ts';
-import { realClock } from '../../src/utils/clock.ts';
-import { turns } from '../../src/utils/turns.ts';
+import { realClock } from '../../src/utils/async/clock.ts';
+import { turns } from '../../src/utils/async/turns.ts';
 import { emptyContainersInProtobuf } from '../support/protobuf-pod.ts';
 import { startApiServer, type TestApiServer } from '../support/test-api-server.ts';
 

@@ -1,5 +1,5 @@
 import { connect, type TLSSocket } from 'node:tls';
-import { testCertificate } from '../../src/apiserver/http/test-server.ts';
+import { testCertificate } from '../../src/apiserver/http/server.testing.ts';
 
 /** A connection on which anything can be said, and all that came back. */
 export class Raw {

@@ -10,12 +10,12 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { TokenReview } from '../../src/api/authentication/v1.gen.ts';
 import { configmaps, type Pod, type PodSpec, pods, serviceaccounts } from '../../src/api/core/v1.gen.ts';
 import { tokenreviews } from '../../src/kubelet/server/auth.ts';
-import { fakeMounter } from '../../src/kubelet/volumes/util/fake-mounter.ts';
+import { fakeMounter } from '../../src/kubelet/volumes/util/fake-mounter.testing.ts';
 import { createVolumeManager } from '../../src/kubelet/volumes/volume-manager.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
-import { realClock } from '../../src/utils/clock.ts';
+import { realClock } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
-import { createCertificateRequest, generateKey } from '../../src/utils/x509.ts';
+import { createCertificateRequest, generateKey } from '../../src/utils/x509/x509.ts';
 import { type Reply, startApiServer, type TestApiServer } from '../support/test-api-server.ts';
 
 const admin = { authorization: 'Bearer admin-token' };

@@ -15,10 +15,10 @@ import {
   secrets,
   services,
 } from '../../src/api/core/v1.gen.ts';
-import type { Draft, KubeObject, ResourceType } from '../../src/api/resource.ts';
-import { deepEqual } from '../../src/schema/equal.ts';
+import type { Draft, KubeObject, ResourceType } from '../../src/api/machinery/resource.ts';
+import { deepEqual } from '../../src/schema/json/equal.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
-import { FakeClock } from '../../src/utils/clock.ts';
+import { FakeClock } from '../../src/utils/async/clock.ts';
 
 let cluster: TestCluster;
 let namespace: string;

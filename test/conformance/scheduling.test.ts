@@ -2,7 +2,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
 import { replicasets } from '../../src/api/apps/v1.gen.ts';
 import { nodes, type Pod, type PodSpec, pods } from '../../src/api/core/v1.gen.ts';
-import type { Draft } from '../../src/api/resource.ts';
+import type { Draft } from '../../src/api/machinery/resource.ts';
 import { priorityclasses } from '../../src/api/scheduling/v1.gen.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 

@@ -2,8 +2,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Endpoints, endpoints, pods, type Service, services } from '../../src/api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../src/api/discovery/v1.gen.ts';
+import type { Draft } from '../../src/api/machinery/resource.ts';
 import { ipaddresses, servicecidrs } from '../../src/api/networking/v1.gen.ts';
-import type { Draft } from '../../src/api/resource.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { checkLifecycle, untilGone } from '../support/lifecycle.ts';
 

@@ -6,7 +6,7 @@ import {
   persistentvolumeclaims,
   persistentvolumes,
 } from '../../src/api/core/v1.gen.ts';
-import type { Draft, KubeObject, ResourceType } from '../../src/api/resource.ts';
+import type { Draft, KubeObject, ResourceType } from '../../src/api/machinery/resource.ts';
 import {
   csidrivers,
   csinodes,

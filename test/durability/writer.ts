@@ -1,7 +1,7 @@
 // The process that is killed: writes the seed's transactions and prints each acknowledged revision.
 import { flushCompileCache } from 'node:module';
 import { LmdbStore } from '../../src/store/lmdb/lmdb-store.ts';
-import { realClock } from '../../src/utils/clock.ts';
+import { realClock } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 import { transactionAt } from './workload.ts';
 

@@ -1,12 +1,12 @@
 import { setTimeout } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { LOAD_BALANCER_NODE_ANNOTATION } from '../../src/api/contracts/load-balancer.ts';
 import { type Service, services } from '../../src/api/core/v1.gen.ts';
 import { endpointslices } from '../../src/api/discovery/v1.gen.ts';
-import { LOAD_BALANCER_NODE_ANNOTATION } from '../../src/api/load-balancer.ts';
 import type { Run } from '../../src/dataplane/run.ts';
 import { startLoadBalancerIPs } from '../../src/network/load-balancer-ips.ts';
 import { startProxy } from '../../src/proxy/proxy.ts';
-import { realClock } from '../../src/utils/clock.ts';
+import { realClock } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 import { TestNetwork, whyNoNamespaces } from '../support/netns.ts';
 import { setUpTestRouting } from '../support/pod-network.ts';

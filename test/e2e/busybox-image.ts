@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { packImage } from '../../src/kubelet/oci/image.ts';
 import { hostMachine } from '../../src/kubelet/pause/image.ts';
-import type { TarEntry } from '../../src/utils/tar.ts';
+import type { TarEntry } from '../../src/utils/fs/tar.ts';
 
 export const busyboxImageName = 'docker.io/library/busybox:1.36';
 

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { clusterPaths } from '../../src/cluster/data-dir/paths.ts';
+import { clusterPaths } from '../../src/data-dir/paths.ts';
 import { machineParts } from './machine-parts.ts';
 import { whyNoContainers, whyNoKubectl } from './requirements.ts';
 import { eventually, SkiffCluster } from './skiff-cluster.ts';

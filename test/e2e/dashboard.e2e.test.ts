@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { clusterPaths } from '../../src/cluster/data-dir/paths.ts';
-import { readRecord } from '../../src/cluster/supervisor/process.ts';
-import { componentState } from '../../src/cluster/supervisor/supervision.ts';
+import { clusterPaths } from '../../src/data-dir/paths.ts';
+import { readRecord } from '../../src/supervisor/process.ts';
+import { componentState } from '../../src/supervisor/supervision.ts';
 import { busyboxImageName } from './busybox-image.ts';
 import {
   accessibilityViolations,

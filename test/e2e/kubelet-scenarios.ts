@@ -18,8 +18,8 @@ import {
   serviceaccounts,
   services,
 } from '../../src/api/core/v1.gen.ts';
-import { isNotFound } from '../../src/api/errors.ts';
-import type { Draft } from '../../src/api/resource.ts';
+import { isNotFound } from '../../src/api/machinery/errors.ts';
+import type { Draft } from '../../src/api/machinery/resource.ts';
 import { InformerFactory } from '../../src/client/informer.ts';
 import { createControlPlane } from '../../src/cluster/server/control-plane.ts';
 import { kubeletConfig } from '../../src/kubelet/config/load.ts';
@@ -29,7 +29,7 @@ import { type Kubelet, type KubeletOptions, startKubelet } from '../../src/kubel
 import { machineResources } from '../../src/kubelet/node/machine.ts';
 import { createVolumeManager } from '../../src/kubelet/volumes/volume-manager.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
-import { realClock } from '../../src/utils/clock.ts';
+import { realClock } from '../../src/utils/async/clock.ts';
 import { createLogger } from '../../src/utils/log.ts';
 import { busyboxImageName } from './busybox-image.ts';
 

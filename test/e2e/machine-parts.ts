@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { clusterPaths } from '../../src/cluster/data-dir/paths.ts';
+import { clusterPaths } from '../../src/data-dir/paths.ts';
 import { slicePath } from '../../src/dataplane/systemd.ts';
 import type { SkiffCluster } from './skiff-cluster.ts';
 

@@ -1,8 +1,8 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { pauseImage } from '../../src/api/pause-image.ts';
-import { clusterPaths } from '../../src/cluster/data-dir/paths.ts';
+import { pauseImage } from '../../src/api/contracts/pause-image.ts';
+import { clusterPaths } from '../../src/data-dir/paths.ts';
 import { busyboxImageName } from './busybox-image.ts';
 import { whyNoContainers, whyNoKubectl } from './requirements.ts';
 import { eventually, SkiffCluster } from './skiff-cluster.ts';

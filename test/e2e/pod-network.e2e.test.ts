@@ -8,7 +8,7 @@ import type { Run } from '../../src/dataplane/run.ts';
 import { PodNetwork } from '../../src/network/pod-network.ts';
 import { tearDownNetwork } from '../../src/network/teardown.ts';
 import { type RunningProxy, startProxy } from '../../src/proxy/proxy.ts';
-import { realClock } from '../../src/utils/clock.ts';
+import { realClock } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 import { TestNetwork, whyNoNamespaces } from '../support/netns.ts';
 import { FakeCluster, makeService, makeSlice } from '../support/proxy-fixtures.ts';

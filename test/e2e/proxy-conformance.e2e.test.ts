@@ -4,7 +4,7 @@ import { type ServicePort, type ServiceSpec, services } from '../../src/api/core
 import { endpointslices } from '../../src/api/discovery/v1.gen.ts';
 import type { Run } from '../../src/dataplane/run.ts';
 import { type RunningProxy, startProxy } from '../../src/proxy/proxy.ts';
-import { realClock } from '../../src/utils/clock.ts';
+import { realClock } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 import { TestNetwork, whyNoNamespaces } from '../support/netns.ts';
 import { setUpTestRouting } from '../support/pod-network.ts';

@@ -8,7 +8,7 @@ import { PodNetwork } from '../../src/network/pod-network.ts';
 import { tearDownNetwork } from '../../src/network/teardown.ts';
 import { vxlanIdentity } from '../../src/network/vxlan.ts';
 import { type RunningProxy, startProxy } from '../../src/proxy/proxy.ts';
-import { realClock } from '../../src/utils/clock.ts';
+import { realClock } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 import { TestNetwork, whyNoNamespaces } from '../support/netns.ts';
 import { FakeCluster } from '../support/proxy-fixtures.ts';

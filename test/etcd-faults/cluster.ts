@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import type { Client } from '../../src/client/client.ts';
 import { createHttpClient } from '../../src/client/http/http-client.ts';
 import { loadKubeconfig } from '../../src/client/http/kubeconfig.ts';
-import { realClock } from '../../src/utils/clock.ts';
+import { realClock } from '../../src/utils/async/clock.ts';
 import { freePort } from '../support/free-port.ts';
 import { Etcd, killProcess } from '../support/test-etcd.ts';
 import { TestRelay } from '../support/test-relay.ts';

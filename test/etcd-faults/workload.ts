@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type ConfigMap, configmaps, namespaces } from '../../src/api/core/v1.gen.ts';
-import { isConflict } from '../../src/api/errors.ts';
+import { isConflict } from '../../src/api/machinery/errors.ts';
 import type { Client, ResourceClient } from '../../src/client/client.ts';
 import type { History, Version, Write } from './checker.ts';
 import { retry } from './retry.ts';

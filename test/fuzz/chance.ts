@@ -1,4 +1,4 @@
-import type { Choices } from '../../src/schema/testing/generate.ts';
+import type { Choices } from '../../src/schema/fixtures/generate.testing.ts';
 
 /** Choices that a seed repeats. */
 export class Chance implements Choices {

@@ -1,9 +1,9 @@
 import { stringify } from 'yaml';
+import { parseApiVersion } from '../../src/api/machinery/resource.ts';
 import { model } from '../../src/api/model.ts';
-import { parseApiVersion } from '../../src/api/resource.ts';
-import { decodeKind } from '../../src/schema/decode.ts';
-import { isJsonObject } from '../../src/schema/json.ts';
-import { encodeProto } from '../../src/schema/testing/protobuf.ts';
+import { decodeKind } from '../../src/schema/decode/decode.ts';
+import { encodeProto } from '../../src/schema/fixtures/protobuf.testing.ts';
+import { isJsonObject } from '../../src/schema/json/json.ts';
 import type { Chance } from './chance.ts';
 import { generated, resources, type Sample } from './samples.ts';
 import { anything, keys, mutate } from './values.ts';

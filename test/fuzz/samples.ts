@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { model } from '../../src/api/model.ts';
-import { isJsonObject, type JsonObject } from '../../src/schema/json.ts';
+import { generateObject } from '../../src/schema/fixtures/generate.testing.ts';
+import { isJsonObject, type JsonObject } from '../../src/schema/json/json.ts';
 import type { ObjectSchema } from '../../src/schema/model.ts';
-import { generateObject } from '../../src/schema/testing/generate.ts';
 import type { Chance } from './chance.ts';
 
 /** A request that makes sense, to begin with. `{ns}` in path and body stands for the namespace of the hour. */

@@ -1,4 +1,4 @@
-import { isJsonObject, type JsonObject, setOwn } from '../../src/schema/json.ts';
+import { isJsonObject, type JsonObject, setOwn } from '../../src/schema/json/json.ts';
 import type { Chance } from './chance.ts';
 
 /** Keys that mean something to JavaScript, to Kubernetes or to a file system, where a program is careless. */

@@ -10,7 +10,7 @@ import { clusterrolebindings, clusterroles } from '../../src/api/rbac/v1.gen.ts'
 import { toModel } from '../../src/apiserver/custom/schema/model.ts';
 import type { Client } from '../../src/client/client.ts';
 import { waitUntilEstablished } from '../../src/component-base/install-crds.ts';
-import { isJsonObject, type JsonObject } from '../../src/schema/json.ts';
+import { isJsonObject, type JsonObject } from '../../src/schema/json/json.ts';
 import type { ObjectSchema } from '../../src/schema/model.ts';
 import { realClock, startCluster } from '../../src/testing/index.ts';
 import { smallCrds } from '../support/gateway-api.ts';

@@ -1,5 +1,5 @@
 /** Items that pass validation where a table can arrange it, so that they reach storage and controllers. */
-import { isJsonObject, type JsonObject } from '../../src/schema/json.ts';
+import { isJsonObject, type JsonObject } from '../../src/schema/json/json.ts';
 import type { Field, ObjectSchema, Schema } from '../../src/schema/model.ts';
 import { claimSpec, mutation, noResource, webhook } from './samples.ts';
 

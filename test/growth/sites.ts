@@ -1,5 +1,5 @@
 /** The places in a kind that can grow, found by walking the type model. */
-import { cloneJson, isJsonObject, type JsonObject } from '../../src/schema/json.ts';
+import { cloneJson, isJsonObject, type JsonObject } from '../../src/schema/json/json.ts';
 import type { Field, ObjectSchema, Schema } from '../../src/schema/model.ts';
 import { itemOf, keyOf, numbered, numberedText, typeName } from './items.ts';
 

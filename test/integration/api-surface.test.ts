@@ -1,15 +1,15 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { Agent, request } from 'node:https';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { errors } from '../../src/api/errors.ts';
+import { errors } from '../../src/api/machinery/errors.ts';
 import { createConnector } from '../../src/apiserver/http/connect/connector.ts';
+import { testCertificate } from '../../src/apiserver/http/server.testing.ts';
 import { createHttpServer, type HttpServer } from '../../src/apiserver/http/server.ts';
-import { testCertificate } from '../../src/apiserver/http/test-server.ts';
 import { type ControlPlane, createControlPlane } from '../../src/cluster/server/control-plane.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
-import { realClock } from '../../src/utils/clock.ts';
+import { realClock } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
-import { generateKey, privateKeyPem } from '../../src/utils/x509.ts';
+import { generateKey, privateKeyPem } from '../../src/utils/x509/x509.ts';
 
 const facts = '../shared/facts/openapi-v2.json';
 const methods = ['get', 'put', 'post', 'delete', 'options', 'head', 'patch'];

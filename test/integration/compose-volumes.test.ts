@@ -1,7 +1,7 @@
 // The lifetime of a Compose project's volumes and containers, on simulated nodes.
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { REQUIRE_MOUNTS_ANNOTATION, unmountedVolumesMessage } from '../../src/api/declared-volumes.ts';
-import { claimNamesOf } from '../../src/api/persistent-volumes.ts';
+import { REQUIRE_MOUNTS_ANNOTATION, unmountedVolumesMessage } from '../../src/api/contracts/declared-volumes.ts';
+import { claimNamesOf } from '../../src/api/helpers/persistent-volumes.ts';
 import type { ResourceClient } from '../../src/client/client.ts';
 import { manifestsOf } from '../../src/compose/convert/convert.ts';
 import { findOwn, type Session, SUPPORTING_TYPES, WORKLOAD_TYPES } from '../../src/compose/run/inventory.ts';

@@ -5,9 +5,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Target } from '../../src/apiserver/interfaces/core.ts';
 import { type ControlPlane, createControlPlane } from '../../src/cluster/server/control-plane.ts';
 import { LmdbStore } from '../../src/store/lmdb/lmdb-store.ts';
-import { realClock, settle } from '../../src/utils/clock.ts';
+import { realClock, settle } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
-import { generateKey, privateKeyPem } from '../../src/utils/x509.ts';
+import { generateKey, privateKeyPem } from '../../src/utils/x509/x509.ts';
 
 const GROUP = 'example.com';
 const context = {

@@ -17,8 +17,8 @@ import { customresourcedefinitions } from '../../src/api/apiextensions/v1.gen.ts
 import { deployments, statefulsets } from '../../src/api/apps/v1.gen.ts';
 import { jobs } from '../../src/api/batch/v1.gen.ts';
 import { namespaces, nodes, persistentvolumeclaims, pods, secrets, services } from '../../src/api/core/v1.gen.ts';
-import type { KubeObject, ResourceType } from '../../src/api/resource.ts';
-import { realClock } from '../../src/utils/clock.ts';
+import type { KubeObject, ResourceType } from '../../src/api/machinery/resource.ts';
+import { realClock } from '../../src/utils/async/clock.ts';
 import { createPolicy, find, placementOf, selectorFor, workload } from '../support/federation.ts';
 import { claimSpec, database, job, Site } from '../support/federation-site.ts';
 import { RestorableHub } from '../support/restorable-hub.ts';

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { TYPE } from '../../src/addons/dns/wire.ts';
 import { ClusterZone } from '../../src/addons/dns/zone.ts';
 import { serviceexports, serviceimports } from '../../src/addons/federation/api/services.ts';
-import { findCondition } from '../../src/api/conditions.ts';
+import { findCondition } from '../../src/api/machinery/conditions.ts';
 import {
   endpointslices,
   InformerFactory,

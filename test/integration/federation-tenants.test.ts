@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { setAddon } from '../../src/addon-manager/commands.ts';
 import { placements } from '../../src/addons/federation/api/placement.ts';
 import {
   clusteroverridepolicies,
@@ -11,6 +12,7 @@ import { explainPlacement } from '../../src/addons/federation/commands/explain.t
 import { applyPolicy } from '../../src/addons/helm/access.ts';
 import { customresourcedefinitions } from '../../src/api/apiextensions/v1.gen.ts';
 import { deployments } from '../../src/api/apps/v1.gen.ts';
+import type { FederationPolicy } from '../../src/api/contracts/federation-rights.ts';
 import {
   configmaps,
   events,
@@ -20,14 +22,12 @@ import {
   serviceaccounts,
   services,
 } from '../../src/api/core/v1.gen.ts';
-import type { FederationPolicy } from '../../src/api/federation-rights.ts';
+import type { ResourceType } from '../../src/api/machinery/resource.ts';
 import { networkpolicies } from '../../src/api/networking/v1.gen.ts';
 import { type PolicyRule, rolebindings, roles } from '../../src/api/rbac/v1.gen.ts';
-import type { ResourceType } from '../../src/api/resource.ts';
 import type { Client } from '../../src/client/client.ts';
 import { createHttpClient } from '../../src/client/http/http-client.ts';
 import { parseKubeconfig } from '../../src/client/http/kubeconfig.ts';
-import { setAddon } from '../../src/cluster/addons/commands.ts';
 import { defineCrd, schema } from '../../src/component-base/crd-schema.ts';
 import { waitUntilEstablished } from '../../src/component-base/install-crds.ts';
 import { realClock, startCluster, type TestCluster } from '../../src/testing/index.ts';

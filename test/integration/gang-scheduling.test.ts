@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { events, nodes, pods } from '../../src/api/core/v1.gen.ts';
 import { clusterroles } from '../../src/api/rbac/v1.gen.ts';
 import { podgroups, workloads } from '../../src/api/scheduling/v1alpha2.gen.ts';
-import { startExtender } from '../../src/scheduler/extenders/testing.ts';
+import { startExtender } from '../../src/scheduler/extenders/extender.testing.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { configurationText } from '../support/test-scheduler.ts';
 

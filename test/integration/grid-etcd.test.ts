@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { setAddon } from '../../src/cluster/addons/commands.ts';
-import { withClient } from '../../src/cluster/pki/connect.ts';
+import { setAddon } from '../../src/addon-manager/commands.ts';
 import { startServer } from '../../src/cluster/server/server.ts';
-import { realClock } from '../../src/utils/clock.ts';
+import { withClient } from '../../src/pki/connect.ts';
+import { realClock } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 import { scratchDirectory } from '../support/backup-fixture.ts';
 import { freePort } from '../support/free-port.ts';

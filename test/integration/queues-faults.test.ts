@@ -5,7 +5,7 @@ import { isFinished } from '../../src/addons/queues/api/workload-status.ts';
 import { startQueues } from '../../src/addons/queues/controllers/start.ts';
 import { install } from '../../src/addons/queues/install/install.ts';
 import { validatingadmissionpolicybindings } from '../../src/api/admissionregistration/v1.gen.ts';
-import { isPodTerminal } from '../../src/api/pod-status.ts';
+import { isPodTerminal } from '../../src/api/helpers/pod-status.ts';
 import { InformerFactory, jobs, pods, realClock, startCluster } from '../../src/testing/index.ts';
 import { silent } from '../../src/utils/log.ts';
 import { seededRandom } from '../../src/utils/seeded-random.ts';

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, test } from 'vitest';
+import { setAddon } from '../../src/addon-manager/commands.ts';
 import { queues } from '../../src/addons/queues/addon.ts';
 import {
   ADDED_ANNOTATION,
@@ -21,14 +22,13 @@ import {
 } from '../../src/addons/queues/api/resources.ts';
 import { explainQueued, type Subject } from '../../src/addons/queues/commands/explain.ts';
 import { customresourcedefinitions } from '../../src/api/apiextensions/v1.gen.ts';
+import { TEMPLATE_LABEL } from '../../src/api/contracts/federation-template.ts';
 import { events } from '../../src/api/core/v1.gen.ts';
-import { TEMPLATE_LABEL } from '../../src/api/federation-template.ts';
+import { newControllerRef } from '../../src/api/machinery/owner-references.ts';
 import type { OwnerReference } from '../../src/api/meta/v1.gen.ts';
-import { newControllerRef } from '../../src/api/owner-references.ts';
 import { rolebindings } from '../../src/api/rbac/v1.gen.ts';
 import { createHttpClient } from '../../src/client/http/http-client.ts';
 import { parseKubeconfig } from '../../src/client/http/kubeconfig.ts';
-import { setAddon } from '../../src/cluster/addons/commands.ts';
 import { defineCrd } from '../../src/component-base/crd-schema.ts';
 import {
   configmaps,

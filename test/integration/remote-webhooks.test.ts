@@ -13,10 +13,10 @@ import { defaultOnPlugins } from '../../src/apiserver/admission-plugins/names.ts
 import { createAuditor } from '../../src/apiserver/audit/flags.ts';
 import { readAuthenticationFlags } from '../../src/apiserver/authentication/flags.ts';
 import { readAuthorizationFlags } from '../../src/apiserver/authorization/flags.ts';
-import { FakeClock, realClock } from '../../src/utils/clock.ts';
+import { FakeClock, realClock } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 import { Registry } from '../../src/utils/metrics.ts';
-import type { KeyPair } from '../../src/utils/x509.ts';
+import type { KeyPair } from '../../src/utils/x509/x509.ts';
 import { freePort } from '../support/free-port.ts';
 import { startApiServer, type TestApiServer } from '../support/test-api-server.ts';
 import { testAuthority } from '../support/x509-testing.ts';

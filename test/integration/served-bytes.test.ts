@@ -1,18 +1,18 @@
 /** Responses are spliced from stored bytes. Whatever an object contains, they must parse to exactly that object. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import type { KubeObject, ResourceType } from '../../src/api/machinery/resource.ts';
 import { roles } from '../../src/api/rbac/v1.gen.ts';
-import type { KubeObject, ResourceType } from '../../src/api/resource.ts';
 import { decodeProtobuf } from '../../src/apiserver/http/encoding/protobuf.ts';
-import { json, TestServer } from '../../src/apiserver/http/test-server.ts';
+import { json, TestServer } from '../../src/apiserver/http/server.testing.ts';
 import { createControlPlane } from '../../src/cluster/server/control-plane.ts';
-import { ProtoReader } from '../../src/schema/protobuf-wire.ts';
+import { ProtoReader } from '../../src/schema/protobuf/protobuf-wire.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
 import type { Operation, Store } from '../../src/store/store.ts';
 import { StoreView } from '../../src/store/store-view.ts';
-import { realClock } from '../../src/utils/clock.ts';
+import { realClock } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
-import { generateKey, privateKeyPem } from '../../src/utils/x509.ts';
+import { generateKey, privateKeyPem } from '../../src/utils/x509/x509.ts';
 
 const PROTOBUF = 'application/vnd.kubernetes.protobuf';
 const JSON_TYPE = 'application/json';

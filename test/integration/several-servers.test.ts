@@ -10,7 +10,7 @@ import type { Client } from '../../src/client/client.ts';
 import { createHttpClient } from '../../src/client/http/http-client.ts';
 import { loadKubeconfig } from '../../src/client/http/kubeconfig.ts';
 import { type RunningServer, startServer } from '../../src/cluster/server/server.ts';
-import { realClock } from '../../src/utils/clock.ts';
+import { realClock } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 import { Etcd, etcdMissing } from '../support/test-etcd.ts';
 

@@ -1,13 +1,13 @@
 import { deployments, replicasets } from '../../src/api/apps/v1.gen.ts';
 import { jobs } from '../../src/api/batch/v1.gen.ts';
 import { configmaps, namespaces, type Pod, pods } from '../../src/api/core/v1.gen.ts';
-import type { KubeObject } from '../../src/api/resource.ts';
+import type { KubeObject } from '../../src/api/machinery/resource.ts';
 import type { Client } from '../../src/client/client.ts';
 import { createHttpClient } from '../../src/client/http/http-client.ts';
 import { InformerFactory } from '../../src/client/informer.ts';
 import { keyOf } from '../../src/client/store.ts';
 import { startSimulatedNodes } from '../../src/kubelet/simulated/simulated-nodes.ts';
-import { realClock } from '../../src/utils/clock.ts';
+import { realClock } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 import { seededRandom } from '../../src/utils/seeded-random.ts';
 import { ServerProcess } from '../fuzz/server.ts';

@@ -14,13 +14,13 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import packageJson from '../../package.json' with { type: 'json' };
-import { findProgram } from '../../src/utils/find-program.ts';
+import { findProgram } from '../../src/utils/process/find-program.ts';
 import { debianMirror, unpackDebianPackage } from './containerd-packages.ts';
 
 const root = join(import.meta.dirname, '../..');
 const CACHE = process.env.SKIFF_DRIVER_CACHE ?? join(root, '.tools/driver');
 
-const dockerfile = readFileSync(join(root, 'src/cluster/driver/image/Dockerfile'), 'utf8');
+const dockerfile = readFileSync(join(root, 'src/driver/image/Dockerfile'), 'utf8');
 /** They are installed already, so that the Dockerfile's own steps succeed in a closed network. */
 const packages = /--no-install-recommends([^&]+)/.exec(dockerfile)?.[1]?.match(/[\w.-]+/g) ?? [];
 const manifest = JSON.stringify({

@@ -1,6 +1,6 @@
 import { chmodSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { shellQuote } from '../../src/cluster/data-dir/invocation.ts';
+import { shellQuote } from '../../src/data-dir/invocation.ts';
 import type { CommandResult } from '../e2e/network-namespace.ts';
 import { PrivateHost } from '../e2e/private-host.ts';
 import { engineFiles } from './engine-files.ts';

@@ -7,13 +7,13 @@ import { connect as connectTls } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
 import { Kubernetes } from '../../bench/kubernetes.ts';
 import { PROGRAM, stopProcess, TOKEN, untilReady, writeTokenFile } from '../../bench/server.ts';
+import { setAddon } from '../../src/addon-manager/commands.ts';
 import { HUB_LABEL } from '../../src/addons/federation/api/names.ts';
 import { joinFederation } from '../../src/addons/federation/commands/join.ts';
 import { leaveFederation } from '../../src/addons/federation/commands/leave.ts';
 import { createHttpClient } from '../../src/client/http/http-client.ts';
-import { setAddon } from '../../src/cluster/addons/commands.ts';
-import { clusterPaths } from '../../src/cluster/data-dir/paths.ts';
-import { connect } from '../../src/cluster/pki/connect.ts';
+import { clusterPaths } from '../../src/data-dir/paths.ts';
+import { connect } from '../../src/pki/connect.ts';
 import {
   configmaps,
   deployments,

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { LmdbStore } from '../../src/store/lmdb/lmdb-store.ts';
-import { realClock } from '../../src/utils/clock.ts';
+import { realClock } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 import { kill, machineParts } from '../e2e/machine-parts.ts';
 import { kubectlProgram, whyNoContainers, whyNoKubectl, whyNoProgram } from '../e2e/requirements.ts';

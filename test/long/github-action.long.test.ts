@@ -19,7 +19,7 @@ test.skipIf(whyNoProgram('micromamba'))("the manual's workflow and the action pa
     spawnSync(join(dir, 'tools/bin', program), args, { cwd: dir, encoding: 'utf8' });
   for (const name of ['.git', '.github/workflows']) mkdirSync(join(dir, name), { recursive: true });
   cpSync(join(repository, 'action.yml'), join(dir, 'action.yml'));
-  const example = /```yaml\n(.*?)```/s.exec(readFileSync(join(repository, 'docs/ci.md'), 'utf8'))?.[1] ?? '';
+  const example = /```yaml\n(.*?)```/s.exec(readFileSync(join(repository, 'docs/guides/ci.md'), 'utf8'))?.[1] ?? '';
   const lintWorkflow = (text: string) => {
     writeFileSync(join(dir, '.github/workflows/test.yml'), text.replace('OWNER/skiff@COMMIT', './'));
     return lint('actionlint');

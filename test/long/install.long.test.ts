@@ -1,4 +1,4 @@
-// The install commands of docs/install.md. npm fetches the dependencies, and the git cases install the last commit.
+// The install commands of docs/guides/install.md. npm fetches the dependencies, and the git cases install the last commit.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { findProgram } from '../../src/utils/find-program.ts';
+import { findProgram } from '../../src/utils/process/find-program.ts';
 import { type ChartServers, startChartServers } from '../e2e/chart-servers.ts';
 import {
   accessibilityViolations,

@@ -85,7 +85,7 @@ describe.skipIf(reason !== undefined)('Prometheus in the cluster', () => {
     writeFileSync(join(dir, 'config.yml'), configuration(dir));
     await cluster.up();
     const documented = /```yaml\n(.*?)```/s.exec(
-      readFileSync(join(import.meta.dirname, '../../docs/monitoring.md'), 'utf8'),
+      readFileSync(join(import.meta.dirname, '../../docs/guides/monitoring.md'), 'utf8'),
     );
     await cluster.kubectl(['apply', '-f', '-'], documented?.[1]);
     await kubectl('create serviceaccount prometheus');

@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { PROGRAM, stopProcess, untilReady, writeTokenFile } from '../../bench/server.ts';
+import { setAddon } from '../../src/addon-manager/commands.ts';
 import { isFinished } from '../../src/addons/queues/api/workload-status.ts';
 import { jobs } from '../../src/api/batch/v1.gen.ts';
 import { pods } from '../../src/api/core/v1.gen.ts';
-import { isPodTerminal } from '../../src/api/pod-status.ts';
-import { setAddon } from '../../src/cluster/addons/commands.ts';
-import { clusterPaths } from '../../src/cluster/data-dir/paths.ts';
-import { connect } from '../../src/cluster/pki/connect.ts';
-import { realClock } from '../../src/utils/clock.ts';
+import { isPodTerminal } from '../../src/api/helpers/pod-status.ts';
+import { clusterPaths } from '../../src/data-dir/paths.ts';
+import { connect } from '../../src/pki/connect.ts';
+import { realClock } from '../../src/utils/async/clock.ts';
 import { seededRandom } from '../../src/utils/seeded-random.ts';
 import { installTarball, packTarball, pathWithNode } from '../e2e/package.ts';
 import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
@@ -35,7 +35,8 @@ test.skipIf(reason !== undefined)(
     const kubectl = (line: string, input?: string) => cluster.kubectl(line.split(' '), input);
     expect((await cluster.skiff('addon', 'enable', 'queues')).stdout).toBe('Add-on queues is enabled.\n');
     const example =
-      /```yaml\n(.*?)```/s.exec(readFileSync(join(import.meta.dirname, '../../docs/queues.md'), 'utf8'))?.[1] ?? '';
+      /```yaml\n(.*?)```/s.exec(readFileSync(join(import.meta.dirname, '../../docs/guides/queues.md'), 'utf8'))?.[1] ??
+      '';
     await kubectl('apply -f -', example);
     await kubectl('wait job/train --for=condition=Complete --timeout=3m');
     await poll(() => kubectl('get workloads')).toMatch(/^job-train-\w+ +main +research +True +True /m);

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFailed, test } from 'vitest';
-import { pauseImage } from '../../src/api/pause-image.ts';
+import { pauseImage } from '../../src/api/contracts/pause-image.ts';
 import { hostMachine, packPauseImage } from '../../src/kubelet/pause/image.ts';
 import { busyboxImage } from '../e2e/busybox-image.ts';
 import { echoPod, echoService, list } from '../e2e/network-pods.ts';

@@ -10,7 +10,7 @@ import type { EventRecorder } from '../../src/client/recorder.ts';
 import { kernelNames } from '../../src/dataplane/names.ts';
 import type { Run } from '../../src/dataplane/run.ts';
 import { Enforcer, type EnforcerOptions } from '../../src/network-policy/enforcer.ts';
-import { realClock as clock } from '../../src/utils/clock.ts';
+import { realClock as clock } from '../../src/utils/async/clock.ts';
 import { silent as log } from '../../src/utils/log.ts';
 import { type MemoryServer, memoryServer } from '../support/memory-server.ts';
 import { TestNetwork } from '../support/netns.ts';

@@ -1,6 +1,6 @@
 import { nodes, type Pod, pods } from '../../src/api/core/v1.gen.ts';
-import { ApiError, errors } from '../../src/api/errors.ts';
-import type { Draft } from '../../src/api/resource.ts';
+import { ApiError, errors } from '../../src/api/machinery/errors.ts';
+import type { Draft } from '../../src/api/machinery/resource.ts';
 import { InformerFactory } from '../../src/client/informer.ts';
 import { runWhileLeading } from '../../src/client/leader-election.ts';
 import { NoResponseError } from '../../src/client/no-response-error.ts';
@@ -10,7 +10,7 @@ import { startPodGarbageCollector } from '../../src/controllers/podgc/pod-garbag
 import { startSimulatedNodes } from '../../src/kubelet/simulated/simulated-nodes.ts';
 import { parseSchedulerConfiguration } from '../../src/scheduler/config/read.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
-import { FakeClock } from '../../src/utils/clock.ts';
+import { FakeClock } from '../../src/utils/async/clock.ts';
 import { silent as log } from '../../src/utils/log.ts';
 import { seededRandom } from '../../src/utils/seeded-random.ts';
 import { type MemoryServer, memoryServer } from '../support/memory-server.ts';

@@ -2,16 +2,16 @@ import { mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { backup } from '../../src/cluster/backup/backup.ts';
-import { type RestoreOptions, restore } from '../../src/cluster/backup/restore.ts';
-import { claimDataDir } from '../../src/cluster/data-dir/ownership.ts';
-import { type ClusterPaths, clusterPaths } from '../../src/cluster/data-dir/paths.ts';
-import { ensureCertificates } from '../../src/cluster/pki/certificates.ts';
-import { writeLocalKubeconfigs } from '../../src/cluster/pki/local-kubeconfigs.ts';
+import { backup } from '../../src/backup/backup.ts';
+import { type RestoreOptions, restore } from '../../src/backup/restore.ts';
 import { openStore, type StoreFlags } from '../../src/cluster/server/open-store.ts';
-import { MODEL_KEY, SYSTEM_NAMESPACE_KEY } from '../../src/cluster/storage/keys.ts';
+import { MODEL_KEY, SYSTEM_NAMESPACE_KEY } from '../../src/cluster-state/keys.ts';
+import { claimDataDir } from '../../src/data-dir/ownership.ts';
+import { type ClusterPaths, clusterPaths } from '../../src/data-dir/paths.ts';
+import { ensureCertificates } from '../../src/pki/certificates.ts';
+import { writeLocalKubeconfigs } from '../../src/pki/local-kubeconfigs.ts';
 import type { Store } from '../../src/store/store.ts';
-import { realClock as clock } from '../../src/utils/clock.ts';
+import { realClock as clock } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 import type { Progress } from '../../src/utils/progress.ts';
 

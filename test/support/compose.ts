@@ -4,7 +4,7 @@ import { convertProject, toYaml } from '../../src/compose/convert/convert.ts';
 import type { Host } from '../../src/compose/file/host.ts';
 import { located, type Warn } from '../../src/compose/file/tree.ts';
 import { type LoadOptions, loadProject } from '../../src/compose/model/project.ts';
-import { decodeText } from '../../src/utils/text-file.ts';
+import { decodeText } from '../../src/utils/fs/text-file.ts';
 
 export type Files = Record<string, string | Buffer>;
 

@@ -10,15 +10,15 @@ import {
   resourcequotas,
   type Taint,
 } from '../../src/api/core/v1.gen.ts';
-import { errors, isNotFound } from '../../src/api/errors.ts';
-import type { Draft, KubeObject, ResourceType } from '../../src/api/resource.ts';
+import { errors, isNotFound } from '../../src/api/machinery/errors.ts';
+import type { Draft, KubeObject, ResourceType } from '../../src/api/machinery/resource.ts';
 import { resourceQuota } from '../../src/apiserver/admission-plugins/quota/resource-quota.ts';
 import type { Client } from '../../src/client/client.ts';
 import { InformerFactory } from '../../src/client/informer.ts';
 import { createEventRecorder } from '../../src/client/recorder.ts';
 import type { ControllerContext, ControllerHandle } from '../../src/controllers/shared/context.ts';
-import { formatTime } from '../../src/schema/time.ts';
-import { FakeClock, settle } from '../../src/utils/clock.ts';
+import { formatTime } from '../../src/schema/scalars/time.ts';
+import { FakeClock, settle } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 import { FlakyClient } from './flaky-client.ts';
 import { memoryServer } from './memory-server.ts';

@@ -1,7 +1,7 @@
 /** For tests: what Kubernetes' conformance suite asks of several kinds of workloads in the same words. */
 import { expect } from 'vitest';
+import type { Draft, KubeObject, ResourceType } from '../../src/api/machinery/resource.ts';
 import type { LabelSelector } from '../../src/api/meta/v1.gen.ts';
-import type { Draft, KubeObject, ResourceType } from '../../src/api/resource.ts';
 import { NAMESPACE, type TestCluster } from './controller-cluster.ts';
 
 interface WithStatus extends KubeObject {

@@ -1,6 +1,6 @@
-import { ApiError } from '../../src/api/errors.ts';
+import { ApiError } from '../../src/api/machinery/errors.ts';
+import type { KubeObject } from '../../src/api/machinery/resource.ts';
 import { model } from '../../src/api/model.ts';
-import type { KubeObject } from '../../src/api/resource.ts';
 import { createInProcessClient } from '../../src/apiserver/in-process-client.ts';
 import type {
   CoreWatch,
@@ -15,7 +15,7 @@ import { buildResourceTable, type Strategies } from '../../src/apiserver/resourc
 import { type Core, type CoreOptions, createCore } from '../../src/apiserver/server-core.ts';
 import type { Client } from '../../src/client/client.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
-import { FakeClock, settle } from '../../src/utils/clock.ts';
+import { FakeClock, settle } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 
 /** An API server over a store in memory, with a clock that tests turn and nobody to refuse anything. */

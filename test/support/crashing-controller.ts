@@ -8,8 +8,8 @@ import { loadKubeconfig } from '../../src/client/http/kubeconfig.ts';
 import { Informer } from '../../src/client/informer.ts';
 import { keyOf, splitKey } from '../../src/client/store.ts';
 import { WorkQueue } from '../../src/client/work-queue.ts';
-import { startCrashGuard } from '../../src/cluster/crash-guard/crash-guard.ts';
-import { realClock as clock } from '../../src/utils/clock.ts';
+import { startCrashGuard } from '../../src/supervisor/crash-guard/crash-guard.ts';
+import { realClock as clock } from '../../src/utils/async/clock.ts';
 import { silent as log } from '../../src/utils/log.ts';
 
 const [kubeconfig = '', dir = ''] = process.argv.slice(2);

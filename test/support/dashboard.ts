@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { WebSocket } from 'ws';
 import { REQUEST_HEADER, type StreamRequest } from '../../src/dashboard/model/protocol.ts';
 import { startDashboard } from '../../src/dashboard/server/server.ts';
-import { type Clock, realClock } from '../../src/utils/clock.ts';
+import { type Clock, realClock } from '../../src/utils/async/clock.ts';
 
 /** The dashboard's server for the text of a kubeconfig, with a client that has signed in as the UI does. */
 export async function signedInDashboard(kubeconfigText: string, clock: Clock = realClock) {

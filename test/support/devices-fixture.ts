@@ -9,7 +9,7 @@ import { labels } from '../../src/kubelet/container/labels.ts';
 import type { Container } from '../../src/kubelet/cri/types.ts';
 import { NodeDevices } from '../../src/kubelet/devices/node-devices.ts';
 import { PluginWatcher } from '../../src/kubelet/plugins/watcher.ts';
-import { realClock } from '../../src/utils/clock.ts';
+import { realClock } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 import { coreFixture } from './core-fixture.ts';
 import { podResourcesClient } from './pod-resources-client.ts';

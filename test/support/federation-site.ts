@@ -1,6 +1,6 @@
 import { type JoinOptions, joinFederation } from '../../src/addons/federation/commands/join.ts';
 import { pods } from '../../src/api/core/v1.gen.ts';
-import type { KubeObject, ResourceType } from '../../src/api/resource.ts';
+import type { KubeObject, ResourceType } from '../../src/api/machinery/resource.ts';
 import type { Client } from '../../src/client/client.ts';
 import { parseKubeconfig } from '../../src/client/http/kubeconfig.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';

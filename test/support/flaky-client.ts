@@ -2,9 +2,9 @@
  * For tests: a client whose writes fail now and then, before they reach the server or on the way back, and whose
  * watches tell late.
  */
-import type { KubeObject, ResourceType } from '../../src/api/resource.ts';
+import type { KubeObject, ResourceType } from '../../src/api/machinery/resource.ts';
 import type { Client, ResourceClient, WatchHandler, WatchOptions } from '../../src/client/client.ts';
-import type { Clock } from '../../src/utils/clock.ts';
+import type { Clock } from '../../src/utils/async/clock.ts';
 import { seededRandom } from '../../src/utils/seeded-random.ts';
 
 const writes = new Set<PropertyKey>([

@@ -8,7 +8,7 @@ import { routeRequest } from '../../src/addons/ingress/model/route-request.ts';
 import { groupListeners, socketKey } from '../../src/addons/ingress/model/sockets.ts';
 import type { Condition } from '../../src/api/meta/v1.gen.ts';
 import { ObjectGuard } from '../../src/client/object-guard.ts';
-import { atOnce } from '../../src/utils/turns.ts';
+import { atOnce } from '../../src/utils/async/turns.ts';
 import { skiffClass } from './gateway-api.ts';
 
 /** Fixtures are partial, and of every kind. */

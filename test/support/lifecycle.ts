@@ -1,7 +1,7 @@
 /** For tests of conformance: what is asked of the API for kind after kind, in a whole cluster. */
 import { expect } from 'vitest';
-import { isNotFound } from '../../src/api/errors.ts';
-import type { Draft, KubeObject, ResourceType } from '../../src/api/resource.ts';
+import { isNotFound } from '../../src/api/machinery/errors.ts';
+import type { Draft, KubeObject, ResourceType } from '../../src/api/machinery/resource.ts';
 import type { TestCluster } from '../../src/testing/index.ts';
 
 export const untilGone = <T extends KubeObject>(

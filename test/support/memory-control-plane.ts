@@ -4,7 +4,7 @@ import { createControlPlane } from '../../src/cluster/server/control-plane.ts';
 import { ComponentManager } from '../../src/component-base/component.ts';
 import { defaultFeatures } from '../../src/component-base/features.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
-import { type Clock, realClock } from '../../src/utils/clock.ts';
+import { type Clock, realClock } from '../../src/utils/async/clock.ts';
 import { silent as log } from '../../src/utils/log.ts';
 
 /** An in-process API server with RBAC and the given add-ons, without controllers or nodes. */

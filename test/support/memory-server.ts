@@ -11,7 +11,7 @@ import type { Client } from '../../src/client/client.ts';
 import { loopbackUser } from '../../src/component-base/authentication/user.ts';
 import { featuresOf } from '../../src/component-base/features.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
-import type { Clock } from '../../src/utils/clock.ts';
+import type { Clock } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 
 export interface MemoryServer {

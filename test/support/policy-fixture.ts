@@ -12,10 +12,10 @@ import {
 } from '../../src/api/admissionregistration/v1.gen.ts';
 import type { Namespace } from '../../src/api/core/v1.gen.ts';
 import { namespaces } from '../../src/api/core/v1.gen.ts';
-import { ApiError } from '../../src/api/errors.ts';
+import { ApiError } from '../../src/api/machinery/errors.ts';
+import type { Draft } from '../../src/api/machinery/resource.ts';
 import type { Status } from '../../src/api/meta/v1.gen.ts';
 import { model } from '../../src/api/model.ts';
-import type { Draft } from '../../src/api/resource.ts';
 import type { Authorizer } from '../../src/apiserver/interfaces/authorizer.ts';
 import { mutatingAdmissionPolicy } from '../../src/apiserver/policies/mutating.ts';
 import { type PolicyOptions, validatingAdmissionPolicy } from '../../src/apiserver/policies/validating.ts';

@@ -1,9 +1,9 @@
 import type { Service, ServiceSpec } from '../../src/api/core/v1.gen.ts';
 import type { Endpoint, EndpointPort, EndpointSlice } from '../../src/api/discovery/v1.gen.ts';
-import type { KubeObject, ResourceType } from '../../src/api/resource.ts';
+import type { KubeObject, ResourceType } from '../../src/api/machinery/resource.ts';
 import type { Client, WatchHandler } from '../../src/client/client.ts';
 import { InformerFactory } from '../../src/client/informer.ts';
-import type { Clock } from '../../src/utils/clock.ts';
+import type { Clock } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 
 /** A server with nothing but lists and watches, for tests of what only reads: objects appear as the test puts them. */

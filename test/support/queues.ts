@@ -9,8 +9,8 @@ import {
 import { conditionOf } from '../../src/addons/queues/api/workload-status.ts';
 import { jobs } from '../../src/api/batch/v1.gen.ts';
 import { pods } from '../../src/api/core/v1.gen.ts';
-import { isAlreadyExists } from '../../src/api/errors.ts';
-import { isPodTerminal } from '../../src/api/pod-status.ts';
+import { isPodTerminal } from '../../src/api/helpers/pod-status.ts';
+import { isAlreadyExists } from '../../src/api/machinery/errors.ts';
 import type { Client } from '../../src/client/client.ts';
 
 type Requests = Record<string, string>;

@@ -11,7 +11,7 @@ import { controllers } from '../../src/controllers/index.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
 import type { SnapshotRecord } from '../../src/store/snapshot.ts';
 import { prefixEnd } from '../../src/store/store.ts';
-import { type Clock, realClock } from '../../src/utils/clock.ts';
+import { type Clock, realClock } from '../../src/utils/async/clock.ts';
 import { silent as log } from '../../src/utils/log.ts';
 import { FlakyClient } from './flaky-client.ts';
 

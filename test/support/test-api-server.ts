@@ -1,17 +1,17 @@
 /** An API server for tests that speak to it as clients do: a whole control plane over TLS, with its state in memory. */
 import { Agent, request } from 'node:https';
-import { errors } from '../../src/api/errors.ts';
+import { errors } from '../../src/api/machinery/errors.ts';
 import type { Auditor } from '../../src/apiserver/audit/auditor.ts';
 import { TokenFile } from '../../src/apiserver/authentication/token-file.ts';
 import { createConnector } from '../../src/apiserver/http/connect/connector.ts';
+import { testCertificate } from '../../src/apiserver/http/server.testing.ts';
 import { createHttpServer } from '../../src/apiserver/http/server.ts';
-import { testCertificate } from '../../src/apiserver/http/test-server.ts';
 import { type ControlPlaneOptions, createControlPlane } from '../../src/cluster/server/control-plane.ts';
 import { tokenIssuerHandlers } from '../../src/cluster/server/token-issuer.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
-import { realClock } from '../../src/utils/clock.ts';
+import { realClock } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
-import { generateKey, privateKeyPem } from '../../src/utils/x509.ts';
+import { generateKey, privateKeyPem } from '../../src/utils/x509/x509.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: what a test looks into is whatever the server said.
 type Json = any;

@@ -9,11 +9,11 @@ import type { Client } from '../../src/client/client.ts';
 import { type ControlPlane, createControlPlane } from '../../src/cluster/server/control-plane.ts';
 import type { ContainerRef, ServerBackend, StreamsServer } from '../../src/kubelet/backend/types.ts';
 import { KubeletMetrics } from '../../src/kubelet/metrics/kubelet-metrics.ts';
-import { type FakeRuntime, type FakeSession, fakeRuntime } from '../../src/kubelet/server/fake-runtime.ts';
+import { type FakeRuntime, type FakeSession, fakeRuntime } from '../../src/kubelet/server/fake-runtime.testing.ts';
 import type { ServerLimits } from '../../src/kubelet/server/limits.ts';
 import { createStreamsServer } from '../../src/kubelet/server/server.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
-import { realClock } from '../../src/utils/clock.ts';
+import { realClock } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 import {
   createCertificate,
@@ -22,7 +22,7 @@ import {
   loadCa,
   privateKeyPem,
   type Subject,
-} from '../../src/utils/x509.ts';
+} from '../../src/utils/x509/x509.ts';
 
 export interface TestKubelet extends AsyncDisposable {
   readonly port: number;

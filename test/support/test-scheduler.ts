@@ -1,6 +1,6 @@
 /** For tests: a scheduler with a configuration, over an API server in memory and a clock that is turned by hand. */
 import { nodes, type Pod, pods } from '../../src/api/core/v1.gen.ts';
-import type { Draft } from '../../src/api/resource.ts';
+import type { Draft } from '../../src/api/machinery/resource.ts';
 import { apiVersion } from '../../src/scheduler/config/configuration.ts';
 import { parseSchedulerConfiguration } from '../../src/scheduler/config/read.ts';
 import { startScheduler } from '../../src/scheduler/scheduler.ts';

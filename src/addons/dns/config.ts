@@ -1,8 +1,8 @@
-import { dns1123SubdomainProblems } from '../../api/names.ts';
-import { isJsonObject } from '../../schema/json.ts';
+import { dns1123SubdomainProblems } from '../../api/machinery/names.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
 import { parseYamlFile } from '../../schema/yaml/file.ts';
-import { canonicalAddress, familyOf } from '../../utils/ip.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
+import { canonicalAddress, familyOf } from '../../utils/net/ip.ts';
 import type { Upstream } from './resolv-conf.ts';
 
 /** Settings from the ConfigMap kube-system/skiff-dns. */

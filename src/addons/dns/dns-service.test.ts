@@ -12,7 +12,7 @@ import { loopbackUser } from '../../component-base/authentication/user.ts';
 import { servicePorts } from '../../proxy/service-ports.ts';
 import { categorizeEndpoints } from '../../proxy/topology.ts';
 import { MemoryStore } from '../../store/memory.ts';
-import { FakeClock, realClock } from '../../utils/clock.ts';
+import { FakeClock, realClock } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { ensureDnsService, removeDnsEndpoint, removeDnsService } from './dns-service.ts';
 import { startDnsEndpointsController } from './endpoints-controller.ts';

@@ -1,10 +1,10 @@
 import { type Service, services } from '../../api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../api/discovery/v1.gen.ts';
-import { isAlreadyExists, isNotFound } from '../../api/errors.ts';
-import type { Draft } from '../../api/resource.ts';
-import { SERVICE_NAME_LABEL } from '../../api/service-slices.ts';
+import { SERVICE_NAME_LABEL } from '../../api/helpers/service-slices.ts';
+import { isAlreadyExists, isNotFound } from '../../api/machinery/errors.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import type { Client } from '../../client/client.ts';
-import { familyOf } from '../../utils/ip.ts';
+import { familyOf } from '../../utils/net/ip.ts';
 
 export interface DnsServiceOptions {
   /** The cluster's DNS address, e.g. 10.96.0.10. */

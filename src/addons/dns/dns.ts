@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { services } from '../../api/core/v1.gen.ts';
 import { endpointslices } from '../../api/discovery/v1.gen.ts';
 import type { InformerFactory } from '../../client/informer.ts';
-import type { Clock, Timer } from '../../utils/clock.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import { Registry } from '../../utils/metrics.ts';
 import { type DnsConfig, emptyConfig } from './config.ts';

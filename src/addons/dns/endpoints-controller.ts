@@ -1,15 +1,15 @@
+import { runsOtherKubelet } from '../../api/contracts/node-agent.ts';
+import { isSimulated } from '../../api/contracts/simulated-usage.ts';
 import { type Node, nodes, services } from '../../api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../api/discovery/v1.gen.ts';
-import { runsOtherKubelet } from '../../api/node-agent.ts';
-import { readyCondition } from '../../api/node-conditions.ts';
-import { isSimulated } from '../../api/simulated-usage.ts';
+import { readyCondition } from '../../api/helpers/node-conditions.ts';
 import { runController } from '../../client/controller.ts';
 import { WorkQueue } from '../../client/work-queue.ts';
 import type { ServerAddonContext } from '../../component-base/addon.ts';
 import type { Running } from '../../component-base/component.ts';
 import { dnsServiceIP, NODE_DNS_PORT } from '../../component-base/service-addresses.ts';
-import { addressInRange, familyOf } from '../../utils/ip.ts';
-import { untilAborted } from '../../utils/until-aborted.ts';
+import { untilAborted } from '../../utils/async/until-aborted.ts';
+import { addressInRange, familyOf } from '../../utils/net/ip.ts';
 import { ensureDnsService, isDnsService, isManagedSlice, nodeOfDnsSlice, removeDnsEndpoint } from './dns-service.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { decode, encode } from 'dns-packet';
 import { describe, expect, test } from 'vitest';
-import { FakeClock, settle } from '../../utils/clock.ts';
+import { FakeClock, settle } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
 import type { Exchange } from './exchange.ts';
 import { Forwarder } from './forwarder.ts';

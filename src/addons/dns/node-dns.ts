@@ -1,7 +1,7 @@
 import type { NodeAddonContext } from '../../component-base/addon.ts';
 import type { Running } from '../../component-base/component.ts';
 import { dnsServiceIP, NODE_DNS_PORT } from '../../component-base/service-addresses.ts';
-import { isErrno } from '../../utils/errno.ts';
+import { isErrno } from '../../utils/errors/errno.ts';
 import { type DnsConfig, emptyConfig, parseDnsConfig } from './config.ts';
 import { watchDnsConfigMap } from './config-map.ts';
 import { type DnsOptions, type DnsServer, startDns } from './dns.ts';

@@ -7,7 +7,7 @@ import { freePort } from '../../../test/support/free-port.ts';
 import { FakeCluster, makeService, makeSlice } from '../../../test/support/proxy-fixtures.ts';
 import { services } from '../../api/core/v1.gen.ts';
 import { endpointslices } from '../../api/discovery/v1.gen.ts';
-import { realClock } from '../../utils/clock.ts';
+import { realClock } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { Registry } from '../../utils/metrics.ts';
 import { emptyConfig, parseDnsConfig } from './config.ts';

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { deepEqual } from '../../schema/equal.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
 import { AnswerCache } from './cache.ts';
 import type { DnsConfig } from './config.ts';
 import { type Forwarded, Forwarder, type ForwarderOptions } from './forwarder.ts';

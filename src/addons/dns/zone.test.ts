@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { FakeCluster, makeService, makeSlice } from '../../../test/support/proxy-fixtures.ts';
 import { services } from '../../api/core/v1.gen.ts';
 import { endpointslices } from '../../api/discovery/v1.gen.ts';
-import { FakeClock, settle } from '../../utils/clock.ts';
+import { FakeClock, settle } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { Forwarder } from './forwarder.ts';
 import { makeQuery, Resolver } from './resolver.ts';

@@ -1,11 +1,11 @@
-import { DNS_ALIASES_ANNOTATION } from '../../api/annotations.ts';
+import { IMPORT_NAME_LABEL, SOURCE_CLUSTER_LABEL } from '../../api/contracts/multicluster-services.ts';
 import type { Service } from '../../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../../api/discovery/v1.gen.ts';
-import { IMPORT_NAME_LABEL, SOURCE_CLUSTER_LABEL } from '../../api/multicluster-services.ts';
-import { SERVICE_INDEX, serviceOfSlice } from '../../api/service-slices.ts';
+import { SERVICE_INDEX, serviceOfSlice } from '../../api/helpers/service-slices.ts';
+import { DNS_ALIASES_ANNOTATION } from '../../api/machinery/annotations.ts';
 import type { Informer } from '../../client/informer.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
-import { canonicalAddress, familyOf, rangeContains } from '../../utils/ip.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
+import { canonicalAddress, familyOf, rangeContains } from '../../utils/net/ip.ts';
 import type { ResourceRecord, Response } from './response.ts';
 import { RCODE, TYPE } from './wire.ts';
 

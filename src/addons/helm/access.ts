@@ -3,11 +3,11 @@ import {
   validatingadmissionpolicies,
   validatingadmissionpolicybindings,
 } from '../../api/admissionregistration/v1.gen.ts';
+import type { ResourceType } from '../../api/machinery/resource.ts';
 import { clusterroles } from '../../api/rbac/v1.gen.ts';
-import type { ResourceType } from '../../api/resource.ts';
 import type { Client } from '../../client/client.ts';
-import type { Clock } from '../../utils/clock.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { GROUP, helmchartconfigs, helmcharts } from './api.ts';
 
 const POLICY = 'skiff-helm-identity';

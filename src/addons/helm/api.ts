@@ -1,7 +1,8 @@
 // k3s' helm.cattle.io/v1. crds.ts describes the fields.
+
+import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
 import type { Condition } from '../../api/meta/v1.gen.ts';
-import type { KubeObject, ResourceType } from '../../api/resource.ts';
-import type { JsonObject } from '../../schema/json.ts';
+import type { JsonObject } from '../../schema/json/json.ts';
 
 export const GROUP = 'helm.cattle.io';
 /** k3s' own, so that objects exported from it can be deleted here. */

@@ -1,6 +1,6 @@
 import { configmaps, secrets } from '../../api/core/v1.gen.ts';
-import { unlessNotFound } from '../../api/errors.ts';
-import type { KubeObject } from '../../api/resource.ts';
+import { unlessNotFound } from '../../api/machinery/errors.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import { runController } from '../../client/controller.ts';
 import type { ResourceEventHandler } from '../../client/informer.ts';
 import { createEventRecorder } from '../../client/recorder.ts';

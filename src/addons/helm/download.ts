@@ -3,7 +3,7 @@ import type { Client } from '../../client/client.ts';
 import { archiveFrom } from '../../packages/charts.ts';
 import { flags } from '../../packages/helm.ts';
 import { transportFlags } from '../../packages/registries.ts';
-import { isJsonObject, type JsonObject } from '../../schema/json.ts';
+import { isJsonObject, type JsonObject } from '../../schema/json/json.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
 import { CHART_NAME, CHART_RULE, CHART_URL, type HelmChartSpec } from './api.ts';
 import { secretValues } from './inputs.ts';

@@ -1,6 +1,6 @@
 import { customresourcedefinitions } from '../../api/apiextensions/v1.gen.ts';
-import { unlessNotFound } from '../../api/errors.ts';
-import { groupResourceName } from '../../api/resource.ts';
+import { unlessNotFound } from '../../api/machinery/errors.ts';
+import { groupResourceName } from '../../api/machinery/resource.ts';
 import type { Client } from '../../client/client.ts';
 import { OWNER_LABEL } from '../../component-base/install-crds.ts';
 import { FINALIZER, type HelmChart, helmcharts } from './api.ts';

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { secrets } from '../../api/core/v1.gen.ts';
-import { isNotFound } from '../../api/errors.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
 import type { Client } from '../../client/client.ts';
 import type { ValuesFile } from '../../packages/values.ts';
-import { decodeText, MAX_FILE_BYTES } from '../../utils/text-file.ts';
+import { decodeText, MAX_FILE_BYTES } from '../../utils/fs/text-file.ts';
 import type { HelmChart, HelmChartConfig, HelmChartConfigSpec, HelmChartSpec } from './api.ts';
 
 /** A HelmChart with its HelmChartConfig and Secrets. */

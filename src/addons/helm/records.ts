@@ -1,6 +1,6 @@
 // Reads Helm's storage directly, so that a release that is up to date costs no process.
 import { configmaps, secrets } from '../../api/core/v1.gen.ts';
-import type { ResourceType } from '../../api/resource.ts';
+import type { ResourceType } from '../../api/machinery/resource.ts';
 import type { Client } from '../../client/client.ts';
 import { HELM_CHART_LABEL } from '../../packages/releases.ts';
 import { type HelmChart, targetNamespaceOf } from './api.ts';

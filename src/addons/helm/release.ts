@@ -1,7 +1,7 @@
 // Brings one HelmChart's release into line, or removes it.
 import type { TokenRequest } from '../../api/authentication/v1.gen.ts';
 import { persistentvolumeclaims, serviceaccounts } from '../../api/core/v1.gen.ts';
-import type { KubeObject } from '../../api/resource.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { Client } from '../../client/client.ts';
 import type { ClientConfig } from '../../client/http/config.ts';
 import { flags } from '../../packages/helm.ts';
@@ -10,8 +10,8 @@ import { HELM_CHART_LABEL, neverWorked } from '../../packages/releases.ts';
 import { lacksNamespace, type Session, withSession } from '../../packages/session.ts';
 import { locateSchemaErrors, writeValues } from '../../packages/values.ts';
 import { protectVolumes, releaseData } from '../../packages/volumes.ts';
-import { parseDuration } from '../../schema/duration.ts';
-import type { Clock } from '../../utils/clock.ts';
+import { parseDuration } from '../../schema/scalars/duration.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import { type HelmChart, type HelmChartConfig, targetNamespaceOf } from './api.ts';
 import { nextStep, ownsRelease, type ReleaseRecord } from './decide.ts';
 import { downloadChart, unusedFields } from './download.ts';

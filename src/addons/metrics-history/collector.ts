@@ -1,10 +1,10 @@
+import { isSimulated } from '../../api/contracts/simulated-usage.ts';
 import { type Node, nodes, type Pod, pods } from '../../api/core/v1.gen.ts';
-import { isSimulated } from '../../api/simulated-usage.ts';
 import type { Informer } from '../../client/informer.ts';
 import { indexByNode, podsOnNode } from '../../client/node-pods.ts';
 import type { AddonContext, ScrapeKubelet } from '../../component-base/addon.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { NodeRates, type NodeValues } from './node-rates.ts';
 import { type NodeSamples, parseSummary, SUMMARY_PATH } from './summary.ts';
 

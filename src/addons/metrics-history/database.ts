@@ -1,5 +1,5 @@
 import { HISTORY_RETENTION_MS, type HistorySubject } from '../../component-base/usage-history.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import { type Marker, Markers } from './markers.ts';
 import { Series } from './series.ts';
 

@@ -15,7 +15,7 @@ import {
 import { clusterroles, rolebindings, roles } from '../../api/rbac/v1.gen.ts';
 import type { Addon } from '../../component-base/addon.ts';
 import type { Running } from '../../component-base/component.ts';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { metricsHistory } from './addon.ts';
 import { STEP_MS } from './series.ts';
 import { startHistory } from './start.ts';

@@ -1,7 +1,7 @@
 import type { HistoryPoint } from '../../api/history/v1.gen.ts';
 import type { History, HistoryQuery, HistorySource } from '../../component-base/usage-history.ts';
-import { formatTime } from '../../schema/time.ts';
-import type { Clock } from '../../utils/clock.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Entry, HistoryDatabase, Scope } from './database.ts';
 import type { Marker } from './markers.ts';
 import { downsample, fields, type Point, type Values } from './series.ts';

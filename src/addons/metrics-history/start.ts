@@ -1,8 +1,8 @@
 import { type Node, namespaces, nodes } from '../../api/core/v1.gen.ts';
 import type { ScrapeKubelet, ServerAddonContext } from '../../component-base/addon.ts';
 import type { Running } from '../../component-base/component.ts';
-import { messageOf } from '../../utils/message-of.ts';
-import { untilAborted } from '../../utils/until-aborted.ts';
+import { untilAborted } from '../../utils/async/until-aborted.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { Collector, hasKubelet } from './collector.ts';
 import { HistoryDatabase } from './database.ts';
 import { watchMarkers } from './marker-sources.ts';

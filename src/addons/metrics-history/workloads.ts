@@ -1,8 +1,8 @@
 import { replicasets } from '../../api/apps/v1.gen.ts';
 import { jobs } from '../../api/batch/v1.gen.ts';
 import { pods } from '../../api/core/v1.gen.ts';
-import { controllerOf } from '../../api/owner-references.ts';
-import type { KubeObject } from '../../api/resource.ts';
+import { controllerOf } from '../../api/machinery/owner-references.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { Informer, InformerFactory } from '../../client/informer.ts';
 
 export const workloadName = (kind: string, name: string): string => `${kind.toLowerCase()}.${name}`;

@@ -3,13 +3,13 @@ import { customresourcedefinitions } from '../../api/apiextensions/v1.gen.ts';
 import { apiservices } from '../../api/apiregistration/v1.gen.ts';
 import { deployments } from '../../api/apps/v1.gen.ts';
 import { horizontalpodautoscalers } from '../../api/autoscaling/v2.gen.ts';
+import { usageAnnotations } from '../../api/contracts/simulated-usage.ts';
 import { pods } from '../../api/core/v1.gen.ts';
-import { isNotFound } from '../../api/errors.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import { nodes as nodeMetrics, pods as podMetrics } from '../../api/metrics/v1beta1.gen.ts';
-import type { KubeObject } from '../../api/resource.ts';
-import { usageAnnotations } from '../../api/simulated-usage.ts';
 import { FakeClock, startCluster, type TestCluster } from '../../testing/index.ts';
-import { settle } from '../../utils/clock.ts';
+import { settle } from '../../utils/async/clock.ts';
 
 let cluster: TestCluster;
 const clock = new FakeClock();

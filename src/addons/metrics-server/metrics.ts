@@ -1,7 +1,7 @@
 import { apiservices } from '../../api/apiregistration/v1.gen.ts';
+import { isSimulated, simulatedUsage } from '../../api/contracts/simulated-usage.ts';
 import { type Node, nodes, pods } from '../../api/core/v1.gen.ts';
 import { nodes as nodeMetrics } from '../../api/metrics/v1beta1.gen.ts';
-import { isSimulated, simulatedUsage } from '../../api/simulated-usage.ts';
 import { indexByNode, podsOnNode } from '../../client/node-pods.ts';
 import type { ServerAddonContext } from '../../component-base/addon.ts';
 import type { Running } from '../../component-base/component.ts';

@@ -1,5 +1,5 @@
 import type { NodeUsage } from '../../component-base/resource-usage.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import { type NodeCount, usageBetween } from './usage.ts';
 
 /** Who asks again within this time gets the same answer. */

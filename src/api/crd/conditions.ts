@@ -1,4 +1,4 @@
-import { formatTime } from '../../schema/time.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
 import type { CustomResourceDefinition, CustomResourceDefinitionCondition } from '../apiextensions/v1.gen.ts';
 
 export type Conditions = readonly CustomResourceDefinitionCondition[];

@@ -1,6 +1,6 @@
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import type { Container, EphemeralContainer, Pod, SecurityContext } from '../core/v1.gen.ts';
-import { safeSysctls } from '../sysctls.ts';
+import { safeSysctls } from '../helpers/sysctls.ts';
 
 /*
  * The controls of the Pod Security Standards, as pure functions that return a pod's violation.

@@ -1,4 +1,4 @@
-import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
+import { type FieldError, fieldErrors, Path } from '../../schema/errors/field-error.ts';
 import type { Level, LevelVersion, Version } from './levels.ts';
 
 export const labelPrefix = 'pod-security.kubernetes.io/';

@@ -1,6 +1,6 @@
-import { compareQuantities } from '../../schema/quantity.ts';
+import { compareQuantities } from '../../schema/scalars/quantity.ts';
 import type { Container, ContainerStatus, Pod, PodSpec } from '../core/v1.gen.ts';
-import type { ResourceList } from '../pod-resources.ts';
+import type { ResourceList } from '../helpers/pod-resources.ts';
 
 /**
  * The spec that quota charges during an in-place resize: the maximum of desired, allocated and actual resources.

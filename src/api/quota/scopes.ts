@@ -1,6 +1,6 @@
 import type { PersistentVolumeClaim, Pod, ResourceQuotaSpec } from '../core/v1.gen.ts';
-import { qosClass } from '../pod-qos.ts';
-import type { GroupResource, KubeObject } from '../resource.ts';
+import { qosClass } from '../helpers/pod-qos.ts';
+import type { GroupResource, KubeObject } from '../machinery/resource.ts';
 
 /* ResourceQuota scope matching. https://kubernetes.io/docs/concepts/policy/resource-quotas/#quota-scopes */
 

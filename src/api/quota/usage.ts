@@ -5,12 +5,12 @@ import {
   newQuantity,
   parseQuantity,
   quantityValue,
-} from '../../schema/quantity.ts';
+} from '../../schema/scalars/quantity.ts';
 import type { Container, PersistentVolumeClaim, Pod, ResourceQuotaSpec, Service } from '../core/v1.gen.ts';
-import { podTotals, type ResourceList } from '../pod-resources.ts';
+import { podTotals, type ResourceList } from '../helpers/pod-resources.ts';
+import { storageClassOf } from '../helpers/storage-class.ts';
+import { type GroupResource, groupResourceName, type KubeObject } from '../machinery/resource.ts';
 import type { ResourceClaim } from '../resource/v1.gen.ts';
-import { type GroupResource, groupResourceName, type KubeObject } from '../resource.ts';
-import { storageClassOf } from '../storage-class.ts';
 import { isNative } from '../validation/resources.ts';
 import { effectiveSpec } from './resizing.ts';
 import { isInScope, requirementsOf } from './scopes.ts';

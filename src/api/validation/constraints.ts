@@ -1,7 +1,8 @@
 /** Rules that report field errors. `rules.ts` combines them. */
-import { deepEqual } from '../../schema/equal.ts';
-import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
-import { wasGivenEmpty } from '../../schema/given-empty.ts';
+
+import { wasGivenEmpty } from '../../schema/decode/given-empty.ts';
+import { type FieldError, fieldErrors, Path } from '../../schema/errors/field-error.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
 import type { Cursor } from './cursor.ts';
 import { derived, type Getter, isEmpty, type Nested, Rule, rules, type Test, when } from './rules.ts';
 

@@ -1,5 +1,5 @@
-import { type FieldError, fieldErrors, isFull, Path } from '../../schema/field-error.ts';
-import type { Steps } from '../../utils/turns.ts';
+import { type FieldError, fieldErrors, isFull, Path } from '../../schema/errors/field-error.ts';
+import type { Steps } from '../../utils/async/turns.ts';
 
 /** Moves the reported path: `up` levels towards the root, then to the field `name` if there is one. */
 export interface Relocation {

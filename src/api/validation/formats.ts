@@ -1,15 +1,15 @@
 /** Rules for single values that many kinds share. */
 import { isIP } from 'node:net';
-import type { IntOrString } from '../../schema/int-or-string.ts';
-import { compareQuantities } from '../../schema/quantity.ts';
-import { looseAddress } from '../../utils/ip.ts';
+import type { IntOrString } from '../../schema/scalars/int-or-string.ts';
+import { compareQuantities } from '../../schema/scalars/quantity.ts';
+import { looseAddress } from '../../utils/net/ip.ts';
 import {
   dns1035LabelProblems,
   dns1123LabelProblems,
   dns1123SubdomainProblems,
   labelValueProblems,
   qualifiedNameProblems,
-} from '../names.ts';
+} from '../machinery/names.ts';
 import { atLeast, between, invalid, invalidIf, oneOf, satisfies } from './constraints.ts';
 import { at, custom, eachEntry, type Rule, rules, when } from './rules.ts';
 

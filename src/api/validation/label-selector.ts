@@ -1,4 +1,4 @@
-import { asJson } from '../../schema/field-error.ts';
+import { asJson } from '../../schema/errors/field-error.ts';
 import type { LabelSelector } from '../meta/v1.gen.ts';
 import { forbidden, invalid, required } from './constraints.ts';
 import { labels, labelValue, qualifiedName } from './formats.ts';

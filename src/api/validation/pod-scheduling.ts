@@ -1,5 +1,5 @@
-import { asJson } from '../../schema/field-error.ts';
-import { contains } from '../../utils/lookup.ts';
+import { asJson } from '../../schema/errors/field-error.ts';
+import { contains } from '../../utils/collections/lookup.ts';
 import type {
   Affinity,
   NodeSelector,

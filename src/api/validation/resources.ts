@@ -1,8 +1,8 @@
-import { fieldErrors } from '../../schema/field-error.ts';
-import { compareQuantities, quantityMilliValue, quantityValue } from '../../schema/quantity.ts';
+import { fieldErrors } from '../../schema/errors/field-error.ts';
+import { compareQuantities, quantityMilliValue, quantityValue } from '../../schema/scalars/quantity.ts';
 import type { ResourceClaim, ResourceRequirements } from '../core/v1.gen.ts';
-import { qualifiedNameProblems } from '../names.ts';
-import { quantityOf } from '../pod-resources.ts';
+import { quantityOf } from '../helpers/pod-resources.ts';
+import { qualifiedNameProblems } from '../machinery/names.ts';
 import {
   forbiddenIf,
   invalidIf,

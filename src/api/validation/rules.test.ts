@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Path } from '../../schema/field-error.ts';
+import { Path } from '../../schema/errors/field-error.ts';
 import { forbidden, immutable, invalid, invalidIf, missing, oneOf, required, unique } from './constraints.ts';
 import { HOT_AFTER } from './rule.ts';
 import {

@@ -3,8 +3,8 @@
  * `constraints.ts` has the rules that report errors. `src/apiserver/validation/README.md` has an example.
  */
 
-import { type FieldError, isFull, Path } from '../../schema/field-error.ts';
-import { atOnce, paced, type Steps } from '../../utils/turns.ts';
+import { type FieldError, isFull, Path } from '../../schema/errors/field-error.ts';
+import { atOnce, paced, type Steps } from '../../utils/async/turns.ts';
 import { Cursor } from './cursor.ts';
 import { type FieldOf, LazyRule, type OnValue, type Row, Rule, sequence, table } from './rule.ts';
 

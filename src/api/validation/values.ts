@@ -1,6 +1,6 @@
 /** Checks that append to a list of errors, for code that validates while it reads: metadata and configuration files. */
-import { type FieldError, fieldErrors, isFull, type Path } from '../../schema/field-error.ts';
-import { labelValueProblems, qualifiedNameProblems } from '../names.ts';
+import { type FieldError, fieldErrors, isFull, type Path } from '../../schema/errors/field-error.ts';
+import { labelValueProblems, qualifiedNameProblems } from '../machinery/names.ts';
 import { dnsSubdomain, nonNegativeQuantity, qualifiedName } from './formats.ts';
 import { asCheck } from './rules.ts';
 

@@ -1,6 +1,6 @@
 import type { Container, EphemeralContainer, Pod } from '../../api/core/v1.gen.ts';
-import { errors } from '../../api/errors.ts';
-import { aggregate, type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import { aggregate, type FieldError, fieldErrors, Path } from '../../schema/errors/field-error.ts';
 import { admissionForbidden, mutableOf, objectOf, oldObjectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 

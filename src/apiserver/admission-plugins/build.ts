@@ -1,5 +1,5 @@
 import { RemoteWebhook } from '../../component-base/webhook/remote-webhook.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Registry } from '../../utils/metrics.ts';
 import type { AdmissionReaders } from '../admission/readers.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { createCertificateRequest, generateKey } from '../../utils/x509.ts';
+import { createCertificateRequest, generateKey } from '../../utils/x509/x509.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';
 import { certificateApproval, certificateSigning, certificateSubjectRestriction } from './certificates.ts';
-import { runPlugins, type TestRequest } from './testing.ts';
+import { runPlugins, type TestRequest } from './plugins.testing.ts';
 
 const csr = (signerName: string, organizations: string[] = [], status: object = {}) => ({
   metadata: { name: 'c' },

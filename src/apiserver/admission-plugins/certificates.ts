@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { CertificateSigningRequest } from '../../api/certificates/v1.gen.ts';
 import { groups } from '../../component-base/authentication/users.ts';
-import { quote } from '../../schema/quote.ts';
-import { messageOf } from '../../utils/message-of.ts';
-import { parseCertificateRequest } from '../../utils/x509.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
+import { parseCertificateRequest } from '../../utils/x509/x509.ts';
 import { admissionForbidden, objectOf, oldObjectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';

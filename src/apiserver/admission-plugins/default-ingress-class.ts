@@ -1,4 +1,4 @@
-import { defaultClass } from '../../api/default-class.ts';
+import { defaultClass } from '../../api/helpers/default-class.ts';
 import type { Ingress } from '../../api/networking/v1.gen.ts';
 import { type AdmissionReaders, mutableOf } from '../admission/readers.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';

@@ -1,9 +1,9 @@
 import type { Event } from '../../api/core/v1.gen.ts';
-import { errors } from '../../api/errors.ts';
 import type { Event as NewEvent } from '../../api/events/v1.gen.ts';
+import { errors } from '../../api/machinery/errors.ts';
 import { configKind } from '../../component-base/config-file/kinds.ts';
-import { aggregate, type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
-import type { Clock } from '../../utils/clock.ts';
+import { aggregate, type FieldError, fieldErrors, Path } from '../../schema/errors/field-error.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { PluginConfigurations } from '../admission/plugin-configuration.ts';
 import { objectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';

@@ -1,5 +1,5 @@
 import type { Pod, Toleration } from '../../api/core/v1.gen.ts';
-import { qualifiedNameProblems } from '../../api/names.ts';
+import { qualifiedNameProblems } from '../../api/machinery/names.ts';
 import { isNative } from '../../api/validation/resources.ts';
 import { mutableOf } from '../admission/readers.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';

@@ -8,13 +8,13 @@ import {
   MOVE_VOLUMES_ANNOTATION,
   selectedKinds,
   usesDependencies,
-} from '../../api/federation-rights.ts';
-import type { KubeObject } from '../../api/resource.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { isJsonContainer } from '../../schema/json.ts';
-import { countValues } from '../../schema/json-limits.ts';
-import { quote } from '../../schema/quote.ts';
-import { Pacer } from '../../utils/turns.ts';
+} from '../../api/contracts/federation-rights.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { isJsonContainer } from '../../schema/json/json.ts';
+import { countValues } from '../../schema/json/json-limits.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { Pacer } from '../../utils/async/turns.ts';
 import { admissionForbidden, mutableOf, oldObjectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';

@@ -1,4 +1,4 @@
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { PluginConfigurations } from '../admission/plugin-configuration.ts';
 import { type EventLimit, readEventLimits } from './event-rate-limit.ts';
 import { type ImagePolicySettings, readImagePolicy } from './image-policy.ts';

@@ -1,10 +1,10 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { ConfigError } from '../../component-base/config-file/read.ts';
 import { readWebhookKubeconfig, type WebhookKubeconfig } from '../../component-base/webhook/kubeconfig.ts';
-import { isJsonObject } from '../../schema/json.ts';
-import type { Clock } from '../../utils/clock.ts';
-import { LruMap } from '../../utils/lru-map.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { LruMap } from '../../utils/collections/lru-map.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { PluginConfigurations } from '../admission/plugin-configuration.ts';
 import { admissionForbidden, mutableOf, objectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';

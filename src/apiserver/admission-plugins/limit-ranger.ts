@@ -1,7 +1,7 @@
 import type { Container, LimitRange, LimitRangeItem, PersistentVolumeClaim, Pod } from '../../api/core/v1.gen.ts';
-import { containerTotals, quantityOf, type ResourceList } from '../../api/pod-resources.ts';
-import type { Mutable } from '../../api/resource.ts';
-import { canonicalQuantity, quantityMilliValue, quantityValue } from '../../schema/quantity.ts';
+import { containerTotals, quantityOf, type ResourceList } from '../../api/helpers/pod-resources.ts';
+import type { Mutable } from '../../api/machinery/resource.ts';
+import { canonicalQuantity, quantityMilliValue, quantityValue } from '../../schema/scalars/quantity.ts';
 import { type AdmissionReaders, admissionForbidden, mutableOf, objectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
 

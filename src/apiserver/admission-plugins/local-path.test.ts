@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { memoryServer } from '../../../test/support/memory-server.ts';
 import { type PersistentVolume, persistentvolumeclaims, persistentvolumes } from '../../api/core/v1.gen.ts';
-import { orderAnnotation, PROVISIONER } from '../../api/local-path-orders.ts';
+import { orderAnnotation, PROVISIONER } from '../../api/helpers/local-path-orders.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';
 import { localPathProtection } from './local-path.ts';
-import { readersOf, runPlugins } from './testing.ts';
+import { readersOf, runPlugins } from './plugins.testing.ts';
 
 const provisioner: UserInfo = { name: 'provisioner', groups: [] };
 const labeller: UserInfo = { name: 'labeller', groups: [] };

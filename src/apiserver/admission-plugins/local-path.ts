@@ -8,8 +8,8 @@ import {
   type Order,
   orderAnnotation,
   ordersOf,
-} from '../../api/local-path-orders.ts';
-import { quote } from '../../schema/quote.ts';
+} from '../../api/helpers/local-path-orders.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import { type AdmissionReaders, admissionForbidden, objectOf, oldObjectOf, resourceOf } from '../admission/readers.ts';
 import { nodeNameOf } from '../authorization/node.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';

@@ -1,4 +1,4 @@
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 
 /** All built-in plugins in v1.36's order, regardless of the order in flags. */
 export const allOrderedPlugins = [

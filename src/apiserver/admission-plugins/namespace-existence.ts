@@ -1,5 +1,5 @@
-import { errors, isAlreadyExists } from '../../api/errors.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { errors, isAlreadyExists } from '../../api/machinery/errors.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { type AdmissionReaders, admissionForbidden } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 

@@ -1,5 +1,5 @@
 import type { Namespace } from '../../api/core/v1.gen.ts';
-import { ApiError, errors } from '../../api/errors.ts';
+import { ApiError, errors } from '../../api/machinery/errors.ts';
 import { type AdmissionReaders, admissionForbidden, resourceOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import { admissionForbidden, objectOf, oldObjectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
 

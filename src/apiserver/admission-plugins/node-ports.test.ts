@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { LOAD_BALANCER_NODE_ANNOTATION as HOLDER } from '../../api/load-balancer.ts';
+import { LOAD_BALANCER_NODE_ANNOTATION as HOLDER } from '../../api/contracts/load-balancer.ts';
 import { loadBalancerProtection, portGrantValidation } from './node-ports.ts';
-import { runPlugins } from './testing.ts';
+import { runPlugins } from './plugins.testing.ts';
 
 test.each([
   // Resource, stored, written, result, warnings.

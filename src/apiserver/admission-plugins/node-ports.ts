@@ -1,7 +1,7 @@
+import { LOAD_BALANCER_NODE_ANNOTATION as HOLDER } from '../../api/contracts/load-balancer.ts';
+import { PORT_GRANTS, portGrantProblem } from '../../api/contracts/port-grants.ts';
 import type { ConfigMap, Service } from '../../api/core/v1.gen.ts';
-import { LOAD_BALANCER_NODE_ANNOTATION as HOLDER } from '../../api/load-balancer.ts';
-import { PORT_GRANTS, portGrantProblem } from '../../api/port-grants.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import { admissionForbidden, mutableOf, objectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
 

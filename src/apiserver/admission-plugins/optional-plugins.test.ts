@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import type { Namespace } from '../../api/core/v1.gen.ts';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { alwaysPullImages } from './always-pull-images.ts';
 import { limitPodHardAntiAffinityTopology } from './anti-affinity.ts';
 import { denyServiceExternalIPs } from './deny-service-external-ips.ts';
@@ -12,9 +12,9 @@ import { extendedResourceToleration } from './extended-resource-toleration.ts';
 import { readAdmissionFlags } from './flags.ts';
 import { imagePolicyWebhook } from './image-policy.ts';
 import { defaultOnPlugins, selectPlugins } from './names.ts';
+import { readersOf, runPlugins, type TestRequest } from './plugins.testing.ts';
 import { podNodeSelector } from './pod-node-selector.ts';
 import { podTolerationRestriction } from './pod-toleration-restriction.ts';
-import { readersOf, runPlugins, type TestRequest } from './testing.ts';
 import { mergeTolerations } from './tolerations.ts';
 
 const pod = (spec: object = {}): TestRequest => ({

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
+import { parseApiVersion } from '../../api/machinery/resource.ts';
 import type { OwnerReference } from '../../api/meta/v1.gen.ts';
-import { parseApiVersion } from '../../api/resource.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import { admissionForbidden } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';

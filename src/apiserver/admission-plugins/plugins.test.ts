@@ -1,23 +1,23 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import type { LimitRange, Namespace, ServiceAccount } from '../../api/core/v1.gen.ts';
-import { ApiError } from '../../api/errors.ts';
+import { ApiError } from '../../api/machinery/errors.ts';
 import type { IngressClass } from '../../api/networking/v1.gen.ts';
 import type { RuntimeClass } from '../../api/node/v1.gen.ts';
 import type { PriorityClass } from '../../api/scheduling/v1.gen.ts';
 import type { StorageClass } from '../../api/storage/v1.gen.ts';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { defaultIngressClass } from './default-ingress-class.ts';
 import { defaultTolerationSeconds } from './default-toleration-seconds.ts';
 import { limitRanger } from './limit-ranger.ts';
 import { namespaceLifecycle } from './namespace-lifecycle.ts';
+import { readersOf, runPlugins, type TestRequest } from './plugins.testing.ts';
 import { podSecurity } from './pod-security/pod-security.ts';
 import { priority } from './priority.ts';
 import { runtimeClass } from './runtime-class.ts';
 import { serviceAccount } from './service-account.ts';
 import { defaultStorageClass, persistentVolumeClaimResize, storageObjectInUseProtection } from './storage.ts';
 import { taintNodesByCondition } from './taint-nodes-by-condition.ts';
-import { readersOf, runPlugins, type TestRequest } from './testing.ts';
 
 const served = { uid: '', resourceVersion: '', creationTimestamp: '' };
 const meta = (name: string, more: object = {}) => ({ ...served, name, ...more });

@@ -1,9 +1,9 @@
 import type { Namespace, Pod } from '../../api/core/v1.gen.ts';
-import { errors } from '../../api/errors.ts';
-import { labelValueProblems, qualifiedNameProblems } from '../../api/names.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import { labelValueProblems, qualifiedNameProblems } from '../../api/machinery/names.ts';
 import { ConfigError } from '../../component-base/config-file/read.ts';
-import { aggregate, fieldErrors, Path } from '../../schema/field-error.ts';
-import { isJsonObject } from '../../schema/json.ts';
+import { aggregate, fieldErrors, Path } from '../../schema/errors/field-error.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
 import { type AdmissionReaders, admissionForbidden, mutableOf, objectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 

@@ -1,8 +1,8 @@
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
-import { ApiError } from '../../api/errors.ts';
-import { podTotals, quantityOf, type ResourceList } from '../../api/pod-resources.ts';
-import { compareQuantities, quantityMilliValue, quantityValue } from '../../schema/quantity.ts';
-import { quote } from '../../schema/quote.ts';
+import { podTotals, quantityOf, type ResourceList } from '../../api/helpers/pod-resources.ts';
+import { ApiError } from '../../api/machinery/errors.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { compareQuantities, quantityMilliValue, quantityValue } from '../../schema/scalars/quantity.ts';
 import { admissionForbidden, objectOf, oldObjectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 

@@ -1,11 +1,11 @@
 import type { Namespace, Pod, Toleration } from '../../api/core/v1.gen.ts';
-import { errors } from '../../api/errors.ts';
-import { qosClass } from '../../api/pod-qos.ts';
+import { qosClass } from '../../api/helpers/pod-qos.ts';
+import { errors } from '../../api/machinery/errors.ts';
 import { checkTolerations } from '../../api/validation/pod-scheduling.ts';
 import { configKind } from '../../component-base/config-file/kinds.ts';
-import { aggregate, type FieldError, Path } from '../../schema/field-error.ts';
-import { parseExactJson } from '../../schema/json.ts';
-import { jsonSyntaxError } from '../../schema/json-syntax.ts';
+import { aggregate, type FieldError, Path } from '../../schema/errors/field-error.ts';
+import { parseExactJson } from '../../schema/json/json.ts';
+import { jsonSyntaxError } from '../../schema/json/json-syntax.ts';
 import type { PluginConfigurations } from '../admission/plugin-configuration.ts';
 import { type AdmissionReaders, mutableOf, objectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';

@@ -1,6 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { RuntimeClass } from '../../api/node/v1.gen.ts';
-import { compareQuantities } from '../../schema/quantity.ts';
+import { compareQuantities } from '../../schema/scalars/quantity.ts';
 import { type AdmissionReaders, admissionForbidden, mutableOf, objectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 import { mergeTolerations } from './tolerations.ts';

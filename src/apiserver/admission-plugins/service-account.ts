@@ -1,8 +1,8 @@
-import { isMirror } from '../../api/annotations.ts';
 import type { Container, Pod, ProjectedVolumeSource, ServiceAccount, VolumeProjection } from '../../api/core/v1.gen.ts';
-import { errors } from '../../api/errors.ts';
-import type { Mutable } from '../../api/resource.ts';
-import { deepFreeze } from '../../schema/freeze.ts';
+import { isMirror } from '../../api/machinery/annotations.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import type { Mutable } from '../../api/machinery/resource.ts';
+import { deepFreeze } from '../../schema/json/freeze.ts';
 import { type AdmissionReaders, admissionForbidden, isTrue, mutableOf, objectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 import { ENFORCE_MOUNTABLE_SECRETS } from '../strategies/core/config.ts';

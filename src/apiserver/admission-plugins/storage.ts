@@ -1,7 +1,7 @@
 import type { PersistentVolumeClaim } from '../../api/core/v1.gen.ts';
-import { defaultClass } from '../../api/default-class.ts';
-import { storageClassOf } from '../../api/storage-class.ts';
-import { compareQuantities } from '../../schema/quantity.ts';
+import { defaultClass } from '../../api/helpers/default-class.ts';
+import { storageClassOf } from '../../api/helpers/storage-class.ts';
+import { compareQuantities } from '../../schema/scalars/quantity.ts';
 import { type AdmissionReaders, admissionForbidden, mutableOf, objectOf, oldObjectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
 

@@ -1,7 +1,7 @@
 import { isAbsolute } from 'node:path';
 import { configKind } from '../../component-base/config-file/kinds.ts';
 import { type KubeconfigUser, readKubeconfigUsers } from '../../component-base/webhook/kubeconfig.ts';
-import { aggregate, fieldErrors, Path } from '../../schema/field-error.ts';
+import { aggregate, fieldErrors, Path } from '../../schema/errors/field-error.ts';
 import type { PluginConfigurations } from '../admission/plugin-configuration.ts';
 
 const kind = configKind<{ readonly kubeConfigFile?: string }>('WebhookAdmissionConfiguration', {

@@ -1,5 +1,5 @@
-import { ApiError } from '../../api/errors.ts';
-import type { KubeObject, Mutable } from '../../api/resource.ts';
+import { ApiError } from '../../api/machinery/errors.ts';
+import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import type { AdmissionOperation, AdmissionPlugin, AdmissionRequest, Reinvocation } from '../interfaces/admission.ts';
 import type { ServedResource, Target } from '../interfaces/core.ts';

@@ -1,11 +1,11 @@
 import { dirname, isAbsolute, join } from 'node:path';
 import { type ConfigKind, configKind } from '../../component-base/config-file/kinds.ts';
 import { ConfigError, decodeConfig, decodeConfigValue } from '../../component-base/config-file/read.ts';
-import { isJsonObject } from '../../schema/json.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
 import { parseYamlFile } from '../../schema/yaml/file.ts';
 import { YamlError } from '../../schema/yaml/parse.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { readTextFile } from '../../utils/text-file.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { readTextFile } from '../../utils/fs/text-file.ts';
 
 const flag = '--admission-control-config-file';
 

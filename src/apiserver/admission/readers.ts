@@ -9,10 +9,10 @@ import type {
   Secret,
   ServiceAccount,
 } from '../../api/core/v1.gen.ts';
-import { errors } from '../../api/errors.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
 import type { IngressClass } from '../../api/networking/v1.gen.ts';
 import type { RuntimeClass } from '../../api/node/v1.gen.ts';
-import type { KubeObject, Mutable } from '../../api/resource.ts';
 import type { PriorityClass } from '../../api/scheduling/v1.gen.ts';
 import type { Workload } from '../../api/scheduling/v1alpha2.gen.ts';
 import type { CSIDriver, StorageClass } from '../../api/storage/v1.gen.ts';

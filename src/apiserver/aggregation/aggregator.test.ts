@@ -8,7 +8,7 @@ import { parse } from 'yaml';
 import { type APIService, apiservices } from '../../api/apiregistration/v1.gen.ts';
 import { configmaps, namespaces, services } from '../../api/core/v1.gen.ts';
 import { startCluster, type TestCluster } from '../../testing/index.ts';
-import { createCertificate, generateKey, privateKeyPem } from '../../utils/x509.ts';
+import { createCertificate, generateKey, privateKeyPem } from '../../utils/x509/x509.ts';
 
 const GROUP = 'example.test';
 const PATH = `/apis/${GROUP}/v1`;

@@ -1,13 +1,13 @@
 import { type APIService, type APIServiceCondition, apiservices } from '../../api/apiregistration/v1.gen.ts';
 import { type Service, services } from '../../api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../api/discovery/v1.gen.ts';
-import { isConflict, isNotFound } from '../../api/errors.ts';
+import { isConflict, isNotFound } from '../../api/machinery/errors.ts';
 import { loopbackUser, type UserInfo } from '../../component-base/authentication/user.ts';
 import type { ResolveService } from '../../component-base/webhook/client.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import type { Clock, Timer } from '../../utils/clock.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
-import type { KeyPair } from '../../utils/x509.ts';
+import type { KeyPair } from '../../utils/x509/x509.ts';
 import type { Request } from '../http/request/request.ts';
 import { respondText } from '../http/request/response.ts';
 import type { ApiCore, RequestContext } from '../interfaces/core.ts';

@@ -1,9 +1,9 @@
 import { X509Certificate } from 'node:crypto';
 import { configmaps } from '../../api/core/v1.gen.ts';
-import { isAlreadyExists, isConflict } from '../../api/errors.ts';
+import { isAlreadyExists, isConflict } from '../../api/machinery/errors.ts';
 import { certificatesOf } from '../../component-base/authentication/ca-bundle.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import type { Clock, Timer } from '../../utils/clock.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { ClientTrust } from '../authentication/client-trust.ts';

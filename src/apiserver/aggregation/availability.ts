@@ -1,7 +1,7 @@
 import type { APIService, APIServiceCondition } from '../../api/apiregistration/v1.gen.ts';
 import type { Service } from '../../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../../api/discovery/v1.gen.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import { aggregatorUser, RemoteError, type RemoteServer } from './remote-server.ts';
 
 const CHECK_MS = 5_000;

@@ -1,8 +1,8 @@
 import { type CustomResourceDefinition, customresourcedefinitions } from '../../api/apiextensions/v1.gen.ts';
 import { type APIService, apiservices } from '../../api/apiregistration/v1.gen.ts';
-import { isAlreadyExists, isConflict, isNotFound } from '../../api/errors.ts';
+import { isAlreadyExists, isConflict, isNotFound } from '../../api/machinery/errors.ts';
 import { loopbackUser } from '../../component-base/authentication/user.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { ApiCore, RequestContext, Target } from '../interfaces/core.ts';
 import { feedObjects } from '../resources/object-feed.ts';

@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
-import { messageOf } from '../../utils/message-of.ts';
 import { aggregatorUser, RemoteError, type RemoteServer } from './remote-server.ts';
 
 const FETCH_MS = 5_000;

@@ -6,8 +6,8 @@ import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { type Destination, TunnelAgent } from '../../component-base/node-tunnel.ts';
 import type { ResolveService } from '../../component-base/webhook/client.ts';
 import { plainHttp, transportProblem } from '../../component-base/webhook/transport-problem.ts';
-import { messageOf } from '../../utils/message-of.ts';
-import type { KeyPair } from '../../utils/x509.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
+import type { KeyPair } from '../../utils/x509/x509.ts';
 import type { UpgradeAnswer } from '../http/upstream/upgrade.ts';
 
 /** Maximum number of idle keep-alive connections. */

@@ -1,6 +1,6 @@
 import type { Status } from '../../api/meta/v1.gen.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Exchange } from '../http/transport/exchange.ts';
 import type { RequestInfo } from '../http/transport/request-info.ts';
 import { isLongRunning } from '../http/transport/request-info.ts';

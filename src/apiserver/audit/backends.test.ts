@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { FakeClock, settle } from '../../utils/clock.ts';
+import { FakeClock, settle } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { Registry } from '../../utils/metrics.ts';
 import { AuditMetrics, type Backend, DroppedEvents } from './backend.ts';

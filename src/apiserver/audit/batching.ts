@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../utils/clock.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
 import type { Backend, DroppedEvents } from './backend.ts';
 import type { AuditEvent } from './event.ts';
 

@@ -1,6 +1,6 @@
-import type { ApiError } from '../../api/errors.ts';
+import type { ApiError } from '../../api/machinery/errors.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Exchange } from '../http/transport/exchange.ts';
 import type { RequestInfo } from '../http/transport/request-info.ts';

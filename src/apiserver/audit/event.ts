@@ -1,6 +1,6 @@
 import type { Status, StatusDetails } from '../../api/meta/v1.gen.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import type { Level, Stage } from './policy.ts';
 
 /** The target of a request. Empty fields are omitted. */

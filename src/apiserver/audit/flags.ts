@@ -1,7 +1,7 @@
 import { readWebhookKubeconfig } from '../../component-base/webhook/kubeconfig.ts';
 import { RemoteWebhook } from '../../component-base/webhook/remote-webhook.ts';
-import type { Clock } from '../../utils/clock.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Registry } from '../../utils/metrics.ts';
 import { Auditor, type AuditSink } from './auditor.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { decodeConfig } from '../../component-base/config-file/read.ts';
-import { aggregate } from '../../schema/field-error.ts';
+import { aggregate } from '../../schema/errors/field-error.ts';
 import { type PolicyAttributes, PolicyRules, policyKind, policyProblems } from './policy.ts';
 
 const policyOf = (rules: string) =>

@@ -1,9 +1,9 @@
-import { dns1123SubdomainProblems } from '../../api/names.ts';
+import { dns1123SubdomainProblems } from '../../api/machinery/names.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { configKind } from '../../component-base/config-file/kinds.ts';
 import { readConfigFile } from '../../component-base/config-file/read.ts';
-import { aggregate, type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { aggregate, type FieldError, fieldErrors, Path } from '../../schema/errors/field-error.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import type { AuthorizerAttributes } from '../interfaces/authorizer.ts';
 
 export const levels = ['None', 'Metadata', 'Request', 'RequestResponse'] as const;

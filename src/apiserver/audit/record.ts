@@ -1,9 +1,9 @@
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { Status } from '../../api/meta/v1.gen.ts';
-import type { KubeObject } from '../../api/resource.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
-import { formatDuration } from '../../schema/duration.ts';
-import { isJsonObject, type JsonObject, parseExactJson } from '../../schema/json.ts';
-import type { Clock } from '../../utils/clock.ts';
+import { isJsonObject, type JsonObject, parseExactJson } from '../../schema/json/json.ts';
+import { formatDuration } from '../../schema/scalars/duration.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Exchange } from '../http/transport/exchange.ts';
 import type { RequestInfo } from '../http/transport/request-info.ts';
 import {

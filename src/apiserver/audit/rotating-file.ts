@@ -3,9 +3,9 @@ import { readdir, rename, unlink } from 'node:fs/promises';
 import { basename, dirname, extname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { makeDirectorySync } from '../../utils/fs/make-directory.ts';
 import type { Logger } from '../../utils/log.ts';
-import { makeDirectorySync } from '../../utils/make-directory.ts';
 
 export interface RotatingFileOptions {
   readonly path: string;

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { canonicalAddress } from '../../utils/ip.ts';
+import { canonicalAddress } from '../../utils/net/ip.ts';
 import type { Exchange } from '../http/transport/exchange.ts';
 
 /**

@@ -1,4 +1,4 @@
-import { type ApiError, errors } from '../../api/errors.ts';
+import { type ApiError, errors } from '../../api/machinery/errors.ts';
 import type { ClientCertificates } from '../../component-base/authentication/client-certificates.ts';
 import type { Credentials, Headers } from '../../component-base/authentication/credentials.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';

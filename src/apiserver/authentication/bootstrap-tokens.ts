@@ -1,7 +1,7 @@
 import { timingSafeEqual } from 'node:crypto';
 import type { Secret } from '../../api/core/v1.gen.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 
 export interface BootstrapTokenOptions {
   /** Reads a Secret in kube-system. */

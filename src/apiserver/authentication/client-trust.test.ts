@@ -6,10 +6,10 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { testAuthority } from '../../../test/support/x509-testing.ts';
 import { ClientCertificates } from '../../component-base/authentication/client-certificates.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
-import type { KeyPair } from '../../utils/x509.ts';
-import { TestServer } from '../http/test-server.ts';
+import type { KeyPair } from '../../utils/x509/x509.ts';
+import { TestServer } from '../http/server.testing.ts';
 import { createAuthenticator } from './authenticator.ts';
 import { ClientTrust, type ClientTrustFlags } from './client-trust.ts';
 

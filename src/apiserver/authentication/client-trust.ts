@@ -5,10 +5,10 @@ import {
   standardRequestHeaders,
 } from '../../component-base/authentication/front-proxy.ts';
 import { type WatchedFile, watchFile } from '../../component-base/config-file/watch.ts';
-import type { Clock } from '../../utils/clock.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { readTextFile } from '../../utils/fs/text-file.ts';
 import type { Logger } from '../../utils/log.ts';
-import { readTextFile } from '../../utils/text-file.ts';
 
 /** kube-apiserver's client certificate and request header flags. */
 export interface ClientTrustFlags {

@@ -1,9 +1,9 @@
 import { createPrivateKey, createPublicKey } from 'node:crypto';
 import { readConfigFile } from '../../component-base/config-file/read.ts';
 import { readWebhookKubeconfig } from '../../component-base/webhook/kubeconfig.ts';
-import { aggregate } from '../../schema/field-error.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { readTextFile } from '../../utils/text-file.ts';
+import { aggregate } from '../../schema/errors/field-error.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { readTextFile } from '../../utils/fs/text-file.ts';
 import type { AnonymousOptions } from './authenticator.ts';
 import type { JwtSettings } from './jwt/authenticators.ts';
 import { type AnonymousConfig, authenticationConfigurationKind, type JwtAuthenticatorConfig } from './jwt/config.ts';

@@ -1,4 +1,4 @@
-import { dns1123SubdomainProblems } from '../../api/names.ts';
+import { dns1123SubdomainProblems } from '../../api/machinery/names.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import {
   anonymousUser,
@@ -7,11 +7,11 @@ import {
   serviceAccountGroups,
   splitServiceAccountUsername,
 } from '../../component-base/authentication/users.ts';
-import { aggregate, type FieldError, Path } from '../../schema/field-error.ts';
-import { quote } from '../../schema/quote.ts';
+import { aggregate, type FieldError, Path } from '../../schema/errors/field-error.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import { forbidden } from '../authorization/forbidden.ts';
 import type { Authorizer, AuthorizerAttributes } from '../interfaces/authorizer.ts';
-import { checkDomainPrefixedPath } from '../validation/domain-path.ts';
+import { checkDomainPrefixedPath } from '../validation/shared/domain-path.ts';
 
 /** The identity in the Impersonate-* headers. */
 export interface ImpersonatedUser {

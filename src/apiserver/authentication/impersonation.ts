@@ -1,7 +1,7 @@
-import { errors } from '../../api/errors.ts';
+import { errors } from '../../api/machinery/errors.ts';
 import type { Headers } from '../../component-base/authentication/credentials.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import { exponential, labelText, type Registry } from '../../utils/metrics.ts';
 import type { Authorizer, AuthorizerAttributes } from '../interfaces/authorizer.ts';
 import {

@@ -1,8 +1,8 @@
 import { timingSafeEqual } from 'node:crypto';
-import { invalidSinceLabel, lastUsedLabel } from '../../api/legacy-tokens.ts';
+import { invalidSinceLabel, lastUsedLabel } from '../../api/helpers/legacy-tokens.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { serviceAccountGroups, serviceAccountUsername } from '../../component-base/authentication/users.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Registry } from '../../utils/metrics.ts';
 import { TokenError } from '../interfaces/token-authenticator.ts';
 import type { Identity, NameAndUid } from './identity.ts';

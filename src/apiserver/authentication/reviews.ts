@@ -4,11 +4,11 @@ import type {
   TokenReviewStatus,
   UserInfo as UserInfoV1,
 } from '../../api/authentication/v1.gen.ts';
-import { errors } from '../../api/errors.ts';
+import { errors } from '../../api/machinery/errors.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { asAuthenticated } from '../../component-base/authentication/users.ts';
-import { formatTime } from '../../schema/time.ts';
-import type { Clock } from '../../utils/clock.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { RequestContext, Target } from '../interfaces/core.ts';
 import { type TokenAuthenticator, TokenError } from '../interfaces/token-authenticator.ts';
 

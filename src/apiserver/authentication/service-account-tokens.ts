@@ -9,7 +9,7 @@ import {
 } from 'node:crypto';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { extraKeys, serviceAccountGroups, serviceAccountUsername } from '../../component-base/authentication/users.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
 import type { Registry } from '../../utils/metrics.ts';
 import { type TokenAuthenticator, TokenError, type TokenOwner } from '../interfaces/token-authenticator.ts';

@@ -1,6 +1,6 @@
 import type { Secret } from '../../api/core/v1.gen.ts';
 import { RemoteWebhook } from '../../component-base/webhook/remote-webhook.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Registry } from '../../utils/metrics.ts';
 import { audienceAgnostic, type TokenAuthenticator, TokenUnion } from '../interfaces/token-authenticator.ts';

@@ -1,5 +1,5 @@
 import { hash, randomBytes } from 'node:crypto';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import { defaultBounds, labelText, type Registry } from '../../utils/metrics.ts';
 import type { TokenAuthenticator, TokenOwner } from '../interfaces/token-authenticator.ts';
 

@@ -1,6 +1,6 @@
 import { hash, randomBytes } from 'node:crypto';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
-import { hasInvalidBytes, INVALID_BYTES } from '../../utils/text-file.ts';
+import { hasInvalidBytes, INVALID_BYTES } from '../../utils/fs/text-file.ts';
 
 /**
  * Static tokens, from a file in kube-apiserver's format (--token-auth-file): CSV lines of token, user, uid and

@@ -1,11 +1,11 @@
 import type { TokenRequest } from '../../api/authentication/v1.gen.ts';
 import type { Node, Pod, Secret, ServiceAccount } from '../../api/core/v1.gen.ts';
-import { errors } from '../../api/errors.ts';
-import type { Mutable } from '../../api/resource.ts';
-import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
-import { quote } from '../../schema/quote.ts';
-import { formatTime } from '../../schema/time.ts';
-import type { Clock } from '../../utils/clock.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import type { Mutable } from '../../api/machinery/resource.ts';
+import { type FieldError, fieldErrors, Path } from '../../schema/errors/field-error.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { RequestContext, Target } from '../interfaces/core.ts';
 import { canonicalMetadata } from '../metadata/object-meta.ts';
 import type { NameAndUid } from './identity.ts';

@@ -1,7 +1,7 @@
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import type { RemoteWebhook } from '../../component-base/webhook/remote-webhook.ts';
 import { WebhookCallError } from '../../component-base/webhook/response.ts';
-import { isJsonObject } from '../../schema/json.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
 import type { Logger } from '../../utils/log.ts';
 import { type TokenAuthenticator, TokenError, type TokenOwner } from '../interfaces/token-authenticator.ts';
 

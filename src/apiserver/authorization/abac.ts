@@ -1,9 +1,9 @@
 import type { PolicyRule } from '../../api/rbac/v1.gen.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { groups as wellKnown } from '../../component-base/authentication/users.ts';
-import { isJsonObject, parseJson } from '../../schema/json.ts';
-import { messageOf } from '../../utils/message-of.ts';
-import { hasInvalidBytes, INVALID_BYTES } from '../../utils/text-file.ts';
+import { isJsonObject, parseJson } from '../../schema/json/json.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
+import { hasInvalidBytes, INVALID_BYTES } from '../../utils/fs/text-file.ts';
 import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../interfaces/authorizer.ts';
 import type { ResolvedRules, RuleResolver } from './rule-resolver.ts';
 import { pathMatches } from './rules.ts';

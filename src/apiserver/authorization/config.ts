@@ -1,10 +1,10 @@
 import { statSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
-import { dns1123SubdomainProblems } from '../../api/names.ts';
+import { dns1123SubdomainProblems } from '../../api/machinery/names.ts';
 import { type ConfigTypes, configKind } from '../../component-base/config-file/kinds.ts';
 import { ConfigError, decodeConfig } from '../../component-base/config-file/read.ts';
-import { formatDuration, parseDuration } from '../../schema/duration.ts';
-import { aggregate, type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
+import { aggregate, type FieldError, fieldErrors, Path } from '../../schema/errors/field-error.ts';
+import { formatDuration, parseDuration } from '../../schema/scalars/duration.ts';
 import { compileMatchConditions } from './match-conditions.ts';
 
 /** In the order of Kubernetes' error messages. */

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { PolicyRule } from '../../api/rbac/v1.gen.ts';
-import { atOnce } from '../../utils/turns.ts';
+import { atOnce } from '../../utils/async/turns.ts';
 import { findUncovered, TooComplexError, uncovered } from './coverage.ts';
 import { RoleIndex } from './role-index.ts';
 import { ruleAllows } from './rules.ts';

@@ -1,7 +1,7 @@
 /** Whether some RBAC rules grant all that others do. A rule stands for the product of its lists, which is never expanded. */
 import type { PolicyRule } from '../../api/rbac/v1.gen.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
-import { atOnce, type Steps } from '../../utils/turns.ts';
+import { atOnce, type Steps } from '../../utils/async/turns.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import { groupMatches, nameMatches, pathMatches, resourceMatches, verbMatches } from './rules.ts';
 
 /** Comparisons of one name with one rule; about two seconds. */

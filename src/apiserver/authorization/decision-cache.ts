@@ -1,5 +1,5 @@
-import type { Clock } from '../../utils/clock.ts';
-import { LruMap } from '../../utils/lru-map.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { LruMap } from '../../utils/collections/lru-map.ts';
 
 /** Per webhook, as in Kubernetes. */
 const MAX_ENTRIES = 8192;

@@ -1,12 +1,12 @@
-import { errors } from '../../api/errors.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { ObjectMeta } from '../../api/meta/v1.gen.ts';
 import type { ClusterRole, ClusterRoleBinding, PolicyRule, Role, RoleBinding } from '../../api/rbac/v1.gen.ts';
-import type { KubeObject } from '../../api/resource.ts';
 import { groups } from '../../component-base/authentication/users.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { MAX_REPORTED } from '../../schema/message-limits.ts';
-import { quote } from '../../schema/quote.ts';
-import { paced } from '../../utils/turns.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { MAX_REPORTED } from '../../schema/messages/message-limits.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { paced } from '../../utils/async/turns.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';
 import { findUncovered, TooComplexError } from './coverage.ts';

@@ -2,7 +2,7 @@ import { persistentvolumes, pods } from '../../api/core/v1.gen.ts';
 import { clusterrolebindings, clusterroles, rolebindings, roles } from '../../api/rbac/v1.gen.ts';
 import { resourceslices } from '../../api/resource/v1.gen.ts';
 import { volumeattachments } from '../../api/storage/v1.gen.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { ApiCore } from '../interfaces/core.ts';
 import { feedObjects } from '../resources/object-feed.ts';
 import type { NodeGraph } from './node-graph.ts';

@@ -1,8 +1,8 @@
 import { readWebhookKubeconfig } from '../../component-base/webhook/kubeconfig.ts';
-import { formatDuration } from '../../schema/duration.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { messageOf } from '../../utils/message-of.ts';
-import { readTextFile } from '../../utils/text-file.ts';
+import { formatDuration } from '../../schema/scalars/duration.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
+import { readTextFile } from '../../utils/fs/text-file.ts';
 import { AbacAuthorizer } from './abac.ts';
 import type { AuthorizationSettings } from './authorization.ts';
 import { type AuthorizerConfiguration, nameOfType, parseAuthorizationConfiguration } from './config.ts';

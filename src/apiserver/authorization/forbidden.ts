@@ -1,5 +1,5 @@
-import { type ApiError, errors } from '../../api/errors.ts';
-import { quote } from '../../schema/quote.ts';
+import { type ApiError, errors } from '../../api/machinery/errors.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../interfaces/authorizer.ts';
 import { deniedBy } from '../interfaces/denial.ts';
 

@@ -1,11 +1,11 @@
 import type { SubjectAccessReviewSpec } from '../../api/authorization/v1.gen.ts';
-import { fromJson } from '../../cel/json-values.ts';
-import { kubernetesEnvironment } from '../../cel/kubernetes.ts';
-import { objectType } from '../../cel/object-types.ts';
+import { objectType } from '../../cel/declarations/object-types.ts';
+import { kubernetesEnvironment } from '../../cel/library/kubernetes.ts';
 import { compile, type Program } from '../../cel/program.ts';
-import { BOOL, declaredTypeName, sameType, structType } from '../../cel/types.ts';
-import { CelError } from '../../cel/values.ts';
-import { type FieldError, fieldErrors, type Path } from '../../schema/field-error.ts';
+import { fromJson } from '../../cel/values/json-values.ts';
+import { BOOL, declaredTypeName, sameType, structType } from '../../cel/values/types.ts';
+import { CelError } from '../../cel/values/values.ts';
+import { type FieldError, fieldErrors, type Path } from '../../schema/errors/field-error.ts';
 
 /*
  * CEL conditions that select the requests sent to a webhook. `request` is the SubjectAccessReview spec.

@@ -1,7 +1,7 @@
-import { MIRROR_ANNOTATION } from '../../api/annotations.ts';
 import type { PersistentVolume, Pod } from '../../api/core/v1.gen.ts';
-import { visitReferences } from '../../api/pod-references.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
+import { visitReferences } from '../../api/helpers/pod-references.ts';
+import { MIRROR_ANNOTATION } from '../../api/machinery/annotations.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 
 /** `uses` ("secrets/ns/name") is computed on the node's first request, which a simulated node never makes. */
 interface PlacedPod {

@@ -1,6 +1,6 @@
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { groups } from '../../component-base/authentication/users.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../interfaces/authorizer.ts';
 import { clusterRoleRules } from './cluster-role-rules.ts';
 import { nodeAccess } from './node-access.ts';

@@ -8,8 +8,8 @@ import type {
   Subject,
 } from '../../api/rbac/v1.gen.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
-import { MAX_REPORTED } from '../../schema/message-limits.ts';
-import { quote } from '../../schema/quote.ts';
+import { MAX_REPORTED } from '../../schema/messages/message-limits.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../interfaces/authorizer.ts';
 import { type Binding, GrantIndex } from './grants.ts';
 import { RoleIndex } from './role-index.ts';

@@ -7,15 +7,15 @@ import type {
   SubjectAccessReview,
   SubjectAccessReviewStatus,
 } from '../../api/authorization/v1.gen.ts';
-import { errors } from '../../api/errors.ts';
-import { type FieldRequirement, parseFieldSelector } from '../../api/fields.ts';
-import { parseLabelSelector, type Requirement } from '../../api/labels.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import { type FieldRequirement, parseFieldSelector } from '../../api/machinery/fields.ts';
+import { parseLabelSelector, type Requirement } from '../../api/machinery/labels.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
-import type { FieldError } from '../../schema/field-error.ts';
-import { ValueCounter } from '../../schema/json-limits.ts';
+import type { FieldError } from '../../schema/errors/field-error.ts';
+import { ValueCounter } from '../../schema/json/json-limits.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';
 import type { RequestContext, Target } from '../interfaces/core.ts';
-import { checkLocalReview, checkNoMetadata, checkReviewSpec } from '../validation/access-reviews.ts';
+import { checkLocalReview, checkNoMetadata, checkReviewSpec } from '../validation/cluster/access-reviews.ts';
 import { aggregated, type ResolvedRules, type RuleResolver } from './rule-resolver.ts';
 
 const group = 'authorization.k8s.io';

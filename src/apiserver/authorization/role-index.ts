@@ -1,5 +1,5 @@
 import type { PolicyRule } from '../../api/rbac/v1.gen.ts';
-import { countValues } from '../../schema/json-limits.ts';
+import { countValues } from '../../schema/json/json-limits.ts';
 import type { AuthorizerAttributes } from '../interfaces/authorizer.ts';
 import { groupMatches, nameMatches, pathMatches, resourceMatches, verbMatches } from './rules.ts';
 

@@ -1,5 +1,5 @@
 import type { PolicyRule } from '../../api/rbac/v1.gen.ts';
-import { contains } from '../../utils/lookup.ts';
+import { contains } from '../../utils/collections/lookup.ts';
 import type { AuthorizerAttributes } from '../interfaces/authorizer.ts';
 
 /*

@@ -1,5 +1,5 @@
-import { type FieldRequirement, parseFieldSelector } from '../../api/fields.ts';
-import { parseLabelSelector, type Requirement, SelectorError } from '../../api/labels.ts';
+import { type FieldRequirement, parseFieldSelector } from '../../api/machinery/fields.ts';
+import { parseLabelSelector, type Requirement, SelectorError } from '../../api/machinery/labels.ts';
 import type { AuthorizerAttributes } from '../interfaces/authorizer.ts';
 
 /*

@@ -1,10 +1,10 @@
 import type { ResourceAttributes, SubjectAccessReviewSpec } from '../../api/authorization/v1.gen.ts';
-import type { FieldRequirement } from '../../api/fields.ts';
-import type { LabelOperator } from '../../api/labels.ts';
+import type { FieldRequirement } from '../../api/machinery/fields.ts';
+import type { LabelOperator } from '../../api/machinery/labels.ts';
 import type { RemoteWebhook } from '../../component-base/webhook/remote-webhook.ts';
 import { WebhookCallError } from '../../component-base/webhook/response.ts';
-import { isJsonObject } from '../../schema/json.ts';
-import type { Clock } from '../../utils/clock.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../interfaces/authorizer.ts';
 import { DecisionCache, type WebhookStatus } from './decision-cache.ts';
 import { type Condition, conditionsMatch } from './match-conditions.ts';

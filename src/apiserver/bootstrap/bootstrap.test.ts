@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { beforeEach, describe, expect, test } from 'vitest';
+import type { Draft, KubeObject, ResourceType } from '../../api/machinery/resource.ts';
+import { apiVersionOf } from '../../api/machinery/resource.ts';
 import { clusterrolebindings, clusterroles, rolebindings } from '../../api/rbac/v1.gen.ts';
-import type { Draft, KubeObject, ResourceType } from '../../api/resource.ts';
-import { apiVersionOf } from '../../api/resource.ts';
 import { controllerRules, events, on } from '../authorization/cluster-role-rules.ts';
 import type { BootstrapClient } from './client.ts';
 import { ensureBootstrap } from './ensure.ts';

@@ -1,4 +1,4 @@
-import type { Draft, KubeList, KubeObject, ResourceType } from '../../api/resource.ts';
+import type { Draft, KubeList, KubeObject, ResourceType } from '../../api/machinery/resource.ts';
 
 /** The subset of `Client` (src/client) that bootstrap needs. */
 export interface BootstrapClient {

@@ -1,8 +1,8 @@
-import { isAlreadyExists, isNotFound } from '../../api/errors.ts';
+import { isAlreadyExists, isNotFound } from '../../api/machinery/errors.ts';
 import { type ServiceCIDR, servicecidrs } from '../../api/networking/v1.gen.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { formatTime } from '../../schema/time.ts';
-import type { Clock } from '../../utils/clock.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 
 const NAME = 'kubernetes';

@@ -1,9 +1,9 @@
-import { isAlreadyExists, isConflict, isNotFound } from '../../api/errors.ts';
 import type { FeatureGates } from '../../api/feature-gates.ts';
+import { isAlreadyExists, isConflict, isNotFound } from '../../api/machinery/errors.ts';
+import type { Draft, KubeObject } from '../../api/machinery/resource.ts';
 import type { ObjectMeta } from '../../api/meta/v1.gen.ts';
 import type { AggregationRule, PolicyRule, Subject } from '../../api/rbac/v1.gen.ts';
-import type { Draft, KubeObject } from '../../api/resource.ts';
-import { deepEqual } from '../../schema/equal.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
 import { uncovered } from '../authorization/coverage.ts';
 import type { BootstrapClient } from './client.ts';
 import { ensureFlowControl } from './flow-control.ts';

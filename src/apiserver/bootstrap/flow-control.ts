@@ -1,6 +1,6 @@
-import { isAlreadyExists, isConflict, isNotFound } from '../../api/errors.ts';
-import type { KubeObject } from '../../api/resource.ts';
-import type { Clock, Timer } from '../../utils/clock.ts';
+import { isAlreadyExists, isConflict, isNotFound } from '../../api/machinery/errors.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { BootstrapClient } from './client.ts';
 import { type BootstrapObjects, bootstrapObjects } from './objects.ts';

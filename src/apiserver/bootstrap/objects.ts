@@ -9,6 +9,7 @@ import {
   type PriorityLevelConfigurationSpec,
   prioritylevelconfigurations,
 } from '../../api/flowcontrol/v1.gen.ts';
+import { apiVersionOf, type Draft, type KubeObject, type ResourceType } from '../../api/machinery/resource.ts';
 import {
   type ClusterRole,
   type ClusterRoleBinding,
@@ -21,7 +22,6 @@ import {
   roles,
   type Subject,
 } from '../../api/rbac/v1.gen.ts';
-import { apiVersionOf, type Draft, type KubeObject, type ResourceType } from '../../api/resource.ts';
 import { type PriorityClass, priorityclasses } from '../../api/scheduling/v1.gen.ts';
 import { KUBELET_CLIENT_USER } from '../../component-base/authentication/users.ts';
 import {

@@ -1,7 +1,7 @@
-import { isConflict, isNotFound } from '../../api/errors.ts';
+import { isConflict, isNotFound } from '../../api/machinery/errors.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import { clusterrolebindings, clusterroles, type RoleBinding, rolebindings } from '../../api/rbac/v1.gen.ts';
-import type { KubeObject } from '../../api/resource.ts';
-import { deepEqual } from '../../schema/equal.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
 import { events, on } from '../authorization/cluster-role-rules.ts';
 import type { BootstrapClient } from './client.ts';
 

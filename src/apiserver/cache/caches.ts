@@ -1,6 +1,6 @@
-import { ApiError, errors } from '../../api/errors.ts';
+import { ApiError, errors } from '../../api/machinery/errors.ts';
 import { type Change, prefixEnd, type Store, type WatchHandle } from '../../store/store.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import type { Entry } from './entry.ts';

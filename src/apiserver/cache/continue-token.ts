@@ -1,7 +1,7 @@
-import { ApiError, errors } from '../../api/errors.ts';
-import { describe, kindOf } from '../../schema/go-type-names.ts';
-import { isJsonObject } from '../../schema/json.ts';
-import { jsonSyntaxError } from '../../schema/json-syntax.ts';
+import { ApiError, errors } from '../../api/machinery/errors.ts';
+import { describe, kindOf } from '../../schema/errors/go-type-names.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
+import { jsonSyntaxError } from '../../schema/json/json-syntax.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
 
 /** The start key and revision of a list's next page. Revision -1 means the latest. */

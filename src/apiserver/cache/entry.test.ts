@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject, Mutable } from '../../api/resource.ts';
-import { untypedForm } from '../../schema/stored-form.ts';
+import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
+import { untypedForm } from '../../schema/decode/stored-form.ts';
 import { MemoryStore } from '../../store/memory.ts';
 import { Entry, EntryPut } from './entry.ts';
 

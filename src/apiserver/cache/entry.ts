@@ -1,9 +1,9 @@
-import type { KubeObject, Mutable } from '../../api/resource.ts';
-import { commonFit } from '../../schema/fields-v1.ts';
-import { deepFreeze } from '../../schema/freeze.ts';
-import { jsonGrowth, jsonSize } from '../../schema/json-size.ts';
+import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
+import { commonFit } from '../../schema/json/fields-v1.ts';
+import { deepFreeze } from '../../schema/json/freeze.ts';
+import { jsonGrowth, jsonSize } from '../../schema/json/json-size.ts';
 import type { KeyValue, PutOperation } from '../../store/store.ts';
-import { Slab } from '../../utils/slab.ts';
+import { Slab } from '../../utils/collections/slab.ts';
 import type { Stored } from '../interfaces/core.ts';
 import { canonicalMetadata } from '../metadata/object-meta.ts';
 import { metadataEnd, metadataStart, resourceVersionOffset } from './json-bytes.ts';

@@ -1,4 +1,4 @@
-import { SizedQueue } from '../../utils/sized-queue.ts';
+import { SizedQueue } from '../../utils/collections/sized-queue.ts';
 import type { CacheEvent } from './event.ts';
 
 const MAX_RING_EVENTS = 4096;

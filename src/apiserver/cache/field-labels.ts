@@ -1,7 +1,7 @@
-import { errors } from '../../api/errors.ts';
-import { FieldSelector, parseFieldSelector } from '../../api/fields.ts';
-import { SelectorError } from '../../api/labels.ts';
-import { groupResourceName } from '../../api/resource.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import { FieldSelector, parseFieldSelector } from '../../api/machinery/fields.ts';
+import { SelectorError } from '../../api/machinery/labels.ts';
+import { groupResourceName } from '../../api/machinery/resource.ts';
 import type { ListParameters, ServedResource } from '../interfaces/core.ts';
 import { validateListOptions } from './resource-version.ts';
 import { compileSelection } from './selection.ts';

@@ -1,4 +1,4 @@
-import { errors } from '../../api/errors.ts';
+import { errors } from '../../api/machinery/errors.ts';
 import { type Change, CompactedError, type Store, type WatchHandle } from '../../store/store.ts';
 import { Entry } from './entry.ts';
 import { CacheEvent } from './event.ts';

@@ -1,6 +1,6 @@
 import { compareKeys } from '../../store/keys.ts';
-import { LruMap } from '../../utils/lru-map.ts';
-import { Pacer } from '../../utils/turns.ts';
+import { Pacer } from '../../utils/async/turns.ts';
+import { LruMap } from '../../utils/collections/lru-map.ts';
 import type { Entry } from './entry.ts';
 
 /** Every indexed label key costs each write a lookup. */

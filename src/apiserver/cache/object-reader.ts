@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../api/resource.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { ServedResource, Stored } from '../interfaces/core.ts';
 import type { Resources } from '../resources/resource-table.ts';
 import type { WatchCaches } from './caches.ts';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { FieldSet } from '../../schema/field-set.ts';
+import { FieldSet } from '../../schema/managed-fields/field-set.ts';
 import { parseStored, parseWritten } from './parse-stored.ts';
 
 const text = fc.oneof(

@@ -1,7 +1,7 @@
-import type { KubeObject, Mutable } from '../../api/resource.ts';
-import { compactFields, restoredFields } from '../../schema/fields-v1.ts';
-import { deepFreeze } from '../../schema/freeze.ts';
-import { isJsonObject, parseExactJson } from '../../schema/json.ts';
+import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
+import { compactFields, restoredFields } from '../../schema/json/fields-v1.ts';
+import { deepFreeze } from '../../schema/json/freeze.ts';
+import { isJsonObject, parseExactJson } from '../../schema/json/json.ts';
 import { memberEnd } from './json-bytes.ts';
 
 // Metadata comes first, and nothing else in it has this form: quotes in strings are escaped, and labels and annotations

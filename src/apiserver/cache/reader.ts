@@ -1,10 +1,10 @@
-import { ApiError, errors } from '../../api/errors.ts';
-import { apiVersionOf, type KubeObject } from '../../api/resource.ts';
+import { ApiError, errors } from '../../api/machinery/errors.ts';
+import { apiVersionOf, type KubeObject } from '../../api/machinery/resource.ts';
 import { CompactedError, type Store } from '../../store/store.ts';
-import { BacklogBudget } from '../../utils/backlog.ts';
-import type { Clock, Timer } from '../../utils/clock.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
+import { Pacer } from '../../utils/async/turns.ts';
+import { BacklogBudget } from '../../utils/collections/backlog.ts';
 import type { Logger } from '../../utils/log.ts';
-import { Pacer } from '../../utils/turns.ts';
 import type {
   CoreWatch,
   CoreWatchSink,

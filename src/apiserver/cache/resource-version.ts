@@ -1,6 +1,6 @@
-import { errors } from '../../api/errors.ts';
-import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
-import { quote } from '../../schema/quote.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import { type FieldError, fieldErrors, Path } from '../../schema/errors/field-error.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import type { WatchParameters } from '../interfaces/core.ts';
 import { readSelectors } from './selection.ts';
 

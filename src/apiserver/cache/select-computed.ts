@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../api/resource.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import { keyOf } from '../../client/store.ts';
 import type { ListParameters, ServedResource } from '../interfaces/core.ts';
 import { compileSelection } from './selection.ts';

@@ -1,8 +1,8 @@
-import { errors } from '../../api/errors.ts';
-import { FieldSelector, parseFieldSelector, selectAllFields } from '../../api/fields.ts';
-import { parseLabelSelector, SelectorError, selectEverything } from '../../api/labels.ts';
-import { groupResourceName, type KubeObject } from '../../api/resource.ts';
-import { quote } from '../../schema/quote.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import { FieldSelector, parseFieldSelector, selectAllFields } from '../../api/machinery/fields.ts';
+import { parseLabelSelector, SelectorError, selectEverything } from '../../api/machinery/labels.ts';
+import { groupResourceName, type KubeObject } from '../../api/machinery/resource.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import type { ListParameters, ServedResource, Stored } from '../interfaces/core.ts';
 import type { Entry } from './entry.ts';
 import type { LabelValue } from './label-index.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../api/resource.ts';
-import { FieldSet } from '../../schema/field-set.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
+import { FieldSet } from '../../schema/managed-fields/field-set.ts';
 import { storedText } from './stored-text.ts';
 
 const object = (more: object): KubeObject => {

@@ -1,8 +1,8 @@
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { ManagedFieldsEntry } from '../../api/meta/v1.gen.ts';
-import type { KubeObject } from '../../api/resource.ts';
-import { fieldsText } from '../../schema/fields-v1.ts';
-import { goJson } from '../../schema/go-text.ts';
-import { isJsonObject } from '../../schema/json.ts';
+import { goJson } from '../../schema/errors/go-text.ts';
+import { fieldsText } from '../../schema/json/fields-v1.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
 
 /** The stored JSON. It omits the resourceVersion, which is the revision of the write. */
 export const storedText = (object: KubeObject): string => changedSections(object).join('');

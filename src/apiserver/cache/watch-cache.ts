@@ -1,8 +1,8 @@
 import { inRange } from '../../store/keys.ts';
 import { type Change, prefixEnd, type RangeResult } from '../../store/store.ts';
-import { reportWrite } from '../../utils/heap-tuner.ts';
-import { reportGarbage } from '../../utils/memory-reclaimer.ts';
-import { SortedMap } from '../../utils/sorted-map.ts';
+import { SortedMap } from '../../utils/collections/sorted-map.ts';
+import { reportWrite } from '../../utils/memory/heap-tuner.ts';
+import { reportGarbage } from '../../utils/memory/memory-reclaimer.ts';
 import { Entry } from './entry.ts';
 import { CacheEvent } from './event.ts';
 import { EventRing } from './event-ring.ts';

@@ -1,4 +1,4 @@
-import { Backlog, type BacklogBudget, type BacklogItem } from '../../utils/backlog.ts';
+import { Backlog, type BacklogBudget, type BacklogItem } from '../../utils/collections/backlog.ts';
 import type { CoreWatchSink, Stored, WatchEventType } from '../interfaces/core.ts';
 import type { Entry } from './entry.ts';
 import type { CacheEvent } from './event.ts';

@@ -1,13 +1,13 @@
-import { MAX_ANNOTATION_BYTES } from '../../api/annotations.ts';
 import type * as v1 from '../../api/autoscaling/v1.gen.ts';
 import type * as v2 from '../../api/autoscaling/v2.gen.ts';
 import type * as core from '../../api/core/v1.gen.ts';
-import { errors } from '../../api/errors.ts';
 import type * as events from '../../api/events/v1.gen.ts';
+import { MAX_ANNOTATION_BYTES } from '../../api/machinery/annotations.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import { groupResourceName, type KubeObject, type Mutable, parseApiVersion } from '../../api/machinery/resource.ts';
 import { model } from '../../api/model.ts';
-import { groupResourceName, type KubeObject, type Mutable, parseApiVersion } from '../../api/resource.ts';
-import { goJson } from '../../schema/go-text.ts';
-import { inKeyOrder, type JsonObject } from '../../schema/json.ts';
+import { goJson } from '../../schema/errors/go-text.ts';
+import { inKeyOrder, type JsonObject } from '../../schema/json/json.ts';
 import type { ObjectSchema } from '../../schema/model.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
 import type { ServedResource } from '../interfaces/core.ts';

@@ -1,7 +1,7 @@
 import type { Node } from '../../api/core/v1.gen.ts';
-import type { KubeObject } from '../../api/resource.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import type { CoreWatchSink, Stored } from '../interfaces/core.ts';
 
 const isNode = (object: KubeObject): object is Node => object.kind === 'Node';

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { memoryServer } from '../../../test/support/memory-server.ts';
 import { type Node, nodes, type Pod, pods, secrets } from '../../api/core/v1.gen.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
-import { realClock as clock } from '../../utils/clock.ts';
+import { realClock as clock } from '../../utils/async/clock.ts';
 import { NodeAuthorizer } from '../authorization/node.ts';
 
 test('the network projection has labels and named ports, and nothing else of a pod', async () => {

@@ -1,7 +1,7 @@
 import type { Container, Pod } from '../../api/core/v1.gen.ts';
-import { errors } from '../../api/errors.ts';
-import type { KubeObject } from '../../api/resource.ts';
-import { quote } from '../../schema/quote.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import { Entry } from '../cache/entry.ts';
 import type { ListParameters, Stored, Target } from '../interfaces/core.ts';
 

@@ -1,4 +1,4 @@
-import type { KubeObject, Mutable } from '../../api/resource.ts';
+import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
 import { Entry } from '../cache/entry.ts';
 import type { ServedResource, Stored } from '../interfaces/core.ts';
 import { conversionOf } from './conversion.ts';

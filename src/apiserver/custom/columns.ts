@@ -1,11 +1,11 @@
 import type { CustomResourceColumnDefinition } from '../../api/apiextensions/v1.gen.ts';
-import type { KubeObject } from '../../api/resource.ts';
-import { formatNumber } from '../../schema/go-number.ts';
-import { goJson } from '../../schema/go-text.ts';
-import { LargeInt } from '../../schema/int64.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
+import { formatNumber } from '../../schema/errors/go-number.ts';
+import { goJson } from '../../schema/errors/go-text.ts';
+import { LargeInt } from '../../schema/json/int64.ts';
+import { sorted } from '../../schema/json/sorted-keys.ts';
 import type { ColumnData } from '../../schema/model.ts';
-import { sorted } from '../../schema/sorted-keys.ts';
-import { canonicalTime } from '../../schema/time.ts';
+import { canonicalTime } from '../../schema/scalars/time.ts';
 import { since, UNKNOWN } from '../strategies/shared/cells.ts';
 import { type JsonPath, parseJsonPath } from './json-path.ts';
 

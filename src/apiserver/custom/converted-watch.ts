@@ -1,4 +1,4 @@
-import { untypedForm } from '../../schema/stored-form.ts';
+import { untypedForm } from '../../schema/decode/stored-form.ts';
 import { Entry } from '../cache/entry.ts';
 import type { Versions } from '../conversion/versions.ts';
 import type { CoreWatch, CoreWatchSink, Stored, WatchEventType } from '../interfaces/core.ts';

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type CoreFixture, coreFixture } from '../../../test/support/core-fixture.ts';
 import type { CustomResourceDefinition } from '../../api/apiextensions/v1.gen.ts';
-import type { KubeObject } from '../../api/resource.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
+import { turns } from '../../utils/async/turns.ts';
 import { silent } from '../../utils/log.ts';
-import { turns } from '../../utils/turns.ts';
 import type { Target } from '../interfaces/core.ts';
 import { strategies } from '../strategies/index.ts';
 import { CrdController } from './crd-controller.ts';

@@ -10,15 +10,15 @@ import {
   hasCondition,
   withCondition,
 } from '../../api/crd/conditions.ts';
-import { isConflict, isNotFound } from '../../api/errors.ts';
+import { isConflict, isNotFound } from '../../api/machinery/errors.ts';
 import { loopbackUser } from '../../component-base/authentication/user.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import type { Clock } from '../../utils/clock.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { ObjectReader } from '../cache/object-reader.ts';
 import type { ApiCore, RequestContext, ServedResource, Target } from '../interfaces/core.ts';
 import type { Resources } from '../resources/resource-table.ts';
-import { approvalOf } from '../validation/crd-approval.ts';
+import { approvalOf } from '../validation/crd/crd-approval.ts';
 import { CrdFeed } from './crd-feed.ts';
 import { removeInstances } from './instances.ts';
 import { isTrue, resourcesOf } from './kind.ts';

@@ -1,6 +1,6 @@
 import type { CustomResourceDefinition } from '../../api/apiextensions/v1.gen.ts';
 import { loopbackUser } from '../../component-base/authentication/user.ts';
-import type { Clock, Timer } from '../../utils/clock.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
 import type { ApiCore, CoreWatch, RequestContext, ServedResource } from '../interfaces/core.ts';
 
 export interface CrdSink {

@@ -1,5 +1,5 @@
 import type { CustomResourceDefinition, CustomResourceDefinitionVersion } from '../../api/apiextensions/v1.gen.ts';
-import { compareVersions } from '../../api/version-priority.ts';
+import { compareVersions } from '../../api/machinery/version-priority.ts';
 
 /** The warning for a deprecated version; undefined for other versions. */
 export function deprecationWarning(

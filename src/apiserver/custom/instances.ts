@@ -1,4 +1,4 @@
-import { isNotFound } from '../../api/errors.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
 import type { ApiCore, RequestContext, ServedResource, Target } from '../interfaces/core.ts';
 
 /** Number of concurrent deletes. */

@@ -1,4 +1,4 @@
-import { compareInt64, fromBigInt, isJsonNumber, LargeInt } from '../../schema/int64.ts';
+import { compareInt64, fromBigInt, isJsonNumber, LargeInt } from '../../schema/json/int64.ts';
 
 /**
  * JSONPath for printer columns: `.status.conditions[?(@.type=="Ready")].status`. Supports fields, quoted fields,

@@ -1,7 +1,7 @@
 import type { CustomResourceDefinition, CustomResourceDefinitionNames } from '../../api/apiextensions/v1.gen.ts';
 import type { Condition } from '../../api/crd/conditions.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { quote } from '../../schema/quote.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { quote } from '../../schema/messages/quote.ts';
 
 export interface Naming {
   readonly names: CustomResourceDefinitionNames;

@@ -1,6 +1,6 @@
-import { goText } from '../../schema/go-text.ts';
-import { LargeInt } from '../../schema/int64.ts';
-import { isJsonObject } from '../../schema/json.ts';
+import { goText } from '../../schema/errors/go-text.ts';
+import { LargeInt } from '../../schema/json/int64.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
 
 /** The value at a field path, undefined if it is absent, or Kubernetes' message if it cannot be read. */
 export type Nested<T> = { readonly value: T | undefined } | { readonly why: string };

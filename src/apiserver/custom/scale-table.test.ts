@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { objectTable } from '../http/encoding/table.ts';
-import { builtInResources } from '../http/fake-core.ts';
+import { builtInResources } from '../http/fake-core.testing.ts';
 import { builtinScale, scaleOf } from '../registry/scale.ts';
 import { tableResource } from './scale-table.ts';
 

@@ -1,5 +1,5 @@
 import type { Scale } from '../../api/autoscaling/v1.gen.ts';
-import type { KubeObject } from '../../api/resource.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { ColumnData } from '../../schema/model.ts';
 import type { ServedResource, Target } from '../interfaces/core.ts';
 import { age } from '../strategies/shared/cells.ts';

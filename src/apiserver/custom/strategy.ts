@@ -1,11 +1,11 @@
 import type { CustomResourceSubresources } from '../../api/apiextensions/v1.gen.ts';
-import { qualifiedNameProblems } from '../../api/names.ts';
-import type { KubeObject } from '../../api/resource.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
-import type { JsonObject } from '../../schema/json.ts';
-import { MAX_REPORTED } from '../../schema/message-limits.ts';
-import { quote } from '../../schema/quote.ts';
+import { qualifiedNameProblems } from '../../api/machinery/names.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
+import { type FieldError, fieldErrors, Path } from '../../schema/errors/field-error.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import type { JsonObject } from '../../schema/json/json.ts';
+import { MAX_REPORTED } from '../../schema/messages/message-limits.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import type { CustomKind, ScalePaths } from '../interfaces/core.ts';
 import type { Strategy } from '../interfaces/strategy.ts';
 import type { Columns } from './columns.ts';

@@ -1,12 +1,12 @@
 import type { JSONSchemaProps } from '../../api/apiextensions/v1.gen.ts';
 import { type Structural, toJsonSchema } from '../../api/crd/structural.ts';
-import { errors } from '../../api/errors.ts';
-import { apiVersionOf, type KubeObject, type Mutable } from '../../api/resource.ts';
-import { DecodeError } from '../../schema/decode.ts';
-import { cloneJson, DepthError, isJsonObject, type JsonObject, setOwn } from '../../schema/json.ts';
-import { ExcessError } from '../../schema/json-limits.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import { apiVersionOf, type KubeObject, type Mutable } from '../../api/machinery/resource.ts';
+import { DecodeError } from '../../schema/decode/decode.ts';
+import { cloneJson, DepthError, isJsonObject, type JsonObject, setOwn } from '../../schema/json/json.ts';
+import { ExcessError } from '../../schema/json/json-limits.ts';
 import type { ObjectSchema } from '../../schema/model.ts';
-import type { Steps } from '../../utils/turns.ts';
+import type { Steps } from '../../utils/async/turns.ts';
 import type { StrategyContext } from '../interfaces/strategy.ts';
 import type { VersionSchema } from '../interfaces/version-schema.ts';
 import { type CompiledSchema, compileSchema, type PendingFieldErrors } from './schema/compile.ts';

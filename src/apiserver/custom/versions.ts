@@ -1,7 +1,7 @@
-import { errors } from '../../api/errors.ts';
-import { apiVersionOf, type KubeObject, type Mutable, parseApiVersion } from '../../api/resource.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { untypedForm } from '../../schema/stored-form.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import { apiVersionOf, type KubeObject, type Mutable, parseApiVersion } from '../../api/machinery/resource.ts';
+import { untypedForm } from '../../schema/decode/stored-form.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
 import { Entry } from '../cache/entry.ts';
 import type { Versions } from '../conversion/versions.ts';
 import type { CustomKind, ServedResource, Stored } from '../interfaces/core.ts';

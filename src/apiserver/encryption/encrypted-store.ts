@@ -10,9 +10,9 @@ import type {
   WatchSink,
 } from '../../store/store.ts';
 import { StoreView } from '../../store/store-view.ts';
+import { Pacer } from '../../utils/async/turns.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
-import { messageOf } from '../../utils/message-of.ts';
-import { Pacer } from '../../utils/turns.ts';
 import type { Decrypted, Provider } from './provider.ts';
 
 /** A writer's plaintext and decoded value, passed through the store so that the value need not be decrypted. */

@@ -1,9 +1,9 @@
 import { decodeConfig, readConfigFile } from '../../component-base/config-file/read.ts';
 import { reloadConfig } from '../../component-base/config-file/reload.ts';
 import type { WatchedFile } from '../../component-base/config-file/watch.ts';
-import { parseDuration } from '../../schema/duration.ts';
-import type { Clock } from '../../utils/clock.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { parseDuration } from '../../schema/scalars/duration.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Registry } from '../../utils/metrics.ts';
 import { KeyResources } from '../resources/key-resources.ts';

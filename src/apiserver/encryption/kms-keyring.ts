@@ -1,6 +1,6 @@
 import { randomBytes, randomUUID } from 'node:crypto';
-import { LruMap } from '../../utils/lru-map.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { LruMap } from '../../utils/collections/lru-map.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { aesGcm, type Cipher, seededGcm } from './ciphers.ts';
 import type { EncryptedObject, KmsClient } from './kms-client.ts';
 

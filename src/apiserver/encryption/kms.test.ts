@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Server, ServerCredentials, type ServerUnaryCall, type sendUnaryData, status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { Registry } from '../../utils/metrics.ts';
 import { aesGcm } from './ciphers.ts';

@@ -1,6 +1,6 @@
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
-import { messageOf } from '../../utils/message-of.ts';
 import type { Registry } from '../../utils/metrics.ts';
 import type { Cipher } from './ciphers.ts';
 import { decodeEncryptedObject, encodeEncryptedObject, KmsClient } from './kms-client.ts';

@@ -1,6 +1,6 @@
 import { repeats, Setting } from '../../component-base/config-file/setting.ts';
-import { parseDuration } from '../../schema/duration.ts';
-import { aggregate } from '../../schema/field-error.ts';
+import { aggregate } from '../../schema/errors/field-error.ts';
+import { parseDuration } from '../../schema/scalars/duration.ts';
 import {
   decodeKey,
   type EncryptionConfiguration,

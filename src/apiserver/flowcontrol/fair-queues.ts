@@ -1,4 +1,4 @@
-import { LruMap } from '../../utils/lru-map.ts';
+import { LruMap } from '../../utils/collections/lru-map.ts';
 import { dealHand, flowHash } from './shuffle-sharding.ts';
 import { ESTIMATED_SECONDS, type Queue, type Ticket } from './ticket.ts';
 

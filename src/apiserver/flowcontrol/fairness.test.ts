@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { FlowSchema, PriorityLevelConfiguration } from '../../api/flowcontrol/v1.gen.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { Registry } from '../../utils/metrics.ts';
 import { bootstrapObjects } from '../bootstrap/objects.ts';
 import { parseRequestInfo, type RequestInfo } from '../http/transport/request-info.ts';

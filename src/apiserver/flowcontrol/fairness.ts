@@ -1,10 +1,10 @@
 import type { FlowSchema, PriorityLevelConfiguration } from '../../api/flowcontrol/v1.gen.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
-import type { Clock, Timer } from '../../utils/clock.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
 import type { Registry } from '../../utils/metrics.ts';
 import type { Exchange } from '../http/transport/exchange.ts';
 import type { RequestInfo } from '../http/transport/request-info.ts';
-import { mandatoryLevels, mandatorySchemas } from '../validation/flowcontrol-mandatory.ts';
+import { mandatoryLevels, mandatorySchemas } from '../validation/cluster/flowcontrol-mandatory.ts';
 import { adjust } from './borrowing.ts';
 import type { FlowBinding } from './flow-binding.ts';
 import { PriorityLevel } from './level.ts';

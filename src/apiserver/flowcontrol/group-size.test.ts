@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { GroupSize } from './group-size.ts';
 
 function sizesAtCost(group: GroupSize, msPerRequest: number): number[] {

@@ -1,4 +1,4 @@
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 
 const MAX_SIZE = 16;
 /** Target CPU time of one group. */

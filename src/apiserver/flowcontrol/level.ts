@@ -1,5 +1,5 @@
 import type { PriorityLevelConfiguration } from '../../api/flowcontrol/v1.gen.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import { DroppedRequests } from './dropped-requests.ts';
 import { QueueSet, type QueueSettings } from './queue-set.ts';
 import { DemandStatistics } from './seat-demand.ts';

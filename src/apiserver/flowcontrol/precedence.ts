@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../utils/clock.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
 
 /** Maximum hold per request: enough for a write, and a bound on what a stalling client gains. */
 const MAX_MS = 5;

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { parseRequestInfo, type RequestInfo } from '../http/transport/request-info.ts';
 import { PriorityLevel } from './level.ts';
 import { FairnessMetrics } from './metrics.ts';

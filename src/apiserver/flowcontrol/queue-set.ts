@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../utils/clock.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
 import { FairQueues } from './fair-queues.ts';
 import { Integrator } from './seat-demand.ts';
 import type { Queue, Ticket } from './ticket.ts';

@@ -4,7 +4,7 @@ import {
   type PriorityLevelConfiguration,
   prioritylevelconfigurations,
 } from '../../api/flowcontrol/v1.gen.ts';
-import type { KubeObject } from '../../api/resource.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { ApiCore } from '../interfaces/core.ts';
 import { feedObjects, type ObjectSink } from '../resources/object-feed.ts';
 import { Fairness, type FairnessOptions } from './fairness.ts';

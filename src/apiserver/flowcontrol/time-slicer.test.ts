@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { PriorityLevel } from './level.ts';
 import { TimeSlicer } from './time-slicer.ts';
 

@@ -1,4 +1,4 @@
-import { type Clock, realClock } from '../../utils/clock.ts';
+import { type Clock, realClock } from '../../utils/async/clock.ts';
 import { GroupSize } from './group-size.ts';
 import type { PriorityLevel } from './level.ts';
 import { Precedence } from './precedence.ts';

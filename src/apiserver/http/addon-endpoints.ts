@@ -1,8 +1,8 @@
-import { errors } from '../../api/errors.ts';
+import { errors } from '../../api/machinery/errors.ts';
 import type { AddonEndpoint } from '../../component-base/addon-endpoint.ts';
-import { isJsonObject } from '../../schema/json.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
-import { messageOf } from '../../utils/message-of.ts';
 import { readBody } from './encoding/bodies.ts';
 import { authorize } from './request/authorize.ts';
 import type { Request } from './request/request.ts';

@@ -1,6 +1,6 @@
 import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
-import { TestServer } from './test-server.ts';
+import { TestServer } from './server.testing.ts';
 
 test('no log level shows a bearer token', async () => {
   const lines: string[] = [];

@@ -1,4 +1,4 @@
-import { type ApiError, errors } from '../../api/errors.ts';
+import { type ApiError, errors } from '../../api/machinery/errors.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import { groupResourceOf } from '../registry/write.ts';
 import type { Route } from './route.ts';

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { compareVersions } from '../../api/version-priority.ts';
-import { json, TestServer } from './test-server.ts';
+import { compareVersions } from '../../api/machinery/version-priority.ts';
+import { json, TestServer } from './server.testing.ts';
 
 const facts = '../shared/facts/discovery.json';
 const aggregated = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json';

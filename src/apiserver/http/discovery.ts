@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
+import { apiVersionOf } from '../../api/machinery/resource.ts';
+import { compareVersions } from '../../api/machinery/version-priority.ts';
 import { model } from '../../api/model.ts';
-import { apiVersionOf } from '../../api/resource.ts';
-import { compareVersions } from '../../api/version-priority.ts';
-import { encodeProtoEnvelope, encodeProtoMessage } from '../../schema/protobuf.ts';
+import { encodeProtoEnvelope, encodeProtoMessage } from '../../schema/protobuf/protobuf.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
 import type { Aggregator, RemoteVersion } from '../aggregation/aggregator.ts';
 import { discoveredVerbs } from '../custom/kind.ts';

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { FlowSchema, PriorityLevelConfiguration } from '../../api/flowcontrol/v1.gen.ts';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { Fairness } from '../flowcontrol/fairness.ts';
-import { ask, TestServer } from './test-server.ts';
+import { ask, TestServer } from './server.testing.ts';
 
 let clock: FakeClock;
 let server: TestServer;

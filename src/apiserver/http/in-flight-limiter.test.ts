@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { FakeClock } from '../../utils/clock.ts';
-import { admin, TestServer } from './test-server.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
+import { admin, TestServer } from './server.testing.ts';
 
 let clock: FakeClock;
 let server: TestServer;

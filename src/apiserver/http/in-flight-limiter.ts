@@ -1,5 +1,5 @@
 import type { Limits } from '../../component-base/http/limits.ts';
-import type { Clock, Timer } from '../../utils/clock.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
 import type { Exchange } from './transport/exchange.ts';
 
 const readingVerbs: ReadonlySet<string> = new Set(['get', 'list', 'watch']);

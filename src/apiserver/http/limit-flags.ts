@@ -1,5 +1,5 @@
 import { defaultLimits, type Limits } from '../../component-base/http/limits.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 
 /** kube-apiserver's flags for concurrency limits. Durations are in milliseconds. */
 export interface LimitFlags {

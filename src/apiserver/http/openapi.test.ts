@@ -1,6 +1,6 @@
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { json, TestServer } from './test-server.ts';
+import { json, TestServer } from './server.testing.ts';
 
 let server: TestServer;
 beforeAll(async () => {

@@ -1,4 +1,4 @@
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Aggregator } from '../aggregation/aggregator.ts';
 import type { ResourceTable } from '../interfaces/core.ts';
 import { type Document, OpenApiDocuments } from '../openapi/documents.ts';

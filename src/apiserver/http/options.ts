@@ -1,5 +1,5 @@
-import { errors } from '../../api/errors.ts';
-import { parseInt64 } from '../../schema/go-number.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import { parseInt64 } from '../../schema/errors/go-number.ts';
 import type {
   DeleteParameters,
   ListParameters,

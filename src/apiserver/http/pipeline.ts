@@ -1,11 +1,11 @@
-import { ApiError, errors } from '../../api/errors.ts';
+import { ApiError, errors } from '../../api/machinery/errors.ts';
 import type { AddonEndpoint } from '../../component-base/addon-endpoint.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { groups } from '../../component-base/authentication/users.ts';
-import { parseDuration } from '../../schema/duration.ts';
+import { parseDuration } from '../../schema/scalars/duration.ts';
 import { StoreUnavailableError } from '../../store/store.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
-import { messageOf } from '../../utils/message-of.ts';
 import type { Aggregator } from '../aggregation/aggregator.ts';
 import type { Auditor } from '../audit/auditor.ts';
 import type { DenialLog } from '../audit/denial-log.ts';

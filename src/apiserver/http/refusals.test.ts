@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { coreFixture } from '../../../test/support/core-fixture.ts';
 import { strategies } from '../strategies/index.ts';
-import { json, TestServer } from './test-server.ts';
+import { json, TestServer } from './server.testing.ts';
 
 /** The HTTP layer over a real core: which error wins if a request has several, and its message. */
 const fixture = coreFixture({ strategies });

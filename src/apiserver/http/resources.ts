@@ -1,7 +1,7 @@
-import { ApiError, errors } from '../../api/errors.ts';
+import { ApiError, errors } from '../../api/machinery/errors.ts';
 import type { Status } from '../../api/meta/v1.gen.ts';
 import type { Limits } from '../../component-base/http/limits.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import { Entry } from '../cache/entry.ts';
 import { checkSelection } from '../cache/field-labels.ts';
 import { tableResource } from '../custom/scale-table.ts';

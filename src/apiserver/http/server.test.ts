@@ -3,8 +3,8 @@ import { constants } from 'node:http2';
 import { connect as connectTls } from 'node:tls';
 import { gunzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { openProto } from '../../schema/protobuf.ts';
-import { ask, json, TestServer, testCertificate } from './test-server.ts';
+import { openProto } from '../../schema/protobuf/protobuf.ts';
+import { ask, json, TestServer, testCertificate } from './server.testing.ts';
 
 let server: TestServer;
 beforeEach(async () => {

@@ -5,7 +5,7 @@ import { Connection, type HeaderTest } from '../../component-base/http/connectio
 import { ConnectionCount } from '../../component-base/http/connection-count.ts';
 import { defaultLimits, type Limits } from '../../component-base/http/limits.ts';
 import { contextChooser, type ServerTls, secureOptions } from '../../component-base/http/tls-options.ts';
-import { type Clock, realClock } from '../../utils/clock.ts';
+import { type Clock, realClock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import { type Family, Registry } from '../../utils/metrics.ts';
 import type { Aggregator } from '../aggregation/aggregator.ts';

@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { type ConnectionOptions, connect } from 'node:tls';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { ServerTls } from '../../component-base/http/tls-options.ts';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
-import { createCertificate, generateKey, privateKeyPem } from '../../utils/x509.ts';
+import { createCertificate, generateKey, privateKeyPem } from '../../utils/x509/x509.ts';
+import { TestServer } from './server.testing.ts';
 import { readServingFlags, ServingFiles, type ServingFlags } from './serving-flags.ts';
-import { TestServer } from './test-server.ts';
 
 let dir: string;
 beforeEach(() => {

@@ -3,10 +3,10 @@ import type { SecureVersion } from 'node:tls';
 import { type WatchedFile, watchFile } from '../../component-base/config-file/watch.ts';
 import { parseCipherSuites, parseTlsVersion } from '../../component-base/http/tls-names.ts';
 import type { NamedServingPair, ServerTls, ServingPair } from '../../component-base/http/tls-options.ts';
-import type { Clock } from '../../utils/clock.ts';
-import { blame, ConfigurationError } from '../../utils/configuration-error.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { blame, ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { readBounded, readTextFile } from '../../utils/fs/text-file.ts';
 import type { Logger } from '../../utils/log.ts';
-import { readBounded, readTextFile } from '../../utils/text-file.ts';
 
 /** kube-apiserver's TLS flags. */
 export interface ServingFlags {

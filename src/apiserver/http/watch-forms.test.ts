@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { model } from '../../api/model.ts';
-import { decodeProtoMessage, openProto } from '../../schema/protobuf.ts';
-import { type TestResponse, TestServer } from './test-server.ts';
+import { decodeProtoMessage, openProto } from '../../schema/protobuf/protobuf.ts';
+import { type TestResponse, TestServer } from './server.testing.ts';
 
 let server: TestServer;
 beforeAll(async () => {

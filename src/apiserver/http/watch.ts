@@ -1,8 +1,8 @@
-import { ApiError, errors } from '../../api/errors.ts';
-import { BacklogBudget } from '../../utils/backlog.ts';
-import type { Clock } from '../../utils/clock.ts';
+import { ApiError, errors } from '../../api/machinery/errors.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { turns } from '../../utils/async/turns.ts';
+import { BacklogBudget } from '../../utils/collections/backlog.ts';
 import { type Cell, type Distribution, exponential, labelText, Registry } from '../../utils/metrics.ts';
-import { turns } from '../../utils/turns.ts';
 import { Entry } from '../cache/entry.ts';
 import type {
   ApiCore,

@@ -1,4 +1,4 @@
-import type { KubeObject, Mutable } from '../../api/resource.ts';
+import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import type { DeleteParameters, RequestContext, Target, WriteParameters } from './core.ts';
 

@@ -1,5 +1,5 @@
-import { qualifiedNameProblems } from '../../api/names.ts';
-import type { KubeObject } from '../../api/resource.ts';
+import { qualifiedNameProblems } from '../../api/machinery/names.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { AuthorizerDecision } from './authorizer.ts';
 
 /** The lowest audit level that includes an annotation. https://kubernetes.io/docs/tasks/debug/debug-cluster/audit/ */

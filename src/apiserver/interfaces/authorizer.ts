@@ -10,8 +10,8 @@ export interface AuthorizerAttributes {
   readonly namespace: string;
   readonly name: string;
   /** Selectors of list, watch and deletecollection, raw or parsed. The Node authorizer depends on them. */
-  readonly fieldSelector?: string | readonly import('../../api/fields.ts').FieldRequirement[];
-  readonly labelSelector?: string | readonly import('../../api/labels.ts').Requirement[];
+  readonly fieldSelector?: string | readonly import('../../api/machinery/fields.ts').FieldRequirement[];
+  readonly labelSelector?: string | readonly import('../../api/machinery/labels.ts').Requirement[];
   /** For non-resource requests, whose `resource` is "". */
   readonly path: string;
 }

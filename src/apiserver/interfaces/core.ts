@@ -1,6 +1,6 @@
 import type { CustomResourceDefinition } from '../../api/apiextensions/v1.gen.ts';
-import type { ApiError } from '../../api/errors.ts';
-import type { KubeObject, Mutable } from '../../api/resource.ts';
+import type { ApiError } from '../../api/machinery/errors.ts';
+import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import type { ObjectSchema, ResourceData } from '../../schema/model.ts';
 import type { AuditAnnotations, RequestObserver } from './audit-annotations.ts';

@@ -1,4 +1,4 @@
-import type { ApiError } from '../../api/errors.ts';
+import type { ApiError } from '../../api/machinery/errors.ts';
 import type { AuthorizerAttributes } from './authorizer.ts';
 
 /** Which component denied a request, with details for the denial log. */

@@ -1,8 +1,8 @@
 import type { FeatureGates } from '../../api/feature-gates.ts';
-import type { KubeObject, Mutable } from '../../api/resource.ts';
+import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
-import type { FieldError } from '../../schema/field-error.ts';
-import type { Steps } from '../../utils/turns.ts';
+import type { FieldError } from '../../schema/errors/field-error.ts';
+import type { Steps } from '../../utils/async/turns.ts';
 import type { AuthorizerAttributes } from './authorizer.ts';
 
 type Found = readonly FieldError[] | Promise<readonly FieldError[]>;

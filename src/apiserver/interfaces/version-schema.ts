@@ -1,6 +1,6 @@
 import type { Structural } from '../../api/crd/structural.ts';
-import type { KubeObject, Mutable } from '../../api/resource.ts';
-import type { Steps } from '../../utils/turns.ts';
+import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
+import type { Steps } from '../../utils/async/turns.ts';
 
 /** The schema of one version of a CRD, as the generic request path uses it. */
 export interface VersionSchema {

@@ -1,7 +1,7 @@
-import { type KubeObject, parseApiVersion } from '../../api/resource.ts';
-import { isJsonObject, type JsonObject, parseExactJson } from '../../schema/json.ts';
-import { decodeProtoMessage, openProto, ProtobufError } from '../../schema/protobuf.ts';
-import { storedForm, untypedForm } from '../../schema/stored-form.ts';
+import { type KubeObject, parseApiVersion } from '../../api/machinery/resource.ts';
+import { storedForm, untypedForm } from '../../schema/decode/stored-form.ts';
+import { isJsonObject, type JsonObject, parseExactJson } from '../../schema/json/json.ts';
+import { decodeProtoMessage, openProto, ProtobufError } from '../../schema/protobuf/protobuf.ts';
 import { conversionOf } from '../conversion/conversion.ts';
 import { ENCRYPTED, hasPrefix } from '../encryption/provider.ts';
 import type { ServedResource } from '../interfaces/core.ts';

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { coreFixture } from '../../../test/support/core-fixture.ts';
 import { nodes, secrets, services } from '../../api/core/v1.gen.ts';
 import { model } from '../../api/model.ts';
-import { encodeProto } from '../../schema/testing/protobuf.ts';
+import { encodeProto } from '../../schema/fixtures/protobuf.testing.ts';
 import { MemoryStore } from '../../store/memory.ts';
 import { silent } from '../../utils/log.ts';
 import { aesGcm, named } from '../encryption/ciphers.ts';

@@ -1,6 +1,6 @@
 import { MappedStore } from '../../store/mapped-store.ts';
 import { type KeyValue, type Store, StoreUnavailableError } from '../../store/store.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { storedText } from '../cache/stored-text.ts';
 import { KeyResources } from '../resources/key-resources.ts';
 import type { Resources } from '../resources/resource-table.ts';

@@ -1,4 +1,4 @@
-import { isJsonObject, type JsonObject } from '../../schema/json.ts';
+import { isJsonObject, type JsonObject } from '../../schema/json/json.ts';
 
 /**
  * Beta versions whose fields and protobuf tags are those of v1. Kubernetes keeps storing the beta version in the release

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Path } from '../../schema/field-error.ts';
+import { Path } from '../../schema/errors/field-error.ts';
 import { managerOf, managerProblems } from './manager-names.ts';
 
 test.each([

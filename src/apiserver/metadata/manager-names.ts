@@ -1,5 +1,5 @@
 import { StringDecoder } from 'node:string_decoder';
-import { type FieldError, fieldErrors, type Path } from '../../schema/field-error.ts';
+import { type FieldError, fieldErrors, type Path } from '../../schema/errors/field-error.ts';
 
 const MAX_BYTES = 128;
 /** Go's unicode.IsPrint, and an ASCII fast path. */

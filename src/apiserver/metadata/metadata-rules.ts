@@ -1,6 +1,6 @@
+import { groupResourceName } from '../../api/machinery/resource.ts';
 import type { ObjectMeta } from '../../api/meta/v1.gen.ts';
-import { groupResourceName } from '../../api/resource.ts';
-import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
+import { type FieldError, fieldErrors, Path } from '../../schema/errors/field-error.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import { nameRuleOf, pathSegment } from './names.ts';
 import { finalizerNameProblem, validateMetadata, validateMetadataUpdate } from './object-meta.ts';

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { isIP } from 'node:net';
-import { dns1123LabelProblems, dns1123SubdomainProblems, pathSegmentProblems } from '../../api/names.ts';
+import { dns1123LabelProblems, dns1123SubdomainProblems, pathSegmentProblems } from '../../api/machinery/names.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 
 /**

@@ -1,12 +1,12 @@
-import { MAX_ANNOTATION_BYTES } from '../../api/annotations.ts';
+import { MAX_ANNOTATION_BYTES } from '../../api/machinery/annotations.ts';
+import { qualifiedNameProblems } from '../../api/machinery/names.ts';
+import { type Mutable, parseApiVersion } from '../../api/machinery/resource.ts';
 import type { ObjectMeta, OwnerReference } from '../../api/meta/v1.gen.ts';
-import { qualifiedNameProblems } from '../../api/names.ts';
-import { type Mutable, parseApiVersion } from '../../api/resource.ts';
 import { validateLabels } from '../../api/validation/values.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { type FieldError, fieldErrors, isFull, Path } from '../../schema/field-error.ts';
-import { quote } from '../../schema/quote.ts';
-import { contains } from '../../utils/lookup.ts';
+import { type FieldError, fieldErrors, isFull, Path } from '../../schema/errors/field-error.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { contains } from '../../utils/collections/lookup.ts';
 import { managerProblems } from './manager-names.ts';
 import { type NameRule, namespaceName } from './names.ts';
 

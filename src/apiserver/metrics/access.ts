@@ -1,4 +1,4 @@
-import { ApiError } from '../../api/errors.ts';
+import { ApiError } from '../../api/machinery/errors.ts';
 import type { Credentials } from '../../component-base/authentication/credentials.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { type Distribution, exponential, labelText, type Registry } from '../../utils/metrics.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { errors } from '../../api/errors.ts';
+import { errors } from '../../api/machinery/errors.ts';
 import { model } from '../../api/model.ts';
 import { MemoryStore } from '../../store/memory.ts';
 import { type Family, Registry } from '../../utils/metrics.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { type JsonSchema, structuralOf } from '../../api/crd/structural.ts';
-import { atOnce } from '../../utils/turns.ts';
+import { atOnce } from '../../utils/async/turns.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import { customDefinition } from './custom.ts';
 

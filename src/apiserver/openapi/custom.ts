@@ -4,7 +4,7 @@
  */
 
 import type { Structural } from '../../api/crd/structural.ts';
-import type { Steps } from '../../utils/turns.ts';
+import type { Steps } from '../../utils/async/turns.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import { gvk, type Json, sortedByName } from './json.ts';
 

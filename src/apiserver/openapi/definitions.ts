@@ -3,7 +3,7 @@ import { groupVersions } from '../../api/groups.ts';
 import { model } from '../../api/model.ts';
 import type { Field, FieldData, ObjectSchema, ScalarType, Schema } from '../../schema/model.ts';
 import { fileOf } from '../../schema/resolve.ts';
-import { atOnce, type Steps } from '../../utils/turns.ts';
+import { atOnce, type Steps } from '../../utils/async/turns.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import { customDefinition, customName, selectable } from './custom.ts';
 import { type GroupVersionKind, gvk, type Json, sortedByName } from './json.ts';

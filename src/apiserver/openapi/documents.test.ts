@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { builtInResources } from '../http/fake-core.ts';
+import { builtInResources } from '../http/fake-core.testing.ts';
 import { OpenApiDocuments } from './documents.ts';
 
 const facts = '../shared/facts/openapi-v2.json';

@@ -2,7 +2,7 @@
  * Makes an OpenAPI v3 document from a v2 one, for extension servers that have no other. One pass rewrites every
  * reference, which is all that schemas need. Then templates say where each field of a v3 object comes from.
  */
-import { isJsonObject } from '../../schema/json.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
 import { type Json, mapObjects, withoutUndefined } from './json.ts';
 
 function withV3Reference(object: Json): Json {

@@ -1,4 +1,4 @@
-import type { ProtoWriter } from '../../schema/protobuf-wire.ts';
+import type { ProtoWriter } from '../../schema/protobuf/protobuf-wire.ts';
 
 /** Table-driven protobuf writers shared by the gnostic messages (https://github.com/google/gnostic-models). */
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { ProtoReader } from '../../schema/protobuf-wire.ts';
-import { builtInResources } from '../http/fake-core.ts';
+import { ProtoReader } from '../../schema/protobuf/protobuf-wire.ts';
+import { builtInResources } from '../http/fake-core.testing.ts';
 import { OpenApiDocuments } from './documents.ts';
 import { encodeGnostic } from './gnostic.ts';
 import { inSlices } from './slices.ts';

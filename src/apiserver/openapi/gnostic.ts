@@ -1,4 +1,4 @@
-import { ProtoWriter } from '../../schema/protobuf-wire.ts';
+import { ProtoWriter } from '../../schema/protobuf/protobuf-wire.ts';
 import {
   any,
   each,

@@ -1,5 +1,5 @@
-import { isJsonNumber } from '../../schema/int64.ts';
-import { ProtoWriter } from '../../schema/protobuf-wire.ts';
+import { isJsonNumber } from '../../schema/json/int64.ts';
+import { ProtoWriter } from '../../schema/protobuf/protobuf-wire.ts';
 import { any, each, entries, entry, flag, message, named, text, type Write, wrapped } from './gnostic-wire.ts';
 import type { Json } from './json.ts';
 

@@ -1,4 +1,4 @@
-import { isJsonObject } from '../../schema/json.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
 
 /** A JSON document under construction. */
 export type Json = { [key: string]: unknown };

@@ -1,6 +1,6 @@
 /** Adds the OpenAPI v2 documents of extension servers to this server's own. */
-import { deepEqual } from '../../schema/equal.ts';
-import { isJsonObject } from '../../schema/json.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
 import { type Json, mapObjects, sortedByName } from './json.ts';
 
 const KINDS = 'x-kubernetes-group-version-kind';

@@ -1,12 +1,17 @@
 /** The variables and cost budgets of a policy's expressions. */
-import type { KubeObject } from '../../api/resource.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { Condition } from '../../cel/admission.ts';
-import { type AuthorizationLookup, newAuthorizer, newResourceCheck, PendingCheck } from '../../cel/authorizer.ts';
-import { fromJson } from '../../cel/json-values.ts';
+import {
+  type AuthorizationLookup,
+  newAuthorizer,
+  newResourceCheck,
+  PendingCheck,
+} from '../../cel/library/authorizer.ts';
 import type { Execution } from '../../cel/program.ts';
-import { type CelType, structType } from '../../cel/types.ts';
-import { CelError, CelStruct, type Value } from '../../cel/values.ts';
-import { quote } from '../../schema/quote.ts';
+import { fromJson } from '../../cel/values/json-values.ts';
+import { type CelType, structType } from '../../cel/values/types.ts';
+import { CelError, CelStruct, type Value } from '../../cel/values/values.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import type { Attributes } from './attributes.ts';
 import type { RequestAuthorizer } from './request-authorizer.ts';
 

@@ -1,4 +1,4 @@
-import type { JsonObject } from '../../schema/json.ts';
+import type { JsonObject } from '../../schema/json/json.ts';
 import type { AdmissionOperation } from '../interfaces/admission.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import type { Attributes, Matched } from './attributes.ts';

@@ -6,7 +6,7 @@ import {
   validatingadmissionpolicies,
   validatingadmissionpolicybindings,
 } from '../../api/admissionregistration/v1.gen.ts';
-import type { KubeObject, ResourceType } from '../../api/resource.ts';
+import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
 
 const matchConstraints = { resourceRules: [{ ...configMaps, operations: ['CREATE'] }] };
 const expression = 'Object{}';

@@ -1,8 +1,8 @@
 /** A request's attributes for admission rules and expressions. */
 import type { Namespace } from '../../api/core/v1.gen.ts';
-import type { KubeObject, Mutable } from '../../api/resource.ts';
+import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
 import type { Model } from '../../schema/resolve.ts';
-import { Pacer } from '../../utils/turns.ts';
+import { Pacer } from '../../utils/async/turns.ts';
 import { conversionOf } from '../conversion/conversion.ts';
 import type { AdmissionRequest } from '../interfaces/admission.ts';
 import type { ServedResource, Target } from '../interfaces/core.ts';

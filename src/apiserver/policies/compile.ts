@@ -6,8 +6,8 @@ import type {
   Variable,
 } from '../../api/admissionregistration/v1.gen.ts';
 import { AdmissionCompiler, type AdmissionScope, JSON_PATCH_TYPE, OBJECT_TYPE } from '../../cel/admission.ts';
-import { BOOL, type CelType, listOf, NULL, STRING } from '../../cel/types.ts';
-import { mapSteps, type Steps } from '../../utils/turns.ts';
+import { BOOL, type CelType, listOf, NULL, STRING } from '../../cel/values/types.ts';
+import { mapSteps, type Steps } from '../../utils/async/turns.ts';
 import type { Expression } from './activation.ts';
 
 /** Common to validating and mutating policies. */

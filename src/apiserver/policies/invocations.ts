@@ -1,6 +1,6 @@
 import type { MatchResources, ParamKind, ParamRef } from '../../api/admissionregistration/v1.gen.ts';
-import { ApiError } from '../../api/errors.ts';
-import type { KubeObject } from '../../api/resource.ts';
+import { ApiError } from '../../api/machinery/errors.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { ObjectReader } from '../cache/object-reader.ts';
 import type { Attributes, MatchContext, Matched } from './attributes.ts';
 import { resourcesMatch } from './matching.ts';

@@ -3,10 +3,10 @@
  * https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/#matching-requests-rules
  */
 import type { MatchResources, RuleWithOperations } from '../../api/admissionregistration/v1.gen.ts';
-import { errors } from '../../api/errors.ts';
-import { type Labels, labelSelector, type Selector } from '../../api/labels.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import { type Labels, labelSelector, type Selector } from '../../api/machinery/labels.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { LabelSelector } from '../../api/meta/v1.gen.ts';
-import type { KubeObject } from '../../api/resource.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import type { Attributes, Matched } from './attributes.ts';
 

@@ -2,10 +2,10 @@ import type {
   MutatingAdmissionPolicy,
   MutatingAdmissionPolicyBinding,
 } from '../../api/admissionregistration/v1.gen.ts';
-import { ApiError, errors } from '../../api/errors.ts';
-import type { KubeObject, Mutable } from '../../api/resource.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { cloneJson } from '../../schema/json.ts';
+import { ApiError, errors } from '../../api/machinery/errors.ts';
+import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { cloneJson } from '../../schema/json/json.ts';
 import type { AdmissionPlugin, AdmissionRequest, Reinvocation } from '../interfaces/admission.ts';
 import { expectedKind } from '../registry/targets.ts';
 import { Activation, CONDITIONS_BUDGET, COST_BUDGET, OutOfBudget } from './activation.ts';

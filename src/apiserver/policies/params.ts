@@ -1,5 +1,5 @@
 import type { ParamKind, ParamRef } from '../../api/admissionregistration/v1.gen.ts';
-import { type KubeObject, parseApiVersion } from '../../api/resource.ts';
+import { type KubeObject, parseApiVersion } from '../../api/machinery/resource.ts';
 import type { ObjectReader } from '../cache/object-reader.ts';
 import { versionsOf } from '../conversion/versions.ts';
 import type { ServedResource } from '../interfaces/core.ts';

@@ -2,19 +2,19 @@
  * Applies ApplyConfiguration and JSONPatch mutations.
  * https://kubernetes.io/docs/reference/access-authn-authz/mutating-admission-policy/
  */
-import { errors } from '../../api/errors.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import { apiVersionOf, type KubeObject, type Mutable, parseApiVersion } from '../../api/machinery/resource.ts';
 import { model } from '../../api/model.ts';
-import { apiVersionOf, type KubeObject, type Mutable, parseApiVersion } from '../../api/resource.ts';
-import { CelList, CelMap, CelStruct, type Value } from '../../cel/values.ts';
-import { configurationProblems } from '../../schema/configuration-problems.ts';
-import { DecodeError } from '../../schema/decode.ts';
-import { isJsonObject, type JsonObject } from '../../schema/json.ts';
-import { applyJsonPatch } from '../../schema/json-patch.ts';
+import { CelList, CelMap, CelStruct, type Value } from '../../cel/values/values.ts';
+import { configurationProblems } from '../../schema/decode/configuration-problems.ts';
+import { DecodeError } from '../../schema/decode/decode.ts';
+import { isJsonObject, type JsonObject } from '../../schema/json/json.ts';
+import { shapeOf } from '../../schema/managed-fields/shape.ts';
+import { mergeValues } from '../../schema/managed-fields/typed-value.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import type { Field, Schema } from '../../schema/model.ts';
-import { PatchError } from '../../schema/patch-error.ts';
-import { quote } from '../../schema/quote.ts';
-import { shapeOf } from '../../schema/shape.ts';
-import { mergeValues } from '../../schema/typed-value.ts';
+import { applyJsonPatch } from '../../schema/patch/json-patch.ts';
+import { PatchError } from '../../schema/patch/patch-error.ts';
 import { decodeExpected, type ExpectedKind } from '../registry/body.ts';
 import { unstructuredErrorMessage } from '../registry/patch.ts';
 import { configurationValue, misnamedTypes, NotPlain, patchValue } from './plain-values.ts';

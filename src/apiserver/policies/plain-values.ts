@@ -1,6 +1,6 @@
 /** Converts CEL values to JSON, for JSON patches and for the more restricted apply configurations. */
 
-import { asJson } from '../../cel/json-values.ts';
+import { asJson } from '../../cel/values/json-values.ts';
 import {
   CelDouble,
   CelDuration,
@@ -14,12 +14,12 @@ import {
   display,
   type Value,
   valueType,
-} from '../../cel/values.ts';
-import { GoValue } from '../../schema/configuration-problems.ts';
-import { fromBigInt } from '../../schema/int64.ts';
-import { type JsonObject, setOwn } from '../../schema/json.ts';
-import { quote } from '../../schema/quote.ts';
-import { formatMicroTime, formatTime } from '../../schema/time.ts';
+} from '../../cel/values/values.ts';
+import { GoValue } from '../../schema/decode/configuration-problems.ts';
+import { fromBigInt } from '../../schema/json/int64.ts';
+import { type JsonObject, setOwn } from '../../schema/json/json.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { formatMicroTime, formatTime } from '../../schema/scalars/time.ts';
 
 /** A value without a JSON form, with cel-go's message. */
 export class NotPlain extends Error {}

@@ -1,6 +1,6 @@
-import type { KubeObject } from '../../api/resource.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
-import { Pacer, paced, type Steps } from '../../utils/turns.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
+import { Pacer, paced, type Steps } from '../../utils/async/turns.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import type { ObjectReader } from '../cache/object-reader.ts';
 import type { ServedResource, Stored } from '../interfaces/core.ts';
 import type { Resources } from '../resources/resource-table.ts';

@@ -3,7 +3,7 @@ import {
   type AuthorizationLookup,
   type AuthorizationQuestion,
   questionKey,
-} from '../../cel/authorizer.ts';
+} from '../../cel/library/authorizer.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { serviceAccountGroups, splitServiceAccountUsername } from '../../component-base/authentication/users.ts';
 import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../interfaces/authorizer.ts';

@@ -3,7 +3,7 @@ import { configMaps, NAMESPACE, policyFixture, refusalOf } from '../../../test/s
 import type { MatchResources, NamedRuleWithOperations, Validation } from '../../api/admissionregistration/v1.gen.ts';
 import { deployments } from '../../api/apps/v1.gen.ts';
 import { configmaps, namespaces, secrets } from '../../api/core/v1.gen.ts';
-import { turns } from '../../utils/turns.ts';
+import { turns } from '../../utils/async/turns.ts';
 import { CollectedAnnotations } from '../interfaces/audit-annotations.ts';
 
 const labels = { app: 'x' };

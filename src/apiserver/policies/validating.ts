@@ -2,7 +2,7 @@ import type {
   ValidatingAdmissionPolicy,
   ValidatingAdmissionPolicyBinding,
 } from '../../api/admissionregistration/v1.gen.ts';
-import { ApiError, errors } from '../../api/errors.ts';
+import { ApiError, errors } from '../../api/machinery/errors.ts';
 import type { ObjectReader } from '../cache/object-reader.ts';
 import type { ConvertObjects } from '../custom/versions.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';

@@ -1,8 +1,8 @@
 /** Evaluates one policy for one request and parameter. */
 import type { Namespace } from '../../api/core/v1.gen.ts';
-import type { KubeObject } from '../../api/resource.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { ConvertObjects } from '../custom/versions.ts';
-import { trim } from '../validation/match-conditions.ts';
+import { trim } from '../validation/admission/match-conditions.ts';
 import { Activation, CONDITIONS_BUDGET, COST_BUDGET, type Inputs, type Outcome, OutOfBudget } from './activation.ts';
 import { admissionRequest } from './admission-request.ts';
 import type { Attributes, Matched } from './attributes.ts';

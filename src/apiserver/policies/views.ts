@@ -1,5 +1,5 @@
 /** Converts a request's objects to and from the version that a rule matched. */
-import { apiVersionOf, type KubeObject, type Mutable } from '../../api/resource.ts';
+import { apiVersionOf, type KubeObject, type Mutable } from '../../api/machinery/resource.ts';
 import type { ConvertObjects } from '../custom/versions.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import type { Attributes, Matched } from './attributes.ts';

@@ -1,7 +1,7 @@
 import type { CustomResourceDefinition } from '../../api/apiextensions/v1.gen.ts';
 import { CLEANUP_FINALIZER, withCondition } from '../../api/crd/conditions.ts';
-import type { KubeObject, Mutable } from '../../api/resource.ts';
-import { formatTime } from '../../schema/time.ts';
+import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 
 export const isCrdResource = ({ group, data }: ServedResource): boolean =>

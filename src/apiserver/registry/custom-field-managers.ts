@@ -1,6 +1,6 @@
-import { errors } from '../../api/errors.ts';
-import { apiVersionOf, type KubeObject, parseApiVersion } from '../../api/resource.ts';
-import { configurationProblems } from '../../schema/configuration-problems.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import { apiVersionOf, type KubeObject, parseApiVersion } from '../../api/machinery/resource.ts';
+import { configurationProblems } from '../../schema/decode/configuration-problems.ts';
 import type { ServedResource, Target } from '../interfaces/core.ts';
 
 /**

@@ -1,7 +1,7 @@
-import { groupResourceName, type KubeObject, type Mutable } from '../../api/resource.ts';
-import { decode } from '../../schema/decode.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { isJsonObject, type JsonObject } from '../../schema/json.ts';
+import { groupResourceName, type KubeObject, type Mutable } from '../../api/machinery/resource.ts';
+import { decode } from '../../schema/decode/decode.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { isJsonObject, type JsonObject } from '../../schema/json/json.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import type { SubresourceStrategy } from '../interfaces/strategy.ts';
 

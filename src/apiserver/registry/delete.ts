@@ -1,8 +1,8 @@
-import { type ApiError, errors } from '../../api/errors.ts';
+import { type ApiError, errors } from '../../api/machinery/errors.ts';
+import { apiVersionOf, type KubeObject, type Mutable } from '../../api/machinery/resource.ts';
 import type { ObjectMeta } from '../../api/meta/v1.gen.ts';
-import { apiVersionOf, type KubeObject, type Mutable } from '../../api/resource.ts';
-import { decodeKind } from '../../schema/decode.ts';
-import { formatTime, timeToMs } from '../../schema/time.ts';
+import { decodeKind } from '../../schema/decode/decode.ts';
+import { formatTime, timeToMs } from '../../schema/scalars/time.ts';
 import { Entry } from '../cache/entry.ts';
 import { objectJson } from '../cache/stored-text.ts';
 import type {

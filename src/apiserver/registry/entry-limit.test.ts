@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { model } from '../../api/model.ts';
-import { countEntries } from '../../schema/entry-counts.ts';
+import { countEntries } from '../../schema/decode/entry-counts.ts';
 import { checkEntries, MAX_ENTRIES } from './entry-limit.ts';
 
 const keys = (count: number) => Object.fromEntries(Array.from({ length: count }, (_, i) => [`k${i}`, '1']));

@@ -1,7 +1,7 @@
 /** The limit on the entries of an object's labels, selectors and resource lists. */
-import { ApiError, errors } from '../../api/errors.ts';
-import { countEntries } from '../../schema/entry-counts.ts';
-import { isJsonObject } from '../../schema/json.ts';
+import { ApiError, errors } from '../../api/machinery/errors.ts';
+import { countEntries } from '../../schema/decode/entry-counts.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
 import type { ObjectSchema } from '../../schema/model.ts';
 
 /** The largest ResourceSlice has some 6,000. */

@@ -1,10 +1,10 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { ApiError, errors, isConflict } from '../../api/errors.ts';
-import { labelSelector } from '../../api/labels.ts';
+import { ApiError, errors, isConflict } from '../../api/machinery/errors.ts';
+import { labelSelector } from '../../api/machinery/labels.ts';
+import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
 import type { DeleteOptions, Status } from '../../api/meta/v1.gen.ts';
 import type { Eviction, PodDisruptionBudget } from '../../api/policy/v1.gen.ts';
-import type { KubeObject, Mutable } from '../../api/resource.ts';
-import { formatTime } from '../../schema/time.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
 import type { Entry } from '../cache/entry.ts';
 import type { DeleteParameters } from '../interfaces/core.ts';
 import type { Resources } from '../resources/resource-table.ts';

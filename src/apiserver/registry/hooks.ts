@@ -1,4 +1,4 @@
-import type { KubeObject, Mutable } from '../../api/resource.ts';
+import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
 import type { Operation } from '../../store/store.ts';
 
 /**

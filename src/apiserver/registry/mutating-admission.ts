@@ -1,7 +1,8 @@
 /** Metadata cleanup after mutating admission, and its warnings. */
+
+import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
 import type { ManagedFieldsEntry } from '../../api/meta/v1.gen.ts';
-import type { KubeObject, Mutable } from '../../api/resource.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import type { AdmissionChain } from '../admission/chain.ts';
 import type { AdmissionRequest } from '../interfaces/admission.ts';
 import type { RequestContext } from '../interfaces/core.ts';

@@ -1,5 +1,5 @@
 import type { Namespace } from '../../api/core/v1.gen.ts';
-import type { KubeObject, Mutable } from '../../api/resource.ts';
+import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
 import type { RegistryHooks } from './hooks.ts';
 
 const NAME_LABEL = 'kubernetes.io/metadata.name';

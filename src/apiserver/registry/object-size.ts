@@ -1,6 +1,6 @@
-import { type ApiError, errors } from '../../api/errors.ts';
-import type { KubeObject } from '../../api/resource.ts';
-import { ValueCounter } from '../../schema/json-limits.ts';
+import { type ApiError, errors } from '../../api/machinery/errors.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
+import { ValueCounter } from '../../schema/json/json-limits.ts';
 import type { Entry } from '../cache/entry.ts';
 
 /** Fits the largest request body with its defaults and managedFields. Without a limit, patches could grow an object forever. */

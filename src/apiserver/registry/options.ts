@@ -1,5 +1,5 @@
-import { errors } from '../../api/errors.ts';
-import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import { type FieldError, fieldErrors, Path } from '../../schema/errors/field-error.ts';
 import type { DeleteParameters, PatchParameters, PatchType, WriteParameters } from '../interfaces/core.ts';
 import { managerProblems } from '../metadata/manager-names.ts';
 

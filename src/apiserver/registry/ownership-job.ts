@@ -6,12 +6,12 @@ import {
   applyConfiguration,
   type FieldManager,
   trackUpdate,
-} from '../../api/managed-fields.ts';
+} from '../../api/machinery/managed-fields.ts';
 import type { ManagedFieldsEntry } from '../../api/meta/v1.gen.ts';
 import { model } from '../../api/model.ts';
-import { FieldSet } from '../../schema/field-set.ts';
-import { fieldsText } from '../../schema/fields-v1.ts';
-import { isJsonObject, type JsonObject, parseExactJson } from '../../schema/json.ts';
+import { fieldsText } from '../../schema/json/fields-v1.ts';
+import { isJsonObject, type JsonObject, parseExactJson } from '../../schema/json/json.ts';
+import { FieldSet } from '../../schema/managed-fields/field-set.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
 import { inVersion, versionsKnown } from '../conversion/conversion.ts';
 import { toModel } from '../custom/schema/model.ts';

@@ -1,6 +1,6 @@
 /** Computes managedFields. For the largest objects one pass takes longer than other clients may wait, so a worker thread does it. */
 
-import { errors } from '../../api/errors.ts';
+import { errors } from '../../api/machinery/errors.ts';
 import {
   type Applied,
   ApplyConflict,
@@ -9,17 +9,17 @@ import {
   type FieldManager,
   isReset,
   trackingUpdate,
-} from '../../api/managed-fields.ts';
+} from '../../api/machinery/managed-fields.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { ManagedFieldsEntry } from '../../api/meta/v1.gen.ts';
-import type { KubeObject } from '../../api/resource.ts';
-import { canonicalFields, restoredFields, sourceOf, splitFields } from '../../schema/fields-v1.ts';
-import { isJsonObject, type JsonObject } from '../../schema/json.ts';
-import { countValues } from '../../schema/json-limits.ts';
-import { parsingJson } from '../../schema/json-pieces.ts';
+import { canonicalFields, restoredFields, sourceOf, splitFields } from '../../schema/json/fields-v1.ts';
+import { isJsonObject, type JsonObject } from '../../schema/json/json.ts';
+import { countValues } from '../../schema/json/json-limits.ts';
+import { parsingJson } from '../../schema/json/json-pieces.ts';
+import { shapeOf } from '../../schema/managed-fields/shape.ts';
 import type { ObjectSchema } from '../../schema/model.ts';
-import { shapeOf } from '../../schema/shape.ts';
-import { paced, turns } from '../../utils/turns.ts';
-import { WorkerQueue } from '../../utils/worker-queue.ts';
+import { paced, turns } from '../../utils/async/turns.ts';
+import { WorkerQueue } from '../../utils/async/worker-queue.ts';
 import { objectJson } from '../cache/stored-text.ts';
 import { inVersion, versionsKnown } from '../conversion/conversion.ts';
 import type { VersionSchema } from '../interfaces/version-schema.ts';

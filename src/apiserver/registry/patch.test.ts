@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { ApiError } from '../../api/errors.ts';
+import { ApiError } from '../../api/machinery/errors.ts';
 import { model } from '../../api/model.ts';
-import { atOnce } from '../../utils/turns.ts';
+import { atOnce } from '../../utils/async/turns.ts';
 import { patchedObject, type ValuePatch } from './patch.ts';
 
 const deployment = {

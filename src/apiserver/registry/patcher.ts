@@ -1,8 +1,8 @@
-import { errors } from '../../api/errors.ts';
-import type { KubeObject, Mutable } from '../../api/resource.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
 import type { Model } from '../../schema/resolve.ts';
-import type { Clock } from '../../utils/clock.ts';
-import { paced } from '../../utils/turns.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { paced } from '../../utils/async/turns.ts';
 import type { PatchBody, PatchParameters, RequestContext, Target } from '../interfaces/core.ts';
 import { appliedObject, reportDuplicateFields } from './apply.ts';
 import { checkManagedFields } from './custom-field-managers.ts';

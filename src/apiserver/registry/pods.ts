@@ -1,10 +1,10 @@
 import type { Binding, Pod, PodCondition } from '../../api/core/v1.gen.ts';
-import { ApiError, errors } from '../../api/errors.ts';
+import { ApiError, errors } from '../../api/machinery/errors.ts';
+import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
 import type { Status } from '../../api/meta/v1.gen.ts';
-import type { KubeObject, Mutable } from '../../api/resource.ts';
-import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
-import { quote } from '../../schema/quote.ts';
-import { formatTime } from '../../schema/time.ts';
+import { type FieldError, fieldErrors, Path } from '../../schema/errors/field-error.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
 import type { Registry } from './registry.ts';
 import { MODIFIED } from './update-checks.ts';
 import { groupResourceOf, type Write } from './write.ts';

@@ -1,11 +1,11 @@
 /** Sets the fields that the server owns, and validates. The result is a promise only if validation yields. */
 
-import { type ApiError, errors } from '../../api/errors.ts';
-import type { KubeObject, Mutable } from '../../api/resource.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import type { FieldError } from '../../schema/field-error.ts';
-import { formatTime } from '../../schema/time.ts';
-import { paced } from '../../utils/turns.ts';
+import { type ApiError, errors } from '../../api/machinery/errors.ts';
+import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
+import type { FieldError } from '../../schema/errors/field-error.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
+import { paced } from '../../utils/async/turns.ts';
 import type { StrategyContext, Warnings } from '../interfaces/strategy.ts';
 import {
   createdMetadataProblems,

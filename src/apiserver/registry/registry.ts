@@ -1,12 +1,12 @@
-import { ApiError, errors } from '../../api/errors.ts';
 import type { FeatureGates } from '../../api/feature-gates.ts';
-import { groupResourceName, type KubeObject, type Mutable } from '../../api/resource.ts';
-import { fieldErrors, Path } from '../../schema/field-error.ts';
-import { storedForm, untypedForm } from '../../schema/stored-form.ts';
+import { ApiError, errors } from '../../api/machinery/errors.ts';
+import { groupResourceName, type KubeObject, type Mutable } from '../../api/machinery/resource.ts';
+import { storedForm, untypedForm } from '../../schema/decode/stored-form.ts';
+import { fieldErrors, Path } from '../../schema/errors/field-error.ts';
 import { tooLong } from '../../store/operations.ts';
 import { type Store, type TxnResult, ValueTooLargeError } from '../../store/store.ts';
-import type { Clock } from '../../utils/clock.ts';
-import { Pacer, turns } from '../../utils/turns.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { Pacer, turns } from '../../utils/async/turns.ts';
 import type { AdmissionChain } from '../admission/chain.ts';
 import { Entry, EntryPut } from '../cache/entry.ts';
 import type { Reader } from '../cache/reader.ts';

@@ -1,5 +1,5 @@
-import { groupResourceName } from '../../api/resource.ts';
-import { FieldSet, nameStep } from '../../schema/field-set.ts';
+import { groupResourceName } from '../../api/machinery/resource.ts';
+import { FieldSet, nameStep } from '../../schema/managed-fields/field-set.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 
 type Names = readonly string[];

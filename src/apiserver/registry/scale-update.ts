@@ -1,5 +1,5 @@
-import { errors } from '../../api/errors.ts';
-import type { KubeObject, Mutable } from '../../api/resource.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
 import { toServedVersion, type Versions } from '../conversion/versions.ts';
 import type { ScalePaths, Stored, Target } from '../interfaces/core.ts';
 import type { Registry } from './registry.ts';

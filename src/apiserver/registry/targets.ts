@@ -1,5 +1,5 @@
-import { errors } from '../../api/errors.ts';
-import type { KubeObject } from '../../api/resource.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { SubresourceData } from '../../schema/model.ts';
 import type { Model } from '../../schema/resolve.ts';
 import { Entry } from '../cache/entry.ts';

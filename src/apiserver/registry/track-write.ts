@@ -1,8 +1,8 @@
-import { errors } from '../../api/errors.ts';
-import { apiVersionOf, type KubeObject, type Mutable } from '../../api/resource.ts';
-import type { JsonObject } from '../../schema/json.ts';
-import type { Clock } from '../../utils/clock.ts';
-import { WorkerLimitError } from '../../utils/worker-queue.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import { apiVersionOf, type KubeObject, type Mutable } from '../../api/machinery/resource.ts';
+import type { JsonObject } from '../../schema/json/json.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { WorkerLimitError } from '../../utils/async/worker-queue.ts';
 import { inVersion } from '../conversion/conversion.ts';
 import { managedFieldsProblem } from './custom-field-managers.ts';
 import { trackOwners } from './ownership.ts';

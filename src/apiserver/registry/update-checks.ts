@@ -1,7 +1,7 @@
-import { errors } from '../../api/errors.ts';
-import type { KubeObject } from '../../api/resource.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { fieldErrors, Path } from '../../schema/field-error.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
+import { fieldErrors, Path } from '../../schema/errors/field-error.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
 import { parseResourceVersion } from '../cache/resource-version.ts';
 import { groupResourceOf, type Write } from './write.ts';
 

@@ -1,5 +1,5 @@
-import { trackUpdate } from '../../api/managed-fields.ts';
-import { apiVersionOf, type KubeObject, type Mutable } from '../../api/resource.ts';
+import { trackUpdate } from '../../api/machinery/managed-fields.ts';
+import { apiVersionOf, type KubeObject, type Mutable } from '../../api/machinery/resource.ts';
 import type { Target } from '../interfaces/core.ts';
 import type { ExpectedKind } from './body.ts';
 import { setNamespace, type Write } from './write.ts';

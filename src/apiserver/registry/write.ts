@@ -1,6 +1,6 @@
-import { errors } from '../../api/errors.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import type { GroupResource, Mutable } from '../../api/machinery/resource.ts';
 import type { ObjectMeta } from '../../api/meta/v1.gen.ts';
-import type { GroupResource, Mutable } from '../../api/resource.ts';
 import type { Versions } from '../conversion/versions.ts';
 import type { DeleteParameters, RequestContext, ServedResource, Target, WriteParameters } from '../interfaces/core.ts';
 

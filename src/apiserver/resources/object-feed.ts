@@ -1,6 +1,6 @@
-import type { KubeObject, ResourceType } from '../../api/resource.ts';
+import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
 import { loopbackUser } from '../../component-base/authentication/user.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { ApiCore, CoreWatch, RequestContext } from '../interfaces/core.ts';
 
 /** Maintains an index of one resource. */

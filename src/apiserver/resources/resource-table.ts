@@ -1,4 +1,4 @@
-import { apiVersionOf, type GroupResource, groupResourceName } from '../../api/resource.ts';
+import { apiVersionOf, type GroupResource, groupResourceName } from '../../api/machinery/resource.ts';
 import { defaultFeatures } from '../../component-base/features.ts';
 import type { ResourceData } from '../../schema/model.ts';
 import type { Model } from '../../schema/resolve.ts';

@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../api/resource.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import { ClientCertificates } from '../../component-base/authentication/client-certificates.ts';
 import type { AdmissionReaders } from '../admission/readers.ts';
 import { type Authenticate, createAuthenticator } from '../authentication/authenticator.ts';

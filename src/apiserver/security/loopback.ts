@@ -1,6 +1,6 @@
 import type { ResourceQuota } from '../../api/core/v1.gen.ts';
-import { errors } from '../../api/errors.ts';
-import { lastUsedLabel } from '../../api/legacy-tokens.ts';
+import { lastUsedLabel } from '../../api/helpers/legacy-tokens.ts';
+import { errors } from '../../api/machinery/errors.ts';
 import { loopbackUser } from '../../component-base/authentication/user.ts';
 import type { QuotaWriter } from '../admission-plugins/quota/resource-quota.ts';
 import type { ObjectReader } from '../cache/object-reader.ts';

@@ -1,6 +1,6 @@
 import type { Features } from '../../component-base/features.ts';
 import type { FindPodTunnel } from '../../component-base/node-tunnel.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Registry } from '../../utils/metrics.ts';
 import type { AdmissionSettings } from '../admission-plugins/flags.ts';

@@ -9,14 +9,14 @@ import type {
   Secret,
   ServiceAccount,
 } from '../../api/core/v1.gen.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { IngressClass } from '../../api/networking/v1.gen.ts';
 import type { RuntimeClass } from '../../api/node/v1.gen.ts';
-import type { KubeObject } from '../../api/resource.ts';
 import type { PriorityClass } from '../../api/scheduling/v1.gen.ts';
 import type { Workload } from '../../api/scheduling/v1alpha2.gen.ts';
 import type { CSIDriver, StorageClass } from '../../api/storage/v1.gen.ts';
 import type { Features } from '../../component-base/features.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { AdmissionReaders } from '../admission/readers.ts';
 import type { ObjectReader } from '../cache/object-reader.ts';
 

@@ -1,5 +1,5 @@
 import type { TokenRequest } from '../../api/authentication/v1.gen.ts';
-import type { KubeObject, Mutable } from '../../api/resource.ts';
+import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
 import type { AdmissionReaders } from '../admission/readers.ts';
 import { identityReviews } from '../authentication/reviews.ts';
 import { setTokenRequestDefaults, tokenRequestHandler } from '../authentication/token-request.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { createCertificateRequest, generateKey } from '../../utils/x509.ts';
-import { create, createAsync, resourceOf, type StrategyResult, update, updateStatus } from './testing.ts';
+import { createCertificateRequest, generateKey } from '../../utils/x509/x509.ts';
+import { create, createAsync, resourceOf, type StrategyResult, update, updateStatus } from './strategies.testing.ts';
 
 type Body = Readonly<Record<string, unknown>>;
 

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { apiVersionOf, type KubeObject, type Mutable } from '../../api/resource.ts';
-import { context, create, createAsync, now, resourceOf, table } from './testing.ts';
+import { apiVersionOf, type KubeObject, type Mutable } from '../../api/machinery/resource.ts';
+import { context, create, createAsync, now, resourceOf, table } from './strategies.testing.ts';
 
 /** Recorded responses of a Kubernetes v1.36 API server. */
 const folder = '../shared/parity';

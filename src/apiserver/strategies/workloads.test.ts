@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { atOnce } from '../../utils/turns.ts';
+import { atOnce } from '../../utils/async/turns.ts';
 import { conversionOf } from '../conversion/conversion.ts';
-import { create, resourceOf, type StrategyResult, table, update } from './testing.ts';
+import { create, resourceOf, type StrategyResult, table, update } from './strategies.testing.ts';
 
 type Body = Readonly<Record<string, unknown>>;
 

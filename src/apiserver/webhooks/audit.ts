@@ -1,4 +1,4 @@
-import { isJsonObject } from '../../schema/json.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
 import type { AuditAnnotations } from '../interfaces/audit-annotations.ts';
 import type { Hook } from './hooks.ts';
 

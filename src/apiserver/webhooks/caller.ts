@@ -1,10 +1,10 @@
 /** Calls one mutating or validating webhook. */
 import type { MutatingWebhook, ValidatingWebhook } from '../../api/admissionregistration/v1.gen.ts';
-import { errors } from '../../api/errors.ts';
+import { errors } from '../../api/machinery/errors.ts';
 import type { WebhookClient } from '../../component-base/webhook/client.ts';
 import { WebhookCallError } from '../../component-base/webhook/response.ts';
-import { DecodeError } from '../../schema/decode.ts';
-import { quote } from '../../schema/quote.ts';
+import { DecodeError } from '../../schema/decode/decode.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import type { Attributes } from '../policies/attributes.ts';
 import type { Hook } from './hooks.ts';
 import type { Invocation } from './invocation.ts';

@@ -6,10 +6,10 @@ import type {
   ValidatingWebhook,
   ValidatingWebhookConfiguration,
 } from '../../api/admissionregistration/v1.gen.ts';
-import type { KubeObject } from '../../api/resource.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import { AdmissionCompiler } from '../../cel/admission.ts';
-import { BOOL } from '../../cel/types.ts';
-import { mapSteps, paced, type Steps } from '../../utils/turns.ts';
+import { BOOL } from '../../cel/values/types.ts';
+import { mapSteps, paced, type Steps } from '../../utils/async/turns.ts';
 import type { ObjectReader } from '../cache/object-reader.ts';
 import type { ServedResource, Stored } from '../interfaces/core.ts';
 import type { Expression } from '../policies/activation.ts';

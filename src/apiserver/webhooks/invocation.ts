@@ -1,7 +1,7 @@
 /** Decides whether a webhook matches a request, and in which version. */
 import type { MutatingWebhook, ValidatingWebhook } from '../../api/admissionregistration/v1.gen.ts';
-import { errors } from '../../api/errors.ts';
-import type { KubeObject } from '../../api/resource.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { ConvertObjects } from '../custom/versions.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';
 import { Activation, CONDITIONS_BUDGET } from '../policies/activation.ts';

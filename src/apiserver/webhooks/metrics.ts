@@ -1,4 +1,4 @@
-import { ApiError } from '../../api/errors.ts';
+import { ApiError } from '../../api/machinery/errors.ts';
 import { Histogram, labelText, Values } from '../../utils/metrics.ts';
 import type { AdmissionOperation } from '../interfaces/admission.ts';
 import { WebhookCallFailed } from './caller.ts';

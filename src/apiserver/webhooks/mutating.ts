@@ -1,11 +1,11 @@
 import type { MutatingWebhook } from '../../api/admissionregistration/v1.gen.ts';
-import { errors } from '../../api/errors.ts';
-import type { KubeObject, Mutable } from '../../api/resource.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { cloneJson, isJsonObject, parseExactJson } from '../../schema/json.ts';
-import { jsonSyntaxError } from '../../schema/json-syntax.ts';
-import { goJsonKind } from '../../schema/patch-error.ts';
-import { quote } from '../../schema/quote.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { cloneJson, isJsonObject, parseExactJson } from '../../schema/json/json.ts';
+import { jsonSyntaxError } from '../../schema/json/json-syntax.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { goJsonKind } from '../../schema/patch/patch-error.ts';
 import type { AdmissionPlugin, AdmissionRequest, Reinvocation } from '../interfaces/admission.ts';
 import { Attributes } from '../policies/attributes.ts';
 import { replaceContents, toRequestVersion } from '../policies/views.ts';

@@ -4,13 +4,13 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { AdmissionResponse } from '../../api/admission/v1.gen.ts';
-import { ApiError, errors } from '../../api/errors.ts';
+import { ApiError, errors } from '../../api/machinery/errors.ts';
+import { parseApiVersion } from '../../api/machinery/resource.ts';
 import type { Status } from '../../api/meta/v1.gen.ts';
 import { model } from '../../api/model.ts';
-import { parseApiVersion } from '../../api/resource.ts';
-import { DecodeError, decode } from '../../schema/decode.ts';
-import { isJsonObject } from '../../schema/json.ts';
-import { quote } from '../../schema/quote.ts';
+import { DecodeError, decode } from '../../schema/decode/decode.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import { objectJson } from '../cache/stored-text.ts';
 import { admissionRequest } from '../policies/admission-request.ts';
 import type { Attributes } from '../policies/attributes.ts';

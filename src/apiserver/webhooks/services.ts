@@ -4,7 +4,7 @@ import type { Service } from '../../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../../api/discovery/v1.gen.ts';
 import type { FindPodTunnel } from '../../component-base/node-tunnel.ts';
 import type { ResolveService } from '../../component-base/webhook/client.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import type { ObjectReader } from '../cache/object-reader.ts';
 
 const SERVICE_NAME = 'kubernetes.io/service-name';

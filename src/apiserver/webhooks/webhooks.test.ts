@@ -6,14 +6,14 @@ import {
   validatingwebhookconfigurations,
 } from '../../api/admissionregistration/v1.gen.ts';
 import { configmaps, namespaces, pods } from '../../api/core/v1.gen.ts';
-import { ApiError } from '../../api/errors.ts';
+import { ApiError } from '../../api/machinery/errors.ts';
 import type { Status } from '../../api/meta/v1.gen.ts';
 import { model } from '../../api/model.ts';
 import { loopbackUser } from '../../component-base/authentication/user.ts';
 import { MemoryStore } from '../../store/memory.ts';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
-import { generateKey, privateKeyPem } from '../../utils/x509.ts';
+import { generateKey, privateKeyPem } from '../../utils/x509/x509.ts';
 import { createInProcessClient } from '../in-process-client.ts';
 import { CollectedAnnotations } from '../interfaces/audit-annotations.ts';
 import type { ServedResource } from '../interfaces/core.ts';

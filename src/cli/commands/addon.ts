@@ -1,9 +1,9 @@
 import { Argument, Command, Option } from 'commander';
+import type { AddonSetting } from '../../addon-manager/state.ts';
+import { addons } from '../../addons/catalog.ts';
 import type { Client } from '../../client/client.ts';
-import { addons } from '../../cluster/addons/catalog.ts';
-import type { AddonSetting } from '../../cluster/addons/state.ts';
-import { clusterPaths, defaultDataDir } from '../../cluster/data-dir/paths.ts';
-import { realClock } from '../../utils/clock.ts';
+import { clusterPaths, defaultDataDir } from '../../data-dir/paths.ts';
+import { realClock } from '../../utils/async/clock.ts';
 import { table } from '../output/table.ts';
 
 interface ClusterFlags {
@@ -20,7 +20,7 @@ export function addonCommand(): Command {
     .description('List add-ons and their state')
     .addOption(new Option('-o, --output <format>', 'Output format').choices(['text', 'json']).default('text'))
     .action(async (flags: ClusterFlags & { readonly output: string }) => {
-      const { listAddons } = await import('../../cluster/addons/commands.ts');
+      const { listAddons } = await import('../../addon-manager/commands.ts');
       const rows = await onCluster(flags, (client) => listAddons(client, addons, realClock));
       if (flags.output === 'json') return console.log(JSON.stringify(rows, undefined, 2));
       const lines = rows.map(({ name, enabled, problem, description }) => [
@@ -50,7 +50,7 @@ function addSwitch(command: Command, setting: AddonSetting): void {
           console.log(line);
       } else if (flags.fromFile !== undefined)
         command.error(`error: the add-on ${name} reads no file; remove --from-file`);
-      const { setAddon } = await import('../../cluster/addons/commands.ts');
+      const { setAddon } = await import('../../addon-manager/commands.ts');
       await onCluster(flags, (client) => setAddon(client, name, setting, realClock));
       console.log(`Add-on ${name} is ${setting}.`);
     });
@@ -66,6 +66,6 @@ async function onCluster<T>(
   work: (client: Client) => Promise<T>,
   timeoutMs = TIMEOUT_MS,
 ): Promise<T> {
-  const { withAdminClient } = await import('../../cluster/pki/admin-client.ts');
+  const { withAdminClient } = await import('../../pki/admin-client.ts');
   return withAdminClient(kubeconfig ?? clusterPaths(dataDir).adminKubeconfig, work, timeoutMs);
 }

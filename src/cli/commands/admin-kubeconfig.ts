@@ -1,6 +1,6 @@
 import { accessSync, constants } from 'node:fs';
-import { clusterPaths } from '../../cluster/data-dir/paths.ts';
-import { isErrno } from '../../utils/errno.ts';
+import { clusterPaths } from '../../data-dir/paths.ts';
+import { isErrno } from '../../utils/errors/errno.ts';
 
 /** The path of a data directory's admin.kubeconfig. Throws with the remedy if there is no cluster, or no permission. */
 export async function requireAdminKubeconfig(dataDir: string): Promise<string> {
@@ -12,7 +12,7 @@ export async function requireAdminKubeconfig(dataDir: string): Promise<string> {
   } catch (error) {
     if (isErrno(error, 'EACCES')) throw new Error(`Permission denied reading ${file}: try again with sudo.`);
     if (!isErrno(error, 'ENOENT', 'ENOTDIR')) throw error;
-    const { requireNoSystemCluster } = await import('../../cluster/supervisor/installation.ts');
+    const { requireNoSystemCluster } = await import('../../supervisor/installation.ts');
     requireNoSystemCluster(paths);
     throw new Error(`There is no cluster in ${dataDir} yet: start one with "skiff up".`);
   }

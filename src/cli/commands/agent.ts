@@ -1,7 +1,7 @@
 import { Command, Option } from 'commander';
 import type { AgentFlags } from '../../cluster/agent/options.ts';
-import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
-import { MAX_ORDINAL } from '../../cluster/data-dir/settings.ts';
+import { defaultDataDir } from '../../data-dir/paths.ts';
+import { MAX_ORDINAL } from '../../data-dir/settings.ts';
 import { TOKEN_FILE_HELP, type TokenFlags, takeJoinToken } from '../flags/join-token.ts';
 import { kubeletOptions } from '../flags/kubelet.ts';
 import { registryOptions } from '../flags/registries.ts';

@@ -1,10 +1,10 @@
 import { Command, Option } from 'commander';
-import type { CommandOptions } from '../../cluster/backup/backup.ts';
-import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
-import type { EtcdFlags } from '../../cluster/storage/open-etcd.ts';
-import { realClock } from '../../utils/clock.ts';
-import { isErrno } from '../../utils/errno.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import type { CommandOptions } from '../../backup/backup.ts';
+import type { EtcdFlags } from '../../cluster-state/open-etcd.ts';
+import { defaultDataDir } from '../../data-dir/paths.ts';
+import { realClock } from '../../utils/async/clock.ts';
+import { isErrno } from '../../utils/errors/errno.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { addDriverFlags } from '../flags/driver.ts';
 import { addEtcdFlags } from '../flags/etcd.ts';
 import { UsageError } from '../flags/usage-error.ts';
@@ -21,7 +21,7 @@ export function backupCommand(): Command {
     .option('--volumes', "Include this node's local volumes, copied file by file while pods may write");
   return addEtcdLocation(command, 'etcd (only to override the flags that the server last ran with):').action(
     async (file: string, flags: Flags) => {
-      const { backup } = await import('../../cluster/backup/backup.ts');
+      const { backup } = await import('../../backup/backup.ts');
       await run(backup, file, flags);
     },
   );
@@ -39,7 +39,7 @@ export function restoreCommand(): Command {
     );
   addDriverFlags(command, 'native on Linux, else an engine');
   return addEtcdLocation(command, 'Restore into etcd:').action(async (file: string, flags: Flags) => {
-    const { restore } = await import('../../cluster/backup/restore.ts');
+    const { restore } = await import('../../backup/restore.ts');
     await run(restore, file, flags);
   });
 }

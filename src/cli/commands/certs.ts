@@ -1,5 +1,5 @@
 import { Command } from 'commander';
-import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
+import { defaultDataDir } from '../../data-dir/paths.ts';
 import { UsageError } from '../flags/usage-error.ts';
 import { table } from '../output/table.ts';
 
@@ -16,7 +16,7 @@ export function certsCommand(): Command {
     .description('List certificates with subject and expiry')
     .option('--data-dir <dir>', 'Data directory', defaultDataDir)
     .action(async ({ dataDir }: { readonly dataDir: string }) => {
-      const { certificateStatus, isCaRotating } = await import('../../cluster/pki/certs.ts');
+      const { certificateStatus, isCaRotating } = await import('../../pki/certs.ts');
       const rows = certificateStatus(dataDir, Date.now()).map(({ name, subject, expires, daysLeft, signedBy }) => [
         name,
         subject,
@@ -39,7 +39,7 @@ export function certsCommand(): Command {
     .option('--finish', 'With --ca: stop trusting the previous CA')
     .option('--data-dir <dir>', 'Data directory', defaultDataDir)
     .action(async (names: readonly string[], options: RotateOptions) => {
-      const { finishCaRotation, rotateCa, rotateCertificates } = await import('../../cluster/pki/certs.ts');
+      const { finishCaRotation, rotateCa, rotateCertificates } = await import('../../pki/certs.ts');
       const { dataDir, ca = false, finish = false } = options;
       if (finish && !ca) throw new UsageError('--finish requires --ca.');
       if (ca && names.length > 0) throw new UsageError('--ca reissues all certificates and takes no names.');

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import type { Option } from 'commander';
-import type { Component } from '../../cluster/data-dir/layout.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import type { Component } from '../../data-dir/layout.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { UsageError } from '../flags/usage-error.ts';
 import { agentCommand } from './agent.ts';
 import { serverCommand } from './server.ts';

@@ -1,8 +1,5 @@
 // What the subcommands of "skiff compose" do. Loaded on demand.
 import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
-import { driverHost } from '../../cluster/data-dir/driver-host.ts';
-import { clusterPaths } from '../../cluster/data-dir/paths.ts';
-import { TransientVolumes } from '../../cluster/host/transient-volumes.ts';
 import { type Application, convertProject, toYaml } from '../../compose/convert/convert.ts';
 import { realHost } from '../../compose/file/host.ts';
 import { checkProjectName, locateProject } from '../../compose/file/locate.ts';
@@ -18,9 +15,12 @@ import { readMountInfo } from '../../compose/run/mount-info.ts';
 import type { LocalImage } from '../../compose/run/plan.ts';
 import { listReplicas, type Replica } from '../../compose/run/ps.ts';
 import { up as bringUp, servicesToRecreate } from '../../compose/run/up.ts';
+import { driverHost } from '../../data-dir/driver-host.ts';
+import { clusterPaths } from '../../data-dir/paths.ts';
+import { TransientVolumes } from '../../host/teardown/transient-volumes.ts';
 import { parseImageName } from '../../kubelet/oci/image-name.ts';
-import { realClock } from '../../utils/clock.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { realClock } from '../../utils/async/clock.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { table } from '../output/table.ts';
 import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
 import { checkSharedPaths, withDriverHost } from './compose-driver.ts';
@@ -112,7 +112,7 @@ async function connected<T>(
   project: string,
   work: (session: Omit<Session, 'deadline'>) => Promise<T>,
 ): Promise<T> {
-  const { withAdminClient } = await import('../../cluster/pki/admin-client.ts');
+  const { withAdminClient } = await import('../../pki/admin-client.ts');
   const kubeconfig = await kubeconfigOf(flags);
   return withAdminClient(
     kubeconfig,
@@ -177,8 +177,8 @@ async function prepareImages(
   );
   if (builds.size === 0 && kubeconfig !== undefined) return local;
   const [{ withClusterImages }, { buildImage, findImage, imageConfiguration }] = await Promise.all([
-    import('../../cluster/host/images.ts'),
-    import('../../cluster/host/image-build.ts'),
+    import('../../host/images/images.ts'),
+    import('../../host/images/image-build.ts'),
   ]);
   await withClusterImages(dataDir, async (images) => {
     const before = await images.list();

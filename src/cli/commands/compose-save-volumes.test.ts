@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { clusterPaths } from '../../cluster/data-dir/paths.ts';
-import { TransientVolumes } from '../../cluster/host/transient-volumes.ts';
+import { clusterPaths } from '../../data-dir/paths.ts';
+import { TransientVolumes } from '../../host/teardown/transient-volumes.ts';
 import { saveComposeVolumes } from './compose-save-volumes.ts';
 
 /** Saves the volumes of a cluster whose API cannot be used, and returns the warnings. */

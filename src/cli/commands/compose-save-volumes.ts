@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
-import { clusterPaths } from '../../cluster/data-dir/paths.ts';
-import { TransientVolumes } from '../../cluster/host/transient-volumes.ts';
 import { PROJECT_LABEL } from '../../compose/convert/manifest.ts';
 import { isInitContainerName } from '../../compose/convert/pod.ts';
-import { realClock } from '../../utils/clock.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { clusterPaths } from '../../data-dir/paths.ts';
+import { TransientVolumes } from '../../host/teardown/transient-volumes.ts';
+import { realClock } from '../../utils/async/clock.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 
 const REQUEST_TIMEOUT_MS = 20_000;
 
@@ -23,7 +23,7 @@ export async function saveComposeVolumes(
   if (!existsSync(runDir) || !files.hasImageVolumes()) return;
   try {
     const [{ withAdminClient }, { saveImageVolumes }] = await Promise.all([
-      import('../../cluster/pki/admin-client.ts'),
+      import('../../pki/admin-client.ts'),
       import('../../compose/run/save-image-volumes.ts'),
     ]);
     const session = { clock: realClock, report, nodeFiles: files };

@@ -1,5 +1,5 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
+import { defaultDataDir } from '../../data-dir/paths.ts';
 import { repeatedOption } from '../flags/values.ts';
 import type { ComposeFlags } from './compose-actions.ts';
 

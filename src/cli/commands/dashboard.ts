@@ -14,7 +14,7 @@ async function runDashboard({ open, ...flags }: DashboardFlags): Promise<void> {
   const [{ startDashboard }, { openBrowser }, { realClock }] = await Promise.all([
     import('../../dashboard/server/server.ts'),
     import('../../dashboard/server/open-browser.ts'),
-    import('../../utils/clock.ts'),
+    import('../../utils/async/clock.ts'),
   ]);
   const stopped = Promise.race(['SIGINT', 'SIGTERM', 'SIGHUP'].map((signal) => once(process, signal)));
   let removeLoginFile = () => {};

@@ -1,6 +1,6 @@
 import { Command } from 'commander';
-import type { KubeObject } from '../../api/resource.ts';
-import type { DiagnosticsOptions } from '../../cluster/diagnostics/diagnostics.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
+import type { DiagnosticsOptions } from '../../diagnostics/diagnostics.ts';
 import { dataDirOption } from './lifecycle.ts';
 
 export function diagnosticsCommand(): Command {
@@ -15,7 +15,7 @@ export function diagnosticsCommand(): Command {
     .option('--include-annotations', 'Keep the values of all annotations and labels, which may hold passwords')
     .action(async (file: string, flags: Omit<DiagnosticsOptions, 'problemOf'>) => {
       const [{ writeDiagnostics }, { objectProblem }, { isCurrent }] = await Promise.all([
-        import('../../cluster/diagnostics/diagnostics.ts'),
+        import('../../diagnostics/diagnostics.ts'),
         import('../../dashboard/model/object-problem.ts'),
         import('../../dashboard/model/problem.ts'),
       ]);

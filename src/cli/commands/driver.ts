@@ -1,7 +1,7 @@
 import { Command } from 'commander';
-import { readDriverRecord } from '../../cluster/data-dir/driver-record.ts';
-import { realClock } from '../../utils/clock.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { readDriverRecord } from '../../data-dir/driver-record.ts';
+import { realClock } from '../../utils/async/clock.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 
 /** The two ends of the container driver's port forwarding. `skiff up` starts them. */
 export function driverCommand(): Command {
@@ -11,8 +11,8 @@ export function driverCommand(): Command {
     .description("Serve the node's localhost ports on this machine")
     .action(async (dataDir: string) => {
       const [{ runForwarder }, { driverCluster }] = await Promise.all([
-        import('../../cluster/driver/forwarder.ts'),
-        import('../../cluster/driver/container.ts'),
+        import('../../driver/forwarder.ts'),
+        import('../../driver/container.ts'),
       ]);
       const tell = (message: string) =>
         new Promise((sent) => (process.connected ? process.send?.(message, sent) : sent(null)));
@@ -31,7 +31,7 @@ export function driverCommand(): Command {
     .command('relay')
     .description("Connect the forwarder's streams to localhost")
     .action(async () => {
-      const { nodeAddress, serveTunnel } = await import('../../cluster/driver/stdio-tunnel.ts');
+      const { nodeAddress, serveTunnel } = await import('../../driver/stdio-tunnel.ts');
       await serveTunnel(process.stdin, process.stdout, await nodeAddress());
       process.exit(0);
     });

@@ -8,7 +8,7 @@ export function envtestCommand(): Command {
     .description('Create a directory for KUBEBUILDER_ASSETS and print its path')
     .option('--dir <dir>', 'Directory to create (default: in the user cache directory)')
     .action(async (options: { readonly dir?: string }) => {
-      const { ensureAssets } = await import('../../cluster/envtest/assets.ts');
+      const { ensureAssets } = await import('../../envtest/assets.ts');
       const script = process.argv[1] ?? '';
       console.log(ensureAssets({ dir: options.dir, node: process.execPath, script, env: process.env }));
     });
@@ -21,7 +21,7 @@ export function envtestCommand(): Command {
       .description(description)
       .helpOption(false)
       .action(async (flags: readonly string[]) => {
-        const { runEtcdStub, runTestApiServer } = await import('../../cluster/envtest/run.ts');
+        const { runEtcdStub, runTestApiServer } = await import('../../envtest/run.ts');
         if (name === 'etcd') await runEtcdStub(flags);
         else await runTestApiServer(flags, process.env);
       });

@@ -1,7 +1,7 @@
 import { Command } from 'commander';
 import type { Subject } from '../../addons/queues/commands/explain.ts';
 import type { Client } from '../../client/client.ts';
-import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
+import { defaultDataDir } from '../../data-dir/paths.ts';
 import { UsageError } from '../flags/usage-error.ts';
 import { table } from '../output/table.ts';
 import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
@@ -42,7 +42,7 @@ export function queuedCommand(
         return explainPod(kind, flags).catch(() =>
           Promise.reject(new UsageError(`"skiff explain ${kind}" needs a name.`)),
         );
-      const { withClient } = await import('../../cluster/pki/connect.ts');
+      const { withClient } = await import('../../pki/connect.ts');
       const kubeconfig = flags.kubeconfig ?? (await requireAdminKubeconfig(flags.dataDir));
       await withClient(
         kubeconfig,

@@ -1,5 +1,5 @@
 import { Command, Option } from 'commander';
-import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
+import { defaultDataDir } from '../../data-dir/paths.ts';
 import { UsageError } from '../flags/usage-error.ts';
 import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
 
@@ -49,8 +49,8 @@ async function printRoute(
     import('../../addons/ingress/explain/format.ts'),
     import('../../addons/ingress/explain/load-state.ts'),
     import('../../addons/ingress/sources.ts'),
-    import('../../cluster/pki/connect.ts'),
-    import('../../utils/clock.ts'),
+    import('../../pki/connect.ts'),
+    import('../../utils/async/clock.ts'),
     import('../../utils/log.ts'),
   ]);
   const client = connect(kubeconfig ?? (await requireAdminKubeconfig(dataDir)), 'skiff');

@@ -1,6 +1,6 @@
 import { Argument, Command, Option } from 'commander';
-import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { defaultDataDir } from '../../data-dir/paths.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { parseCount, UsageError } from '../flags/usage-error.ts';
 import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
 import { printQueued, queuedCommand } from './explain-queued.ts';
@@ -35,9 +35,9 @@ interface TrafficFlags {
 async function printPod(name: string, flags: PodFlags): Promise<void> {
   const { namespace, kubeconfig, dataDir } = flags;
   const [{ explainPod, schedulerConfigurationOf }, { connect }, { realClock }] = await Promise.all([
-    import('../../cluster/explain/pod.ts'),
-    import('../../cluster/pki/connect.ts'),
-    import('../../utils/clock.ts'),
+    import('../../explain/pod.ts'),
+    import('../../pki/connect.ts'),
+    import('../../utils/async/clock.ts'),
   ]);
   const options = { ...flags, configuration: schedulerConfigurationOf(flags) };
   const client = connect(kubeconfig ?? (await requireAdminKubeconfig(dataDir)), 'skiff');
@@ -51,10 +51,10 @@ async function printPod(name: string, flags: PodFlags): Promise<void> {
 
 async function printTraffic(source: string, destination: string, port: string, flags: TrafficFlags): Promise<void> {
   const [{ explainClusterTraffic }, { describeTraffic }, { parseQuery }, { withClient }] = await Promise.all([
-    import('../../cluster/explain/traffic.ts'),
-    import('../../cluster/explain/traffic-text.ts'),
+    import('../../explain/traffic.ts'),
+    import('../../explain/traffic-text.ts'),
     import('../../network-policy/traffic/query.ts'),
-    import('../../cluster/pki/connect.ts'),
+    import('../../pki/connect.ts'),
   ]);
   let query: ReturnType<typeof parseQuery>;
   try {
@@ -108,7 +108,7 @@ export function explainCommand(): Command {
     .option('--user <name>', 'Show only requests of this user')
     .option('--audit-log <file>', 'Read this JSON audit log instead, such as one from kube-apiserver')
     .action(async (auditID: string | undefined, { auditLog, ...options }: DeniedFlags) => {
-      const { explainDenied } = await import('../../cluster/explain/denied.ts');
+      const { explainDenied } = await import('../../explain/denied.ts');
       for (const line of await explainDenied({ ...options, auditID, file: auditLog })) console.log(line);
     });
   const pod = new Command('pod')

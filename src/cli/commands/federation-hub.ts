@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { Client } from '../../client/client.ts';
-import { clusterPaths, defaultDataDir } from '../../cluster/data-dir/paths.ts';
+import { clusterPaths, defaultDataDir } from '../../data-dir/paths.ts';
 
 export interface HubFlags {
   readonly dataDir: string;
@@ -15,6 +15,6 @@ export const withHubFlags = (command: Command): Command =>
     .option('--hub-kubeconfig <file>', "Kubeconfig of the hub, instead of the data directory's admin.kubeconfig");
 
 export async function onHub<T>({ dataDir, hubKubeconfig }: HubFlags, work: (hub: Client) => Promise<T>): Promise<T> {
-  const { withAdminClient } = await import('../../cluster/pki/admin-client.ts');
+  const { withAdminClient } = await import('../../pki/admin-client.ts');
   return withAdminClient(hubKubeconfig ?? clusterPaths(dataDir).adminKubeconfig, work, TIMEOUT_MS);
 }

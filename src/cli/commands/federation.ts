@@ -1,6 +1,6 @@
 import { Command, Option } from 'commander';
-import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
-import { realClock } from '../../utils/clock.ts';
+import { defaultDataDir } from '../../data-dir/paths.ts';
+import { realClock } from '../../utils/async/clock.ts';
 import { UsageError } from '../flags/usage-error.ts';
 import { table } from '../output/table.ts';
 import { addCopyCommands, copiesText } from './federation-copies.ts';
@@ -24,7 +24,7 @@ function addLabel(text: string, labels: JoinFlags['label']): JoinFlags['label'] 
 async function join(context: string, flags: JoinFlags): Promise<void> {
   const [{ joinFederation }, { setAddon }, { loadConfig }] = await Promise.all([
     import('../../addons/federation/commands/join.ts'),
-    import('../../cluster/addons/commands.ts'),
+    import('../../addon-manager/commands.ts'),
     import('../../client/http/load-config.ts'),
   ]);
   const { kubeconfig, server, label: labels, clusterRole, replaceHub } = flags;

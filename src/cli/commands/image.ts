@@ -1,10 +1,10 @@
 import { resolve } from 'node:path';
 import { Command, Option } from 'commander';
-import { namedDataDirs } from '../../cluster/data-dir/cluster-name.ts';
-import { driverHost } from '../../cluster/data-dir/driver-host.ts';
-import { clusterPaths, defaultDataDir } from '../../cluster/data-dir/paths.ts';
-import type { ClusterImage, ClusterImages } from '../../cluster/host/images.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { namedDataDirs } from '../../data-dir/cluster-name.ts';
+import { driverHost } from '../../data-dir/driver-host.ts';
+import { clusterPaths, defaultDataDir } from '../../data-dir/paths.ts';
+import type { ClusterImage, ClusterImages } from '../../host/images/images.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { selectCluster } from '../flags/cluster-name.ts';
 import { UsageError } from '../flags/usage-error.ts';
 import { repeatedOption } from '../flags/values.ts';
@@ -90,7 +90,7 @@ async function build(context: string, { dataDir, tag, file, target, buildArg = [
     if (value !== undefined) args.set(name, value);
   }
   const request = { context: resolve(context), dockerfile: file && resolve(file), target, args, noCache: !cache, pull };
-  const { buildImage } = await import('../../cluster/host/image-build.ts');
+  const { buildImage } = await import('../../host/images/image-build.ts');
   await withImages(dataDir, (images) => buildImage(clusterPaths(dataDir), images, tag, request));
   console.log(`Built ${tag}`);
 }
@@ -119,7 +119,7 @@ export function readLoadArguments(command: Command): { dataDir: string; name?: s
 
 async function load(_files: unknown, _flags: unknown, command: Command): Promise<void> {
   const { dataDir, name: given, files } = readLoadArguments(command);
-  const { withImageArchive } = await import('../../cluster/driver/engine-images.ts');
+  const { withImageArchive } = await import('../../driver/engine-images.ts');
   await forEachArgument(dataDir, files, async (images, argument) => {
     const { names, skipped } = await withImageArchive(argument, (file, name) => images.load(file, given ?? name));
     for (const name of names) console.log(`Loaded ${name}`);
@@ -147,7 +147,7 @@ function forEachArgument(
 }
 
 async function withImages(dataDir: string, use: (images: ClusterImages) => Promise<void>): Promise<void> {
-  const { withClusterImages } = await import('../../cluster/host/images.ts');
+  const { withClusterImages } = await import('../../host/images/images.ts');
   await withClusterImages(dataDir, use);
 }
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { Command } from 'commander';
-import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
+import { defaultDataDir } from '../../data-dir/paths.ts';
 import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
 
 export function kubeconfigCommand(): Command {

@@ -9,8 +9,8 @@ export function kubectlCommand(): Command {
     .allowUnknownOption()
     .passThroughOptions()
     .action(async (args: readonly string[]) => {
-      const { findKubectl } = await import('../../cluster/kubectl/find.ts');
-      const { runInForeground } = await import('../../utils/run-in-foreground.ts');
+      const { findKubectl } = await import('../kubectl/find.ts');
+      const { runInForeground } = await import('../../utils/process/run-in-foreground.ts');
       const { platform, arch, env } = process;
       const kubectl = await findKubectl({ platform, arch, env, home: homedir() }, console.error);
       process.exitCode = await runInForeground(kubectl, args);

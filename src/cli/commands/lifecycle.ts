@@ -1,5 +1,5 @@
 import { Command, Option } from 'commander';
-import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
+import { defaultDataDir } from '../../data-dir/paths.ts';
 import { addDriverFlags } from '../flags/driver.ts';
 import { consoleProgress } from '../output/progress.ts';
 import { addUpFlags, readUpFlags } from './up-flags.ts';
@@ -9,7 +9,7 @@ export const dataDirOption = ['--data-dir <dir>', 'Data directory', defaultDataD
 export function upCommand(): Command {
   const command = addDriverFlags(addUpFlags(new Command('up')), 'native as root on Linux, else an engine');
   return command.description('Start a cluster in the background and wait until it is ready').action(async () => {
-    const { up } = await import('../../cluster/host/up.ts');
+    const { up } = await import('../../host/up.ts');
     await up({ ...readUpFlags(command), progress: consoleProgress() });
   });
 }
@@ -20,7 +20,7 @@ export function downCommand(): Command {
     .option(...dataDirOption)
     .option('--force', 'Stop even if the VOLUME data of a Compose project from Skiff 0.1.0 cannot be saved')
     .action(async (options: { dataDir: string; force?: boolean }) => {
-      const { down } = await import('../../cluster/host/down.ts');
+      const { down } = await import('../../host/down.ts');
       const { saveComposeVolumes } = await import('./compose-save-volumes.ts');
       await saveComposeVolumes(options, console.error);
       await down({ dataDir: options.dataDir, progress: consoleProgress() });
@@ -34,7 +34,7 @@ export function resetCommand(): Command {
     .option('--yes', 'Do not ask for confirmation')
     .addHelpText('after', '\nBackups, and files that Skiff did not create, are kept.')
     .action(async (options: { dataDir: string; yes?: boolean }) => {
-      const { reset } = await import('../../cluster/host/down.ts');
+      const { reset } = await import('../../host/down.ts');
       await reset({ dataDir: options.dataDir, confirmed: options.yes === true, progress: consoleProgress() });
     });
 }
@@ -45,8 +45,8 @@ export function statusCommand(): Command {
     .option(...dataDirOption)
     .addOption(new Option('-o, --output <format>', 'Output format').choices(['text', 'json']).default('text'))
     .action(async (options: { dataDir: string; output: string }) => {
-      const { status } = await import('../../cluster/host/status.ts');
-      const { formatStatus } = await import('../../cluster/host/checks.ts');
+      const { status } = await import('../../host/status.ts');
+      const { formatStatus } = await import('../../host/checks/checks.ts');
       const report = await status(options.dataDir);
       const text = options.output === 'json' ? JSON.stringify(report, null, 2) : formatStatus(report);
       // A connection to a frozen server or runtime would keep the process alive.

@@ -8,8 +8,8 @@ export function listCommand(): Command {
     .addOption(new Option('-o, --output <format>', 'Output format').choices(['table', 'json']).default('table'))
     .addHelpText('after', '\nA cluster with only a --data-dir is listed while it runs.')
     .action(async ({ output }: { output: string }) => {
-      const { listClusters } = await import('../../cluster/host/list.ts');
-      const { listDriverClusters } = await import('../../cluster/driver/lifecycle.ts');
+      const { listClusters } = await import('../../host/list.ts');
+      const { listDriverClusters } = await import('../../driver/lifecycle.ts');
       const clusters = (await Promise.all([listClusters(), listDriverClusters()])).flat();
       if (output === 'json') return console.log(JSON.stringify(clusters, null, 2));
       if (clusters.length === 0) return console.error('No clusters. Create one: skiff up');

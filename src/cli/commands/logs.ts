@@ -1,8 +1,8 @@
 import { pipeline } from 'node:stream/promises';
 import { Argument, Command } from 'commander';
-import { type LogSource, logSources } from '../../cluster/data-dir/log-files.ts';
-import type { LogsOptions } from '../../cluster/host/logs.ts';
-import { ignoreErrno } from '../../utils/errno.ts';
+import { type LogSource, logSources } from '../../data-dir/log-files.ts';
+import type { LogsOptions } from '../../host/logs/logs.ts';
+import { ignoreErrno } from '../../utils/errors/errno.ts';
 import { UsageError } from '../flags/usage-error.ts';
 import { dataDirOption } from './lifecycle.ts';
 
@@ -26,7 +26,7 @@ export function logsCommand(): Command {
     .option('--node <node>', 'Only the agent and containerd of this node (default: all nodes on this machine)')
     .option(...dataDirOption)
     .action(async (sources: LogSource[], options: LogsOptions) => {
-      const { readLogs } = await import('../../cluster/host/logs.ts');
+      const { readLogs } = await import('../../host/logs/logs.ts');
       // Without `end: false`, a read error would also be raised on stdout.
       await pipeline(readLogs(sources, options), process.stdout, { end: false }).catch(ignoreErrno('EPIPE'));
     });

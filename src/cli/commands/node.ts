@@ -3,7 +3,7 @@ import { consoleProgress } from '../output/progress.ts';
 import { table } from '../output/table.ts';
 import { dataDirOption } from './lifecycle.ts';
 
-const load = () => import('../../cluster/host/node-commands.ts');
+const load = () => import('../../host/node-commands.ts');
 
 const changes = [
   { usage: 'add [node...]', run: 'addNodes', description: 'Add nodes; without a name, one with a generated name' },

@@ -1,5 +1,5 @@
 import { Argument, Command, Option } from 'commander';
-import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
+import { defaultDataDir } from '../../data-dir/paths.ts';
 import { parseCount, parseMilliseconds } from '../flags/usage-error.ts';
 import { repeatedOption } from '../flags/values.ts';
 

@@ -1,6 +1,6 @@
 import { Command } from 'commander';
-import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
 import type { StandaloneSchedulerOptions } from '../../cluster/scheduler/scheduler.ts';
+import { defaultDataDir } from '../../data-dir/paths.ts';
 import { featureGatesOption } from '../flags/features.ts';
 import { parsePort } from '../flags/usage-error.ts';
 import { booleanOption, logLevelOption } from '../flags/values.ts';

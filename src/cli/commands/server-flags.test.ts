@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type ClusterSettings, resolveSettings } from '../../cluster/data-dir/settings.ts';
+import { type ClusterSettings, resolveSettings } from '../../data-dir/settings.ts';
 import { parseComponentFlag } from './component-flags.ts';
 
 const parseServerFlag = (text: string) => parseComponentFlag('server', text);

@@ -1,6 +1,6 @@
 import { Command, Option } from 'commander';
-import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
 import type { ServerOptions } from '../../cluster/server/config.ts';
+import { defaultDataDir } from '../../data-dir/paths.ts';
 import { addAdmissionFlags } from '../flags/admission.ts';
 import { addAuditFlags } from '../flags/audit.ts';
 import { addAuthenticationFlags } from '../flags/authentication.ts';

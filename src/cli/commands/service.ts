@@ -9,7 +9,7 @@ export function serviceCommand(): Command {
   install
     .description('Install, enable and start systemd units for the cluster or node in the data directory')
     .action(async () => {
-      const { installService } = await import('../../cluster/host/service.ts');
+      const { installService } = await import('../../host/service.ts');
       await installService({ ...readUpFlags(install), progress: consoleProgress() });
     });
   service
@@ -17,7 +17,7 @@ export function serviceCommand(): Command {
     .description('Remove the systemd units; a running cluster keeps running')
     .option(...dataDirOption)
     .action(async ({ dataDir }: { dataDir: string }) => {
-      const { uninstallService } = await import('../../cluster/host/service.ts');
+      const { uninstallService } = await import('../../host/service.ts');
       await uninstallService({ dataDir, progress: consoleProgress() });
     });
   return service;

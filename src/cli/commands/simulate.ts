@@ -1,5 +1,5 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { clusterPaths, defaultDataDir } from '../../cluster/data-dir/paths.ts';
+import { clusterPaths, defaultDataDir } from '../../data-dir/paths.ts';
 import { DELAY_FORM, parseDelay } from '../../kubelet/simulated/delay.ts';
 import { MAX_NODES, MAX_PODS, type PodStages, type Simulation } from '../../kubelet/simulated/simulation.ts';
 import { UsageError } from '../flags/usage-error.ts';
@@ -37,7 +37,7 @@ Nodes become NotReady when the simulation ends; a later simulation adopts them b
 export function simulateCommand(): Command {
   const command = new Command('simulate')
     .description('Simulate nodes and pods in the foreground, without root or containers')
-    .option('--config <file>', 'Simulation file with node groups and stages (docs/simulate.md)')
+    .option('--config <file>', 'Simulation file with node groups and stages (docs/guides/simulate.md)')
     .option('--seed <number>', 'Random seed (default: from --config, otherwise 0)', wholeNumber('a seed', 0, 2 ** 32))
     .option('--kubeconfig <file>', 'Kubeconfig to use (default: DATA_DIR/admin.kubeconfig)')
     .option(

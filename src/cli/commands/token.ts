@@ -1,5 +1,5 @@
 import { Command, Option } from 'commander';
-import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
+import { defaultDataDir } from '../../data-dir/paths.ts';
 import { parseWait } from '../flags/usage-error.ts';
 import { table } from '../output/table.ts';
 import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
@@ -29,7 +29,7 @@ export function tokenCommand(): Command {
     .description('List tokens, without their secrets')
     .option(...dataDir)
     .action(async (options: { readonly dataDir: string }) => {
-      const { listTokens } = await import('../../cluster/join/tokens.ts');
+      const { listTokens } = await import('../../membership/join/tokens.ts');
       const rows = (await listTokens(options.dataDir)).map(({ id, expires, description }) => [
         id,
         expires === undefined ? 'never' : new Date(expires).toISOString(),
@@ -43,7 +43,7 @@ export function tokenCommand(): Command {
     .argument('<id>', 'Token ID, or the full token')
     .option(...dataDir)
     .action(async (id: string, options: { readonly dataDir: string }) => {
-      const { deleteToken } = await import('../../cluster/join/tokens.ts');
+      const { deleteToken } = await import('../../membership/join/tokens.ts');
       await deleteToken(options.dataDir, id);
       console.log(`Deleted ${id.split('.')[0]}.`);
     });
@@ -59,10 +59,10 @@ interface CreateFlags {
 
 async function joinCommand({ dataDir, role, ttl, description }: CreateFlags): Promise<string> {
   if (role === 'server') {
-    const { createServerToken } = await import('../../cluster/ha/server-token.ts');
+    const { createServerToken } = await import('../../membership/ha/server-token.ts');
     return createServerToken(dataDir, { ttl: ttl ?? 15 * 60_000, description });
   }
-  const { createToken, joinWarning } = await import('../../cluster/join/tokens.ts');
+  const { createToken, joinWarning } = await import('../../membership/join/tokens.ts');
   const warning = joinWarning(dataDir);
   if (warning) console.error(warning);
   return (await createToken(dataDir, { ttl: ttl ?? 86_400_000, description })).command;

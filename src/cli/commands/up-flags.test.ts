@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { expect, it } from 'vitest';
-import { componentArgs, resolveSettings } from '../../cluster/data-dir/settings.ts';
-import { scratchDir, writeFiles } from '../../cluster/data-dir/test-files.ts';
+import { scratchDir, writeFiles } from '../../data-dir/files.testing.ts';
+import { componentArgs, resolveSettings } from '../../data-dir/settings.ts';
 import { addUpFlags, forwardedFlags, readUpFlags } from './up-flags.ts';
 
 function read(config: string, ...args: string[]) {

@@ -1,10 +1,10 @@
 import { dirname, resolve } from 'node:path';
 import { type Command, Option } from 'commander';
-import { selectDataDir } from '../../cluster/data-dir/cluster-name.ts';
-import { type Component, components } from '../../cluster/data-dir/layout.ts';
-import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
-import { AUTO_REGISTRY_FLAG, overrideFlags, type RequestedSettings } from '../../cluster/data-dir/settings.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { selectDataDir } from '../../data-dir/cluster-name.ts';
+import { type Component, components } from '../../data-dir/layout.ts';
+import { defaultDataDir } from '../../data-dir/paths.ts';
+import { AUTO_REGISTRY_FLAG, overrideFlags, type RequestedSettings } from '../../data-dir/settings.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { type FlagValues, readFlagFile } from '../flags/flag-file.ts';
 import { parseCount, parsePort, UsageError } from '../flags/usage-error.ts';
 import { repeatedOption } from '../flags/values.ts';

@@ -1,13 +1,13 @@
 // What commands do for a cluster of the container driver. Each returns its exit code.
 import type { Command } from 'commander';
-import { readDriverRecord } from '../../cluster/data-dir/driver-record.ts';
-import { type DriverCluster, driverCluster } from '../../cluster/driver/container.ts';
-import { execInNode, runningTarget } from '../../cluster/driver/exec.ts';
-import { forwarderStatus, startForwarder, stopForwarder } from '../../cluster/driver/forwarder-control.ts';
-import { copyKubeconfig } from '../../cluster/driver/host-dir.ts';
-import { down, reset, status } from '../../cluster/driver/lifecycle.ts';
-import { volumeTarget } from '../../cluster/driver/volume-target.ts';
-import { formatStatus } from '../../cluster/host/checks.ts';
+import { readDriverRecord } from '../../data-dir/driver-record.ts';
+import { type DriverCluster, driverCluster } from '../../driver/container.ts';
+import { execInNode, runningTarget } from '../../driver/exec.ts';
+import { forwarderStatus, startForwarder, stopForwarder } from '../../driver/forwarder-control.ts';
+import { copyKubeconfig } from '../../driver/host-dir.ts';
+import { down, reset, status } from '../../driver/lifecycle.ts';
+import { volumeTarget } from '../../driver/volume-target.ts';
+import { formatStatus } from '../../host/checks/checks.ts';
 import { consoleProgress } from '../output/progress.ts';
 import { commandLine, lineage } from './command-line.ts';
 import { buildImage, loadImages, sharedPath, writeArchive } from './files.ts';

@@ -2,16 +2,16 @@
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { Command } from 'commander';
-import { readDriverRecord } from '../../cluster/data-dir/driver-record.ts';
-import { resolveSymlinks } from '../../cluster/data-dir/files.ts';
-import { findOwnership } from '../../cluster/data-dir/ownership.ts';
-import { clusterPaths, defaultDataDir, systemDataDir } from '../../cluster/data-dir/paths.ts';
-import type { RequestedSettings } from '../../cluster/data-dir/settings.ts';
-import { chooseDriver, containerOnlyFlags, type DriverFlags } from '../../cluster/driver/settings.ts';
-import { isWithin } from '../../cluster/driver/shared-paths.ts';
-import type { DriverRequest } from '../../cluster/driver/up.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { readDriverRecord } from '../../data-dir/driver-record.ts';
+import { resolveSymlinks } from '../../data-dir/files.ts';
+import { findOwnership } from '../../data-dir/ownership.ts';
+import { clusterPaths, defaultDataDir, systemDataDir } from '../../data-dir/paths.ts';
+import type { RequestedSettings } from '../../data-dir/settings.ts';
+import { chooseDriver, containerOnlyFlags, type DriverFlags } from '../../driver/settings.ts';
+import { isWithin } from '../../driver/shared-paths.ts';
+import type { DriverRequest } from '../../driver/up.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { mapFlagPaths } from '../commands/component-flags.ts';
 import { readUpFlags } from '../commands/up-flags.ts';
 import { driverNames } from '../flags/driver.ts';
@@ -71,9 +71,9 @@ async function choose(given: string, name: string | undefined, flags: DriverFlag
 
 /** Throws with both ways out, since a native node is impossible too. */
 async function detectEngine() {
-  const { findEngine } = await import('../../cluster/driver/engine.ts');
+  const { findEngine } = await import('../../driver/engine.ts');
   return findEngine().catch(async (error: unknown) => {
-    const { checkNode } = await import('../../cluster/host/preflight.ts');
+    const { checkNode } = await import('../../host/checks/preflight.ts');
     const native = await Promise.resolve()
       .then(checkNode)
       .then(() => '', messageOf);
@@ -100,7 +100,7 @@ export async function up(command: Command): Promise<number | undefined> {
   if (!request) return undefined;
   if (settings.nodeIp !== undefined)
     throw new UsageError("--node-ip: the node has its container's address. To serve other machines, use --publish.");
-  const [driver, { sharedPath }] = await Promise.all([import('../../cluster/driver/up.ts'), import('./files.ts')]);
+  const [driver, { sharedPath }] = await Promise.all([import('../../driver/up.ts'), import('./files.ts')]);
   // The node's own data directory is a good place for an audit log.
   return driver.up(request, (cluster) =>
     nodeUpArgs(settings, (path) => (isWithin(path, systemDataDir) ? path : sharedPath(cluster, path))),

@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
-import { DRIVER_HOST_VARIABLE, type DriverHost, driverHost } from '../../cluster/data-dir/driver-host.ts';
-import { driverRecordFile } from '../../cluster/data-dir/driver-record.ts';
-import { resolveSymlinks } from '../../cluster/data-dir/files.ts';
-import { commandFor } from '../../cluster/data-dir/invocation.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { DRIVER_HOST_VARIABLE, type DriverHost, driverHost } from '../../data-dir/driver-host.ts';
+import { driverRecordFile } from '../../data-dir/driver-record.ts';
+import { resolveSymlinks } from '../../data-dir/files.ts';
+import { commandFor } from '../../data-dir/invocation.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { readLoadFlags } from '../commands/image.ts';
 import { readUpFlags } from '../commands/up-flags.ts';
 import { Handled } from '../flags/usage-error.ts';

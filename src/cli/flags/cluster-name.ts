@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { selectDataDir } from '../../cluster/data-dir/cluster-name.ts';
+import { selectDataDir } from '../../data-dir/cluster-name.ts';
 
 /** Gives --name to every command that has --data-dir and does not define --name itself. The action sees only `dataDir`. */
 export function addClusterNameFlags(program: Command): void {

@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { engineNames } from '../../cluster/data-dir/driver-record.ts';
+import { engineNames } from '../../data-dir/driver-record.ts';
 import { repeatedOption } from './values.ts';
 
 export const driverNames = ['native', ...engineNames] as const;

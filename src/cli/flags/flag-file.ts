@@ -1,6 +1,6 @@
 import type { Option } from 'commander';
 import { hasSeveralDocuments, readYamlFile } from '../../schema/yaml/file.ts';
-import { readTextFile } from '../../utils/text-file.ts';
+import { readTextFile } from '../../utils/fs/text-file.ts';
 import { UsageError } from './usage-error.ts';
 
 /** Values by flag name, as they would be typed on the command line. */

@@ -1,4 +1,4 @@
-import { readTextFile } from '../../utils/text-file.ts';
+import { readTextFile } from '../../utils/fs/text-file.ts';
 import { UsageError } from './usage-error.ts';
 
 const VARIABLE = 'SKIFF_TOKEN';

@@ -1,4 +1,4 @@
-import { parseDuration } from '../../schema/duration.ts';
+import { parseDuration } from '../../schema/scalars/duration.ts';
 
 /** Invalid command-line arguments. The process exits with code 2. */
 export class UsageError extends Error {

@@ -1,5 +1,5 @@
 import { Option } from 'commander';
-import { parseBool } from '../../schema/go-type-names.ts';
+import { parseBool } from '../../schema/errors/go-type-names.ts';
 import { UsageError } from './usage-error.ts';
 
 /** A flag that is true when it stands alone: --name, --name=true, --name=false. */

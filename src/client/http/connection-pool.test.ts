@@ -2,7 +2,7 @@ import http2 from 'node:http2';
 import { expect, onTestFinished, test } from 'vitest';
 import { listenOnLoopback, TestRelay } from '../../../test/support/test-relay.ts';
 import { configmaps } from '../../api/core/v1.gen.ts';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { NoResponseError } from '../no-response-error.ts';
 import { createHttpClient } from './http-client.ts';
 

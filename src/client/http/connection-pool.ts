@@ -1,6 +1,6 @@
 import type http2 from 'node:http2';
-import type { Clock } from '../../utils/clock.ts';
-import { hedge, within } from '../../utils/hedge.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { hedge, within } from '../../utils/async/hedge.ts';
 import { API_SERVER_NAME, type ClientConfig } from './config.ts';
 import { Connection } from './connection.ts';
 

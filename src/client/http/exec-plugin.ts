@@ -2,11 +2,11 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync } from 'node:fs';
 import { addAbortSignal, type Readable } from 'node:stream';
-import { isJsonObject } from '../../schema/json.ts';
-import type { Clock } from '../../utils/clock.ts';
-import { isErrno } from '../../utils/errno.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { isErrno } from '../../utils/errors/errno.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
-import { openOutputPipe } from '../../utils/output-pipe.ts';
+import { openOutputPipe } from '../../utils/process/output-pipe.ts';
 import type { KubeconfigSection } from './kubeconfig.ts';
 
 const TIMEOUT_MS = 60_000;

@@ -2,8 +2,8 @@ import http2 from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import { configmaps } from '../../api/core/v1.gen.ts';
-import { isConflict, isReason } from '../../api/errors.ts';
-import { FakeClock, realClock } from '../../utils/clock.ts';
+import { isConflict, isReason } from '../../api/machinery/errors.ts';
+import { FakeClock, realClock } from '../../utils/async/clock.ts';
 import type { Client } from '../client.ts';
 import { createHttpClient } from './http-client.ts';
 

@@ -1,6 +1,12 @@
+import {
+  apiVersionOf,
+  type Draft,
+  type KubeList,
+  type KubeObject,
+  type ResourceType,
+} from '../../api/machinery/resource.ts';
 import type { ListMeta } from '../../api/meta/v1.gen.ts';
-import { apiVersionOf, type Draft, type KubeList, type KubeObject, type ResourceType } from '../../api/resource.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type {
   Client,
   DeleteOptions,

@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type MemoryServer, memoryServer } from '../../../test/support/memory-server.ts';
 import { type ConfigMap, configmaps, type Pod, pods } from '../../api/core/v1.gen.ts';
-import { isAlreadyExists, isConflict, isNotFound } from '../../api/errors.ts';
+import { isAlreadyExists, isConflict, isNotFound } from '../../api/machinery/errors.ts';
+import { admin, everybody, testCertificate } from '../../apiserver/http/server.testing.ts';
 import { createHttpServer, type HttpServer } from '../../apiserver/http/server.ts';
-import { admin, everybody, testCertificate } from '../../apiserver/http/test-server.ts';
-import { realClock } from '../../utils/clock.ts';
+import { realClock } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
 import type { Client } from '../client.ts';
 import { InformerFactory } from '../informer.ts';

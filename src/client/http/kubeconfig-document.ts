@@ -1,11 +1,11 @@
 import { resolve } from 'node:path';
-import { isJsonObject, type JsonObject } from '../../schema/json.ts';
-import { quote } from '../../schema/quote.ts';
+import { isJsonObject, type JsonObject } from '../../schema/json/json.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import { parseYamlFile } from '../../schema/yaml/file.ts';
 import { YamlError } from '../../schema/yaml/parse.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { messageOf } from '../../utils/message-of.ts';
-import { decodeText, readTextFile } from '../../utils/text-file.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
+import { decodeText, readTextFile } from '../../utils/fs/text-file.ts';
 
 /** Token files are rotated in place, so they are read again after this long. */
 const TOKEN_AGE_MS = 60_000;

@@ -1,6 +1,6 @@
 import { dirname, resolve } from 'node:path';
-import type { JsonObject } from '../../schema/json.ts';
-import { readBounded } from '../../utils/text-file.ts';
+import type { JsonObject } from '../../schema/json/json.ts';
+import { readBounded } from '../../utils/fs/text-file.ts';
 import type { ClientConfig } from './config.ts';
 import { KubeconfigDocument } from './kubeconfig-document.ts';
 

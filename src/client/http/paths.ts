@@ -1,4 +1,4 @@
-import type { KubeObject, ResourceType } from '../../api/resource.ts';
+import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
 import type { ListOptions, PatchOptions, WatchOptions, WriteOptions } from '../client.ts';
 
 /** The path of a collection (no name), an object, or one of its subresources. */

@@ -1,8 +1,8 @@
 import http2 from 'node:http2';
-import { ApiError } from '../../api/errors.ts';
+import { ApiError } from '../../api/machinery/errors.ts';
 import type { Status } from '../../api/meta/v1.gen.ts';
-import { parseExactJson } from '../../schema/json.ts';
-import type { Clock } from '../../utils/clock.ts';
+import { parseExactJson } from '../../schema/json/json.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import { NoResponseError } from '../no-response-error.ts';
 import type { ClientConfig } from './config.ts';
 import { ConnectionLostError, type ConnectionPool } from './connection-pool.ts';

@@ -1,7 +1,7 @@
 import http2 from 'node:http2';
-import { ApiError } from '../../api/errors.ts';
-import type { KubeObject } from '../../api/resource.ts';
-import { parseExactJson } from '../../schema/json.ts';
+import { ApiError } from '../../api/machinery/errors.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
+import { parseExactJson } from '../../schema/json/json.ts';
 import type { WatchHandler, WatchSession } from '../client.ts';
 import { LineSplitter } from './lines.ts';
 import { isStatus, type Transport } from './transport.ts';

@@ -1,15 +1,15 @@
-/** `skiff/client`: a Kubernetes client, and the building blocks of controllers. See docs/client.md. */
-import { realClock } from '../../utils/clock.ts';
+/** `skiff/client`: a Kubernetes client, and the building blocks of controllers. See docs/guides/client.md. */
+import { realClock } from '../../utils/async/clock.ts';
 import type { Client } from '../client.ts';
 import type { ClientConfig } from '../http/config.ts';
 import { createHttpClient } from '../http/http-client.ts';
 import { loadConfig } from '../http/load-config.ts';
 
-export { ApiError, isAlreadyExists, isConflict, isNotFound } from '../../api/errors.ts';
-export { controllerOf, newControllerRef } from '../../api/owner-references.ts';
-export type { Draft, KubeList, KubeObject, ResourceType } from '../../api/resource.ts';
-export { int64, toBigInt } from '../../schema/int64.ts';
-export { type Clock, FakeClock, realClock } from '../../utils/clock.ts';
+export { ApiError, isAlreadyExists, isConflict, isNotFound } from '../../api/machinery/errors.ts';
+export { controllerOf, newControllerRef } from '../../api/machinery/owner-references.ts';
+export type { Draft, KubeList, KubeObject, ResourceType } from '../../api/machinery/resource.ts';
+export { int64, toBigInt } from '../../schema/json/int64.ts';
+export { type Clock, FakeClock, realClock } from '../../utils/async/clock.ts';
 export { createLogger, type Logger } from '../../utils/log.ts';
 export type { Client, Patch, ResourceClient, WatchHandler, WatchOptions, WatchSession } from '../client.ts';
 export { type ControllerOptions, type RunningController, runController } from '../controller.ts';

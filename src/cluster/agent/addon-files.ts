@@ -1,7 +1,7 @@
 import type { NodeServices } from '../../component-base/addon.ts';
-import { makeDirectorySync } from '../../utils/make-directory.ts';
-import { messageOf } from '../../utils/message-of.ts';
-import { keepRotating, logFile } from '../data-dir/log-files.ts';
+import { keepRotating, logFile } from '../../data-dir/log-files.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
+import { makeDirectorySync } from '../../utils/fs/make-directory.ts';
 import type { AgentContext } from './context.ts';
 
 /** Where the add-ons of a node keep their files. */

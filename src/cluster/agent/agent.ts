@@ -1,13 +1,13 @@
+import { followAddons } from '../../addon-manager/follower.ts';
+import { nodeParts } from '../../addon-manager/parts.ts';
+import { addons } from '../../addons/catalog.ts';
+import { checkRange } from '../../addressing/ip-range.ts';
 import { ComponentManager, type Running } from '../../component-base/component.ts';
 import { dnsServiceIP } from '../../component-base/service-addresses.ts';
+import { checkNode } from '../../host/checks/preflight.ts';
 import { loadKubeletConfig } from '../../kubelet/config/load.ts';
 import { loadProviders } from '../../kubelet/credential-providers/config.ts';
 import type { Logger } from '../../utils/log.ts';
-import { addons } from '../addons/catalog.ts';
-import { followAddons } from '../addons/follower.ts';
-import { nodeParts } from '../addons/parts.ts';
-import { checkRange } from '../addressing/ip-range.ts';
-import { checkNode } from '../host/preflight.ts';
 import { addonFiles } from './addon-files.ts';
 import { connectAgent } from './context.ts';
 import { startNodeKubelet } from './node-kubelet.ts';

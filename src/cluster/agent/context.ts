@@ -1,19 +1,19 @@
 import { hostname } from 'node:os';
+import { followHostAddress, type HostAddress, offlineAddress } from '../../addressing/addresses.ts';
+import { checkClusterRanges, parseNodeIPs, primaryFamily } from '../../addressing/ip-range.ts';
+import { type NetworkSettings, parseNetworkSettings } from '../../addressing/network-settings.ts';
 import type { Client } from '../../client/client.ts';
 import { createHttpClient } from '../../client/http/http-client.ts';
 import { InformerFactory } from '../../client/informer.ts';
 import type { ComponentManager } from '../../component-base/component.ts';
-import { type Clock, realClock } from '../../utils/clock.ts';
+import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
+import { startNodeNetworkController } from '../../host/nodes/controller.ts';
+import { hasJoined } from '../../membership/join/join.ts';
+import { KnownServers } from '../../membership/join/known-servers.ts';
+import { loadNetworkConfig } from '../../membership/join/network-config.ts';
+import { type Clock, realClock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import { Registry } from '../../utils/metrics.ts';
-import { followHostAddress, type HostAddress, offlineAddress } from '../addressing/addresses.ts';
-import { checkClusterRanges, parseNodeIPs, primaryFamily } from '../addressing/ip-range.ts';
-import { type NetworkSettings, parseNetworkSettings } from '../addressing/network-settings.ts';
-import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
-import { hasJoined } from '../join/join.ts';
-import { KnownServers } from '../join/known-servers.ts';
-import { loadNetworkConfig } from '../join/network-config.ts';
-import { startNodeNetworkController } from '../nodes/controller.ts';
 import { loadCredentials, type NodeCredentials } from './credentials.ts';
 import type { AgentFlags, AgentOptions } from './options.ts';
 

@@ -1,10 +1,16 @@
 import { existsSync } from 'node:fs';
 import type { Client } from '../../client/client.ts';
 import type { ClientConfig } from '../../client/http/config.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { readTextFile } from '../../utils/text-file.ts';
-import { bootstrapTokenPattern, hasJoined, type JoinOptions, join, type ServingIdentity } from '../join/join.ts';
-import { watchKubeconfig, watchServing } from '../join/local-credentials.ts';
+import {
+  bootstrapTokenPattern,
+  hasJoined,
+  type JoinOptions,
+  join,
+  type ServingIdentity,
+} from '../../membership/join/join.ts';
+import { watchKubeconfig, watchServing } from '../../membership/join/local-credentials.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { readTextFile } from '../../utils/fs/text-file.ts';
 import type { AgentFlags } from './options.ts';
 
 export interface NodeCredentials {

@@ -1,7 +1,7 @@
-import type { Clock } from '../../utils/clock.ts';
-import { familiesOf, familyOf } from '../../utils/ip.ts';
-import { followHostAddress, type HostAddress } from '../addressing/addresses.ts';
-import { parseNodeIPs, splitRanges } from '../addressing/ip-range.ts';
+import { followHostAddress, type HostAddress } from '../../addressing/addresses.ts';
+import { parseNodeIPs, splitRanges } from '../../addressing/ip-range.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { familiesOf, familyOf } from '../../utils/net/ip.ts';
 
 /** Follows the node's address in each IP family of the cluster. `address` is that of the primary family. */
 export function followNodeIPs(options: {

@@ -3,7 +3,18 @@ import { services } from '../../api/core/v1.gen.ts';
 import { agentNodes } from '../../client/agent-nodes.ts';
 import type { ComponentManager } from '../../component-base/component.ts';
 import { dnsServiceIP } from '../../component-base/service-addresses.ts';
+import { cgroupName } from '../../data-dir/cgroups.ts';
 import { run } from '../../dataplane/run.ts';
+import { findCniBinDir } from '../../host/checks/preflight.ts';
+import { startCniPlugins } from '../../host/node-paths/cni-plugins.ts';
+import {
+  companionMounts,
+  hasOwnCniDirs,
+  pluginStateDirs,
+  standardPaths,
+} from '../../host/node-paths/standard-paths.ts';
+import { recordExternalRuntime } from '../../host/teardown/external-runtime.ts';
+import { runtimeDirs } from '../../host/teardown/runtime-dirs.ts';
 import type { LoadedKubeletConfig } from '../../kubelet/config/load.ts';
 import type { KubeletConfig } from '../../kubelet/config/settings.ts';
 import { cdiDirOf } from '../../kubelet/containerd/containerd.ts';
@@ -24,12 +35,6 @@ import { ensurePropagation } from '../../kubelet/volumes/propagation.ts';
 import { systemMounter } from '../../kubelet/volumes/util/mounter.ts';
 import { createVolumeManager } from '../../kubelet/volumes/volume-manager.ts';
 import { standardCniDirs } from '../../network/cni.ts';
-import { cgroupName } from '../data-dir/cgroups.ts';
-import { recordExternalRuntime } from '../host/external-runtime.ts';
-import { findCniBinDir } from '../host/preflight.ts';
-import { runtimeDirs } from '../host/runtime-dirs.ts';
-import { startCniPlugins } from '../node-paths/cni-plugins.ts';
-import { companionMounts, hasOwnCniDirs, pluginStateDirs, standardPaths } from '../node-paths/standard-paths.ts';
 import type { AgentContext } from './context.ts';
 import type { NodeNetwork } from './node-network.ts';
 
@@ -164,7 +169,7 @@ export async function startNodeKubelet(
 }
 
 async function diagnose({ paths, containerRuntimeEndpoint }: AgentContext, config: KubeletConfig): Promise<object> {
-  const { collectNode } = await import('../diagnostics/node.ts');
+  const { collectNode } = await import('../../diagnostics/node.ts');
   const settings = { args: process.argv.slice(2), kubelet: { ...config, staticPodURLHeader: undefined } };
   return collectNode({ paths, run, runtimeSocket: containerRuntimeEndpoint ?? paths.containerd.socket, settings });
 }

@@ -1,8 +1,8 @@
+import { PORT_GRANTS, type PortGrants } from '../../api/contracts/port-grants.ts';
 import { configmaps } from '../../api/core/v1.gen.ts';
-import { PORT_GRANTS, type PortGrants } from '../../api/port-grants.ts';
 import type { Client } from '../../client/client.ts';
 import { Informer } from '../../client/informer.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 
 /** The server of an earlier release does not let nodes read the grants. */

@@ -1,6 +1,6 @@
+import { parseBindAddress } from '../../addressing/bind-address.ts';
 import { PROXY_HEALTH_PORT } from '../../component-base/service-addresses.ts';
 import type { ListenAddress } from '../../proxy/http-listener.ts';
-import { parseBindAddress } from '../addressing/bind-address.ts';
 import type { AgentOptions } from './options.ts';
 
 export type ProxyFlags = Pick<

@@ -1,5 +1,5 @@
-import { startInDataDir } from '../host/component-setup.ts';
-import { runComponent } from '../supervisor/run-component.ts';
+import { startInDataDir } from '../../host/setup/component-setup.ts';
+import { runComponent } from '../../supervisor/run-component.ts';
 import { startAgent } from './agent.ts';
 import type { AgentFlags } from './options.ts';
 

@@ -1,9 +1,9 @@
 import { type FieldErrorList, validateLabels } from '../../api/validation/values.ts';
 import { referencedResources } from '../../apiserver/admission-plugins/node-restriction/mirror-pods.ts';
 import { setPodDefaults } from '../../apiserver/strategies/core/pod-defaults.ts';
-import { validatePod } from '../../apiserver/validation/pod.ts';
+import { validatePod } from '../../apiserver/validation/pods/pod.ts';
 import type { PreparePod } from '../../kubelet/static-pods/manifest.ts';
-import { aggregate, Path } from '../../schema/field-error.ts';
+import { aggregate, Path } from '../../schema/errors/field-error.ts';
 
 /** Static pods never pass the API server, so the node applies its rules. */
 export const prepareStaticPod: PreparePod = (pod) => {

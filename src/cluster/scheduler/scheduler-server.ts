@@ -5,11 +5,11 @@ import { secureOptions } from '../../component-base/http/tls-options.ts';
 import { ServerAuth } from '../../kubelet/server/auth.ts';
 import { HttpError } from '../../kubelet/server/http-error.ts';
 import { createLimitedServer, defaultServerLimits } from '../../kubelet/server/limits.ts';
-import type { Clock } from '../../utils/clock.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { type Family, METRICS_TYPE, metricsText } from '../../utils/metrics.ts';
-import { createCertificate, generateKey, type KeyPair, privateKeyPem } from '../../utils/x509.ts';
+import { createCertificate, generateKey, type KeyPair, privateKeyPem } from '../../utils/x509/x509.ts';
 
 export interface SchedulerServerOptions {
   /** Undefined: all. */

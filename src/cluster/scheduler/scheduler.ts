@@ -4,6 +4,8 @@ import { InformerFactory } from '../../client/informer.ts';
 import { runWhileLeading } from '../../client/leader-election.ts';
 import { createEventRecorder } from '../../client/recorder.ts';
 import { type FeatureFlags, readFeatureFlags, warnOfUnsupportedGates } from '../../component-base/features.ts';
+import { clusterPaths } from '../../data-dir/paths.ts';
+import { connectFromFlag } from '../../pki/connect.ts';
 import { readLeaderElection } from '../../scheduler/config/leader-election.ts';
 import {
   defaultConfiguration,
@@ -11,12 +13,10 @@ import {
   warnAboutIgnoredFields,
 } from '../../scheduler/config/read.ts';
 import { type RunningScheduler, type SchedulerOptions, startScheduler } from '../../scheduler/scheduler.ts';
-import { realClock as clock } from '../../utils/clock.ts';
+import { realClock as clock } from '../../utils/async/clock.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
-import { messageOf } from '../../utils/message-of.ts';
 import { Registry } from '../../utils/metrics.ts';
-import { clusterPaths } from '../data-dir/paths.ts';
-import { connectFromFlag } from '../pki/connect.ts';
 import { startSchedulerServer } from './scheduler-server.ts';
 
 /** The flags of `skiff scheduler`. They win over what the file says. */

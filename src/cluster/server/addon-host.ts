@@ -1,4 +1,6 @@
-import { isAlreadyExists } from '../../api/errors.ts';
+import type { AddonHost } from '../../addon-manager/runner.ts';
+import { isNetworkComponent } from '../../addressing/network-settings.ts';
+import { isAlreadyExists } from '../../api/machinery/errors.ts';
 import { clusterroles } from '../../api/rbac/v1.gen.ts';
 import type { ServedResource } from '../../apiserver/interfaces/core.ts';
 import { meteredResources } from '../../apiserver/resource-metrics.ts';
@@ -7,8 +9,6 @@ import type { Client } from '../../client/client.ts';
 import type { ServerServices } from '../../component-base/addon.ts';
 import type { NodeConnector } from '../../component-base/node-connector.ts';
 import type { Registry } from '../../utils/metrics.ts';
-import type { AddonHost } from '../addons/runner.ts';
-import { isNetworkComponent } from '../addressing/network-settings.ts';
 import type { ControlPlane } from './control-plane.ts';
 import { scrapeKubelet } from './scrape-kubelet.ts';
 

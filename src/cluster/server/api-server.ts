@@ -6,7 +6,7 @@ import { createHttpServer } from '../../apiserver/http/server.ts';
 import type { NodeConnector } from '../../component-base/node-connector.ts';
 import type { FindPodTunnel } from '../../component-base/node-tunnel.ts';
 import { TunnelServer } from '../../tunnel/server.ts';
-import { isErrno } from '../../utils/errno.ts';
+import { isErrno } from '../../utils/errors/errno.ts';
 import type { ServerConfig } from './config.ts';
 import { type ControlPlane, createControlPlane } from './control-plane.ts';
 import type { ServerHealth } from './health.ts';

@@ -1,3 +1,8 @@
+import { unknownAddon } from '../../addon-manager/state.ts';
+import { addons } from '../../addons/catalog.ts';
+import { checkClusterRanges, primaryFamily, readLoadBalancerAddresses } from '../../addressing/ip-range.ts';
+import { isNetworkComponent, networkComponents, parseNetworkSettings } from '../../addressing/network-settings.ts';
+import { parsePortRange } from '../../addressing/port-range.ts';
 import { type AdmissionFlags, readAdmissionFlags } from '../../apiserver/admission-plugins/flags.ts';
 import { defaultOnPlugins } from '../../apiserver/admission-plugins/names.ts';
 import type { AuditFlags } from '../../apiserver/audit/flags.ts';
@@ -9,21 +14,16 @@ import { type LimitFlags, readLimitFlags } from '../../apiserver/http/limit-flag
 import { readServingFlags, type ServingFlags } from '../../apiserver/http/serving-flags.ts';
 import { parseClusterDomain } from '../../component-base/cluster-domain.ts';
 import { type FeatureFlags, readFeatureFlags, warnOfUnsupportedGates } from '../../component-base/features.ts';
+import { clusterPaths } from '../../data-dir/paths.ts';
+import type { Flag } from '../../membership/join/shared-flags.ts';
 import {
   readSchedulerConfiguration,
   type SchedulerConfigurationFile,
   warnAboutIgnoredFields,
 } from '../../scheduler/config/read.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { familyOf } from '../../utils/ip.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
-import { addons } from '../addons/catalog.ts';
-import { unknownAddon } from '../addons/state.ts';
-import { checkClusterRanges, primaryFamily, readLoadBalancerAddresses } from '../addressing/ip-range.ts';
-import { isNetworkComponent, networkComponents, parseNetworkSettings } from '../addressing/network-settings.ts';
-import { parsePortRange } from '../addressing/port-range.ts';
-import { clusterPaths } from '../data-dir/paths.ts';
-import type { Flag } from '../join/shared-flags.ts';
+import { familyOf } from '../../utils/net/ip.ts';
 import type { StoreFlags } from './open-store.ts';
 
 /** The flags of `skiff server`, named as in kube-apiserver. */

@@ -38,10 +38,10 @@ import { defaultFeatures, type Features } from '../../component-base/features.ts
 import type { FindPodTunnel } from '../../component-base/node-tunnel.ts';
 import { WebhookClient } from '../../component-base/webhook/client.ts';
 import type { Store } from '../../store/store.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Registry } from '../../utils/metrics.ts';
-import type { KeyPair } from '../../utils/x509.ts';
+import type { KeyPair } from '../../utils/x509/x509.ts';
 
 export interface ControlPlaneOptions {
   readonly store: Store;

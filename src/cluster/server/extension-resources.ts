@@ -1,6 +1,6 @@
-import { ApiError } from '../../api/errors.ts';
-import { groupResourceName } from '../../api/resource.ts';
-import { genericStatusMessage } from '../../api/status-messages.ts';
+import { ApiError } from '../../api/machinery/errors.ts';
+import { groupResourceName } from '../../api/machinery/resource.ts';
+import { genericStatusMessage } from '../../api/machinery/status-messages.ts';
 import type { Aggregator, RemoteVersion } from '../../apiserver/aggregation/aggregator.ts';
 import { RemoteError } from '../../apiserver/aggregation/remote-server.ts';
 import { parseRequestInfo } from '../../apiserver/http/transport/request-info.ts';

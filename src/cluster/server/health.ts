@@ -2,7 +2,7 @@ import type { Encryption } from '../../apiserver/encryption/encryption.ts';
 import type { HealthCheck } from '../../apiserver/http/health.ts';
 import type { Running } from '../../component-base/component.ts';
 import type { Store } from '../../store/store.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 
 /** The checks of /livez and /readyz, under kube-apiserver's names. */
 export class ServerHealth {

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { leases } from '../../api/coordination/v1.gen.ts';
-import { isNotFound } from '../../api/errors.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
 import type { Client } from '../../client/client.ts';
-import { formatMicroTime } from '../../schema/time.ts';
-import type { Clock } from '../../utils/clock.ts';
+import { formatMicroTime } from '../../schema/scalars/time.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 
 /** As kube-apiserver's: a lease that lasts an hour, renewed every ten seconds. */

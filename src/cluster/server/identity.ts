@@ -1,13 +1,13 @@
 import { isIP } from 'node:net';
 import { hostname } from 'node:os';
+import { followHostAddress, type HostAddress, offlineAddress } from '../../addressing/addresses.ts';
+import { primaryFamily } from '../../addressing/ip-range.ts';
 import { ClientTrust } from '../../apiserver/authentication/client-trust.ts';
 import { ServingFiles } from '../../apiserver/http/serving-flags.ts';
 import type { ServerTls } from '../../component-base/http/tls-options.ts';
 import { kubernetesServiceIP } from '../../component-base/service-addresses.ts';
-import { followHostAddress, type HostAddress, offlineAddress } from '../addressing/addresses.ts';
-import { primaryFamily } from '../addressing/ip-range.ts';
-import { CertificateRenewer } from '../pki/certificate-renewer.ts';
-import { apiServerNames } from '../pki/certificates.ts';
+import { CertificateRenewer } from '../../pki/certificate-renewer.ts';
+import { apiServerNames } from '../../pki/certificates.ts';
 import type { ServerConfig } from './config.ts';
 import type { Runtime } from './runtime.ts';
 

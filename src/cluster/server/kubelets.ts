@@ -1,11 +1,11 @@
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
-import { errors } from '../../api/errors.ts';
+import { errors } from '../../api/machinery/errors.ts';
 import type { NodeConnector } from '../../component-base/node-connector.ts';
 import type { FindPodTunnel, NodeTunnel } from '../../component-base/node-tunnel.ts';
 import { nodeUserPrefix } from '../../controllers/csrsigning/requests.ts';
-import type { KeyPair } from '../../utils/x509.ts';
-import { API_SERVER_COMMON_NAME } from '../pki/certificates.ts';
+import { API_SERVER_COMMON_NAME } from '../../pki/certificates.ts';
+import type { KeyPair } from '../../utils/x509/x509.ts';
 
 /**
  * A node writes its own address and port. Without this check it could point them at the API server or another kubelet,

@@ -3,7 +3,7 @@ import { type CoreFixture, coreFixture } from '../../../test/support/core-fixtur
 import { endpoints, services } from '../../api/core/v1.gen.ts';
 import { endpointslices } from '../../api/discovery/v1.gen.ts';
 import { InformerFactory } from '../../client/informer.ts';
-import { FakeClock, settle } from '../../utils/clock.ts';
+import { FakeClock, settle } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { ensureKubernetesService, startKubernetesServiceController } from './kubernetes-service.ts';
 

@@ -1,16 +1,16 @@
 import { type Endpoints, endpoints, type Service, services } from '../../api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../api/discovery/v1.gen.ts';
-import { isAlreadyExists, isConflict, isNotFound } from '../../api/errors.ts';
-import type { Draft, KubeObject } from '../../api/resource.ts';
+import { isAlreadyExists, isConflict, isNotFound } from '../../api/machinery/errors.ts';
+import type { Draft, KubeObject } from '../../api/machinery/resource.ts';
 import type { ServerAddress } from '../../apiserver/server-addresses.ts';
 import type { Client, ResourceClient } from '../../client/client.ts';
 import { runController } from '../../client/controller.ts';
 import type { InformerFactory } from '../../client/informer.ts';
 import { WorkQueue } from '../../client/work-queue.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import type { Clock } from '../../utils/clock.ts';
+import { SERVERS_ANNOTATION, serverUrl } from '../../pki/server-url.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
-import { SERVERS_ANNOTATION, serverUrl } from '../pki/server-url.ts';
 
 const NAMESPACE = 'default';
 const NAME = 'kubernetes';

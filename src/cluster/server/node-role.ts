@@ -4,7 +4,7 @@ import { runController } from '../../client/controller.ts';
 import type { InformerFactory } from '../../client/informer.ts';
 import { WorkQueue } from '../../client/work-queue.ts';
 import type { Running } from '../../component-base/component.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 
 const ROLE_LABEL = 'node-role.kubernetes.io/control-plane';

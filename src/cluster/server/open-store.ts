@@ -1,16 +1,16 @@
 import { statSync } from 'node:fs';
+import { type BackupFlags, checkBackupFlags, startScheduledBackups } from '../../backup/flags.ts';
+import { finishInterruptedRestore } from '../../backup/staging.ts';
+import { type EtcdFlags, openEtcd, usesEtcd } from '../../cluster-state/open-etcd.ts';
+import { checkDriver, checkStore, explainDamage } from '../../cluster-state/state-check.ts';
+import { writeStoreRecord } from '../../cluster-state/store-record.ts';
+import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { dataFile } from '../../store/lmdb/environment.ts';
 import { LmdbStore } from '../../store/lmdb/lmdb-store.ts';
 import { rangeSnapshot, type Snapshot } from '../../store/snapshot.ts';
 import type { Store } from '../../store/store.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
-import { type BackupFlags, checkBackupFlags, startScheduledBackups } from '../backup/flags.ts';
-import { finishInterruptedRestore } from '../backup/staging.ts';
-import type { ClusterPaths } from '../data-dir/paths.ts';
-import { type EtcdFlags, openEtcd, usesEtcd } from '../storage/open-etcd.ts';
-import { checkDriver, checkStore, explainDamage } from '../storage/state-check.ts';
-import { writeStoreRecord } from '../storage/store-record.ts';
 
 export interface StoreFlags extends EtcdFlags, BackupFlags {}
 
@@ -65,7 +65,7 @@ export async function openStore(flags: StoreFlags, paths: ClusterPaths, context:
 
 async function embeddedDriver(paths: ClusterPaths, { clock, log }: Context): Promise<Driver> {
   const beforeMigration = async (snapshot: Snapshot) => {
-    const { backUpBeforeMigration } = await import('../backup/pre-migration.ts');
+    const { backUpBeforeMigration } = await import('../../backup/pre-migration.ts');
     const backup = await backUpBeforeMigration(paths, snapshot, clock.now());
     log.info({ backup }, 'migrating the store to a new format');
   };

@@ -1,8 +1,8 @@
+import { refreshClusterInfo } from '../../membership/join/cluster-info.ts';
+import type { Listener } from '../../pki/local-access.ts';
+import { writeLocalKubeconfigs } from '../../pki/local-kubeconfigs.ts';
+import { serverUrl } from '../../pki/server-url.ts';
 import type { Logger } from '../../utils/log.ts';
-import { refreshClusterInfo } from '../join/cluster-info.ts';
-import type { Listener } from '../pki/local-access.ts';
-import { writeLocalKubeconfigs } from '../pki/local-kubeconfigs.ts';
-import { serverUrl } from '../pki/server-url.ts';
 import type { ApiServer } from './api-server.ts';
 import type { ServerConfig, ServerOptions } from './config.ts';
 import type { ServerIdentity } from './identity.ts';

@@ -1,5 +1,5 @@
+import type { NetworkSettings } from '../../addressing/network-settings.ts';
 import { NODE_DNS_PORT, PROXY_HEALTH_PORT } from '../../component-base/service-addresses.ts';
-import type { NetworkSettings } from '../addressing/network-settings.ts';
 
 /** The ports that Skiff uses on the nodes, as far as the server knows. Each node also guards what its host listens on. */
 export function reservedPorts({ disabled, vxlanPort }: NetworkSettings, usesEtcd: boolean): Map<string, string> {

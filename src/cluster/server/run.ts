@@ -1,5 +1,5 @@
-import { startInDataDir } from '../host/component-setup.ts';
-import { runComponent, STOP_MS } from '../supervisor/run-component.ts';
+import { startInDataDir } from '../../host/setup/component-setup.ts';
+import { runComponent, STOP_MS } from '../../supervisor/run-component.ts';
 import type { ServerOptions } from './config.ts';
 import { startServer } from './server.ts';
 

@@ -1,9 +1,9 @@
 import type { Encryption } from '../../apiserver/encryption/encryption.ts';
 import type { EncryptionFlags } from '../../apiserver/encryption/flags.ts';
 import { checkStoredObjects } from '../../apiserver/kube-storage/check.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { makeDirectorySync } from '../../utils/make-directory.ts';
-import { requireClusterPki } from '../ha/shared-authority.ts';
+import { requireClusterPki } from '../../membership/ha/shared-authority.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { makeDirectorySync } from '../../utils/fs/make-directory.ts';
 import type { ServerConfig } from './config.ts';
 import { type OpenedStore, openStore } from './open-store.ts';
 import type { Runtime } from './runtime.ts';

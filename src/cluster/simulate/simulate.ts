@@ -3,9 +3,9 @@ import { InformerFactory } from '../../client/informer.ts';
 import { createPodSets } from '../../kubelet/simulated/pod-sets.ts';
 import { type SimulatedNodes, startSimulatedNodes } from '../../kubelet/simulated/simulated-nodes.ts';
 import type { Simulation } from '../../kubelet/simulated/simulation.ts';
-import { realClock } from '../../utils/clock.ts';
+import { connectFromFlag } from '../../pki/connect.ts';
+import { realClock } from '../../utils/async/clock.ts';
 import { createLogger } from '../../utils/log.ts';
-import { connectFromFlag } from '../pki/connect.ts';
 import { waitForServer } from './wait-for-server.ts';
 
 /** Plays nodes against a running cluster until a signal ends it; the Node objects stay, and turn NotReady. */

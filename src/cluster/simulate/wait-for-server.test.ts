@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { FakeClock, settle } from '../../utils/clock.ts';
+import { FakeClock, settle } from '../../utils/async/clock.ts';
 import { waitForServer } from './wait-for-server.ts';
 
 async function wait(kubeconfig: string, raw: () => Promise<unknown>) {

@@ -1,4 +1,4 @@
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { CaBundle } from './ca-bundle.ts';
 import type { Credentials, PeerCertificate } from './credentials.ts';
 import type { FrontProxies } from './front-proxy.ts';

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { type TestAuthority, testAuthority } from '../../../test/support/x509-testing.ts';
 import { createAuthenticator } from '../../apiserver/authentication/authenticator.ts';
-import { realClock } from '../../utils/clock.ts';
+import { realClock } from '../../utils/async/clock.ts';
 import { CaBundle } from './ca-bundle.ts';
 import { ClientCertificates } from './client-certificates.ts';
 import type { Headers, PeerCertificate } from './credentials.ts';

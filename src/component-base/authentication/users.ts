@@ -1,4 +1,4 @@
-import { dns1123LabelProblems, dns1123SubdomainProblems } from '../../api/names.ts';
+import { dns1123LabelProblems, dns1123SubdomainProblems } from '../../api/machinery/names.ts';
 import type { UserInfo } from './user.ts';
 
 /** Well-known Kubernetes users and groups. */

@@ -2,10 +2,10 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
+import { MAX_FILE_BYTES } from '../../utils/fs/text-file.ts';
 import { silent } from '../../utils/log.ts';
 import { Registry } from '../../utils/metrics.ts';
-import { MAX_FILE_BYTES } from '../../utils/text-file.ts';
 import { configKind } from './kinds.ts';
 import { decodeConfig, readConfigFile } from './read.ts';
 import { reloadConfig } from './reload.ts';

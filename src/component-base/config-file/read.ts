@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
-import { DecodeError, decodeKind } from '../../schema/decode.ts';
-import { isJsonObject } from '../../schema/json.ts';
-import { quote } from '../../schema/quote.ts';
-import { strictError } from '../../schema/strict-error.ts';
+import { DecodeError, decodeKind } from '../../schema/decode/decode.ts';
+import { strictError } from '../../schema/errors/strict-error.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import { parseYamlFile } from '../../schema/yaml/file.ts';
 import { lineOfField } from '../../schema/yaml/locate.ts';
 import { YamlError } from '../../schema/yaml/parse.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { readTextFile } from '../../utils/text-file.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { readTextFile } from '../../utils/fs/text-file.ts';
 import type { ConfigKind } from './kinds.ts';
 
 export interface ConfigFile<T> {

@@ -1,6 +1,6 @@
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
-import { messageOf } from '../../utils/message-of.ts';
 import { labelText, type Registry } from '../../utils/metrics.ts';
 import { configHash } from './read.ts';
 import { type WatchedFile, watchFile } from './watch.ts';

@@ -1,4 +1,4 @@
-import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
+import { type FieldError, fieldErrors, Path } from '../../schema/errors/field-error.ts';
 
 type Item<T> = NonNullable<T> extends readonly (infer I)[] ? I : never;
 

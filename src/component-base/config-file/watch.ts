@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { type FSWatcher, watch } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import type { Clock, Timer } from '../../utils/clock.ts';
-import { readBounded } from '../../utils/text-file.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
+import { readBounded } from '../../utils/fs/text-file.ts';
 
 /** Poll interval in milliseconds, as in kube-apiserver, in case file system events are missed. */
 const POLL = 60_000;

@@ -6,7 +6,7 @@
 import type { Agent, RequestOptions } from 'node:https';
 import { isIP } from 'node:net';
 import { posix } from 'node:path';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import { type Destination, TunnelAgent } from '../node-tunnel.ts';
 import type { KubeconfigUser } from './kubeconfig.ts';
 import { postRequest } from './post.ts';

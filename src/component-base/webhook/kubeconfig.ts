@@ -1,7 +1,7 @@
 import { dirname, resolve } from 'node:path';
 import { KubeconfigDocument } from '../../client/http/kubeconfig-document.ts';
-import { isJsonObject, type JsonObject } from '../../schema/json.ts';
-import { readTextFile } from '../../utils/text-file.ts';
+import { isJsonObject, type JsonObject } from '../../schema/json/json.ts';
+import { readTextFile } from '../../utils/fs/text-file.ts';
 
 /** The credentials that the API server presents to a webhook. */
 export interface KubeconfigUser {

@@ -1,8 +1,8 @@
 import { Agent as HttpAgent } from 'node:http';
 import { Agent, type RequestOptions } from 'node:https';
 import { isIP } from 'node:net';
-import { formatDuration } from '../../schema/duration.ts';
-import type { Clock } from '../../utils/clock.ts';
+import { formatDuration } from '../../schema/scalars/duration.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { WebhookKubeconfig } from './kubeconfig.ts';
 import { postRequest } from './post.ts';
 import { type HttpResponse, readWebhookResponse, WebhookCallError } from './response.ts';

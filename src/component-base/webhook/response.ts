@@ -1,8 +1,8 @@
 /** Converts a webhook's HTTP response to JSON, or to an error with client-go's message. */
 import type { IncomingHttpHeaders } from 'node:http';
-import { genericStatusMessage } from '../../api/status-messages.ts';
-import { parseErrorMessage, typeMetaError } from '../../api/unrecognized.ts';
-import { isJsonObject, parseJson } from '../../schema/json.ts';
+import { genericStatusMessage } from '../../api/machinery/status-messages.ts';
+import { parseErrorMessage, typeMetaError } from '../../api/machinery/unrecognized.ts';
+import { isJsonObject, parseJson } from '../../schema/json/json.ts';
 
 /** The call failed or returned an unusable response. */
 export class WebhookCallError extends Error {

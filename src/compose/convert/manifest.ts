@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import { labelValueProblems } from '../../api/names.ts';
-import { apiVersionOf, type Draft, type KubeObject, type ResourceType } from '../../api/resource.ts';
+import { labelValueProblems } from '../../api/machinery/names.ts';
+import { apiVersionOf, type Draft, type KubeObject, type ResourceType } from '../../api/machinery/resource.ts';
 import type { Place } from '../file/tree.ts';
 import type { Resource, Service, Strings } from '../model/types.ts';
 

@@ -1,4 +1,3 @@
-import { imageUserAnnotation } from '../../api/annotations.ts';
 import type {
   Affinity,
   Container,
@@ -7,7 +6,8 @@ import type {
   ResourceRequirements,
   Volume,
 } from '../../api/core/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
+import { imageUserAnnotation } from '../../api/machinery/annotations.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import type { Deploy, Healthcheck, Service } from '../model/types.ts';
 import type { Group } from './groups.ts';
 import { objectName, quantity, selectorOf, splitLabels, unlessEmpty } from './manifest.ts';

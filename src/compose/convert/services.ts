@@ -1,8 +1,9 @@
 // Kubernetes Services: DNS names and published ports.
-import { DNS_ALIASES_ANNOTATION } from '../../api/annotations.ts';
+
 import { type ServiceSpec, services } from '../../api/core/v1.gen.ts';
-import { dns1123LabelProblems } from '../../api/names.ts';
-import type { Draft } from '../../api/resource.ts';
+import { DNS_ALIASES_ANNOTATION } from '../../api/machinery/annotations.ts';
+import { dns1123LabelProblems } from '../../api/machinery/names.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import type { Warn } from '../file/tree.ts';
 import type { Port, Project, Service } from '../model/types.ts';
 import type { Group } from './groups.ts';

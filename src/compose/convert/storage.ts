@@ -7,7 +7,7 @@ import {
   secrets,
   type VolumeMount,
 } from '../../api/core/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import type { Content, FileMount, Mount, Service } from '../model/types.ts';
 import { type Manifest, manifest, objectName, quantity, resourceName } from './manifest.ts';
 

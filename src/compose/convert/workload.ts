@@ -1,7 +1,7 @@
 import { type DeploymentStrategy, daemonsets, deployments } from '../../api/apps/v1.gen.ts';
 import { jobs } from '../../api/batch/v1.gen.ts';
 import type { PodTemplateSpec } from '../../api/core/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import type { Warn } from '../file/tree.ts';
 import type { Deploy, Service } from '../model/types.ts';
 import type { Group } from './groups.ts';

@@ -1,4 +1,4 @@
-import { hasInvalidBytes, INVALID_BYTES } from '../../utils/text-file.ts';
+import { hasInvalidBytes, INVALID_BYTES } from '../../utils/fs/text-file.ts';
 import { interpolate, type Lookup } from './interpolate.ts';
 import { ComposeError, type Warn } from './tree.ts';
 

@@ -1,7 +1,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { relative } from 'node:path';
-import { fileProblem, readBounded } from '../../utils/text-file.ts';
+import { fileProblem, readBounded } from '../../utils/fs/text-file.ts';
 import { ComposeError, type Place } from './tree.ts';
 
 /** What loading a project needs from the machine. Paths are absolute; "-" is standard input. */

@@ -12,7 +12,7 @@ import {
   visit,
   type YAMLMap,
 } from 'yaml';
-import { hasInvalidBytes, INVALID_BYTES } from '../../utils/text-file.ts';
+import { hasInvalidBytes, INVALID_BYTES } from '../../utils/fs/text-file.ts';
 import { ComposeError, entriesOf, type Place, type Tree } from './tree.ts';
 
 // Limits on a file with its aliases expanded.

@@ -1,4 +1,4 @@
-import { messageOf } from '../../utils/message-of.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Host } from '../file/host.ts';
 import { checkProjectName, locateProject } from '../file/locate.ts';
 import { type LoadOptions, loadProject } from './project.ts';

@@ -1,5 +1,5 @@
 import { split } from 'shlex';
-import { parseDuration } from '../../schema/duration.ts';
+import { parseDuration } from '../../schema/scalars/duration.ts';
 import { uniqueItems } from '../file/merge.ts';
 import { ComposeError, entriesOf, itemsOf, type Place, type Tree, textOf, type Warn } from '../file/tree.ts';
 

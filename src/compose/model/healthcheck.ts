@@ -1,4 +1,4 @@
-import { isJsonObject } from '../../schema/json.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
 import { ComposeError, itemsOf, type Tree } from '../file/tree.ts';
 import { count, type Fields, flag, seconds, text } from './fields.ts';
 import type { Healthcheck, Service } from './types.ts';

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { dns1123LabelProblems } from '../../api/names.ts';
+import { dns1123LabelProblems } from '../../api/machinery/names.ts';
 import { portRange } from '../file/short-syntax.ts';
 import { ComposeError, type Tree } from '../file/tree.ts';
 import { Fields, oneOf, parsed, text, UNSUPPORTED } from './fields.ts';

@@ -1,5 +1,5 @@
 // What runs in a service's container, and with which privileges.
-import { safeSysctls } from '../../api/sysctls.ts';
+import { safeSysctls } from '../../api/helpers/sysctls.ts';
 import { parseEnvFile } from '../file/env-file.ts';
 import { displayPath, reading } from '../file/host.ts';
 import type { Lookup } from '../file/interpolate.ts';

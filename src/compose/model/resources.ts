@@ -1,5 +1,5 @@
 // The top-level networks, volumes, secrets and configs.
-import { qualifiedNameProblems } from '../../api/names.ts';
+import { qualifiedNameProblems } from '../../api/machinery/names.ts';
 import { displayPath, type Host, reading } from '../file/host.ts';
 import type { Lookup } from '../file/interpolate.ts';
 import { ComposeError, entriesOf, type Place, type Tree, type Warn } from '../file/tree.ts';

@@ -1,4 +1,4 @@
-import { labelValueProblems } from '../../api/names.ts';
+import { labelValueProblems } from '../../api/machinery/names.ts';
 import { parseEnvFile } from '../file/env-file.ts';
 import { displayPath, reading } from '../file/host.ts';
 import { ComposeError, type Place, type Tree } from '../file/tree.ts';

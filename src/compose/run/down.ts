@@ -1,5 +1,5 @@
 import { type PersistentVolumeClaim, persistentvolumeclaims, pods } from '../../api/core/v1.gen.ts';
-import { claimNamesOf } from '../../api/persistent-volumes.ts';
+import { claimNamesOf } from '../../api/helpers/persistent-volumes.ts';
 import { claimAnnotations, claimedVolumes } from '../convert/claims.ts';
 import { declaredExternal, keyOf } from '../convert/convert.ts';
 import { DEPENDS_ON_ANNOTATION, objectName, PROJECT_LABEL, resourceName } from '../convert/manifest.ts';

@@ -1,5 +1,5 @@
 import { createServer } from 'node:net';
-import { isErrno } from '../../utils/errno.ts';
+import { isErrno } from '../../utils/errors/errno.ts';
 import type { Port, Project } from '../model/types.ts';
 
 /** Published TCP ports on which a program of this machine listens. On localhost, that program keeps them. */

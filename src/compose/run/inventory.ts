@@ -2,11 +2,11 @@
 import { daemonsets, deployments } from '../../api/apps/v1.gen.ts';
 import { jobs } from '../../api/batch/v1.gen.ts';
 import { configmaps, type Pod, type PodTemplateSpec, pods, secrets, services } from '../../api/core/v1.gen.ts';
-import { unlessNotFound } from '../../api/errors.ts';
+import { unlessNotFound } from '../../api/machinery/errors.ts';
+import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
 import { networkpolicies } from '../../api/networking/v1.gen.ts';
-import type { KubeObject, ResourceType } from '../../api/resource.ts';
 import type { Client } from '../../client/client.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import { keyOf } from '../convert/convert.ts';
 import { objectName, PROJECT_LABEL, SERVICE_LABEL } from '../convert/manifest.ts';
 import type { NodeFiles } from './node-files.ts';

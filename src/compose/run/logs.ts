@@ -1,10 +1,10 @@
 import { pods } from '../../api/core/v1.gen.ts';
-import { unlessNotFound } from '../../api/errors.ts';
+import { unlessNotFound } from '../../api/machinery/errors.ts';
 import type { ClientConfig } from '../../client/http/config.ts';
 import { ConnectionPool } from '../../client/http/connection-pool.ts';
 import { query, resourcePath } from '../../client/http/paths.ts';
 import { Transport } from '../../client/http/transport.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { objectName } from '../convert/manifest.ts';
 import type { Session } from './inventory.ts';
 import { type Instance, selectInstances } from './ps.ts';

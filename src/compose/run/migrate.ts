@@ -1,9 +1,10 @@
 // Skiff 0.1.0 kept anonymous volumes in `emptyDir`s and in the runtime's own directories, which are deleted with the
 // pod. So does its agent for a new pod, if that pulls the image. Before such a pod is removed, they move into claims.
+
+import { REQUIRE_MOUNTS_ANNOTATION } from '../../api/contracts/declared-volumes.ts';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
-import { REQUIRE_MOUNTS_ANNOTATION } from '../../api/declared-volumes.ts';
-import { volumeAnnotations } from '../../api/persistent-volumes.ts';
-import { isPodActive, isPodTerminating } from '../../api/pod-status.ts';
+import { volumeAnnotations } from '../../api/helpers/persistent-volumes.ts';
+import { isPodActive, isPodTerminating } from '../../api/helpers/pod-status.ts';
 import { anonymousClaim, renamedClaim } from '../convert/claims.ts';
 import { digest, type Manifest, objectName } from '../convert/manifest.ts';
 import { REVISION_ANNOTATION } from './annotations.ts';

@@ -3,7 +3,7 @@ import { WebSocket } from 'ws';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import type { ClientConfig } from '../../client/http/config.ts';
 import { resourcePath } from '../../client/http/paths.ts';
-import { isJsonObject } from '../../schema/json.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
 
 const TIMEOUT_MS = 15_000;

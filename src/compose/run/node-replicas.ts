@@ -1,5 +1,5 @@
-import { volumeAnnotations } from '../../api/persistent-volumes.ts';
-import type { KubeObject } from '../../api/resource.ts';
+import { volumeAnnotations } from '../../api/helpers/persistent-volumes.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import { claimAnnotations } from '../convert/claims.ts';
 import { objectName } from '../convert/manifest.ts';
 import type { NodeReplicas } from '../convert/replicas.ts';

@@ -1,5 +1,5 @@
+import { declaredVolumes, pathsIn } from '../../api/contracts/declared-volumes.ts';
 import { nodes, type PersistentVolumeClaim, persistentvolumeclaims } from '../../api/core/v1.gen.ts';
-import { declaredVolumes, pathsIn } from '../../api/declared-volumes.ts';
 import { type Application, type ClusterState, convertProject } from '../convert/convert.ts';
 import { groupServices } from '../convert/groups.ts';
 import type { NodeReplicas } from '../convert/replicas.ts';

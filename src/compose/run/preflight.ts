@@ -1,8 +1,8 @@
 import { jobs } from '../../api/batch/v1.gen.ts';
 import { namespaces, persistentvolumeclaims, type Service, services } from '../../api/core/v1.gen.ts';
-import { ApiError, unlessNotFound } from '../../api/errors.ts';
-import type { KubeObject } from '../../api/resource.ts';
-import { isJsonObject } from '../../schema/json.ts';
+import { ApiError, unlessNotFound } from '../../api/machinery/errors.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
 import { claimAnnotations } from '../convert/claims.ts';
 import { type Application, keyOf, manifestsOf, type Reference } from '../convert/convert.ts';
 import { type Manifest, objectName, PROJECT_LABEL } from '../convert/manifest.ts';

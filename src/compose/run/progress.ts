@@ -1,7 +1,8 @@
 // Decides from a service's pods whether it meets a `depends_on` condition.
+
+import { unmountedVolumesIn } from '../../api/contracts/declared-volumes.ts';
 import type { ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
-import { unmountedVolumesIn } from '../../api/declared-volumes.ts';
-import { allContainers } from '../../api/pod-containers.ts';
+import { allContainers } from '../../api/helpers/pod-containers.ts';
 import { objectName } from '../convert/manifest.ts';
 import { POPULATE_CONTAINER } from '../convert/storage.ts';
 import type { Dependency, Service } from '../model/types.ts';

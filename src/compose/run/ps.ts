@@ -1,5 +1,5 @@
 import { type Container, type ContainerStatus, type Pod, pods, type Service, services } from '../../api/core/v1.gen.ts';
-import { isPodTerminating } from '../../api/pod-status.ts';
+import { isPodTerminating } from '../../api/helpers/pod-status.ts';
 import { objectName } from '../convert/manifest.ts';
 import { listOwn, type Session, serviceOf } from './inventory.ts';
 import { containerStatusOf } from './progress.ts';

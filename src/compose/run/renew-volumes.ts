@@ -1,6 +1,6 @@
 // `up --renew-anon-volumes`. As in Docker, the old volume is kept, so the new claim gets another name.
 import { persistentvolumeclaims } from '../../api/core/v1.gen.ts';
-import type { KubeObject } from '../../api/resource.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import { claimAnnotations } from '../convert/claims.ts';
 import { objectName } from '../convert/manifest.ts';
 import { listOwn, type Session } from './inventory.ts';

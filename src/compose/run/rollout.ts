@@ -1,10 +1,10 @@
-import { runSecondsAnnotation } from '../../api/annotations.ts';
 import { daemonsets } from '../../api/apps/v1.gen.ts';
 import { jobs } from '../../api/batch/v1.gen.ts';
+import { REQUIRE_MOUNTS_ANNOTATION } from '../../api/contracts/declared-volumes.ts';
 import { events, type Pod, pods } from '../../api/core/v1.gen.ts';
-import { REQUIRE_MOUNTS_ANNOTATION } from '../../api/declared-volumes.ts';
-import { unlessNotFound } from '../../api/errors.ts';
-import { isPodActive, isPodTerminating, podCondition } from '../../api/pod-status.ts';
+import { isPodActive, isPodTerminating, podCondition } from '../../api/helpers/pod-status.ts';
+import { runSecondsAnnotation } from '../../api/machinery/annotations.ts';
+import { unlessNotFound } from '../../api/machinery/errors.ts';
 import { digest, objectName, unlessEmpty } from '../convert/manifest.ts';
 import { mayBeServer } from '../convert/replicas.ts';
 import { POPULATE_CONTAINER } from '../convert/storage.ts';

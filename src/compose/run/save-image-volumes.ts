@@ -1,10 +1,10 @@
 // `skiff down` deletes containers, and with them the VOLUME data of projects that Skiff 0.1.0 started. This moves the data
 // into claims first, and makes sure that no such service starts again without it.
 import { type Deployment, deployments } from '../../api/apps/v1.gen.ts';
+import { REQUIRE_MOUNTS_ANNOTATION } from '../../api/contracts/declared-volumes.ts';
 import { type Pod, type PodTemplateSpec, pods } from '../../api/core/v1.gen.ts';
-import { REQUIRE_MOUNTS_ANNOTATION } from '../../api/declared-volumes.ts';
-import { isPodActive, isPodTerminal } from '../../api/pod-status.ts';
-import type { Draft } from '../../api/resource.ts';
+import { isPodActive, isPodTerminal } from '../../api/helpers/pod-status.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import { DEPENDS_ON_ANNOTATION, manifest, PROJECT_LABEL } from '../convert/manifest.ts';
 import { replicaName } from '../convert/replicas.ts';
 import { REVISION_ANNOTATION } from './annotations.ts';

@@ -1,5 +1,5 @@
 import { type Pod, persistentvolumeclaims } from '../../api/core/v1.gen.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { type Application, contentReference, keyOf } from '../convert/convert.ts';
 import type { Group } from '../convert/groups.ts';
 import { objectName } from '../convert/manifest.ts';

@@ -1,7 +1,7 @@
 // Decides which claims `down --volumes` deletes: those that Docker Compose would delete.
 
 import { persistentvolumeclaims } from '../../api/core/v1.gen.ts';
-import type { KubeObject } from '../../api/resource.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import { claimAnnotations, claimedVolumes, dockerVolumeName } from '../convert/claims.ts';
 import { declaredExternal } from '../convert/convert.ts';
 import { resourceName } from '../convert/manifest.ts';

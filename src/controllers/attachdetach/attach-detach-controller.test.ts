@@ -8,8 +8,8 @@ import {
   pods,
   type Taint,
 } from '../../api/core/v1.gen.ts';
+import { attachmentName, uniqueVolumeName } from '../../api/helpers/volume-attachments.ts';
 import { csidrivers, type VolumeAttachment, volumeattachments } from '../../api/storage/v1.gen.ts';
-import { attachmentName, uniqueVolumeName } from '../../api/volume-attachments.ts';
 import { startAttachDetachController } from './attach-detach-controller.ts';
 
 const DRIVER = 'disks.example.com';

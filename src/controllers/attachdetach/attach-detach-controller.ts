@@ -8,16 +8,16 @@ import {
   persistentvolumes,
   pods,
 } from '../../api/core/v1.gen.ts';
-import { isAlreadyExists, isNotFound } from '../../api/errors.ts';
-import { isNodeReady } from '../../api/node-conditions.ts';
-import { claimNamesOf } from '../../api/persistent-volumes.ts';
+import { isNodeReady } from '../../api/helpers/node-conditions.ts';
+import { claimNamesOf } from '../../api/helpers/persistent-volumes.ts';
+import { attachmentName, uniqueVolumeName } from '../../api/helpers/volume-attachments.ts';
+import { isAlreadyExists, isNotFound } from '../../api/machinery/errors.ts';
 import { csidrivers, type VolumeAttachment, volumeattachments } from '../../api/storage/v1.gen.ts';
-import { attachmentName, uniqueVolumeName } from '../../api/volume-attachments.ts';
 import { indexByNode, podsOnNode } from '../../client/node-pods.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { quote } from '../../schema/quote.ts';
-import { timeToMs } from '../../schema/time.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { timeToMs } from '../../schema/scalars/time.ts';
 import { labelText } from '../../utils/metrics.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { hasOutOfServiceTaint } from '../shared/nodes.ts';

@@ -1,7 +1,7 @@
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/core/v1.gen.ts';
-import { claimNamesOf } from '../../api/persistent-volumes.ts';
-import { isPodTerminal } from '../../api/pod-status.ts';
-import { attachmentName, uniqueVolumeName } from '../../api/volume-attachments.ts';
+import { claimNamesOf } from '../../api/helpers/persistent-volumes.ts';
+import { isPodTerminal } from '../../api/helpers/pod-status.ts';
+import { attachmentName, uniqueVolumeName } from '../../api/helpers/volume-attachments.ts';
 
 /** A volume that pods on a node need attached. */
 export interface DesiredVolume {

@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto';
 import { configmaps, type Secret, secrets } from '../../api/core/v1.gen.ts';
-import { isConflict, isNotFound } from '../../api/errors.ts';
+import { isConflict, isNotFound } from '../../api/machinery/errors.ts';
 import { bootstrapTokenSelector, signingToken } from '../shared/bootstrap-tokens.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';

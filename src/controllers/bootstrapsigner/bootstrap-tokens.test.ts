@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { configmaps, namespaces, secrets } from '../../api/core/v1.gen.ts';
-import { formatTime } from '../../schema/time.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
 import { startTokenCleanerController } from '../tokencleaner/token-cleaner-controller.ts';
 import { detachedSignature, startBootstrapSignerController } from './bootstrap-signer-controller.ts';
 

@@ -1,8 +1,8 @@
-import { labelSelector } from '../../api/labels.ts';
+import { stableStringify } from '../../api/helpers/template-hash.ts';
+import { labelSelector } from '../../api/machinery/labels.ts';
 import { type ClusterRole, clusterroles, type PolicyRule } from '../../api/rbac/v1.gen.ts';
-import { stableStringify } from '../../api/template-hash.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { mapInSlices } from '../../utils/time-slices.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { mapInSlices } from '../../utils/async/time-slices.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 

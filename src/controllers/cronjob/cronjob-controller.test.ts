@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { type CronJob, cronjobs, jobs } from '../../api/batch/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
-import { formatTime } from '../../schema/time.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
 import { startCronJobController } from './cronjob-controller.ts';
 
 const MINUTE = 60_000;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { CronJob } from '../../api/batch/v1.gen.ts';
-import { parseSchedule } from '../../api/cron-schedule.ts';
+import { parseSchedule } from '../../api/helpers/cron-schedule.ts';
 import { mostRecentRun, timeUntilNextRun } from './timing.ts';
 
 test('only the latest of several missed runs is due', () => {

@@ -1,6 +1,6 @@
 import type { CronJob } from '../../api/batch/v1.gen.ts';
-import type { Schedule } from '../../api/cron-schedule.ts';
-import { timeToMs } from '../../schema/time.ts';
+import type { Schedule } from '../../api/helpers/cron-schedule.ts';
+import { timeToMs } from '../../schema/scalars/time.ts';
 
 /** More missed runs than this are reported as a warning. */
 const MAX_MISSED_RUNS = 100;

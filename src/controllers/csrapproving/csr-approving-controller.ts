@@ -1,12 +1,12 @@
 import type { SubjectAccessReview } from '../../api/authorization/v1.gen.ts';
 import { type CertificateSigningRequest, certificatesigningrequests } from '../../api/certificates/v1.gen.ts';
+import { NODE_NAME_IN_USE } from '../../api/contracts/node-name-in-use.ts';
 import { leases } from '../../api/coordination/v1.gen.ts';
 import { type Node, nodes } from '../../api/core/v1.gen.ts';
-import { NODE_NAME_IN_USE } from '../../api/node-name-in-use.ts';
-import type { ResourceType } from '../../api/resource.ts';
+import type { ResourceType } from '../../api/machinery/resource.ts';
 import type { Client } from '../../client/client.ts';
-import { quote } from '../../schema/quote.ts';
-import type { CertificateRequest } from '../../utils/x509.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import type { CertificateRequest } from '../../utils/x509/x509.ts';
 import { isDecided, kubeletClientProblem, nodeUserPrefix, parseRequest, signers } from '../csrsigning/requests.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';

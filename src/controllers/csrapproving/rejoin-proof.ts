@@ -3,7 +3,7 @@
 import { sign, verify, X509Certificate } from 'node:crypto';
 import type { CertificateSigningRequest } from '../../api/certificates/v1.gen.ts';
 import type { Node } from '../../api/core/v1.gen.ts';
-import type { KeyPair } from '../../utils/x509.ts';
+import type { KeyPair } from '../../utils/x509/x509.ts';
 import { nodeUserPrefix } from '../csrsigning/requests.ts';
 
 const CERTIFICATE_ANNOTATION = 'skiff.dev/previous-certificate';

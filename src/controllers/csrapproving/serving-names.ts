@@ -1,7 +1,7 @@
 import type { CertificateSigningRequest } from '../../api/certificates/v1.gen.ts';
 import type { Node } from '../../api/core/v1.gen.ts';
-import { looseAddress, rangesContain } from '../../utils/ip.ts';
-import type { CertificateRequest } from '../../utils/x509.ts';
+import { looseAddress, rangesContain } from '../../utils/net/ip.ts';
+import type { CertificateRequest } from '../../utils/x509/x509.ts';
 import { nodesGroup, nodeUserPrefix } from '../csrsigning/requests.ts';
 
 /**

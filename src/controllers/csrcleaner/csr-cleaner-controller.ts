@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { type CertificateSigningRequest, certificatesigningrequests } from '../../api/certificates/v1.gen.ts';
-import { isNotFound } from '../../api/errors.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 

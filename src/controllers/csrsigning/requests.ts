@@ -1,5 +1,5 @@
 import type { CertificateSigningRequest } from '../../api/certificates/v1.gen.ts';
-import { type CertificateRequest, parseCertificateRequest } from '../../utils/x509.ts';
+import { type CertificateRequest, parseCertificateRequest } from '../../utils/x509/x509.ts';
 
 /** Signers of https://kubernetes.io/docs/reference/access-authn-authz/certificate-signing-requests/#kubernetes-signers */
 export const signers = {

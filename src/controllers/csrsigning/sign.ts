@@ -1,5 +1,5 @@
-import { type CertificateRequest, createCertificate, type KeyPair, loadCa } from '../../utils/x509.ts';
-import { sortUsages } from '../../utils/x509-usages.ts';
+import { type CertificateRequest, createCertificate, type KeyPair, loadCa } from '../../utils/x509/x509.ts';
+import { sortUsages } from '../../utils/x509/x509-usages.ts';
 
 const minute = 60_000;
 /** Tolerates clock skew on clients. */

@@ -4,7 +4,7 @@ import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/
 import { checkCollection, checkStatusEndpoints } from '../../../test/support/controller-conformance.ts';
 import { controllerrevisions, type DaemonSet, daemonsets } from '../../api/apps/v1.gen.ts';
 import { nodes, pods } from '../../api/core/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import { startDaemonSetController } from './daemonset-controller.ts';
 import { targetNode } from './placement.ts';
 

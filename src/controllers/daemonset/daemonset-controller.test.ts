@@ -2,8 +2,8 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { controllerrevisions, type DaemonSet, daemonsets } from '../../api/apps/v1.gen.ts';
 import { nodes, pods } from '../../api/core/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
-import { int64 } from '../../schema/int64.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
+import { int64 } from '../../schema/json/int64.ts';
 import { startDaemonSetController } from './daemonset-controller.ts';
 import { targetNode } from './placement.ts';
 

@@ -1,10 +1,10 @@
 import { type ControllerRevision, controllerrevisions, type DaemonSet, daemonsets } from '../../api/apps/v1.gen.ts';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
-import { labelSelector } from '../../api/labels.ts';
+import { labelSelector } from '../../api/machinery/labels.ts';
 import type { Client } from '../../client/client.ts';
 import { claimOwnedObjects } from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';
-import { compareInt64 } from '../../schema/int64.ts';
+import { compareInt64 } from '../../schema/json/int64.ts';
 import {
   byRevision,
   createRevision,

@@ -1,9 +1,9 @@
 import type { DaemonSet } from '../../api/apps/v1.gen.ts';
 import type { Node, Pod, PodSpec, Toleration } from '../../api/core/v1.gen.ts';
-import { type NodeMatcher, requiredNodes } from '../../api/node-affinity.ts';
-import type { Draft } from '../../api/resource.ts';
-import { untolerated } from '../../api/tolerations.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
+import { type NodeMatcher, requiredNodes } from '../../api/helpers/node-affinity.ts';
+import { untolerated } from '../../api/helpers/tolerations.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import { podFromTemplate } from '../shared/pod-control.ts';
 import { REVISION_LABEL } from '../shared/revisions.ts';
 

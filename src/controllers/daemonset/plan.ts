@@ -1,7 +1,7 @@
 import type { DaemonSet } from '../../api/apps/v1.gen.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { isPodActive, isPodAvailable, isPodReady, isPodTerminal } from '../../api/pod-status.ts';
-import { scaledValue } from '../../schema/int-or-string.ts';
+import { isPodActive, isPodAvailable, isPodReady, isPodTerminal } from '../../api/helpers/pod-status.ts';
+import { scaledValue } from '../../schema/scalars/int-or-string.ts';
 import { byCreation } from '../shared/order.ts';
 import { REVISION_LABEL } from '../shared/revisions.ts';
 import { type NodePlacement, targetNode } from './placement.ts';

@@ -1,5 +1,5 @@
 import type { DaemonSetStatus } from '../../api/apps/v1.gen.ts';
-import { isPodAvailable, isPodReady } from '../../api/pod-status.ts';
+import { isPodAvailable, isPodReady } from '../../api/helpers/pod-status.ts';
 import { REVISION_LABEL } from '../shared/revisions.ts';
 import { byAge, type DaemonSetState } from './plan.ts';
 

@@ -4,8 +4,8 @@ import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/
 import { checkScale, checkStatusEndpoints } from '../../../test/support/controller-conformance.ts';
 import { type Deployment, deployments, type ReplicaSet, replicasets } from '../../api/apps/v1.gen.ts';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
-import { isPodTerminal } from '../../api/pod-status.ts';
-import type { Draft } from '../../api/resource.ts';
+import { isPodTerminal } from '../../api/helpers/pod-status.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import { startReplicaSetController } from '../replicaset/replicaset-controller.ts';
 import { startDeploymentController } from './deployment-controller.ts';
 

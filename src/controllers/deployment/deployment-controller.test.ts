@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { type Deployment, deployments, type ReplicaSet, replicasets } from '../../api/apps/v1.gen.ts';
 import { pods } from '../../api/core/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import { startReplicaSetController } from '../replicaset/replicaset-controller.ts';
 import { startDeploymentController } from './deployment-controller.ts';
 import { REVISION, REVISION_HISTORY, ROLLBACK } from './revisions.ts';

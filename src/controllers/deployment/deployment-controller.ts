@@ -1,10 +1,10 @@
 import { type Deployment, deployments, type ReplicaSet, replicasets } from '../../api/apps/v1.gen.ts';
+import { isFederationTemplate } from '../../api/contracts/federation-template.ts';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
-import { isNamespaceTerminating } from '../../api/errors.ts';
-import { isFederationTemplate } from '../../api/federation-template.ts';
-import { labelSelector } from '../../api/labels.ts';
-import { controllerOf } from '../../api/owner-references.ts';
-import { isPodTerminal } from '../../api/pod-status.ts';
+import { isPodTerminal } from '../../api/helpers/pod-status.ts';
+import { isNamespaceTerminating } from '../../api/machinery/errors.ts';
+import { labelSelector } from '../../api/machinery/labels.ts';
+import { controllerOf } from '../../api/machinery/owner-references.ts';
 import {
   claimOwnedObjects,
   controlledBy,

@@ -5,16 +5,16 @@ import {
   type ReplicaSet,
   replicasets,
 } from '../../api/apps/v1.gen.ts';
-import { isAlreadyExists, isNamespaceTerminating, isNotFound } from '../../api/errors.ts';
-import { controllerOf, newControllerRef } from '../../api/owner-references.ts';
-import type { Draft } from '../../api/resource.ts';
-import { templateHash } from '../../api/template-hash.ts';
+import { templateHash } from '../../api/helpers/template-hash.ts';
+import { isAlreadyExists, isNamespaceTerminating, isNotFound } from '../../api/machinery/errors.ts';
+import { controllerOf, newControllerRef } from '../../api/machinery/owner-references.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import type { Client } from '../../client/client.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { quote } from '../../schema/quote.ts';
-import type { Clock } from '../../utils/clock.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { dueRollback, pauseTransition, phaseOf } from './plan.ts';
 import {
   annotationsFor,

@@ -1,6 +1,6 @@
 import type { Deployment, ReplicaSet } from '../../api/apps/v1.gen.ts';
 import type { PodTemplateSpec } from '../../api/core/v1.gen.ts';
-import { deepEqual } from '../../schema/equal.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
 import { byCreation } from '../shared/order.ts';
 
 export const HASH_LABEL = 'pod-template-hash';

@@ -1,5 +1,5 @@
 import type { Deployment, ReplicaSet } from '../../api/apps/v1.gen.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import {
   HASH_LABEL,
   isOwnAnnotation,

@@ -1,5 +1,5 @@
 import type { Deployment, ReplicaSet } from '../../api/apps/v1.gen.ts';
-import { scaledValue } from '../../schema/int-or-string.ts';
+import { scaledValue } from '../../schema/scalars/int-or-string.ts';
 import { byCreation } from '../shared/order.ts';
 import { DESIRED_REPLICAS, MAX_REPLICAS, type ReplicaSets } from './revisions.ts';
 

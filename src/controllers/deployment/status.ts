@@ -1,6 +1,6 @@
 import type { Deployment, DeploymentCondition, DeploymentStatus, ReplicaSet } from '../../api/apps/v1.gen.ts';
-import { quote } from '../../schema/quote.ts';
-import { formatTime, timeToMs } from '../../schema/time.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { formatTime, timeToMs } from '../../schema/scalars/time.ts';
 import type { ReplicaSets } from './revisions.ts';
 import { allReplicaSets, maxUnavailable, replicasOf, sumReplicas } from './scaling.ts';
 

@@ -1,6 +1,6 @@
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
+import { isReservedForPod, resourceClaimNamesOf } from '../../api/helpers/resource-claims.ts';
 import { type ResourceClaim, type ResourceSlice, resourceclaims, resourceslices } from '../../api/resource/v1.gen.ts';
-import { isReservedForPod, resourceClaimNamesOf } from '../../api/resource-claims.ts';
 import { EvictionMetrics, evict } from '../../client/evict.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';

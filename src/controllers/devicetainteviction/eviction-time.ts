@@ -1,7 +1,7 @@
+import { tolerates } from '../../api/helpers/tolerations.ts';
 import type { DeviceTaint, DeviceToleration, ResourceClaim, ResourceSlice } from '../../api/resource/v1.gen.ts';
-import { tolerates } from '../../api/tolerations.ts';
-import { maxInt64 } from '../../schema/int64.ts';
-import { timeToMs } from '../../schema/time.ts';
+import { maxInt64 } from '../../schema/json/int64.ts';
+import { timeToMs } from '../../schema/scalars/time.ts';
 
 /** The slices of a pool's latest generation. */
 export function currentSlices(pool: readonly ResourceSlice[]): readonly ResourceSlice[] {

@@ -1,9 +1,9 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
+import { isPodReady } from '../../api/helpers/pod-status.ts';
 import type { Condition } from '../../api/meta/v1.gen.ts';
-import { isPodReady } from '../../api/pod-status.ts';
 import type { PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../api/policy/v1.gen.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { formatTime, timeToMs } from '../../schema/time.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { formatTime, timeToMs } from '../../schema/scalars/time.ts';
 
 /** An eviction is considered failed if the pod is not terminating after this long. */
 const DELETION_TIMEOUT_MS = 2 * 60_000;

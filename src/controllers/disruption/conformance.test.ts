@@ -4,8 +4,8 @@ import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/
 import { checkStatusEndpoints } from '../../../test/support/controller-conformance.ts';
 import { replicasets } from '../../api/apps/v1.gen.ts';
 import { pods } from '../../api/core/v1.gen.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import { type PodDisruptionBudget, poddisruptionbudgets } from '../../api/policy/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
 import { startReplicaSetController } from '../replicaset/replicaset-controller.ts';
 import { startDisruptionController } from './disruption-controller.ts';
 

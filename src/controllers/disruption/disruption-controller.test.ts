@@ -3,7 +3,7 @@ import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/
 import { deployments } from '../../api/apps/v1.gen.ts';
 import { pods } from '../../api/core/v1.gen.ts';
 import { type PodDisruptionBudgetSpec, poddisruptionbudgets } from '../../api/policy/v1.gen.ts';
-import { formatTime } from '../../schema/time.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
 import { startDeploymentController } from '../deployment/deployment-controller.ts';
 import { startReplicaSetController } from '../replicaset/replicaset-controller.ts';
 import { startDisruptionController } from './disruption-controller.ts';

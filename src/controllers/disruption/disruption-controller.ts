@@ -1,6 +1,6 @@
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
-import { isConflict, isNotFound } from '../../api/errors.ts';
-import { labelSelector, printedSelector } from '../../api/labels.ts';
+import { isConflict, isNotFound } from '../../api/machinery/errors.ts';
+import { labelSelector, printedSelector } from '../../api/machinery/labels.ts';
 import {
   type PodDisruptionBudget,
   type PodDisruptionBudgetStatus,
@@ -10,9 +10,9 @@ import { indexBySelector } from '../../client/selector-index.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { ResourceCatalog } from '../../component-base/resource-catalog.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { quote } from '../../schema/quote.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { podsSelected } from '../shared/pods-by-label.ts';
 import { startReconciler } from '../shared/start.ts';

@@ -1,13 +1,13 @@
 import { deployments, replicasets, statefulsets } from '../../api/apps/v1.gen.ts';
 import type { Scale } from '../../api/autoscaling/v1.gen.ts';
 import { type Pod, replicationcontrollers } from '../../api/core/v1.gen.ts';
-import { isNotFound } from '../../api/errors.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
+import { controllerOf } from '../../api/machinery/owner-references.ts';
+import { groupResourceName, parseApiVersion } from '../../api/machinery/resource.ts';
 import type { OwnerReference } from '../../api/meta/v1.gen.ts';
-import { controllerOf } from '../../api/owner-references.ts';
-import { groupResourceName, parseApiVersion } from '../../api/resource.ts';
 import { resolveControllerRef } from '../../client/controller-ref.ts';
 import type { ResourceCatalog } from '../../component-base/resource-catalog.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import type { ControllerContext } from '../shared/context.ts';
 
 export interface Scales {

@@ -1,8 +1,8 @@
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
-import { isNotFound } from '../../api/errors.ts';
-import { isPodActive, podCondition } from '../../api/pod-status.ts';
+import { isPodActive, podCondition } from '../../api/helpers/pod-status.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
-import { formatTime, timeToMs } from '../../schema/time.ts';
+import { formatTime, timeToMs } from '../../schema/scalars/time.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 

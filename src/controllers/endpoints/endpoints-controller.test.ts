@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { endpoints, type PodStatus, pods, type Service, services } from '../../api/core/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import { startEndpointsController } from './endpoints-controller.ts';
 
 let cluster: TestCluster;

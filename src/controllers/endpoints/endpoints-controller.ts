@@ -8,14 +8,14 @@ import {
   type Service,
   services,
 } from '../../api/core/v1.gen.ts';
-import { isAlreadyExists, isConflict, isNamespaceTerminating, isNotFound } from '../../api/errors.ts';
-import { isPodReady } from '../../api/pod-status.ts';
-import type { Draft } from '../../api/resource.ts';
+import { isPodReady } from '../../api/helpers/pod-status.ts';
+import { isAlreadyExists, isConflict, isNamespaceTerminating, isNotFound } from '../../api/machinery/errors.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import type { Informer } from '../../client/informer.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { hasOwnName, isEndpoint } from '../endpointslice/endpoint.ts';
 import { podsOf, ServiceMembership } from '../endpointslice/membership.ts';
 import { portResolver } from '../endpointslice/ports.ts';

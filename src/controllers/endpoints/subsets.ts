@@ -1,6 +1,6 @@
 import type { EndpointAddress, EndpointPort, EndpointSubset } from '../../api/core/v1.gen.ts';
-import { stableStringify } from '../../api/template-hash.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
+import { stableStringify } from '../../api/helpers/template-hash.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 
 /** One pod with its ports. Pods that have the same ports should share the list. */
 export interface PodPorts {

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { endpoints, type PodStatus, pods, services } from '../../api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../api/discovery/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import { seededRandom } from '../../utils/seeded-random.ts';
 import { startEndpointsController } from '../endpoints/endpoints-controller.ts';
 import { startEndpointSliceController } from './endpointslice-controller.ts';

@@ -1,8 +1,8 @@
 import { isIPv6 } from 'node:net';
 import type { Node, Pod, Service } from '../../api/core/v1.gen.ts';
 import type { Endpoint, EndpointPort, EndpointSlice } from '../../api/discovery/v1.gen.ts';
-import { isPodReady, isPodTerminal } from '../../api/pod-status.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
+import { isPodReady, isPodTerminal } from '../../api/helpers/pod-status.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import { portResolver, portsKey } from './ports.ts';
 
 export type AddressType = EndpointSlice['addressType'];

@@ -2,8 +2,8 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { nodes, type Pod, type PodStatus, pods, type Service, services } from '../../api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../api/discovery/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
-import { formatTime } from '../../schema/time.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
 import { Registry } from '../../utils/metrics.ts';
 import { startEndpointSliceController } from './endpointslice-controller.ts';
 

@@ -1,6 +1,6 @@
 import { type Node, nodes, type Pod, pods, type Service, services } from '../../api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../api/discovery/v1.gen.ts';
-import { isNodeReady } from '../../api/node-conditions.ts';
+import { isNodeReady } from '../../api/helpers/node-conditions.ts';
 import type { Informer } from '../../client/informer.ts';
 import { indexByNode, podsOnNode } from '../../client/node-pods.ts';
 import type { EventRecorder } from '../../client/recorder.ts';

@@ -1,6 +1,6 @@
 import type { Service } from '../../api/core/v1.gen.ts';
 import type { Endpoint, EndpointHints } from '../../api/discovery/v1.gen.ts';
-import { deepEqual } from '../../schema/equal.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
 import type { SlicePlan } from './plan.ts';
 
 /** Returns an endpoint's hints; undefined means traffic from anywhere. */

@@ -1,11 +1,11 @@
 import type { Pod, Service } from '../../api/core/v1.gen.ts';
-import type { Labels } from '../../api/labels.ts';
-import { isPodReady, isPodTerminal } from '../../api/pod-status.ts';
+import { isPodReady, isPodTerminal } from '../../api/helpers/pod-status.ts';
+import type { Labels } from '../../api/machinery/labels.ts';
 import type { Informer, ResourceEventHandler } from '../../client/informer.ts';
 import { indexBySelector } from '../../client/selector-index.ts';
 import { keyOf } from '../../client/store.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { memoized } from '../../utils/lookup.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { memoized } from '../../utils/collections/lookup.ts';
 import { podsSelected } from '../shared/pods-by-label.ts';
 
 /** An index from a pod to the Services that select it. */

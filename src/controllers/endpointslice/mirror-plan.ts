@@ -1,9 +1,9 @@
 import { isIPv6 } from 'node:net';
 import type { EndpointAddress, Endpoints } from '../../api/core/v1.gen.ts';
 import type { Endpoint, EndpointPort, EndpointSlice } from '../../api/discovery/v1.gen.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
-import { familyOf } from '../../utils/ip.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
+import { familyOf } from '../../utils/net/ip.ts';
 import { MANAGED_BY, type NewSlice, SERVICE_NAME, type SlicePlan } from './plan.ts';
 import { portsKey } from './ports.ts';
 import { TRIGGER_TIME } from './trigger-time.ts';

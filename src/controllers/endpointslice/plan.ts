@@ -1,7 +1,7 @@
 import type { Service } from '../../api/core/v1.gen.ts';
 import type { Endpoint, EndpointPort, EndpointSlice } from '../../api/discovery/v1.gen.ts';
 import type { OwnerReference } from '../../api/meta/v1.gen.ts';
-import { deepEqual } from '../../schema/equal.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
 import type { AddressType, EndpointGroup } from './endpoint.ts';
 import { portsKey } from './ports.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { makeService } from '../../../test/support/proxy-fixtures.ts';
 import { ReadCounter, times } from '../../../test/support/read-counter.ts';
-import { makePod } from '../../scheduler/testing.ts';
+import { makePod } from '../../scheduler/fixtures.testing.ts';
 import { packSubsets } from '../endpoints/subsets.ts';
 import { portResolver } from './ports.ts';
 

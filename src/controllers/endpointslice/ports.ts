@@ -1,7 +1,7 @@
 import type { Pod, Service, ServicePort } from '../../api/core/v1.gen.ts';
 import type { EndpointPort } from '../../api/discovery/v1.gen.ts';
-import { isSidecar } from '../../api/pod-containers.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
+import { isSidecar } from '../../api/helpers/pod-containers.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 
 const nameKey = (name: unknown, protocol: string | undefined) => `${name}/${protocol}`;
 

@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../api/resource.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 
 interface ServiceWrites {
   /** resourceVersion of the last write. */

@@ -1,8 +1,8 @@
 import { type EndpointSlice, endpointslices } from '../../api/discovery/v1.gen.ts';
-import { isConflict, isNamespaceTerminating, isNotFound } from '../../api/errors.ts';
+import { isConflict, isNamespaceTerminating, isNotFound } from '../../api/machinery/errors.ts';
 import type { Client } from '../../client/client.ts';
 import { splitKey } from '../../client/store.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { runAll } from '../shared/batches.ts';
 import type { SliceMetrics } from './metrics.ts';
 import type { NewSlice, SlicePlan } from './plan.ts';

@@ -1,7 +1,7 @@
 import type { Node, Service } from '../../api/core/v1.gen.ts';
 import type { Endpoint, EndpointSlice } from '../../api/discovery/v1.gen.ts';
-import { isNodeReady } from '../../api/node-conditions.ts';
-import { quantityNumber } from '../../schema/quantity.ts';
+import { isNodeReady } from '../../api/helpers/node-conditions.ts';
+import { quantityNumber } from '../../schema/scalars/quantity.ts';
 import type { AddressType } from './endpoint.ts';
 import { type HintOf, withHints } from './hints.ts';
 import type { SlicePlan } from './plan.ts';

@@ -1,7 +1,7 @@
 import type { Pod, Service } from '../../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../../api/discovery/v1.gen.ts';
-import { podCondition } from '../../api/pod-status.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
+import { podCondition } from '../../api/helpers/pod-status.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import type { NewSlice } from './plan.ts';
 
 export const TRIGGER_TIME = 'endpoints.kubernetes.io/last-change-trigger-time';

@@ -1,5 +1,5 @@
 /** The arithmetic of topology aware routing (KEP-2433): how many endpoints serve each zone. */
-import { getOrCreate } from '../../utils/get-or-create.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 
 /** A number per zone. */
 export type ByZone = ReadonlyMap<string, number>;

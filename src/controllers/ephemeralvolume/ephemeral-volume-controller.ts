@@ -1,9 +1,9 @@
 import { type Pod, persistentvolumeclaims, pods, type Volume } from '../../api/core/v1.gen.ts';
-import { newControllerRef } from '../../api/owner-references.ts';
-import { claimNameOf, ephemeralClaimProblem } from '../../api/persistent-volumes.ts';
+import { claimNameOf, ephemeralClaimProblem } from '../../api/helpers/persistent-volumes.ts';
+import { newControllerRef } from '../../api/machinery/owner-references.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
-import { messageOf } from '../../utils/message-of.ts';
-import { timeSlices } from '../../utils/time-slices.ts';
+import { timeSlices } from '../../utils/async/time-slices.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { indexByClaim, podsUsing } from '../shared/pods-by-claim.ts';
 import { startReconciler } from '../shared/start.ts';

@@ -1,5 +1,5 @@
 import { type FlowSchema, flowschemas, prioritylevelconfigurations } from '../../api/flowcontrol/v1.gen.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 

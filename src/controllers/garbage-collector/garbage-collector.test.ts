@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { configmaps, namespaces, secrets } from '../../api/core/v1.gen.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import { clusterroles } from '../../api/rbac/v1.gen.ts';
-import type { KubeObject } from '../../api/resource.ts';
 import type { ControllerContext } from '../shared/context.ts';
 import { startGarbageCollector } from './garbage-collector.ts';
 

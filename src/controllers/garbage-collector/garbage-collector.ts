@@ -1,11 +1,11 @@
-import { isConflict, isNotFound } from '../../api/errors.ts';
+import { isConflict, isNotFound } from '../../api/machinery/errors.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { ObjectMeta } from '../../api/meta/v1.gen.ts';
-import type { KubeObject } from '../../api/resource.ts';
 import { type RunningController, runController } from '../../client/controller.ts';
 import type { WorkObject } from '../../client/work-guard.ts';
 import { WorkQueue } from '../../client/work-queue.ts';
 import { type CatalogEntry, ResourceCatalog } from '../../component-base/resource-catalog.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import { runAll } from '../shared/batches.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { AbsentOwners } from './absent-owners.ts';

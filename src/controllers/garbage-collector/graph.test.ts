@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import type { KubeObject } from '../../api/resource.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import { FOREGROUND, Graph, identityOf, keyOf, ORPHAN } from './graph.ts';
 
 let kinds: Map<string, boolean>;

@@ -1,6 +1,6 @@
+import { type KubeObject, parseApiVersion } from '../../api/machinery/resource.ts';
 import type { OwnerReference } from '../../api/meta/v1.gen.ts';
-import { type KubeObject, parseApiVersion } from '../../api/resource.ts';
-import { deepEqual } from '../../schema/equal.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
 
 export const FOREGROUND = 'foregroundDeletion';
 export const ORPHAN = 'orphan';

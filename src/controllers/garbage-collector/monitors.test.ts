@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { customresourcedefinitions } from '../../api/apiextensions/v1.gen.ts';
 import { configmaps } from '../../api/core/v1.gen.ts';
-import { newControllerRef } from '../../api/owner-references.ts';
-import type { KubeObject } from '../../api/resource.ts';
+import { newControllerRef } from '../../api/machinery/owner-references.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import { startCluster } from '../../testing/index.ts';
 
 test('keeps the dependents of custom resources while their CRD serves no version, until it is deleted', async () => {

@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../api/resource.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import { Informer, type ResourceEventHandler } from '../../client/informer.ts';
 import type { CatalogEntry, ResourceCatalog } from '../../component-base/resource-catalog.ts';
 import type { ControllerContext } from '../shared/context.ts';

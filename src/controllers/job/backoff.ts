@@ -1,7 +1,7 @@
 import type { ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
-import { isSidecar } from '../../api/pod-containers.ts';
-import { podCondition } from '../../api/pod-status.ts';
-import { timeToMs } from '../../schema/time.ts';
+import { isSidecar } from '../../api/helpers/pod-containers.ts';
+import { podCondition } from '../../api/helpers/pod-status.ts';
+import { timeToMs } from '../../schema/scalars/time.ts';
 
 const INITIAL_BACKOFF_MS = 10_000;
 const MAX_BACKOFF_MS = 10 * 60_000;

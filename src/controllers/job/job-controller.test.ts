@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { type Job, jobs } from '../../api/batch/v1.gen.ts';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import { statusSyncInterval } from '../shared/sync-intervals.ts';
 import { startJobController } from './job-controller.ts';
 import { COMPLETION_INDEX, TRACKING_FINALIZER } from './job-pods.ts';

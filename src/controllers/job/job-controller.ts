@@ -1,8 +1,8 @@
 import { type Job, jobs } from '../../api/batch/v1.gen.ts';
+import { isFederationTemplate } from '../../api/contracts/federation-template.ts';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
-import { isFederationTemplate } from '../../api/federation-template.ts';
-import { labelSelector } from '../../api/labels.ts';
-import { controllerOf } from '../../api/owner-references.ts';
+import { labelSelector } from '../../api/machinery/labels.ts';
+import { controllerOf } from '../../api/machinery/owner-references.ts';
 import {
   claimOwnedObjects,
   controlledBy,

@@ -1,9 +1,9 @@
 import type { Job, JobSpec } from '../../api/batch/v1.gen.ts';
 import { type Container, type Pod, pods } from '../../api/core/v1.gen.ts';
-import { isNotFound } from '../../api/errors.ts';
-import type { Draft } from '../../api/resource.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import type { Client } from '../../client/client.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import { podFromTemplate } from '../shared/pod-control.ts';
 import { leastAdvancedFirst } from '../shared/ranking.ts';
 

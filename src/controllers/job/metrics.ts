@@ -1,6 +1,6 @@
 import type { Job } from '../../api/batch/v1.gen.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { isPodTerminal } from '../../api/pod-status.ts';
+import { isPodTerminal } from '../../api/helpers/pod-status.ts';
 import { exponential, type Histogram, labelText, type Registry, type Values } from '../../utils/metrics.ts';
 import { finishedCondition } from './conditions.ts';
 import { IndexSet } from './indexes.ts';

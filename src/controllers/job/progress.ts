@@ -1,7 +1,7 @@
 import type { Job } from '../../api/batch/v1.gen.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { isPodActive, isPodReady, isPodTerminating } from '../../api/pod-status.ts';
-import { timeToMs } from '../../schema/time.ts';
+import { isPodActive, isPodReady, isPodTerminating } from '../../api/helpers/pod-status.ts';
+import { timeToMs } from '../../schema/scalars/time.ts';
 import { type BackoffRecord, finishedAt, updateBackoff } from './backoff.ts';
 import { IndexSet } from './indexes.ts';
 import { completionIndex, indexFailures, isIndexed, isPodFailed, isSuspended, isTracked } from './job-pods.ts';

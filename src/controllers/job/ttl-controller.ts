@@ -1,8 +1,8 @@
 import { type Job, jobs } from '../../api/batch/v1.gen.ts';
-import { isNotFound } from '../../api/errors.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
-import { timeToMs } from '../../schema/time.ts';
+import { timeToMs } from '../../schema/scalars/time.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { finishedCondition } from './conditions.ts';

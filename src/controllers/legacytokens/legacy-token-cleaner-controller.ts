@@ -1,8 +1,8 @@
 import { pods, type Secret, secrets, serviceaccounts } from '../../api/core/v1.gen.ts';
-import { isConflict, isNotFound } from '../../api/errors.ts';
-import { invalidSinceLabel, lastUsedLabel } from '../../api/legacy-tokens.ts';
-import { visitReferences } from '../../api/pod-references.ts';
-import { timeToMs } from '../../schema/time.ts';
+import { invalidSinceLabel, lastUsedLabel } from '../../api/helpers/legacy-tokens.ts';
+import { visitReferences } from '../../api/helpers/pod-references.ts';
+import { isConflict, isNotFound } from '../../api/machinery/errors.ts';
+import { timeToMs } from '../../schema/scalars/time.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { dayOf, parseDay, trackedSince, trackingMap } from './legacy-token-tracking-controller.ts';

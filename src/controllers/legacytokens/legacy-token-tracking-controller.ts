@@ -1,5 +1,5 @@
 import { type ConfigMap, configmaps } from '../../api/core/v1.gen.ts';
-import { isAlreadyExists } from '../../api/errors.ts';
+import { isAlreadyExists } from '../../api/machinery/errors.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 

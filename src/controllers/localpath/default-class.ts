@@ -1,5 +1,5 @@
-import { isAlreadyExists } from '../../api/errors.ts';
-import { PROVISIONER } from '../../api/local-path-orders.ts';
+import { PROVISIONER } from '../../api/helpers/local-path-orders.ts';
+import { isAlreadyExists } from '../../api/machinery/errors.ts';
 import { storageclasses } from '../../api/storage/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
 

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { nodes, type PersistentVolumeClaim, persistentvolumeclaims, persistentvolumes } from '../../api/core/v1.gen.ts';
-import { NODE_ANNOTATION, orderAnnotation, ordersOf, PROVISIONER } from '../../api/local-path-orders.ts';
-import { isReachableFrom } from '../../api/persistent-volumes.ts';
-import type { Draft } from '../../api/resource.ts';
+import { NODE_ANNOTATION, orderAnnotation, ordersOf, PROVISIONER } from '../../api/helpers/local-path-orders.ts';
+import { isReachableFrom } from '../../api/helpers/persistent-volumes.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import { storageclasses } from '../../api/storage/v1.gen.ts';
 import { startPersistentVolumeBinder } from '../persistentvolume/persistent-volume-binder.ts';
 import type { ControllerContext } from '../shared/context.ts';

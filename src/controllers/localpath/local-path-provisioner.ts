@@ -1,4 +1,4 @@
-import { withAnnotations } from '../../api/annotations.ts';
+import { runsOtherKubelet } from '../../api/contracts/node-agent.ts';
 import {
   type Node,
   nodes,
@@ -7,7 +7,6 @@ import {
   persistentvolumeclaims,
   persistentvolumes,
 } from '../../api/core/v1.gen.ts';
-import { isAlreadyExists, isNotFound } from '../../api/errors.ts';
 import {
   isLocalPathVolume,
   NODE_ANNOTATION,
@@ -15,17 +14,18 @@ import {
   orderAnnotation,
   ordersOf,
   PROVISIONER,
-} from '../../api/local-path-orders.ts';
-import { runsOtherKubelet } from '../../api/node-agent.ts';
-import { storageOf, volumeAnnotations } from '../../api/persistent-volumes.ts';
-import type { Draft } from '../../api/resource.ts';
+} from '../../api/helpers/local-path-orders.ts';
+import { storageOf, volumeAnnotations } from '../../api/helpers/persistent-volumes.ts';
+import { allowsTopologyOf, storageClassOf } from '../../api/helpers/storage-class.ts';
+import { withAnnotations } from '../../api/machinery/annotations.ts';
+import { isAlreadyExists, isNotFound } from '../../api/machinery/errors.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import { type StorageClass, storageclasses } from '../../api/storage/v1.gen.ts';
-import { allowsTopologyOf, storageClassOf } from '../../api/storage-class.ts';
 import type { Informer } from '../../client/informer.ts';
 import { referenceTo } from '../../client/recorder.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { quote } from '../../schema/quote.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { nextStep, type VolumeState } from './next-step.ts';

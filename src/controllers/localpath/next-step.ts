@@ -6,9 +6,9 @@ import {
   localPathNodeOf,
   type Order,
   PROVISIONER,
-} from '../../api/local-path-orders.ts';
-import { storageOf, volumeAnnotations } from '../../api/persistent-volumes.ts';
-import { compareQuantities } from '../../schema/quantity.ts';
+} from '../../api/helpers/local-path-orders.ts';
+import { storageOf, volumeAnnotations } from '../../api/helpers/persistent-volumes.ts';
+import { compareQuantities } from '../../schema/scalars/quantity.ts';
 
 /** The observed state of one volume, which is named after its claim's UID. */
 export interface VolumeState {

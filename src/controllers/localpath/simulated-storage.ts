@@ -1,3 +1,4 @@
+import { isSimulated } from '../../api/contracts/simulated-usage.ts';
 import {
   nodes,
   type PersistentVolume,
@@ -7,10 +8,9 @@ import {
   persistentvolumes,
   pods,
 } from '../../api/core/v1.gen.ts';
-import { claimNamesOf } from '../../api/persistent-volumes.ts';
-import { isSimulated } from '../../api/simulated-usage.ts';
+import { claimNamesOf } from '../../api/helpers/persistent-volumes.ts';
+import { storageClassOf } from '../../api/helpers/storage-class.ts';
 import { storageclasses } from '../../api/storage/v1.gen.ts';
-import { storageClassOf } from '../../api/storage-class.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { DEFAULT_CLASS, ensureDefaultStorageClass } from './default-class.ts';

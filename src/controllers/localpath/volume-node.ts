@@ -1,6 +1,6 @@
 import type { Node, NodeSelectorTerm, PersistentVolume } from '../../api/core/v1.gen.ts';
-import { isNodeReady } from '../../api/node-conditions.ts';
-import { isReachableFrom } from '../../api/persistent-volumes.ts';
+import { isNodeReady } from '../../api/helpers/node-conditions.ts';
+import { isReachableFrom } from '../../api/helpers/persistent-volumes.ts';
 
 const HOSTNAME = 'kubernetes.io/hostname';
 

@@ -1,6 +1,6 @@
 import type { NamespaceCondition } from '../../api/core/v1.gen.ts';
-import type { GroupResource } from '../../api/resource.ts';
-import { formatTime } from '../../schema/time.ts';
+import type { GroupResource } from '../../api/machinery/resource.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
 
 /** What remains after a pass over a namespace's content. */
 export interface RemainingContent {

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { type Namespace, namespaces, pods, services } from '../../api/core/v1.gen.ts';
-import { isNotFound } from '../../api/errors.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
 import { startNamespaceController } from './namespace-controller.ts';
 
 let cluster: TestCluster;

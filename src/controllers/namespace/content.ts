@@ -1,10 +1,10 @@
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
-import { isNotFound, isReason } from '../../api/errors.ts';
-import { isPodTerminal } from '../../api/pod-status.ts';
-import type { KubeObject } from '../../api/resource.ts';
+import { isPodTerminal } from '../../api/helpers/pod-status.ts';
+import { isNotFound, isReason } from '../../api/machinery/errors.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { Client } from '../../client/client.ts';
 import type { CatalogEntry } from '../../component-base/resource-catalog.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { ExtensionResources } from '../shared/extensions.ts';
 import type { RemainingContent } from './conditions.ts';
 import { type ContentClient, extensionContent } from './extension-client.ts';

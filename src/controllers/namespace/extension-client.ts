@@ -1,5 +1,5 @@
-import { isNotFound } from '../../api/errors.ts';
-import type { KubeObject } from '../../api/resource.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { CatalogEntry } from '../../component-base/resource-catalog.ts';
 import type { ExtensionResources } from '../shared/extensions.ts';
 

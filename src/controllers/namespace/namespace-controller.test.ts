@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { configmaps, namespaces, pods, secrets } from '../../api/core/v1.gen.ts';
-import { isNotFound } from '../../api/errors.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
 import { silent } from '../../utils/log.ts';
 import { deleteContent } from './content.ts';
 import { startNamespaceController } from './namespace-controller.ts';

@@ -1,8 +1,8 @@
 import { type Namespace, namespaces, pods } from '../../api/core/v1.gen.ts';
-import { isConflict, isNotFound } from '../../api/errors.ts';
+import { isConflict, isNotFound } from '../../api/machinery/errors.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { ResourceCatalog } from '../../component-base/resource-catalog.ts';
-import { timeToMs } from '../../schema/time.ts';
+import { timeToMs } from '../../schema/scalars/time.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { deletionConditions, discoveryProblem } from './conditions.ts';

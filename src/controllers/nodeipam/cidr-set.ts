@@ -1,4 +1,4 @@
-import { addressNumber, addressText, familyOfRange, type IPFamily, widthOf } from '../../utils/ip.ts';
+import { addressNumber, addressText, familyOfRange, type IPFamily, widthOf } from '../../utils/net/ip.ts';
 
 /** Prefix length of a node's pod CIDR: kube-controller-manager's defaults, or 256 nodes in a small IPv6 range. */
 function nodePrefix(family: IPFamily, clusterPrefix: number): number {

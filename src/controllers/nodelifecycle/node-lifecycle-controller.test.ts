@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { leases } from '../../api/coordination/v1.gen.ts';
 import { nodes, pods } from '../../api/core/v1.gen.ts';
-import { formatMicroTime, formatTime } from '../../schema/time.ts';
+import { formatMicroTime, formatTime } from '../../schema/scalars/time.ts';
 import { startNodeLifecycleController } from './node-lifecycle-controller.ts';
 
 let cluster: TestCluster;

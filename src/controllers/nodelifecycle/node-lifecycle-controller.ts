@@ -1,6 +1,5 @@
 import { type Lease, leases } from '../../api/coordination/v1.gen.ts';
 import { type Node, nodes, type Pod, pods } from '../../api/core/v1.gen.ts';
-import { isNotFound } from '../../api/errors.ts';
 import {
   betaLabels,
   evictingTaint,
@@ -9,13 +8,14 @@ import {
   readyCondition,
   taintsOf,
   unknownConditions,
-} from '../../api/node-conditions.ts';
-import { isPodReady } from '../../api/pod-status.ts';
+} from '../../api/helpers/node-conditions.ts';
+import { isPodReady } from '../../api/helpers/pod-status.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
 import type { Informer } from '../../client/informer.ts';
 import { indexByNode, podsOnNode } from '../../client/node-pods.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
-import { formatTime, timeToMs } from '../../schema/time.ts';
+import { formatTime, timeToMs } from '../../schema/scalars/time.ts';
 import { runAll } from '../shared/batches.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';

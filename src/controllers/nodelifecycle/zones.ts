@@ -1,5 +1,5 @@
 import type { Node } from '../../api/core/v1.gen.ts';
-import { isNodeReady } from '../../api/node-conditions.ts';
+import { isNodeReady } from '../../api/helpers/node-conditions.ts';
 
 /** Nodes per second, as --node-eviction-rate. */
 const RATE = 0.1;

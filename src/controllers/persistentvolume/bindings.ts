@@ -1,14 +1,14 @@
-import { hasAnnotation, withAnnotations } from '../../api/annotations.ts';
 import {
   type PersistentVolume,
   type PersistentVolumeClaim,
   persistentvolumeclaims,
   persistentvolumes,
 } from '../../api/core/v1.gen.ts';
-import { reserveFor, volumeAnnotations } from '../../api/persistent-volumes.ts';
+import { reserveFor, volumeAnnotations } from '../../api/helpers/persistent-volumes.ts';
+import { hasAnnotation, withAnnotations } from '../../api/machinery/annotations.ts';
 import type { AssumeCache } from '../../client/assume-cache.ts';
 import type { Client } from '../../client/client.ts';
-import { deepEqual } from '../../schema/equal.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
 
 /** The capacity before an expansion, kept until a node has resized the file system. */
 const preResizeCapacity = 'volume.alpha.kubernetes.io/pre-resize-capacity';

@@ -2,13 +2,14 @@
  * Decides the next step for a claim, without I/O.
  * https://kubernetes.io/docs/concepts/storage/persistent-volumes/#binding
  */
-import { hasAnnotation, withAnnotations } from '../../api/annotations.ts';
+
 import type { PersistentVolume, PersistentVolumeClaim } from '../../api/core/v1.gen.ts';
-import { provisionerFor } from '../../api/migrated-provisioners.ts';
-import { isReservedFor, volumeAnnotations, volumeMismatch } from '../../api/persistent-volumes.ts';
+import { provisionerFor } from '../../api/helpers/migrated-provisioners.ts';
+import { isReservedFor, volumeAnnotations, volumeMismatch } from '../../api/helpers/persistent-volumes.ts';
+import { storageClassOf } from '../../api/helpers/storage-class.ts';
+import { hasAnnotation, withAnnotations } from '../../api/machinery/annotations.ts';
 import type { StorageClass } from '../../api/storage/v1.gen.ts';
-import { storageClassOf } from '../../api/storage-class.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 
 export interface ClaimEvent {
   readonly type: 'Normal' | 'Warning';

@@ -1,11 +1,11 @@
+import { isFederationTemplate } from '../../api/contracts/federation-template.ts';
 import { type PersistentVolume, type PersistentVolumeClaim, persistentvolumes } from '../../api/core/v1.gen.ts';
-import { defaultClass } from '../../api/default-class.ts';
-import { isNotFound } from '../../api/errors.ts';
-import { isFederationTemplate } from '../../api/federation-template.ts';
-import { withMigratedTo } from '../../api/migrated-provisioners.ts';
-import { findVolume, volumeAnnotations } from '../../api/persistent-volumes.ts';
-import { isPodTerminal } from '../../api/pod-status.ts';
-import { storageClassOf } from '../../api/storage-class.ts';
+import { defaultClass } from '../../api/helpers/default-class.ts';
+import { withMigratedTo } from '../../api/helpers/migrated-provisioners.ts';
+import { findVolume, volumeAnnotations } from '../../api/helpers/persistent-volumes.ts';
+import { isPodTerminal } from '../../api/helpers/pod-status.ts';
+import { storageClassOf } from '../../api/helpers/storage-class.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
 import { candidateVolumes } from '../../client/volume-index.ts';
 import { podsUsing } from '../shared/pods-by-claim.ts';
 import type { BinderContext } from './binder-context.ts';

@@ -1,5 +1,5 @@
 import type { PersistentVolume, PersistentVolumeClaim } from '../../api/core/v1.gen.ts';
-import { storageClassOf } from '../../api/storage-class.ts';
+import { storageClassOf } from '../../api/helpers/storage-class.ts';
 import type { Lister } from '../../client/store.ts';
 import { type Family, labelText, Values } from '../../utils/metrics.ts';
 

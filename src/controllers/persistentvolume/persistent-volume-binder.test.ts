@@ -7,7 +7,7 @@ import {
   persistentvolumes,
   pods,
 } from '../../api/core/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import { storageclasses } from '../../api/storage/v1.gen.ts';
 import { seededRandom } from '../../utils/seeded-random.ts';
 import { startPersistentVolumeBinder } from './persistent-volume-binder.ts';

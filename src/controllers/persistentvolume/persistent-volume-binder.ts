@@ -6,10 +6,10 @@ import {
   persistentvolumes,
   pods,
 } from '../../api/core/v1.gen.ts';
-import { isDefaultClass } from '../../api/default-class.ts';
-import { claimNamesOf, volumeMismatch } from '../../api/persistent-volumes.ts';
+import { isDefaultClass } from '../../api/helpers/default-class.ts';
+import { claimNamesOf, volumeMismatch } from '../../api/helpers/persistent-volumes.ts';
+import { storageClassOf } from '../../api/helpers/storage-class.ts';
 import { type StorageClass, storageclasses } from '../../api/storage/v1.gen.ts';
-import { storageClassOf } from '../../api/storage-class.ts';
 import { AssumeCache } from '../../client/assume-cache.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import { indexVolumes, reservedVolumes } from '../../client/volume-index.ts';

@@ -1,9 +1,9 @@
-import { hasAnnotation } from '../../api/annotations.ts';
 import { type PersistentVolume, persistentvolumes } from '../../api/core/v1.gen.ts';
-import { isNotFound } from '../../api/errors.ts';
-import { volumeAnnotations } from '../../api/persistent-volumes.ts';
-import { isPodTerminal } from '../../api/pod-status.ts';
-import { quote } from '../../schema/quote.ts';
+import { volumeAnnotations } from '../../api/helpers/persistent-volumes.ts';
+import { isPodTerminal } from '../../api/helpers/pod-status.ts';
+import { hasAnnotation } from '../../api/machinery/annotations.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import { podsUsing } from '../shared/pods-by-claim.ts';
 import type { BinderContext } from './binder-context.ts';
 import { Recycler } from './recycler.ts';

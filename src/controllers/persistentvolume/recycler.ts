@@ -1,9 +1,9 @@
 import { type PersistentVolume, type Pod, pods } from '../../api/core/v1.gen.ts';
-import { isNotFound } from '../../api/errors.ts';
-import type { Draft } from '../../api/resource.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import type { Client } from '../../client/client.ts';
 import type { Informer } from '../../client/informer.ts';
-import { deepEqual } from '../../schema/equal.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
 
 const NAMESPACE = 'default';
 /** The UID of the claim whose data the pod scrubs, so that a pod from an earlier recycling is not trusted. */

@@ -1,11 +1,11 @@
-import { hasAnnotation } from '../../api/annotations.ts';
 import { type PersistentVolume, type PersistentVolumeClaim, persistentvolumeclaims } from '../../api/core/v1.gen.ts';
-import { isNotFound } from '../../api/errors.ts';
-import { withMigratedTo } from '../../api/migrated-provisioners.ts';
-import { isSameMode, volumeAnnotations } from '../../api/persistent-volumes.ts';
+import { withMigratedTo } from '../../api/helpers/migrated-provisioners.ts';
+import { isSameMode, volumeAnnotations } from '../../api/helpers/persistent-volumes.ts';
+import { hasAnnotation } from '../../api/machinery/annotations.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
 import { keyOf } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import type { BinderContext } from './binder-context.ts';
 import { Reclaimer } from './reclaimer.ts';
 

@@ -1,5 +1,5 @@
 import type { HorizontalPodAutoscalerCondition, HorizontalPodAutoscalerStatus } from '../../api/autoscaling/v2.gen.ts';
-import { formatTime } from '../../schema/time.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
 
 export type StatusDraft = { -readonly [K in keyof HorizontalPodAutoscalerStatus]: HorizontalPodAutoscalerStatus[K] };
 

@@ -3,10 +3,10 @@ import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/
 import { deployments } from '../../api/apps/v1.gen.ts';
 import { type HorizontalPodAutoscalerSpec, horizontalpodautoscalers } from '../../api/autoscaling/v2.gen.ts';
 import { pods, replicationcontrollers } from '../../api/core/v1.gen.ts';
-import { errors } from '../../api/errors.ts';
-import { parseLabelSelector } from '../../api/labels.ts';
-import type { Draft } from '../../api/resource.ts';
-import { formatTime } from '../../schema/time.ts';
+import { errors } from '../../api/machinery/errors.ts';
+import { parseLabelSelector } from '../../api/machinery/labels.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
 import { startDeploymentController } from '../deployment/deployment-controller.ts';
 import { startReplicaSetController } from '../replicaset/replicaset-controller.ts';
 import type { ControllerContext } from '../shared/context.ts';

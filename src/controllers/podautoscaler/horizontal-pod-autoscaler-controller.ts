@@ -5,20 +5,20 @@ import {
   horizontalpodautoscalers,
   type MetricStatus,
 } from '../../api/autoscaling/v2.gen.ts';
+import { isFederationTemplate } from '../../api/contracts/federation-template.ts';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
-import { isConflict } from '../../api/errors.ts';
-import { isFederationTemplate } from '../../api/federation-template.ts';
-import { parseLabelSelector, type Selector } from '../../api/labels.ts';
-import { parseApiVersion, type ResourceType } from '../../api/resource.ts';
+import { isConflict } from '../../api/machinery/errors.ts';
+import { parseLabelSelector, type Selector } from '../../api/machinery/labels.ts';
+import { parseApiVersion, type ResourceType } from '../../api/machinery/resource.ts';
 import type { Informer } from '../../client/informer.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { ResourceCatalog } from '../../component-base/resource-catalog.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { formatTime } from '../../schema/time.ts';
-import { messageOf } from '../../utils/message-of.ts';
-import { timeSlices } from '../../utils/time-slices.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
+import { timeSlices } from '../../utils/async/time-slices.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { writeStatus } from '../shared/write-status.ts';

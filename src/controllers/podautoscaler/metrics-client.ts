@@ -1,13 +1,13 @@
 import type { CrossVersionObjectReference } from '../../api/autoscaling/v2.gen.ts';
-import { isNotFound } from '../../api/errors.ts';
-import type { Selector } from '../../api/labels.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
+import type { Selector } from '../../api/machinery/labels.ts';
+import { groupResourceName, parseApiVersion } from '../../api/machinery/resource.ts';
 import { type PodMetrics, pods as podMetrics } from '../../api/metrics/v1beta1.gen.ts';
-import { groupResourceName, parseApiVersion } from '../../api/resource.ts';
 import type { ResourceCatalog } from '../../component-base/resource-catalog.ts';
-import { parseDuration } from '../../schema/duration.ts';
-import { quantityMilliValue } from '../../schema/quantity.ts';
-import { timeToMs } from '../../schema/time.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { parseDuration } from '../../schema/scalars/duration.ts';
+import { quantityMilliValue } from '../../schema/scalars/quantity.ts';
+import { timeToMs } from '../../schema/scalars/time.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { ControllerContext } from '../shared/context.ts';
 import type { Sample, Samples } from './replicas.ts';
 

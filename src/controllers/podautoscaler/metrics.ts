@@ -14,9 +14,9 @@ import type {
   ResourceMetricSource,
 } from '../../api/autoscaling/v2.gen.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { labelSelector, printedSelector, type Selector, selectEverything } from '../../api/labels.ts';
-import { formatQuantity, quantityMilliValue, quantityNumber } from '../../schema/quantity.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { labelSelector, printedSelector, type Selector, selectEverything } from '../../api/machinery/labels.ts';
+import { formatQuantity, quantityMilliValue, quantityNumber } from '../../schema/scalars/quantity.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { MetricsClient } from './metrics-client.ts';
 import {
   averageValueRatio,

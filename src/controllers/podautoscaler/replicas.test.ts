@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { makePod } from '../../scheduler/testing.ts';
-import { formatTime } from '../../schema/time.ts';
+import { makePod } from '../../scheduler/fixtures.testing.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
 import { seededRandom } from '../../utils/seeded-random.ts';
 import {
   averageValueRatio,

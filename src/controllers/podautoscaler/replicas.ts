@@ -4,11 +4,11 @@
  */
 
 import type { Container, Pod } from '../../api/core/v1.gen.ts';
-import { isSidecar } from '../../api/pod-containers.ts';
-import { podTotals } from '../../api/pod-resources.ts';
-import { isPodReady, podCondition } from '../../api/pod-status.ts';
-import { quantityMilliValue } from '../../schema/quantity.ts';
-import { timeToMs } from '../../schema/time.ts';
+import { isSidecar } from '../../api/helpers/pod-containers.ts';
+import { podTotals } from '../../api/helpers/pod-resources.ts';
+import { isPodReady, podCondition } from '../../api/helpers/pod-status.ts';
+import { quantityMilliValue } from '../../schema/scalars/quantity.ts';
+import { timeToMs } from '../../schema/scalars/time.ts';
 
 /** One pod's metric value. */
 export interface Sample {

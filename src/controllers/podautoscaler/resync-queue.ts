@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../utils/clock.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
 
 /** Periodic resync. All keys have the same delay, so they become due in FIFO order and one timer serves them all. */
 export class ResyncQueue {

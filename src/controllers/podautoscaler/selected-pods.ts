@@ -1,5 +1,5 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import type { Selector } from '../../api/labels.ts';
+import type { Selector } from '../../api/machinery/labels.ts';
 
 /**
  * Finds the autoscalers that select a pod. Selectors are indexed by a required label, so a lookup costs the pod's

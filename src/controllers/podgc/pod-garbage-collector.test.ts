@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { nodes, type Pod, type PodStatus, pods } from '../../api/core/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import { startPodGarbageCollector } from './pod-garbage-collector.ts';
 
 let cluster: TestCluster;

@@ -1,11 +1,11 @@
 import { type Node, nodes, type Pod, pods } from '../../api/core/v1.gen.ts';
-import { isNotFound } from '../../api/errors.ts';
-import { isNodeReady } from '../../api/node-conditions.ts';
-import { isPodTerminal } from '../../api/pod-status.ts';
+import { isNodeReady } from '../../api/helpers/node-conditions.ts';
+import { isPodTerminal } from '../../api/helpers/pod-status.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
 import { indexByNode, podsOnNode } from '../../client/node-pods.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
-import { formatTime } from '../../schema/time.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
 import { labelText } from '../../utils/metrics.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';

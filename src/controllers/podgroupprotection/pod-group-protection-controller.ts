@@ -1,5 +1,5 @@
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
-import { isPodTerminal } from '../../api/pod-status.ts';
+import { isPodTerminal } from '../../api/helpers/pod-status.ts';
 import { type PodGroup, podgroups } from '../../api/scheduling/v1alpha2.gen.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';

@@ -1,6 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { isPodReady } from '../../api/pod-status.ts';
-import { timeToMs } from '../../schema/time.ts';
+import { isPodReady } from '../../api/helpers/pod-status.ts';
+import { timeToMs } from '../../schema/scalars/time.ts';
 import { type Distribution, exponential, type Registry } from '../../utils/metrics.ts';
 
 /** Uses kube-controller-manager's metric names and, like it, includes ReplicationControllers. */

@@ -1,10 +1,10 @@
 import type { ReplicaSet, ReplicaSetStatus } from '../../api/apps/v1.gen.ts';
+import { isFederationTemplate } from '../../api/contracts/federation-template.ts';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
-import { isFederationTemplate } from '../../api/federation-template.ts';
-import { labelSelector } from '../../api/labels.ts';
-import { controllerOf } from '../../api/owner-references.ts';
-import { isPodActive, isPodReady, untilNextAvailable } from '../../api/pod-status.ts';
-import type { KubeObject, ResourceType } from '../../api/resource.ts';
+import { isPodActive, isPodReady, untilNextAvailable } from '../../api/helpers/pod-status.ts';
+import { labelSelector } from '../../api/machinery/labels.ts';
+import { controllerOf } from '../../api/machinery/owner-references.ts';
+import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
 import { claimOwnedObjects, controlledBy, countControlledBy, indexByController } from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';
 import { keyOf, splitKey } from '../../client/store.ts';

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { type ReplicaSet, replicasets } from '../../api/apps/v1.gen.ts';
 import { pods } from '../../api/core/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import { startReplicaSetController } from './replicaset-controller.ts';
 
 let cluster: TestCluster;

@@ -1,10 +1,10 @@
 import type { ReplicaSet, ReplicaSetCondition, ReplicaSetStatus } from '../../api/apps/v1.gen.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { labelSet } from '../../api/labels.ts';
-import { isPodActive, isPodAvailable, isPodReady, isPodTerminating } from '../../api/pod-status.ts';
+import { isPodActive, isPodAvailable, isPodReady, isPodTerminating } from '../../api/helpers/pod-status.ts';
+import { labelSet } from '../../api/machinery/labels.ts';
 import type { TallyEntry } from '../../client/tally.ts';
-import { formatTime } from '../../schema/time.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 
 export interface ReplicaCounts {
   readonly active: number;

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { checkScale } from '../../../test/support/controller-conformance.ts';
 import { pods, type ReplicationController, replicationcontrollers, resourcequotas } from '../../api/core/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import { startGarbageCollector } from '../garbage-collector/garbage-collector.ts';
 import { startResourceQuotaController } from '../resourcequota/resource-quota-controller.ts';
 import { startReplicationController } from './replication-controller.ts';

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { pods, type ReplicationController, replicationcontrollers } from '../../api/core/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import { startReplicationController } from './replication-controller.ts';
 
 let cluster: TestCluster;

@@ -1,8 +1,8 @@
 import type { Pod, PodResourceClaim } from '../../api/core/v1.gen.ts';
-import { newControllerRef } from '../../api/owner-references.ts';
+import { podClaimNameAnnotation } from '../../api/helpers/resource-claims.ts';
+import { newControllerRef } from '../../api/machinery/owner-references.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import type { ResourceClaim, ResourceClaimTemplate } from '../../api/resource/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
-import { podClaimNameAnnotation } from '../../api/resource-claims.ts';
 
 /** 63 characters, minus the five that generateName appends and the hyphen before them. */
 const MAX_PREFIX_LENGTH = 57;

@@ -1,5 +1,5 @@
+import { isForExtendedResources, podClaimNameAnnotation } from '../../api/helpers/resource-claims.ts';
 import type { ResourceClaim, ResourceClaimSpec } from '../../api/resource/v1.gen.ts';
-import { isForExtendedResources, podClaimNameAnnotation } from '../../api/resource-claims.ts';
 import type { Lister } from '../../client/store.ts';
 import { type Family, labelText, type Registry, Values } from '../../utils/metrics.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { podClaimNameAnnotation } from '../../api/helpers/resource-claims.ts';
 import type { ResourceClaim, ResourceClaimTemplate } from '../../api/resource/v1.gen.ts';
-import { podClaimNameAnnotation } from '../../api/resource-claims.ts';
 import { PendingClaims } from './pending-claims.ts';
 
 const apiVersion = 'resource.k8s.io/v1';

@@ -1,7 +1,7 @@
+import { podClaimNameAnnotation } from '../../api/helpers/resource-claims.ts';
 import type { ResourceClaim, ResourceClaimTemplate } from '../../api/resource/v1.gen.ts';
-import { podClaimNameAnnotation } from '../../api/resource-claims.ts';
-import { jsonSize } from '../../schema/json-size.ts';
-import { memoized } from '../../utils/lookup.ts';
+import { jsonSize } from '../../schema/json/json-size.ts';
+import { memoized } from '../../utils/collections/lookup.ts';
 
 const MAX_PENDING_MIB = 100;
 

@@ -1,25 +1,25 @@
 import { type Pod, type PodResourceClaim, pods } from '../../api/core/v1.gen.ts';
-import { ApiError, errors } from '../../api/errors.ts';
-import { controllerOf } from '../../api/owner-references.ts';
-import {
-  type ResourceClaim,
-  type ResourceClaimTemplate,
-  resourceclaims,
-  resourceclaimtemplates,
-} from '../../api/resource/v1.gen.ts';
 import {
   isClaimForPod,
   isReservedForPod,
   MAX_POD_RESOURCE_CLAIMS,
   podClaimNameAnnotation,
   resourceClaimNameOf,
-} from '../../api/resource-claims.ts';
+} from '../../api/helpers/resource-claims.ts';
+import { ApiError, errors } from '../../api/machinery/errors.ts';
+import { controllerOf } from '../../api/machinery/owner-references.ts';
+import {
+  type ResourceClaim,
+  type ResourceClaimTemplate,
+  resourceclaims,
+  resourceclaimtemplates,
+} from '../../api/resource/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
 import { controlledBy } from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
-import { messageOf } from '../../utils/message-of.ts';
-import { timeSlices } from '../../utils/time-slices.ts';
+import { timeSlices } from '../../utils/async/time-slices.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { claimFromTemplate } from './generated-claim.ts';
 import type { ResourceClaimMetrics } from './metrics.ts';
 import type { PendingClaims } from './pending-claims.ts';

@@ -1,9 +1,9 @@
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
-import { isNotFound } from '../../api/errors.ts';
-import { controllerOf } from '../../api/owner-references.ts';
-import { isPodTerminal } from '../../api/pod-status.ts';
+import { isPodTerminal } from '../../api/helpers/pod-status.ts';
+import { deleteProtectionFinalizer } from '../../api/helpers/resource-claims.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
+import { controllerOf } from '../../api/machinery/owner-references.ts';
 import { type ResourceClaim, type ResourceClaimConsumerReference, resourceclaims } from '../../api/resource/v1.gen.ts';
-import { deleteProtectionFinalizer } from '../../api/resource-claims.ts';
 import type { Client } from '../../client/client.ts';
 import type { Lister } from '../../client/store.ts';
 

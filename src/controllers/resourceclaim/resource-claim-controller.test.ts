@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
+import { deleteProtectionFinalizer } from '../../api/helpers/resource-claims.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import { type ResourceClaim, resourceclaims, resourceclaimtemplates } from '../../api/resource/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
-import { deleteProtectionFinalizer } from '../../api/resource-claims.ts';
 import { startResourceClaimController } from './resource-claim-controller.ts';
 
 let cluster: TestCluster;

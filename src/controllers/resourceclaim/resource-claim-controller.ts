@@ -1,7 +1,7 @@
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
+import { resourceClaimNamesOf } from '../../api/helpers/resource-claims.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import { type ResourceClaim, resourceclaims, resourceclaimtemplates } from '../../api/resource/v1.gen.ts';
-import type { KubeObject } from '../../api/resource.ts';
-import { resourceClaimNamesOf } from '../../api/resource-claims.ts';
 import { indexByController } from '../../client/controller-ref.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';

@@ -1,5 +1,5 @@
-import { addResources, type ResourceList } from '../../api/pod-resources.ts';
-import { compareQuantities, formatQuantity, subtractQuantities } from '../../schema/quantity.ts';
+import { addResources, type ResourceList } from '../../api/helpers/pod-resources.ts';
+import { compareQuantities, formatQuantity, subtractQuantities } from '../../schema/scalars/quantity.ts';
 import { resourcesKey } from './counting.ts';
 
 /** If a charged object does not appear within this time, its request is assumed to have failed. */

@@ -1,6 +1,6 @@
 import { persistentvolumeclaims, pods, services } from '../../api/core/v1.gen.ts';
+import { type GroupResource, groupResourceName, type KubeObject } from '../../api/machinery/resource.ts';
 import { resourceclaims } from '../../api/resource/v1.gen.ts';
-import { type GroupResource, groupResourceName, type KubeObject } from '../../api/resource.ts';
 import { Informer, type ResourceEventHandler } from '../../client/informer.ts';
 import type { CatalogEntry, ResourceCatalog } from '../../component-base/resource-catalog.ts';
 import type { ControllerContext } from '../shared/context.ts';

@@ -1,8 +1,8 @@
 import type { Pod, ResourceQuotaSpec } from '../../api/core/v1.gen.ts';
-import type { ResourceList } from '../../api/pod-resources.ts';
+import type { ResourceList } from '../../api/helpers/pod-resources.ts';
+import type { GroupResource, KubeObject } from '../../api/machinery/resource.ts';
+import { groupResourceName } from '../../api/machinery/resource.ts';
 import { quotaCounts, quotaNameMatches, usageOf } from '../../api/quota/usage.ts';
-import type { GroupResource, KubeObject } from '../../api/resource.ts';
-import { groupResourceName } from '../../api/resource.ts';
 import {
   addQuantities,
   canonicalQuantity,
@@ -10,8 +10,8 @@ import {
   formatQuantity,
   newQuantity,
   parseQuantity,
-} from '../../schema/quantity.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
+} from '../../schema/scalars/quantity.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 
 const COUNT = 'count/';
 /** Resources with quota names besides count/RESOURCE. */

@@ -1,11 +1,11 @@
 import { type ResourceQuota, resourcequotas } from '../../api/core/v1.gen.ts';
-import { isNotFound } from '../../api/errors.ts';
-import { type GroupResource, groupResourceName, type KubeObject } from '../../api/resource.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
+import { type GroupResource, groupResourceName, type KubeObject } from '../../api/machinery/resource.ts';
 import type { ResourceEventHandler } from '../../client/informer.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { ResourceCatalog } from '../../component-base/resource-catalog.ts';
-import { addQuantities, compareQuantities, formatQuantity } from '../../schema/quantity.ts';
+import { addQuantities, compareQuantities, formatQuantity } from '../../schema/scalars/quantity.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { statusSyncInterval } from '../shared/sync-intervals.ts';

@@ -1,6 +1,6 @@
 import { type ConfigMap, configmaps, type Pod, pods } from '../../api/core/v1.gen.ts';
-import { isNamespaceTerminating, isNotFound } from '../../api/errors.ts';
-import { deepEqual } from '../../schema/equal.ts';
+import { isNamespaceTerminating, isNotFound } from '../../api/machinery/errors.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { bundleAnnotations } from './root-ca-publisher.ts';

@@ -1,5 +1,5 @@
 import { type ConfigMap, configmaps, namespaces } from '../../api/core/v1.gen.ts';
-import { isNamespaceTerminating, isNotFound } from '../../api/errors.ts';
+import { isNamespaceTerminating, isNotFound } from '../../api/machinery/errors.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 

@@ -1,5 +1,5 @@
 import { namespaces, serviceaccounts } from '../../api/core/v1.gen.ts';
-import { isNamespaceTerminating, isReason } from '../../api/errors.ts';
+import { isNamespaceTerminating, isReason } from '../../api/machinery/errors.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 

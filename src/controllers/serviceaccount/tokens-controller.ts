@@ -1,5 +1,5 @@
 import { type Secret, type ServiceAccount, secrets, serviceaccounts } from '../../api/core/v1.gen.ts';
-import { isNotFound, isReason } from '../../api/errors.ts';
+import { isNotFound, isReason } from '../../api/machinery/errors.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 

@@ -1,9 +1,9 @@
 import { type Service, services } from '../../api/core/v1.gen.ts';
-import { isAlreadyExists, isNotFound } from '../../api/errors.ts';
+import { isAlreadyExists, isNotFound } from '../../api/machinery/errors.ts';
+import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
 import { type IPAddress, ipaddresses, servicecidrs } from '../../api/networking/v1.gen.ts';
-import type { KubeObject, ResourceType } from '../../api/resource.ts';
-import { timeToMs } from '../../schema/time.ts';
-import { canonicalAddress, familyOf, rangeContains } from '../../utils/ip.ts';
+import { timeToMs } from '../../schema/scalars/time.ts';
+import { canonicalAddress, familyOf, rangeContains } from '../../utils/net/ip.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 

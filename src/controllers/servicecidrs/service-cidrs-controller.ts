@@ -1,8 +1,8 @@
-import { isNotFound } from '../../api/errors.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
 import type { Condition } from '../../api/meta/v1.gen.ts';
 import { ipaddresses, type ServiceCIDR, servicecidrs } from '../../api/networking/v1.gen.ts';
-import { formatTime, timeToMs } from '../../schema/time.ts';
-import { rangeContains } from '../../utils/ip.ts';
+import { formatTime, timeToMs } from '../../schema/scalars/time.ts';
+import { rangeContains } from '../../utils/net/ip.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { withoutFinalizer } from '../storageprotection/finalizers.ts';

@@ -1,5 +1,5 @@
-import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { addressNumber, addressText, familyOf, familyOfRange, widthOf } from '../../utils/ip.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { addressNumber, addressText, familyOf, familyOfRange, widthOf } from '../../utils/net/ip.ts';
 import type { AddressRange, LoadBalancerAddresses } from '../shared/load-balancer-addresses.ts';
 
 /**

@@ -1,9 +1,9 @@
+import { assignedPorts, LOAD_BALANCER_NODE_ANNOTATION } from '../../api/contracts/load-balancer.ts';
+import { grantAdvice, isPortGranted, type PortGrants } from '../../api/contracts/port-grants.ts';
 import type { LoadBalancerIngress, Node, Service } from '../../api/core/v1.gen.ts';
 import type { EndpointPort } from '../../api/discovery/v1.gen.ts';
-import { assignedPorts, LOAD_BALANCER_NODE_ANNOTATION } from '../../api/load-balancer.ts';
-import { isNodeReady } from '../../api/node-conditions.ts';
-import { grantAdvice, isPortGranted, type PortGrants } from '../../api/port-grants.ts';
-import { canonicalAddress, familyOf, type IPFamily } from '../../utils/ip.ts';
+import { isNodeReady } from '../../api/helpers/node-conditions.ts';
+import { canonicalAddress, familyOf, type IPFamily } from '../../utils/net/ip.ts';
 import type { AddressRange } from '../shared/load-balancer-addresses.ts';
 import { firstFree, rangesContain } from './address-ranges.ts';
 

@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { configmaps, namespaces, nodes, pods, type Service, services } from '../../api/core/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import { seededRandom } from '../../utils/seeded-random.ts';
 import { startEndpointSliceController } from '../endpointslice/endpointslice-controller.ts';
 import { parseLoadBalancerAddresses } from './address-ranges.ts';

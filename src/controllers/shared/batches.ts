@@ -1,4 +1,4 @@
-import { settleInSlices } from '../../utils/time-slices.ts';
+import { settleInSlices } from '../../utils/async/time-slices.ts';
 
 /**
  * Runs `run` for 0..count-1 in batches of 1, 2, 4, ... and stops after a batch with a failure, so that an error such as

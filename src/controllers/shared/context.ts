@@ -3,10 +3,10 @@ import type { InformerFactory } from '../../client/informer.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import type { WorkQueueMetrics } from '../../client/work-queue.ts';
 import type { Features } from '../../component-base/features.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Registry } from '../../utils/metrics.ts';
-import type { KeyPair } from '../../utils/x509.ts';
+import type { KeyPair } from '../../utils/x509/x509.ts';
 import type { ExtensionResources } from './extensions.ts';
 import type { LoadBalancerAddresses } from './load-balancer-addresses.ts';
 

@@ -1,4 +1,4 @@
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 
 /** Expectations expire after this long, in case an event was missed. */
 export const EXPECTATION_TIMEOUT_MS = 5 * 60_000;

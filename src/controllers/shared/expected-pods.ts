@@ -1,6 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { isNamespaceTerminating } from '../../api/errors.ts';
-import type { Draft, KubeObject } from '../../api/resource.ts';
+import { isNamespaceTerminating } from '../../api/machinery/errors.ts';
+import type { Draft, KubeObject } from '../../api/machinery/resource.ts';
 import { keyOf } from '../../client/store.ts';
 import { runAll, slowStart } from './batches.ts';
 import type { Expectations } from './expectations.ts';

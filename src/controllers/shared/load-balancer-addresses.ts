@@ -1,4 +1,4 @@
-import type { IPFamily } from '../../utils/ip.ts';
+import type { IPFamily } from '../../utils/net/ip.ts';
 
 /** The addresses from `first` to `last`, as numbers. */
 export interface AddressRange {

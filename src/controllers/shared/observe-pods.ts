@@ -1,13 +1,13 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { labelSelector } from '../../api/labels.ts';
+import { labelSelector } from '../../api/machinery/labels.ts';
+import { controllerOf } from '../../api/machinery/owner-references.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { LabelSelector } from '../../api/meta/v1.gen.ts';
-import { controllerOf } from '../../api/owner-references.ts';
-import type { KubeObject } from '../../api/resource.ts';
 import { countControlledBy, resolveControllerRef } from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';
 import { keyOf } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
-import { deepEqual } from '../../schema/equal.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
 import type { Expectations } from './expectations.ts';
 import { statusSyncInterval } from './sync-intervals.ts';
 

@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../api/resource.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 
 /** Oldest first, by name where creation times are equal. */
 export function byCreation(a: KubeObject, b: KubeObject): number {

@@ -1,11 +1,11 @@
 import { type Pod, type PodTemplateSpec, pods } from '../../api/core/v1.gen.ts';
-import { isNamespaceTerminating, isNotFound } from '../../api/errors.ts';
-import { newControllerRef } from '../../api/owner-references.ts';
-import type { Draft, KubeObject } from '../../api/resource.ts';
+import { isNamespaceTerminating, isNotFound } from '../../api/machinery/errors.ts';
+import { newControllerRef } from '../../api/machinery/owner-references.ts';
+import type { Draft, KubeObject } from '../../api/machinery/resource.ts';
 import type { Client } from '../../client/client.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
-import { deepFreeze } from '../../schema/freeze.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { deepFreeze } from '../../schema/json/freeze.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 
 const MAX_NAME_LENGTH = 253;
 

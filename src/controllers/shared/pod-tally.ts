@@ -1,11 +1,11 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import type { Labels } from '../../api/labels.ts';
-import { isPodTerminal, podCondition } from '../../api/pod-status.ts';
-import type { KubeObject } from '../../api/resource.ts';
+import { isPodTerminal, podCondition } from '../../api/helpers/pod-status.ts';
+import type { Labels } from '../../api/machinery/labels.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import { controllerKey, orphanIndexKey } from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';
 import { Tally, type TallyEntry } from '../../client/tally.ts';
-import { deepEqual } from '../../schema/equal.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
 
 const TALLY = 'by controller';
 

@@ -1,5 +1,5 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { claimNamesOf } from '../../api/persistent-volumes.ts';
+import { claimNamesOf } from '../../api/helpers/persistent-volumes.ts';
 import type { Informer } from '../../client/informer.ts';
 
 const INDEX = 'claim';

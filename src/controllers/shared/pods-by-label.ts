@@ -1,5 +1,5 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { labelSelector } from '../../api/labels.ts';
+import { labelSelector } from '../../api/machinery/labels.ts';
 import type { LabelSelector } from '../../api/meta/v1.gen.ts';
 import type { Informer } from '../../client/informer.ts';
 

@@ -1,6 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import type { KubeObject } from '../../api/resource.ts';
-import { resourceClaimNamesOf } from '../../api/resource-claims.ts';
+import { resourceClaimNamesOf } from '../../api/helpers/resource-claims.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { Informer } from '../../client/informer.ts';
 import { keyOf } from '../../client/store.ts';
 

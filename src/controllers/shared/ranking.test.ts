@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { formatTime } from '../../schema/time.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
 import { leastAdvancedFirst, podsToDelete } from './ranking.ts';
 
 const now = Date.UTC(2026, 0, 2);

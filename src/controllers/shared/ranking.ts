@@ -1,8 +1,8 @@
 import type { ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
-import { isSidecar } from '../../api/pod-containers.ts';
-import { isPodActive, isPodReady, readySince } from '../../api/pod-status.ts';
-import { timeToMs } from '../../schema/time.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
+import { isSidecar } from '../../api/helpers/pod-containers.ts';
+import { isPodActive, isPodReady, readySince } from '../../api/helpers/pod-status.ts';
+import { timeToMs } from '../../schema/scalars/time.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 
 const DELETION_COST = 'controller.kubernetes.io/pod-deletion-cost';
 const phases: Readonly<Record<string, number>> = { Pending: 0, Unknown: 1, Running: 2 };

@@ -1,13 +1,13 @@
 import { type ControllerRevision, controllerrevisions } from '../../api/apps/v1.gen.ts';
 import type { PodTemplateSpec } from '../../api/core/v1.gen.ts';
-import { isAlreadyExists, isNotFound } from '../../api/errors.ts';
-import { controllerOf, newControllerRef } from '../../api/owner-references.ts';
-import type { KubeObject, ResourceType } from '../../api/resource.ts';
-import { templateHash } from '../../api/template-hash.ts';
+import { templateHash } from '../../api/helpers/template-hash.ts';
+import { isAlreadyExists, isNotFound } from '../../api/machinery/errors.ts';
+import { controllerOf, newControllerRef } from '../../api/machinery/owner-references.ts';
+import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
 import type { Client } from '../../client/client.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { compareInt64, int64, maxInt64, toBigInt } from '../../schema/int64.ts';
-import { sorted } from '../../schema/sorted-keys.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { compareInt64, int64, maxInt64, toBigInt } from '../../schema/json/int64.ts';
+import { sorted } from '../../schema/json/sorted-keys.ts';
 
 /** On pods: the revision of their owner's template. */
 export const REVISION_LABEL = 'controller-revision-hash';

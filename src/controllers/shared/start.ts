@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../api/resource.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import { type RunningController, runController } from '../../client/controller.ts';
 import type { Informer } from '../../client/informer.ts';
 import { splitKey } from '../../client/store.ts';

@@ -1,7 +1,7 @@
 import type { PodTemplateSpec } from '../../api/core/v1.gen.ts';
-import type { KubeObject } from '../../api/resource.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
-import { jsonSize } from '../../schema/json-size.ts';
+import { jsonSize } from '../../schema/json/json-size.ts';
 
 const MAX_UNREADY_MIB = 100;
 /** What an object costs beyond its template: metadata, status, caches and indexes. */

@@ -1,5 +1,5 @@
-import { isConflict, isNotFound } from '../../api/errors.ts';
-import type { KubeObject, ResourceType } from '../../api/resource.ts';
+import { isConflict, isNotFound } from '../../api/machinery/errors.ts';
+import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
 import type { Client } from '../../client/client.ts';
 
 /**

@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../api/resource.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 
 /** Tracks a controller's last write to each object, to detect a stale informer cache. */
 export class WriteTracker {

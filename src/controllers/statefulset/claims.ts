@@ -1,12 +1,12 @@
 import type { StatefulSet } from '../../api/apps/v1.gen.ts';
 import { type PersistentVolumeClaim, type Pod, persistentvolumeclaims } from '../../api/core/v1.gen.ts';
-import { isAlreadyExists, isNamespaceTerminating } from '../../api/errors.ts';
-import { newControllerRef } from '../../api/owner-references.ts';
+import { isAlreadyExists, isNamespaceTerminating } from '../../api/machinery/errors.ts';
+import { newControllerRef } from '../../api/machinery/owner-references.ts';
 import type { Client } from '../../client/client.ts';
 import type { Informer } from '../../client/informer.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
-import { messageOf } from '../../utils/message-of.ts';
-import { timeSlices } from '../../utils/time-slices.ts';
+import { timeSlices } from '../../utils/async/time-slices.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { claimName, ordinalOf, podNameOf } from './identity.ts';
 import { ownershipOf } from './retention.ts';
 

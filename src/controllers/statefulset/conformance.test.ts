@@ -4,7 +4,7 @@ import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/
 import { checkCollection, checkScale, checkStatusEndpoints } from '../../../test/support/controller-conformance.ts';
 import { controllerrevisions, type StatefulSet, statefulsets } from '../../api/apps/v1.gen.ts';
 import { pods } from '../../api/core/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import { startStatefulSetController } from './statefulset-controller.ts';
 
 let cluster: TestCluster;

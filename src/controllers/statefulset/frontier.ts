@@ -1,8 +1,8 @@
 import type { StatefulSet } from '../../api/apps/v1.gen.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { labelSelector } from '../../api/labels.ts';
-import { controllerOf } from '../../api/owner-references.ts';
-import { isPodActive, isPodAvailable } from '../../api/pod-status.ts';
+import { isPodActive, isPodAvailable } from '../../api/helpers/pod-status.ts';
+import { labelSelector } from '../../api/machinery/labels.ts';
+import { controllerOf } from '../../api/machinery/owner-references.ts';
 import { keyOf } from '../../client/store.ts';
 import { missingLabels, ordinalOf, ordinalRange, podNameOf, revisionOf } from './identity.ts';
 

@@ -1,6 +1,6 @@
 import type { ControllerRevision, StatefulSet } from '../../api/apps/v1.gen.ts';
 import type { Pod, PodTemplateSpec } from '../../api/core/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import { podFromTemplate } from '../shared/pod-control.ts';
 import { REVISION_LABEL } from '../shared/revisions.ts';
 

@@ -1,8 +1,8 @@
 import type { StatefulSet } from '../../api/apps/v1.gen.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { FeatureGates } from '../../api/feature-gates.ts';
-import { isPodActive, isPodAvailable, isPodTerminal } from '../../api/pod-status.ts';
-import { scaledValue } from '../../schema/int-or-string.ts';
+import { isPodActive, isPodAvailable, isPodTerminal } from '../../api/helpers/pod-status.ts';
+import { scaledValue } from '../../schema/scalars/int-or-string.ts';
 import { isInRange, ordinalOf, ordinalRange, revisionOf } from './identity.ts';
 
 /** Maximum pods created per sync. Their events trigger the next. */

@@ -1,7 +1,7 @@
 import type { StatefulSet } from '../../api/apps/v1.gen.ts';
 import type { PersistentVolumeClaim, Pod } from '../../api/core/v1.gen.ts';
+import { newControllerRef } from '../../api/machinery/owner-references.ts';
 import type { OwnerReference } from '../../api/meta/v1.gen.ts';
-import { newControllerRef } from '../../api/owner-references.ts';
 import { isInRange, ordinalOf } from './identity.ts';
 
 export interface Ownership {

@@ -1,6 +1,6 @@
 import { type ControllerRevision, controllerrevisions, type StatefulSet, statefulsets } from '../../api/apps/v1.gen.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { labelSelector } from '../../api/labels.ts';
+import { labelSelector } from '../../api/machinery/labels.ts';
 import type { Client } from '../../client/client.ts';
 import { claimOwnedObjects } from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { controllerrevisions, type StatefulSet, statefulsets } from '../../api/apps/v1.gen.ts';
 import { persistentvolumeclaims, pods } from '../../api/core/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import { featuresOf } from '../../component-base/features.ts';
 import { startStatefulSetController } from './statefulset-controller.ts';
 

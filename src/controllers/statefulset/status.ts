@@ -1,7 +1,7 @@
 import type { ControllerRevision, StatefulSet, StatefulSetStatus } from '../../api/apps/v1.gen.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { isPodAvailable, isPodReady } from '../../api/pod-status.ts';
-import { deepEqual } from '../../schema/equal.ts';
+import { isPodAvailable, isPodReady } from '../../api/helpers/pod-status.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
 import { revisionOf } from './identity.ts';
 
 export interface StatusInput {

@@ -1,5 +1,5 @@
-import { isNotFound } from '../../api/errors.ts';
-import type { KubeObject, ResourceType } from '../../api/resource.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
+import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
 import type { Client } from '../../client/client.ts';
 
 /** Throws a conflict if the object has changed since it was read. */

@@ -1,5 +1,5 @@
 import { type PersistentVolumeClaim, type Pod, persistentvolumeclaims, pods } from '../../api/core/v1.gen.ts';
-import { claimNameOf, claimNamesOf } from '../../api/persistent-volumes.ts';
+import { claimNameOf, claimNamesOf } from '../../api/helpers/persistent-volumes.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';

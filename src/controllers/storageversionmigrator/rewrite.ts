@@ -1,5 +1,5 @@
-import { ApiError, isReason } from '../../api/errors.ts';
-import type { KubeObject } from '../../api/resource.ts';
+import { ApiError, isReason } from '../../api/machinery/errors.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { ResourceClient } from '../../client/client.ts';
 import { keyOf } from '../../client/store.ts';
 

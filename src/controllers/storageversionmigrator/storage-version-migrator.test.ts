@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { problems } from '../../../test/support/core-fixture.ts';
 import { customresourcedefinitions } from '../../api/apiextensions/v1.gen.ts';
-import { errors } from '../../api/errors.ts';
 import { allGates } from '../../api/feature-gates.ts';
-import { migrationIs } from '../../api/storage-version-migrations.ts';
+import { migrationIs } from '../../api/helpers/storage-version-migrations.ts';
+import { errors } from '../../api/machinery/errors.ts';
 import { storageversionmigrations } from '../../api/storagemigration/v1beta1.gen.ts';
 import type { Client } from '../../client/client.ts';
 import { InformerFactory } from '../../client/informer.ts';
@@ -11,9 +11,9 @@ import { createEventRecorder } from '../../client/recorder.ts';
 import { createControlPlane } from '../../cluster/server/control-plane.ts';
 import { featuresOf } from '../../component-base/features.ts';
 import { MemoryStore } from '../../store/memory.ts';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { silent as log } from '../../utils/log.ts';
-import { generateKey, privateKeyPem } from '../../utils/x509.ts';
+import { generateKey, privateKeyPem } from '../../utils/x509/x509.ts';
 import { startStorageVersionMigrator } from './storage-version-migrator.ts';
 
 const NAME = 'widgets.example.com';

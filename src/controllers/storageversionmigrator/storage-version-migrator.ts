@@ -1,10 +1,10 @@
 import { type CustomResourceDefinition, customresourcedefinitions } from '../../api/apiextensions/v1.gen.ts';
 import type { Condition } from '../../api/crd/conditions.ts';
-import { groupResourceName } from '../../api/resource.ts';
-import { migrationIs } from '../../api/storage-version-migrations.ts';
+import { migrationIs } from '../../api/helpers/storage-version-migrations.ts';
+import { groupResourceName } from '../../api/machinery/resource.ts';
 import { type StorageVersionMigration, storageversionmigrations } from '../../api/storagemigration/v1beta1.gen.ts';
 import { type CatalogEntry, ResourceCatalog } from '../../component-base/resource-catalog.ts';
-import { formatTime, timeToMs } from '../../schema/time.ts';
+import { formatTime, timeToMs } from '../../schema/scalars/time.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { byCreation } from '../shared/order.ts';
 import { startReconciler } from '../shared/start.ts';

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { nodes, pods, type Taint, type Toleration } from '../../api/core/v1.gen.ts';
-import { formatTime } from '../../schema/time.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
 import { startTaintEvictionController, tolerationSeconds } from './taint-eviction-controller.ts';
 
 const taint: Taint = { key: 'k', effect: 'NoExecute' };

@@ -1,13 +1,13 @@
 import { type Node, nodes, type Pod, pods, type Taint, type Toleration } from '../../api/core/v1.gen.ts';
-import { tolerates } from '../../api/tolerations.ts';
+import { tolerates } from '../../api/helpers/tolerations.ts';
 import { EvictionMetrics, evict } from '../../client/evict.ts';
 import type { Informer } from '../../client/informer.ts';
 import { indexByNode, podsOnNode } from '../../client/node-pods.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { timeToMs } from '../../schema/time.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { timeToMs } from '../../schema/scalars/time.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 

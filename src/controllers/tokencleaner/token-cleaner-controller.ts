@@ -1,5 +1,5 @@
 import { secrets } from '../../api/core/v1.gen.ts';
-import { isConflict, isNotFound } from '../../api/errors.ts';
+import { isConflict, isNotFound } from '../../api/machinery/errors.ts';
 import { bootstrapTokenNamespace, bootstrapTokenSelector, remainingLifetime } from '../shared/bootstrap-tokens.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';

@@ -2,8 +2,8 @@ import type { CustomResourceDefinition } from '../../api/apiextensions/v1.gen.ts
 import { structuralOf, toJsonSchema } from '../../api/crd/structural.ts';
 import { model } from '../../api/model.ts';
 import { declarationOf, ScopeTypes } from '../../cel/crd-declarations.ts';
-import type { ObjectType } from '../../cel/environment.ts';
-import { escapeProperty, fieldCalled } from '../../cel/object-types.ts';
+import type { ObjectType } from '../../cel/declarations/environment.ts';
+import { escapeProperty, fieldCalled } from '../../cel/declarations/object-types.ts';
 import {
   BOOL,
   BYTES,
@@ -16,7 +16,7 @@ import {
   STRING,
   structType,
   TIMESTAMP,
-} from '../../cel/types.ts';
+} from '../../cel/values/types.ts';
 import type { ObjectSchema, ScalarType, Schema } from '../../schema/model.ts';
 
 /** A kind's CEL type, and its nested object types by name. */

@@ -4,11 +4,11 @@ import type {
   ValidatingAdmissionPolicy,
 } from '../../api/admissionregistration/v1.gen.ts';
 import type { CustomResourceDefinition } from '../../api/apiextensions/v1.gen.ts';
+import { parseApiVersion } from '../../api/machinery/resource.ts';
 import { model } from '../../api/model.ts';
-import { parseApiVersion } from '../../api/resource.ts';
 import { TypeChecker } from '../../cel/admission.ts';
-import { DYN } from '../../cel/types.ts';
-import { mapInSlices, runInSlices } from '../../utils/time-slices.ts';
+import { DYN } from '../../cel/values/types.ts';
+import { mapInSlices, runInSlices } from '../../utils/async/time-slices.ts';
 import { type Kind, typesOfKind } from './schema-types.ts';
 
 /** Maximum kinds checked per rule. */

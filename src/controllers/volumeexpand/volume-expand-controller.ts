@@ -1,6 +1,6 @@
 import { type PersistentVolumeClaim, persistentvolumeclaims } from '../../api/core/v1.gen.ts';
-import { storageOf } from '../../api/persistent-volumes.ts';
-import { compareQuantities } from '../../schema/quantity.ts';
+import { storageOf } from '../../api/helpers/persistent-volumes.ts';
+import { compareQuantities } from '../../schema/scalars/quantity.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 
 /**

@@ -1,5 +1,5 @@
-import type { ResourceList } from '../../api/pod-resources.ts';
-import { quantityNumber } from '../../schema/quantity.ts';
+import type { ResourceList } from '../../api/helpers/pod-resources.ts';
+import { quantityNumber } from '../../schema/scalars/quantity.ts';
 
 /** CPU in cores, memory in bytes. */
 export interface Amounts {

@@ -1,9 +1,9 @@
 import { daemonsets, deployments, replicasets, statefulsets } from '../../api/apps/v1.gen.ts';
 import { type NodeSystemInfo, nodes, type Pod, pods, services } from '../../api/core/v1.gen.ts';
-import { podTotals } from '../../api/pod-resources.ts';
-import { isPodReady, isPodTerminal } from '../../api/pod-status.ts';
-import type { KubeObject } from '../../api/resource.ts';
-import { quantityNumber } from '../../schema/quantity.ts';
+import { podTotals } from '../../api/helpers/pod-resources.ts';
+import { isPodReady, isPodTerminal } from '../../api/helpers/pod-status.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
+import { quantityNumber } from '../../schema/scalars/quantity.ts';
 import { type Amounts, amountsOf } from './amounts.ts';
 import { objectProblem } from './object-problem.ts';
 import type { Problem } from './problem.ts';

@@ -1,5 +1,5 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { isPodTerminal } from '../../api/pod-status.ts';
+import { isPodTerminal } from '../../api/helpers/pod-status.ts';
 
 export interface DrainPlan {
   readonly evict: readonly Pod[];

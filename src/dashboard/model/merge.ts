@@ -1,5 +1,5 @@
-import { deepEqual } from '../../schema/equal.ts';
-import { getOwn, isJsonObject, type JsonObject } from '../../schema/json.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { getOwn, isJsonObject, type JsonObject } from '../../schema/json/json.ts';
 
 export interface Conflict {
   readonly path: string;

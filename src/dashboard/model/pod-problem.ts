@@ -1,5 +1,5 @@
 import type { ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
-import { podCondition } from '../../api/pod-status.ts';
+import { podCondition } from '../../api/helpers/pod-status.ts';
 import { afterGrace, type Problem } from './problem.ts';
 
 const PULL_REMEDY = 'Check the image name and tag, and the imagePullSecrets of the pod.';

@@ -1,5 +1,5 @@
 // The messages between the dashboard's server and the browser.
-import type { KubeObject, ResourceType } from '../../api/resource.ts';
+import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
 import type { Digest } from './digest.ts';
 
 /** Every request of the UI carries this header. Navigations, forms and other origins cannot set it. */

@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../api/resource.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import { fieldOf, listAt, textAt } from './fields.ts';
 import { groupOf, type ObjectRef, refKey } from './resources.ts';
 

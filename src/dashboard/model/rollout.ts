@@ -1,5 +1,5 @@
 import { controllerrevisions, replicasets } from '../../api/apps/v1.gen.ts';
-import type { KubeObject } from '../../api/resource.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import { fieldOf, listAt, textAt } from './fields.ts';
 import { isKind } from './resources.ts';
 

@@ -1,5 +1,5 @@
 import { secrets } from '../../api/core/v1.gen.ts';
-import type { KubeObject } from '../../api/resource.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import { isKind } from './resources.ts';
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';

@@ -1,6 +1,6 @@
 import type { LabelSelector } from '../../api/meta/v1.gen.ts';
 
-/** The text form of a selector that the API server has validated. src/api/labels.ts needs Node. */
+/** The text form of a selector that the API server has validated. src/api/machinery/labels.ts needs Node. */
 export function selectorText({ matchLabels = {}, matchExpressions = [] }: LabelSelector = {}): string {
   const expressions = matchExpressions.map(({ key, operator, values = [] }) => {
     if (operator === 'Exists') return key;

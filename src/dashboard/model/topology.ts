@@ -1,4 +1,4 @@
-import { getOrCreate } from '../../utils/get-or-create.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import type { Digest } from './digest.ts';
 import { type ObjectRef, refKey } from './resources.ts';
 

@@ -1,4 +1,4 @@
-import { isJsonObject, type JsonObject } from '../../schema/json.ts';
+import { isJsonObject, type JsonObject } from '../../schema/json/json.ts';
 import type { Schema, Schemas } from './schema-help.ts';
 
 /** The kind under which the editor finds the schema of a chart's values. */

@@ -4,7 +4,7 @@ import { createServer, type IncomingMessage, type OutgoingHttpHeaders, request, 
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { type SignedInDashboard, signedInDashboard } from '../../../test/support/dashboard.ts';
-import { realClock } from '../../utils/clock.ts';
+import { realClock } from '../../utils/async/clock.ts';
 import { REQUEST_HEADER } from '../model/protocol.ts';
 import { readBody } from './http/messages.ts';
 import { startDashboard } from './server.ts';

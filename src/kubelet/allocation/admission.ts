@@ -1,10 +1,10 @@
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
-import { HostPortSet, hostPortsOf } from '../../api/host-ports.ts';
-import { requiredNodes } from '../../api/node-affinity.ts';
-import { podTotals } from '../../api/pod-resources.ts';
-import { addTo, noResources, podRequests, type Resources, readResources } from '../../api/resource-amounts.ts';
-import { untolerated } from '../../api/tolerations.ts';
-import { compareQuantities } from '../../schema/quantity.ts';
+import { HostPortSet, hostPortsOf } from '../../api/helpers/host-ports.ts';
+import { requiredNodes } from '../../api/helpers/node-affinity.ts';
+import { podTotals } from '../../api/helpers/pod-resources.ts';
+import { addTo, noResources, podRequests, type Resources, readResources } from '../../api/helpers/resource-amounts.ts';
+import { untolerated } from '../../api/helpers/tolerations.ts';
+import { compareQuantities } from '../../schema/scalars/quantity.ts';
 
 /** Why a pod is rejected, with the kubelet's reason and message. */
 export interface AdmissionFailure {

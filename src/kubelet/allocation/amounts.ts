@@ -5,7 +5,7 @@ import {
   newQuantity,
   quantityMilliValue,
   quantityValue,
-} from '../../schema/quantity.ts';
+} from '../../schema/scalars/quantity.ts';
 
 /** The resizable resources; 0 means unset. CPU in millicores, memory in bytes. */
 export interface Amounts {

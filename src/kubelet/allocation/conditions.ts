@@ -1,6 +1,6 @@
 import type { Pod, PodCondition } from '../../api/core/v1.gen.ts';
-import { formatTime } from '../../schema/time.ts';
-import type { Clock } from '../../utils/clock.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 
 type Type = 'PodResizePending' | 'PodResizeInProgress';
 

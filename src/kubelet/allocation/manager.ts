@@ -1,8 +1,8 @@
 import type { Node, Pod, PodCondition } from '../../api/core/v1.gen.ts';
-import { qosClass } from '../../api/pod-qos.ts';
+import { qosClass } from '../../api/helpers/pod-qos.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
-import { timeToMs } from '../../schema/time.ts';
-import type { Clock, Timer } from '../../utils/clock.ts';
+import { timeToMs } from '../../schema/scalars/time.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
 import { podUid } from '../container/pod.ts';
 import { findContainer, type RuntimePod } from '../container/state.ts';
 import { type AdmissionFailure, checkNode, requestsMore } from './admission.ts';

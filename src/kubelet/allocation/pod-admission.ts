@@ -1,6 +1,6 @@
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import { isCritical, podUid } from '../container/pod.ts';
 import type { Termination } from '../container/termination.ts';
 import { type AdmissionFailure, checkNode, checkPredicates } from './admission.ts';

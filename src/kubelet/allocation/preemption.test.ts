@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { podRequests } from '../../api/resource-amounts.ts';
-import { container, pod } from '../container/fixtures.ts';
+import { podRequests } from '../../api/helpers/resource-amounts.ts';
+import { container, pod } from '../container/fixtures.testing.ts';
 import { preemptionVictims } from './preemption.ts';
 
 const CRITICAL = 2_000_000_000;

@@ -1,6 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { qosClass } from '../../api/pod-qos.ts';
-import { podRequests } from '../../api/resource-amounts.ts';
+import { qosClass } from '../../api/helpers/pod-qos.ts';
+import { podRequests } from '../../api/helpers/resource-amounts.ts';
 import { isCritical } from '../container/pod.ts';
 
 export interface PreemptionInput {

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { memoryServer } from '../../../test/support/memory-server.ts';
 import { certificatesigningrequests } from '../../api/certificates/v1.gen.ts';
-import { FakeClock, settle } from '../../utils/clock.ts';
+import { FakeClock, settle } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
-import { createCertificate, generateKey, parseCertificateRequest } from '../../utils/x509.ts';
+import { createCertificate, generateKey, parseCertificateRequest } from '../../utils/x509/x509.ts';
 import { CertificateManager, rotationTime } from './manager.ts';
 
 const day = 86_400_000;

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { type CertificateSigningRequest, certificatesigningrequests } from '../../api/certificates/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
 import { Informer } from '../../client/informer.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { makeDirectorySync } from '../../utils/fs/make-directory.ts';
 import type { Logger } from '../../utils/log.ts';
-import { makeDirectorySync } from '../../utils/make-directory.ts';
 import {
   createCertificateRequest,
   generateKey,
@@ -14,7 +14,7 @@ import {
   privateKeyPem,
   type Subject,
   type SubjectAltNames,
-} from '../../utils/x509.ts';
+} from '../../utils/x509/x509.ts';
 
 type Usage = NonNullable<CertificateSigningRequest['spec']['usages']>[number];
 

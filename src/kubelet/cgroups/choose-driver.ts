@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { slicePath, systemdManagesCgroups } from '../../dataplane/systemd.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { CGROUP_MOUNT } from './cgroup-fs.ts';
 import type { CgroupDriverName } from './driver.ts';
 

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ResourceList } from '../../api/pod-resources.ts';
-import { formatQuantity, newQuantity, quantityNumber } from '../../schema/quantity.ts';
+import type { ResourceList } from '../../api/helpers/pod-resources.ts';
+import { formatQuantity, newQuantity, quantityNumber } from '../../schema/scalars/quantity.ts';
 
 /** A pool of huge pages that the host has set aside. */
 export interface HugePagePool {

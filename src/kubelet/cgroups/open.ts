@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { slicePath, TransientUnits } from '../../dataplane/systemd.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
 import { CgroupFs } from './cgroup-fs.ts';
 import { chooseCgroupDriver, inspectCgroupHost } from './choose-driver.ts';

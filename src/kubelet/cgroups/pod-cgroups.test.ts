@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Pod, ResourceRequirements } from '../../api/core/v1.gen.ts';
 import { silent } from '../../utils/log.ts';
-import { container, pod } from '../container/fixtures.ts';
+import { container, pod } from '../container/fixtures.testing.ts';
 import { CgroupFs } from './cgroup-fs.ts';
 import { PodCgroups } from './pod-cgroups.ts';
 

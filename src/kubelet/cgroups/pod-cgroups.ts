@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { qosClass } from '../../api/pod-qos.ts';
-import { podTotals } from '../../api/pod-resources.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { qosClass } from '../../api/helpers/pod-qos.ts';
+import { podTotals } from '../../api/helpers/pod-resources.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { podUid } from '../container/pod.ts';
 import type { CgroupFs } from './cgroup-fs.ts';
 import { type CgroupDriver, cgroupfsDriver } from './driver.ts';

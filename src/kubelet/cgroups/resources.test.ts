@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { PodSpec, ResourceRequirements } from '../../api/core/v1.gen.ts';
-import { qosClass } from '../../api/pod-qos.ts';
-import { container, pod } from '../container/fixtures.ts';
+import { qosClass } from '../../api/helpers/pod-qos.ts';
+import { container, pod } from '../container/fixtures.testing.ts';
 import { containerResources, cpuShares, oomScoreAdjustment, podResources } from './resources.ts';
 
 const GIB = 1024 ** 3;

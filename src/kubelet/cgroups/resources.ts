@@ -1,8 +1,8 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { type AnyContainer, isSidecar } from '../../api/pod-containers.ts';
-import { qosClass } from '../../api/pod-qos.ts';
-import { containerTotals, podTotals } from '../../api/pod-resources.ts';
-import { quantityMilliValue, quantityNumber } from '../../schema/quantity.ts';
+import { type AnyContainer, isSidecar } from '../../api/helpers/pod-containers.ts';
+import { qosClass } from '../../api/helpers/pod-qos.ts';
+import { containerTotals, podTotals } from '../../api/helpers/pod-resources.ts';
+import { quantityMilliValue, quantityNumber } from '../../schema/scalars/quantity.ts';
 import type { LinuxContainerResources } from '../cri/types.ts';
 
 const milli = (text: string | undefined): number => (text === undefined ? 0 : Number(quantityMilliValue(text)));

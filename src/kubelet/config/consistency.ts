@@ -1,4 +1,4 @@
-import { quantityNumber } from '../../schema/quantity.ts';
+import { quantityNumber } from '../../schema/scalars/quantity.ts';
 import { milliseconds } from './setting.ts';
 import type { KubeletConfig } from './settings.ts';
 

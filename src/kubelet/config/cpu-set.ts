@@ -1,4 +1,4 @@
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 
 /** The kernel's limit, CONFIG_NR_CPUS. */
 const MAX_CPUS = 8192;

@@ -1,6 +1,6 @@
-import { labelValueProblems, qualifiedNameProblems } from '../../api/names.ts';
-import { isForbiddenLabel } from '../../api/node-labels.ts';
-import { quote } from '../../schema/quote.ts';
+import { isForbiddenLabel } from '../../api/helpers/node-labels.ts';
+import { labelValueProblems, qualifiedNameProblems } from '../../api/machinery/names.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import type { StringMap } from './setting.ts';
 import type { KubeletConfig } from './settings.ts';
 

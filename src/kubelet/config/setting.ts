@@ -1,6 +1,6 @@
 import type { ConfigField, ConfigTypes } from '../../component-base/config-file/kinds.ts';
-import { formatDuration, parseDuration } from '../../schema/duration.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { formatDuration, parseDuration } from '../../schema/scalars/duration.ts';
 
 /** One field of KubeletConfiguration that Skiff implements. */
 export interface Setting<T> {

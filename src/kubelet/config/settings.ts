@@ -1,10 +1,10 @@
 import { isIP } from 'node:net';
 import { isAbsolute } from 'node:path';
 import type { Taint } from '../../api/core/v1.gen.ts';
-import { dns1123SubdomainProblems, labelValueProblems, qualifiedNameProblems } from '../../api/names.ts';
+import { dns1123SubdomainProblems, labelValueProblems, qualifiedNameProblems } from '../../api/machinery/names.ts';
 import { parseCipherSuites, parseTlsVersion } from '../../component-base/http/tls-names.ts';
-import { quantityNumber } from '../../schema/quantity.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { quantityNumber } from '../../schema/scalars/quantity.ts';
 import { parseCpuSet } from './cpu-set.ts';
 import {
   among,

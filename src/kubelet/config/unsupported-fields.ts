@@ -1,5 +1,5 @@
-import { isJsonObject } from '../../schema/json.ts';
-import { quote } from '../../schema/quote.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
+import { quote } from '../../schema/messages/quote.ts';
 
 interface Unsupported {
   /** Values that ask for what Skiff does anyway. "", 0, "0s" and empty collections always do. */

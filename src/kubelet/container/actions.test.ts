@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Container, Pod } from '../../api/core/v1.gen.ts';
 import { computePodActions, type ProbeResults } from './actions.ts';
-import { container, instance, pod, runtime, sandbox } from './fixtures.ts';
+import { container, instance, pod, runtime, sandbox } from './fixtures.testing.ts';
 import type { RuntimeContainer, RuntimePod } from './state.ts';
 
 const quiet: ProbeResults = { liveness: () => undefined, startup: () => undefined };

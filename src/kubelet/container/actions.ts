@@ -1,5 +1,5 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { type AnyContainer, isSidecar } from '../../api/pod-containers.ts';
+import { type AnyContainer, isSidecar } from '../../api/helpers/pod-containers.ts';
 import { hasFinished, hasRun, KILLED } from './history.ts';
 import { containerHash } from './labels.ts';
 import { restartsAfterExit, shouldStart } from './pod.ts';

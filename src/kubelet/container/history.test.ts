@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { podStatus } from '../pods/status.ts';
 import { computePodActions } from './actions.ts';
-import { container, instance, pod, runtime, START } from './fixtures.ts';
+import { container, instance, pod, runtime, START } from './fixtures.testing.ts';
 import type { RuntimePod } from './state.ts';
 
 const [a, b, debug] = [container('a'), container('b'), container('debug')];

@@ -1,5 +1,5 @@
 import type { ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
-import type { AnyContainer } from '../../api/pod-containers.ts';
+import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
 import { restartsAfterExit } from './pod.ts';
 import { hasRestartAllRule } from './restart-all.ts';
 

@@ -1,6 +1,6 @@
-import { APPARMOR_PREFIX, profileOfAnnotation } from '../../api/app-armor.ts';
 import type { AppArmorProfile, ObjectReference, Pod } from '../../api/core/v1.gen.ts';
-import { type AnyContainer, allContainers } from '../../api/pod-containers.ts';
+import { APPARMOR_PREFIX, profileOfAnnotation } from '../../api/helpers/app-armor.ts';
+import { type AnyContainer, allContainers } from '../../api/helpers/pod-containers.ts';
 import { findContainer, type RuntimeContainer, type RuntimePod } from './state.ts';
 import { isStaticPod } from './static-pod.ts';
 

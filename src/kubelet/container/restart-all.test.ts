@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { podStatus } from '../pods/status.ts';
-import { container, instance, pod, runtime, START, sandbox } from './fixtures.ts';
+import { container, instance, pod, runtime, START, sandbox } from './fixtures.testing.ts';
 import { ALL_RESTARTING, planRestartAll } from './restart-all.ts';
 import type { RuntimeContainer } from './state.ts';
 

@@ -1,5 +1,5 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { type AnyContainer, allContainers } from '../../api/pod-containers.ts';
+import { type AnyContainer, allContainers } from '../../api/helpers/pod-containers.ts';
 import { restartAction } from './pod.ts';
 import { findContainer, type RuntimeContainer, type RuntimePod } from './state.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { MIRROR_ANNOTATION } from '../../api/annotations.ts';
-import { pod } from './fixtures.ts';
+import { MIRROR_ANNOTATION } from '../../api/machinery/annotations.ts';
+import { pod } from './fixtures.testing.ts';
 import { mirroredBy, staticPodUid } from './static-pod.ts';
 
 const staticUid = staticPodUid('file', '0'.repeat(32));

@@ -1,5 +1,5 @@
-import { MIRROR_ANNOTATION } from '../../api/annotations.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
+import { MIRROR_ANNOTATION } from '../../api/machinery/annotations.ts';
 
 export type StaticPodSource = 'file' | 'http';
 

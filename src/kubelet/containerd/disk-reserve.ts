@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { open, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ignoreErrno } from '../../utils/errno.ts';
+import { ignoreErrno } from '../../utils/errors/errno.ts';
 
 const RESERVE_BYTES = 4 << 20;
 

@@ -3,8 +3,8 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual, promisify } from 'node:util';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { isTable, joinKey, type TomlEntry, tomlEntries, tomlText } from './toml-entries.ts';
 
 export interface DropIn {

@@ -1,10 +1,10 @@
 import { copyFileSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, watch } from 'node:fs';
 import { join } from 'node:path';
-import { isJsonObject } from '../../schema/json.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { makeDirectorySync } from '../../utils/fs/make-directory.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
 import type { Logger } from '../../utils/log.ts';
-import { makeDirectorySync } from '../../utils/make-directory.ts';
 import { loadProto } from '../../utils/proto.ts';
 import type { CgroupDriverName } from '../cgroups/driver.ts';
 import { callUnary, methods, openChannel, RpcError } from '../util/grpc.ts';

@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { delimiter } from 'node:path';
-import { findProgram, searchPath } from '../../utils/find-program.ts';
+import { findProgram, searchPath } from '../../utils/process/find-program.ts';
 import { requireProgram } from './programs.ts';
 
 /** An OCI runtime with runc's command line, or a containerd shim of its own. */

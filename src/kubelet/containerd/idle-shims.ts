@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { rm } from 'node:fs/promises';
-import { killAll } from '../../utils/kill-all.ts';
-import { allProcesses, commandLineOf, parentOf } from '../../utils/process-view.ts';
+import { killAll } from '../../utils/process/kill-all.ts';
+import { allProcesses, commandLineOf, parentOf } from '../../utils/process/process-view.ts';
 import type { CriClient } from '../cri/client.ts';
 import type { Leak } from './leak-collector.ts';
 import { isShimOf, runtimeProcesses } from './processes.ts';

@@ -1,7 +1,7 @@
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
-import { ignoreErrno } from '../../utils/errno.ts';
+import { ignoreErrno } from '../../utils/errors/errno.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
 import type { CriClient } from '../cri/client.ts';
 import type { Leak } from './leak-collector.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { startInContainer, whyNoNamespaces } from '../../../test/support/container-process.ts';
-import { commandLineOf } from '../../utils/process-view.ts';
+import { commandLineOf } from '../../utils/process/process-view.ts';
 import { leakedShims, recordedContainerd, runtimeProcesses } from './processes.ts';
 
 test.skipIf(process.platform !== 'linux')('a shim is leaked once its bundle was removed', async () => {

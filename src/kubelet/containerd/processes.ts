@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import { isErrno } from '../../utils/errno.ts';
+import { isErrno } from '../../utils/errors/errno.ts';
 import {
   allProcesses,
   commandLineOf,
@@ -8,7 +8,7 @@ import {
   sharesNamespace,
   workingDirectoryOf,
   worksBelow,
-} from '../../utils/process-view.ts';
+} from '../../utils/process/process-view.ts';
 
 /** A shim works in its sandbox's bundle, which is in containerd's state directory, beside the socket. */
 export function isShimOf(socket: string, pid: number): boolean {

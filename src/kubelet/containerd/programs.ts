@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { findProgram } from '../../utils/find-program.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { findProgram } from '../../utils/process/find-program.ts';
 
 export interface Version {
   readonly major: number;

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { RecoveryGuard } from './recovery-guard.ts';
 

@@ -1,5 +1,5 @@
 import type { Backoff } from '../../client/backoff.ts';
-import type { Clock, Timer } from '../../utils/clock.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import { retryDelays } from '../util/backoff.ts';
 

@@ -2,10 +2,10 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { removeTree } from '../../utils/fs/remove-tree.ts';
+import { readTextFile } from '../../utils/fs/text-file.ts';
 import type { Logger } from '../../utils/log.ts';
-import { removeTree } from '../../utils/remove-tree.ts';
-import { readTextFile } from '../../utils/text-file.ts';
 import { tomlTable } from './config.ts';
 import { parseMirror, parseRegistry, parseRegistryCa, type RegistryFlags } from './registry-flags.ts';
 
@@ -13,7 +13,7 @@ const SYSTEM_CERTS_DIR = '/etc/containerd/certs.d';
 
 /**
  * The certs.d tree that the flags stand for: file contents by relative path.
- * https://github.com/containerd/containerd/blob/main/docs/hosts.md
+ * https://github.com/containerd/containerd/blob/main/docs/reference/hosts.md
  */
 export function registryFiles(flags: RegistryFlags, readCa: (file: string) => string): Map<string, string> {
   const mirrors = (flags.registryMirror ?? []).map(parseMirror);

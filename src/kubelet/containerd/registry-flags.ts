@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { canonicalRegistry } from '../oci/image-name.ts';
 
 /** The registry flags of `skiff agent`, as given. */

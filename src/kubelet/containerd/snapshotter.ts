@@ -2,11 +2,11 @@ import { execFile } from 'node:child_process';
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { ignoreErrno } from '../../utils/errno.ts';
-import { searchPath } from '../../utils/find-program.ts';
+import { ignoreErrno } from '../../utils/errors/errno.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
+import { removeTree } from '../../utils/fs/remove-tree.ts';
 import type { Logger } from '../../utils/log.ts';
-import { messageOf } from '../../utils/message-of.ts';
-import { removeTree } from '../../utils/remove-tree.ts';
+import { searchPath } from '../../utils/process/find-program.ts';
 import { requireProgram } from './programs.ts';
 
 export type Snapshotter = 'overlayfs' | 'native';

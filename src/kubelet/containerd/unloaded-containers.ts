@@ -1,6 +1,6 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ignoreErrno } from '../../utils/errno.ts';
+import { ignoreErrno } from '../../utils/errors/errno.ts';
 import { loadProto } from '../../utils/proto.ts';
 import { labels } from '../container/labels.ts';
 import { type CriClient, isCriNotFound } from '../cri/client.ts';

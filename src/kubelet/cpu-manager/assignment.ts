@@ -1,7 +1,7 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { type AnyContainer, isSidecar } from '../../api/pod-containers.ts';
-import { qosClass } from '../../api/pod-qos.ts';
-import { quantityMilliValue } from '../../schema/quantity.ts';
+import { type AnyContainer, isSidecar } from '../../api/helpers/pod-containers.ts';
+import { qosClass } from '../../api/helpers/pod-qos.ts';
+import { quantityMilliValue } from '../../schema/scalars/quantity.ts';
 import type { AdmissionFailure } from '../allocation/admission.ts';
 import { type Cpu, takeCpus } from './topology.ts';
 

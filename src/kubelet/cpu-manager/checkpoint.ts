@@ -1,9 +1,9 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { crc32 } from 'node:zlib';
-import { isJsonObject } from '../../schema/json.ts';
-import { isErrno } from '../../utils/errno.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
+import { isErrno } from '../../utils/errors/errno.ts';
+import { replaceFile } from '../../utils/fs/replace-file.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
-import { replaceFile } from '../../utils/replace-file.ts';
 import { formatCpuSet, parseCpuSet } from '../config/cpu-set.ts';
 import type { Assignment } from './assignment.ts';
 

@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
-import type { Clock } from '../../utils/clock.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
-import { messageOf } from '../../utils/message-of.ts';
 import type { AdmissionFailure } from '../allocation/admission.ts';
 import { formatCpuSet, parseCpuSet } from '../config/cpu-set.ts';
 import { milliseconds } from '../config/setting.ts';

@@ -2,8 +2,8 @@ import { accessSync, constants, readdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { type ConfigTypes, configKind } from '../../component-base/config-file/kinds.ts';
 import { readConfigFile } from '../../component-base/config-file/read.ts';
-import { quote } from '../../schema/quote.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import type { KubeletFlags } from '../config/flags.ts';
 import { among, milliseconds } from '../config/setting.ts';
 

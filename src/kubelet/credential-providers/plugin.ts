@@ -1,7 +1,7 @@
-import { isJsonObject, type JsonObject } from '../../schema/json.ts';
-import { collectOutput } from '../../utils/collect-output.ts';
+import { isJsonObject, type JsonObject } from '../../schema/json/json.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
-import { spawnPiped } from '../../utils/spawn-piped.ts';
+import { collectOutput } from '../../utils/process/collect-output.ts';
+import { spawnPiped } from '../../utils/process/spawn-piped.ts';
 import { milliseconds } from '../config/setting.ts';
 import type { Provider } from './config.ts';
 

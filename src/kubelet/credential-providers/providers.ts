@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import type { Pod, ServiceAccount } from '../../api/core/v1.gen.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
-import type { Clock } from '../../utils/clock.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
-import { messageOf } from '../../utils/message-of.ts';
 import { authsFor, type Credential, matchesImage } from '../images/credentials.ts';
 import { fullImageName, parseImageName, repositoryOf } from '../oci/image-name.ts';
 import type { Provider } from './config.ts';

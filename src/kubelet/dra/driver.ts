@@ -1,4 +1,4 @@
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import { PluginConnection } from '../plugins/connection.ts';
 import type { Plugin } from '../plugins/watcher.ts';
 import { retryDelays } from '../util/backoff.ts';

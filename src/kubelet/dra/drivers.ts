@@ -1,7 +1,7 @@
-import { dns1123SubdomainProblems } from '../../api/names.ts';
+import { dns1123SubdomainProblems } from '../../api/machinery/names.ts';
 import { resourceslices } from '../../api/resource/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
-import type { Clock, Timer } from '../../utils/clock.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Plugin } from '../plugins/watcher.ts';
 import { DraDriver } from './driver.ts';

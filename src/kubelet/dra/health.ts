@@ -1,5 +1,5 @@
 import type { ResourceHealth } from '../../api/core/v1.gen.ts';
-import type { Clock, Timer } from '../../utils/clock.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
 import type { HealthReport } from './schema.ts';
 
 const DEFAULT_TIMEOUT_SECONDS = 30;

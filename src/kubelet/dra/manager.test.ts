@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { devicesFixture, eventually } from '../../../test/support/devices-fixture.ts';
 import { resourceclaims, resourceslices } from '../../api/resource/v1.gen.ts';
-import { TestDraDriver, type TestDraDriverOptions } from './test-dra-driver.ts';
+import { TestDraDriver, type TestDraDriverOptions } from './dra-driver.testing.ts';
 
 const DRIVER = 'gpu.example.com';
 let node: Awaited<ReturnType<typeof devicesFixture>>;

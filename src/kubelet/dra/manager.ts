@@ -1,9 +1,9 @@
 import type { Pod, ResourceStatus } from '../../api/core/v1.gen.ts';
+import { resourceClaimNamesOf } from '../../api/helpers/resource-claims.ts';
 import { resourceclaims } from '../../api/resource/v1.gen.ts';
-import { resourceClaimNamesOf } from '../../api/resource-claims.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
-import { KeyedLock } from '../../utils/keyed-lock.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { KeyedLock } from '../../utils/async/keyed-lock.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import { podUid } from '../container/pod.ts';
 import type { ContainerEdits } from '../devices/cdi/container-edits.ts';
 import { AllocationStore, type AllocationStoreOptions } from '../plugins/allocation-store.ts';

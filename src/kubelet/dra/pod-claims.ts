@@ -1,7 +1,7 @@
 /** Which ResourceClaims and requests a pod and its containers use. Pure. */
 import type { Pod } from '../../api/core/v1.gen.ts';
+import { isClaimForPod, isReservedForPod, resourceClaimNameOf } from '../../api/helpers/resource-claims.ts';
 import type { ResourceClaim } from '../../api/resource/v1.gen.ts';
-import { isClaimForPod, isReservedForPod, resourceClaimNameOf } from '../../api/resource-claims.ts';
 import { containerSpec } from '../container/pod.ts';
 import type { ClaimReference, PreparedDevice } from './schema.ts';
 

@@ -1,7 +1,7 @@
 import type { Pod, ResourceFieldSelector } from '../../api/core/v1.gen.ts';
-import type { AnyContainer } from '../../api/pod-containers.ts';
-import { quantityMilliValue, quantityValue } from '../../schema/quantity.ts';
-import { quote } from '../../schema/quote.ts';
+import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { quantityMilliValue, quantityValue } from '../../schema/scalars/quantity.ts';
 import { containerSpec } from '../container/pod.ts';
 
 /** The node's allocatable resources: the fallback for a container's missing limits. */

@@ -9,12 +9,12 @@ import {
   type Service,
   secrets,
 } from '../../api/core/v1.gen.ts';
-import { isNotFound } from '../../api/errors.ts';
-import type { AnyContainer } from '../../api/pod-containers.ts';
+import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
 import type { Client } from '../../client/client.ts';
 import type { Informer } from '../../client/informer.ts';
-import { quote } from '../../schema/quote.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { containerSpec } from '../container/pod.ts';
 import { isStaticPod } from '../container/static-pod.ts';
 import { expand } from '../util/expand.ts';

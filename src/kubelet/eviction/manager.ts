@@ -1,8 +1,8 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { qosClass } from '../../api/pod-qos.ts';
-import { tolerated } from '../../api/tolerations.ts';
+import { qosClass } from '../../api/helpers/pod-qos.ts';
+import { tolerated } from '../../api/helpers/tolerations.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
-import type { Clock, Timer } from '../../utils/clock.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { AdmissionFailure } from '../allocation/admission.ts';
 import { milliseconds } from '../config/setting.ts';

@@ -1,6 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { podTotals, quantityOf } from '../../api/pod-resources.ts';
-import { quantityNumber } from '../../schema/quantity.ts';
+import { podTotals, quantityOf } from '../../api/helpers/pod-resources.ts';
+import { quantityNumber } from '../../schema/scalars/quantity.ts';
 import { amount, type MetThreshold } from './thresholds.ts';
 
 /** `disk` includes logs, writable layers and local volumes. */

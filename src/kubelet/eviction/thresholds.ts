@@ -1,4 +1,4 @@
-import { formatQuantity, newQuantity, quantityNumber } from '../../schema/quantity.ts';
+import { formatQuantity, newQuantity, quantityNumber } from '../../schema/scalars/quantity.ts';
 import { milliseconds } from '../config/setting.ts';
 import { evictionSignals, type KubeletConfig } from '../config/settings.ts';
 

@@ -3,7 +3,7 @@ import { linkSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { pod } from '../container/fixtures.ts';
+import { pod } from '../container/fixtures.testing.ts';
 import { labels } from '../container/labels.ts';
 import { writablePodFiles } from '../container/pod-files.ts';
 import { measurePods } from './usage.ts';

@@ -1,6 +1,6 @@
-import { isJsonObject, type JsonObject } from '../../schema/json.ts';
+import { isJsonObject, type JsonObject } from '../../schema/json/json.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
-import { messageOf } from '../../utils/message-of.ts';
 import { fullImageName } from '../oci/image-name.ts';
 
 const CONTAINERD_NAME = 'io.containerd.image.name';

@@ -4,7 +4,7 @@ import { buffer } from 'node:stream/consumers';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { packTar } from '../../utils/tar.ts';
+import { packTar } from '../../utils/fs/tar.ts';
 import { rewriteArchive } from './archive.ts';
 import { stageIndex } from './archive-index.ts';
 

@@ -1,5 +1,5 @@
 import type { Secret } from '../../api/core/v1.gen.ts';
-import { isJsonObject } from '../../schema/json.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
 import type { AuthConfig } from '../cri/types.ts';
 import { canonicalRegistry, parseImageName } from '../oci/image-name.ts';

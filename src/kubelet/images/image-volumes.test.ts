@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { Volume } from '../../api/core/v1.gen.ts';
-import { pod } from '../container/fixtures.ts';
-import { type FakeMounter, fakeMounter } from '../volumes/util/fake-mounter.ts';
+import { pod } from '../container/fixtures.testing.ts';
+import { type FakeMounter, fakeMounter } from '../volumes/util/fake-mounter.testing.ts';
 import { ImageVolumes } from './image-volumes.ts';
 import { ImageError } from './manager.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Secret } from '../../api/core/v1.gen.ts';
-import { FakeClock } from '../../utils/clock.ts';
-import { container, pod } from '../container/fixtures.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
+import { container, pod } from '../container/fixtures.testing.ts';
 import type { Image, PodSandboxConfig } from '../cri/types.ts';
 import { parseImageName, withDefaultTag } from '../oci/image-name.ts';
 import { RpcError } from '../util/grpc.ts';

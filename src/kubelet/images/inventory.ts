@@ -1,5 +1,5 @@
-import { pauseImage } from '../../api/pause-image.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { pauseImage } from '../../api/contracts/pause-image.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { labels } from '../container/labels.ts';
 import type { ImageStore } from '../containerd/image-store.ts';
 import type { CriClient } from '../cri/client.ts';

@@ -1,7 +1,7 @@
 import type { Pod, Secret } from '../../api/core/v1.gen.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
-import type { Clock } from '../../utils/clock.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import { containerFieldPath, podUid } from '../container/pod.ts';
 import type { CriClient } from '../cri/client.ts';
 import type { Image, PodSandboxConfig } from '../cri/types.ts';

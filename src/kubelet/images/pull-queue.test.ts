@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { ImageManager } from './manager.ts';
 
 const metadata = { name: 'p', uid: 'p', resourceVersion: '1', creationTimestamp: '' };

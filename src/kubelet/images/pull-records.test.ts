@@ -6,7 +6,7 @@ import { silent } from '../../utils/log.ts';
 import { kubeletConfig } from '../config/load.ts';
 import type { ImageRecord } from '../containerd/image-store.ts';
 import type { Credential } from './credentials.ts';
-import { criImage, loadedRecord } from './fixtures.ts';
+import { criImage, loadedRecord } from './fixtures.testing.ts';
 import { PullRecords } from './pull-records.ts';
 import { type VerificationPolicy, verificationPolicy } from './verification-policy.ts';
 

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readFile, rename, writeFile } from 'node:fs/promises';
-import { isJsonObject } from '../../schema/json.ts';
-import { ignoreErrno } from '../../utils/errno.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
+import { ignoreErrno } from '../../utils/errors/errno.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { ImageStore } from '../containerd/image-store.ts';

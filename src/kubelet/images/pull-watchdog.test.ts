@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
-import { FakeClock } from '../../utils/clock.ts';
-import { untilAborted } from '../../utils/until-aborted.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
+import { untilAborted } from '../../utils/async/until-aborted.ts';
 import { withWatchdog } from './pull-watchdog.ts';
 
 function endlessPull(progress: () => Promise<string>) {

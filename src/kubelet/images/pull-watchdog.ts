@@ -1,4 +1,4 @@
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 
 /** A pull without progress for this long is reported, and no longer counts against the limit of parallel pulls. */
 export const STALL_MS = 30_000;

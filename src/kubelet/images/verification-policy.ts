@@ -1,5 +1,5 @@
-import { quote } from '../../schema/quote.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import type { KubeletConfig } from '../config/settings.ts';
 import type { Image } from '../cri/types.ts';
 import { fullImageName, repositoryOf } from '../oci/image-name.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Pod, PodStatus } from '../../api/core/v1.gen.ts';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { metricsText } from '../../utils/metrics.ts';
 import { KubeletMetrics } from './kubelet-metrics.ts';
 

@@ -1,6 +1,6 @@
 import type { ContainerStatus, Pod, PodStatus } from '../../api/core/v1.gen.ts';
-import { isPodTerminal } from '../../api/pod-status.ts';
-import type { Clock } from '../../utils/clock.ts';
+import { isPodTerminal } from '../../api/helpers/pod-status.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import { defaultBounds, exponential, labelText, Registry } from '../../utils/metrics.ts';
 import { podUid } from '../container/pod.ts';
 import { ProbeMetrics } from './probe-metrics.ts';

@@ -1,5 +1,5 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import { Distribution, defaultBounds, type Family, header, labelText, sample } from '../../utils/metrics.ts';
 import { podUid } from '../container/pod.ts';
 

@@ -1,8 +1,8 @@
 import type { EventRecorder } from '../../client/recorder.ts';
-import type { Clock } from '../../utils/clock.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
-import { messageOf } from '../../utils/message-of.ts';
 import type { CgroupFs } from '../cgroups/cgroup-fs.ts';
 import { cpuShares } from '../cgroups/resources.ts';
 import type { CgroupValues } from '../cgroups/values.ts';

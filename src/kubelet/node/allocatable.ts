@@ -1,5 +1,5 @@
-import { quantityMilliValue, quantityNumber, quantityValue } from '../../schema/quantity.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { quantityMilliValue, quantityNumber, quantityValue } from '../../schema/scalars/quantity.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { cpuQuantity, memoryQuantity } from '../allocation/amounts.ts';
 import { parseCpuSet } from '../config/cpu-set.ts';
 import type { StringMap } from '../config/setting.ts';

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
-import { messageOf } from '../../utils/message-of.ts';
 import type { KubeletConfig } from '../config/settings.ts';
 import { readHostFile } from './machine.ts';
 

@@ -1,7 +1,7 @@
 import { readFileSync, type StatsFs, statfsSync } from 'node:fs';
 import { availableParallelism, release, totalmem } from 'node:os';
 import type { NodeSystemInfo } from '../../api/core/v1.gen.ts';
-import { quantityNumber } from '../../schema/quantity.ts';
+import { quantityNumber } from '../../schema/scalars/quantity.ts';
 import { kubernetesVersion } from '../../utils/version.ts';
 import { type HugePagePool, hugePagePools } from '../cgroups/huge-pages.ts';
 import type { Observation, Observations } from '../eviction/thresholds.ts';

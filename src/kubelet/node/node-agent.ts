@@ -1,9 +1,9 @@
 import { type Node, type NodeSpec, type NodeStatus, nodes } from '../../api/core/v1.gen.ts';
-import { isNotFound, isReason } from '../../api/errors.ts';
+import { isNotFound, isReason } from '../../api/machinery/errors.ts';
 import type { Client } from '../../client/client.ts';
 import type { Informer } from '../../client/informer.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import { milliseconds } from '../config/setting.ts';
 import type { KubeletConfig } from '../config/settings.ts';

@@ -1,8 +1,8 @@
 import { leases } from '../../api/coordination/v1.gen.ts';
 import type { Node } from '../../api/core/v1.gen.ts';
-import { isNotFound } from '../../api/errors.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
 import type { Client } from '../../client/client.ts';
-import { formatMicroTime } from '../../schema/time.ts';
+import { formatMicroTime } from '../../schema/scalars/time.ts';
 
 const NAMESPACE = 'kube-node-lease';
 

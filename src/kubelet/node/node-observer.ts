@@ -1,4 +1,4 @@
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { CriClient } from '../cri/client.ts';
 import type { RuntimeCondition } from '../cri/types.ts';
 import type { EvictionManager } from '../eviction/manager.ts';

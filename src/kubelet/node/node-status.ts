@@ -1,9 +1,9 @@
+import { AGENT_VERSION_ANNOTATION } from '../../api/contracts/node-agent.ts';
 import type { Node, NodeCondition, NodeStatus } from '../../api/core/v1.gen.ts';
-import { AGENT_VERSION_ANNOTATION } from '../../api/node-agent.ts';
-import type { Draft } from '../../api/resource.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { compareQuantities } from '../../schema/quantity.ts';
-import { formatTime } from '../../schema/time.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { compareQuantities } from '../../schema/scalars/quantity.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
 import { skiffBuild } from '../../utils/version.ts';
 import { memoryQuantity } from '../allocation/amounts.ts';
 import type { KubeletConfig } from '../config/settings.ts';

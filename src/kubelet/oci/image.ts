@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { packTar, type TarEntry } from '../../utils/tar.ts';
+import { packTar, type TarEntry } from '../../utils/fs/tar.ts';
 
 export interface OciImage {
   /** The full name under which a runtime keeps the image: "localhost/skiff/pause:1". */

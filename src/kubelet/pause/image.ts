@@ -1,4 +1,4 @@
-import { pauseImage } from '../../api/pause-image.ts';
+import { pauseImage } from '../../api/contracts/pause-image.ts';
 import { packImage } from '../oci/image.ts';
 import type { Machine } from './elf.ts';
 import { pauseProgram } from './program.ts';

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { DevicePluginClient } from '../devices/device-plugin/client.ts';
 import { DeviceResource } from '../devices/device-plugin/resource.ts';

@@ -1,4 +1,4 @@
-import { isWithin } from '../../utils/mount-table.ts';
+import { isWithin } from '../../utils/fs/mount-table.ts';
 
 /** Where plugins expect the kubelet's directory. hostPath volumes below it are redirected to the real one. */
 export const STANDARD_ROOT = '/var/lib/kubelet';

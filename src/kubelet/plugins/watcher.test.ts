@@ -2,9 +2,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import { realClock } from '../../utils/clock.ts';
+import { realClock } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
-import { TestPlugin } from './test-plugin.ts';
+import { TestPlugin } from './plugin.testing.ts';
 import { type Plugin, PluginWatcher } from './watcher.ts';
 
 const eventually = (check: () => unknown) => vi.waitFor(check, { timeout: 20_000, interval: 5 });

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { isSidecar } from '../../api/pod-containers.ts';
+import { isSidecar } from '../../api/helpers/pod-containers.ts';
 import type { DeviceInfo } from '../devices/device-plugin/manager.ts';
 import type { ClaimDevice } from '../dra/manager.ts';
 import { type SocketServer, serveSocket, unary } from '../plugins/socket-server.ts';

@@ -1,5 +1,5 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { amountsOf } from '../allocation/amounts.ts';
 import type { AllocationManager } from '../allocation/manager.ts';
 import type { ResizePlan } from '../allocation/resize-plan.ts';

@@ -1,5 +1,5 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { untilAborted } from '../../utils/until-aborted.ts';
+import { untilAborted } from '../../utils/async/until-aborted.ts';
 import type { PodActions } from '../container/actions.ts';
 import { podDescription } from '../container/pod.ts';
 import type { RuntimePod } from '../container/state.ts';

@@ -1,5 +1,5 @@
 import type { ContainerState, ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
-import { allContainers } from '../../api/pod-containers.ts';
+import { allContainers } from '../../api/helpers/pod-containers.ts';
 
 /** https://kubernetes.io/docs/tasks/debug/debug-application/determine-reason-pod-failure/ */
 const POD_TERMINATION_MESSAGE_BYTES = 12 * 1024;

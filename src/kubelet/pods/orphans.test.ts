@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
-import { pod, START } from '../container/fixtures.ts';
+import { pod, START } from '../container/fixtures.testing.ts';
 import { removeDeletedPods } from './orphans.ts';
 
 it('removes no pod until the API server has listed them, and backs off meanwhile', async () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { ContainerStatus, ResourceRequirements } from '../../api/core/v1.gen.ts';
-import { container, instance, pod } from '../container/fixtures.ts';
+import { container, instance, pod } from '../container/fixtures.testing.ts';
 import { containerResourcesStatus, podResourcesStatus } from './resources-status.ts';
 
 const granted: ResourceRequirements = {

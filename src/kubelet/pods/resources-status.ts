@@ -1,7 +1,7 @@
 import type { ContainerStatus, Pod, PodStatus, ResourceRequirements } from '../../api/core/v1.gen.ts';
-import type { AnyContainer } from '../../api/pod-containers.ts';
-import { podTotals } from '../../api/pod-resources.ts';
-import { quantityMilliValue } from '../../schema/quantity.ts';
+import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
+import { podTotals } from '../../api/helpers/pod-resources.ts';
+import { quantityMilliValue } from '../../schema/scalars/quantity.ts';
 import { cpuQuantity, memoryQuantity } from '../allocation/amounts.ts';
 import type { PodLimits } from '../cgroups/pod-cgroups.ts';
 import { cpuQuota, milliCpuOfQuota, milliCpuOfShares } from '../cgroups/resources.ts';

@@ -1,9 +1,9 @@
 import { expect, it, vi } from 'vitest';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { planResize } from '../allocation/resize-plan.ts';
 import { computePodActions } from '../container/actions.ts';
-import { container, instance, pod, runtime, START } from '../container/fixtures.ts';
+import { container, instance, pod, runtime, START } from '../container/fixtures.testing.ts';
 import { applyResize } from './apply-resize.ts';
 import { PodKiller } from './killer.ts';
 import { Retries } from './retries.ts';

@@ -1,4 +1,4 @@
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import { KeyedBackoff } from '../util/backoff.ts';
 
 const INITIAL_RETRY_MS = 1_000;

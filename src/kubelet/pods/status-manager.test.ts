@@ -2,7 +2,7 @@ import { beforeEach, expect, it } from 'vitest';
 import { type CoreFixture, coreFixture } from '../../../test/support/core-fixture.ts';
 import { type PodStatus, pods } from '../../api/core/v1.gen.ts';
 import { silent } from '../../utils/log.ts';
-import { container } from '../container/fixtures.ts';
+import { container } from '../container/fixtures.testing.ts';
 import { StatusManager } from './status-manager.ts';
 
 const ready = { type: 'Ready', status: 'True', lastTransitionTime: '2026-01-01T00:00:00Z' };

@@ -1,10 +1,10 @@
 import { type Pod, type PodStatus, pods } from '../../api/core/v1.gen.ts';
-import { ApiError, isConflict, isNotFound } from '../../api/errors.ts';
-import { isPodTerminal } from '../../api/pod-status.ts';
+import { isPodTerminal } from '../../api/helpers/pod-status.ts';
+import { ApiError, isConflict, isNotFound } from '../../api/machinery/errors.ts';
 import type { Client } from '../../client/client.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import type { Clock } from '../../utils/clock.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import type { Logger } from '../../utils/log.ts';
 import { podUid } from '../container/pod.ts';
 import { isStaticPod } from '../container/static-pod.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod, PodStatus } from '../../api/core/v1.gen.ts';
-import { container, instance, pod, runtime, START, sandbox } from '../container/fixtures.ts';
+import { container, instance, pod, runtime, START, sandbox } from '../container/fixtures.testing.ts';
 import type { RuntimeContainer } from '../container/state.ts';
 import { podStatus, type StatusInput } from './status.ts';
 

@@ -1,7 +1,7 @@
 import type { ContainerState, ContainerStatus, Pod, PodCondition, PodStatus } from '../../api/core/v1.gen.ts';
-import { type AnyContainer, isSidecar } from '../../api/pod-containers.ts';
-import { qosClass } from '../../api/pod-qos.ts';
-import { formatTime } from '../../schema/time.ts';
+import { type AnyContainer, isSidecar } from '../../api/helpers/pod-containers.ts';
+import { qosClass } from '../../api/helpers/pod-qos.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
 import type { PodLimits } from '../cgroups/pod-cgroups.ts';
 import { hasFinished } from '../container/history.ts';
 import { restartsAfterExit, shouldStart } from '../container/pod.ts';

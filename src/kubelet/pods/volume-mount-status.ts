@@ -1,5 +1,5 @@
 import type { ContainerStatus } from '../../api/core/v1.gen.ts';
-import type { AnyContainer } from '../../api/pod-containers.ts';
+import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
 import type { RuntimeContainer } from '../container/state.ts';
 import { containerPath } from '../volumes/container-mounts.ts';
 

@@ -1,6 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { AdmissionFailure } from '../allocation/admission.ts';
 import type { AllocationManager } from '../allocation/manager.ts';

@@ -1,8 +1,8 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import type { AnyContainer } from '../../api/pod-containers.ts';
-import { isPodTerminal } from '../../api/pod-status.ts';
-import { timeToMs } from '../../schema/time.ts';
-import type { Timer } from '../../utils/clock.ts';
+import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
+import { isPodTerminal } from '../../api/helpers/pod-status.ts';
+import { timeToMs } from '../../schema/scalars/time.ts';
+import type { Timer } from '../../utils/async/clock.ts';
 import { isEmptyPlan, planResize, type ResizePlan } from '../allocation/resize-plan.ts';
 import type { PodLimits } from '../cgroups/pod-cgroups.ts';
 import { computePodActions, type PodActions } from '../container/actions.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { RpcError } from '../util/grpc.ts';
 import { type ExecRuntime, probeExec } from './exec.ts';
 

@@ -1,4 +1,4 @@
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { CriClient } from '../cri/client.ts';
 import { RpcError, rpcMessage } from '../util/grpc.ts';
 import type { ProbeOutcome } from './handlers.ts';

@@ -2,8 +2,8 @@ import { createServer, type Server } from 'node:http';
 import { type AddressInfo, createServer as createTcpServer } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { freePort } from '../../../test/support/free-port.ts';
-import { FakeClock } from '../../utils/clock.ts';
-import { container, pod } from '../container/fixtures.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
+import { container, pod } from '../container/fixtures.testing.ts';
 import { probeGrpc, probeHttp, probeTcp, resolvePort } from './handlers.ts';
 import { runProbe } from './manager.ts';
 

@@ -5,10 +5,10 @@ import { domainToASCII } from 'node:url';
 import { Client, credentials } from '@grpc/grpc-js';
 import type { MethodDefinition } from '@grpc/proto-loader';
 import type { GRPCAction, HTTPGetAction, TCPSocketAction } from '../../api/core/v1.gen.ts';
-import type { AnyContainer } from '../../api/pod-containers.ts';
-import { isErrno } from '../../utils/errno.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
+import { isErrno } from '../../utils/errors/errno.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { loadProto } from '../../utils/proto.ts';
 import { kubernetesVersion } from '../../utils/version.ts';
 

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import type { Container, Probe } from '../../api/core/v1.gen.ts';
-import { FakeClock } from '../../utils/clock.ts';
-import { container, instance, pod, runtime } from '../container/fixtures.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
+import { container, instance, pod, runtime } from '../container/fixtures.testing.ts';
 import type { ProbeOutcome } from './handlers.ts';
 import { ProbeManager, runProbe } from './manager.ts';
 

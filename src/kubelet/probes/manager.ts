@@ -1,8 +1,8 @@
 import type { ContainerStatus, Pod, Probe } from '../../api/core/v1.gen.ts';
-import { type AnyContainer, allContainers } from '../../api/pod-containers.ts';
+import { type AnyContainer, allContainers } from '../../api/helpers/pod-containers.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
-import type { Clock, Timer } from '../../utils/clock.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { ProbeResults } from '../container/actions.ts';
 import { containerReference, podUid } from '../container/pod.ts';
 import type { RuntimePod } from '../container/state.ts';

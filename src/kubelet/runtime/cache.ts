@@ -1,8 +1,8 @@
 import { open } from 'node:fs/promises';
 import type { Backoff } from '../../client/backoff.ts';
-import type { Clock, Timer } from '../../utils/clock.ts';
-import { familyOf, type IPFamily } from '../../utils/ip.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
+import { familyOf, type IPFamily } from '../../utils/net/ip.ts';
 import { milliCpuOfQuota, milliCpuOfShares } from '../cgroups/resources.ts';
 import { annotations, labels } from '../container/labels.ts';
 import type { RuntimeContainer, RuntimeContainerState, RuntimePod, RuntimeSandbox } from '../container/state.ts';

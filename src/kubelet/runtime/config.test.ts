@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { PodSpec } from '../../api/core/v1.gen.ts';
-import { container, pod } from '../container/fixtures.ts';
+import { container, pod } from '../container/fixtures.testing.ts';
 import type { Image } from '../cri/types.ts';
 import { eventIds } from './cache.ts';
 import { type ContainerInput, containerConfig } from './container-config.ts';

@@ -1,6 +1,6 @@
-import { imageUserAnnotation } from '../../api/annotations.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import type { AnyContainer } from '../../api/pod-containers.ts';
+import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
+import { imageUserAnnotation } from '../../api/machinery/annotations.ts';
 import { annotations, containerHash, labels, podLabels } from '../container/labels.ts';
 import { appArmorProfile, podDescription } from '../container/pod.ts';
 import type { ContainerConfig, Image } from '../cri/types.ts';

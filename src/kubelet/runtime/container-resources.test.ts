@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Container, PodSpec } from '../../api/core/v1.gen.ts';
-import { container, pod } from '../container/fixtures.ts';
+import { container, pod } from '../container/fixtures.testing.ts';
 import { linuxResources, type NodeMemory } from './container-resources.ts';
 
 const GiB = 2 ** 30;

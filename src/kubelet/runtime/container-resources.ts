@@ -1,7 +1,7 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import type { AnyContainer } from '../../api/pod-containers.ts';
-import { qosClass } from '../../api/pod-qos.ts';
-import { quantityNumber } from '../../schema/quantity.ts';
+import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
+import { qosClass } from '../../api/helpers/pod-qos.ts';
+import { quantityNumber } from '../../schema/scalars/quantity.ts';
 import { type HugePagePool, hugePageLimits } from '../cgroups/huge-pages.ts';
 import { containerResources } from '../cgroups/resources.ts';
 import { isCritical } from '../container/pod.ts';

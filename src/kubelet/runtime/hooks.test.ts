@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { createServer, type IncomingHttpHeaders } from 'node:http';
 import { expect, it } from 'vitest';
-import { FakeClock } from '../../utils/clock.ts';
-import { container, pod } from '../container/fixtures.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
+import { container, pod } from '../container/fixtures.testing.ts';
 import { type HookContext, runHook } from './hooks.ts';
 
 const context: HookContext = {

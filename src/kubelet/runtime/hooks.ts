@@ -1,6 +1,6 @@
 import type { HTTPGetAction, LifecycleHandler, Pod } from '../../api/core/v1.gen.ts';
-import type { AnyContainer } from '../../api/pod-containers.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import { podDescription } from '../container/pod.ts';
 import type { CriClient } from '../cri/client.ts';
 import { httpGet, NOT_TLS } from '../probes/handlers.ts';

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { isIP, isIPv4 } from 'node:net';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { readTextFile } from '../../utils/text-file.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { readTextFile } from '../../utils/fs/text-file.ts';
 
 export interface DnsConfig {
   readonly servers: readonly string[];

@@ -1,8 +1,8 @@
 import { readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { isErrno } from '../../utils/errno.ts';
+import { isErrno } from '../../utils/errors/errno.ts';
+import { isWithin } from '../../utils/fs/mount-table.ts';
 import type { Logger } from '../../utils/log.ts';
-import { isWithin } from '../../utils/mount-table.ts';
 import type { RuntimePod } from '../container/state.ts';
 
 /** Where pods see the kubelet's log directory. */

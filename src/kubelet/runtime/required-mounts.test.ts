@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { REQUIRE_MOUNTS_ANNOTATION, unmountedVolumesIn } from '../../api/declared-volumes.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { REQUIRE_MOUNTS_ANNOTATION, unmountedVolumesIn } from '../../api/contracts/declared-volumes.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { checkRequiredMounts } from './required-mounts.ts';
 
 const unmounted = (containers: string, declared: string[], mounted: string[]) =>

@@ -1,6 +1,10 @@
+import {
+  declaredVolumes,
+  REQUIRE_MOUNTS_ANNOTATION,
+  unmountedVolumesMessage,
+} from '../../api/contracts/declared-volumes.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { declaredVolumes, REQUIRE_MOUNTS_ANNOTATION, unmountedVolumesMessage } from '../../api/declared-volumes.ts';
-import type { AnyContainer } from '../../api/pod-containers.ts';
+import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
 import { ContainerConfigError } from '../env/types.ts';
 
 /** Rejects if the pod asks that every VOLUME of the container's image is mounted, and one is not. */

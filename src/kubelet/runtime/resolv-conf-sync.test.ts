@@ -2,9 +2,9 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
-import { pod } from '../container/fixtures.ts';
+import { pod } from '../container/fixtures.testing.ts';
 import { sandboxDir } from '../container/pod-files.ts';
 import { recordResolvConf, startResolvConfSync } from './resolv-conf-sync.ts';
 

@@ -1,8 +1,8 @@
 import { mkdir, readFile, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import type { Clock } from '../../utils/clock.ts';
-import { ignoreErrno } from '../../utils/errno.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { ignoreErrno } from '../../utils/errors/errno.ts';
 import type { Logger } from '../../utils/log.ts';
 import { podUid } from '../container/pod.ts';
 import { sandboxDir } from '../container/pod-files.ts';

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import type { Pod, SeccompProfile } from '../../api/core/v1.gen.ts';
-import { isSidecar } from '../../api/pod-containers.ts';
-import { dottedSysctl } from '../../api/sysctls.ts';
-import { quantityMilliValue, quantityNumber } from '../../schema/quantity.ts';
+import { isSidecar } from '../../api/helpers/pod-containers.ts';
+import { dottedSysctl } from '../../api/helpers/sysctls.ts';
+import { quantityMilliValue, quantityNumber } from '../../schema/scalars/quantity.ts';
 import { cpuQuota, cpuShares, type PodResources, podResources } from '../cgroups/resources.ts';
 import { annotations, podLabels } from '../container/labels.ts';
 import { podUid } from '../container/pod.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { FakeClock } from '../../utils/clock.ts';
-import { container, instance, pod, runtime, START, sandbox } from '../container/fixtures.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
+import { container, instance, pod, runtime, START, sandbox } from '../container/fixtures.testing.ts';
 import { Terminator } from './terminator.ts';
 
 /** Containers exit `exitAfter` seconds after the stop signal. */

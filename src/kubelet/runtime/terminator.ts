@@ -1,9 +1,9 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { type AnyContainer, isSidecar } from '../../api/pod-containers.ts';
+import { type AnyContainer, isSidecar } from '../../api/helpers/pod-containers.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
-import type { Clock } from '../../utils/clock.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { ContainerToKill } from '../container/actions.ts';
 import { containerReference, containerSpec } from '../container/pod.ts';
 import type { RuntimeContainer, RuntimePod } from '../container/state.ts';

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { ignoreErrno } from '../../utils/errno.ts';
-import { KeyedLock } from '../../utils/keyed-lock.ts';
-import { replaceFile } from '../../utils/replace-file.ts';
+import { KeyedLock } from '../../utils/async/keyed-lock.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { ignoreErrno } from '../../utils/errors/errno.ts';
+import { replaceFile } from '../../utils/fs/replace-file.ts';
 import { annotations, labels } from '../container/labels.ts';
 import type { CriClient } from '../cri/client.ts';
 import type { IdMapping } from '../cri/types.ts';

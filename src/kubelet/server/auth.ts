@@ -3,13 +3,13 @@ import type { IncomingMessage } from 'node:http';
 import { TLSSocket } from 'node:tls';
 import type { TokenReview, UserInfo } from '../../api/authentication/v1.gen.ts';
 import type { SubjectAccessReview } from '../../api/authorization/v1.gen.ts';
-import type { ResourceType } from '../../api/resource.ts';
+import type { ResourceType } from '../../api/machinery/resource.ts';
 import type { Client } from '../../client/client.ts';
 import type { ClientCertificates } from '../../component-base/authentication/client-certificates.ts';
 import { Connection } from '../../component-base/http/connection.ts';
-import { quote } from '../../schema/quote.ts';
-import type { Clock } from '../../utils/clock.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { HttpError } from './http-error.ts';
 
 export const tokenreviews: ResourceType<TokenReview> = {

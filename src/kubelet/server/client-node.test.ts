@@ -7,7 +7,7 @@ import { pods, serviceaccounts } from '../../api/core/v1.gen.ts';
 import { createConnector } from '../../apiserver/http/connect/connector.ts';
 import { createHttpServer, type HttpServer } from '../../apiserver/http/server.ts';
 import { silent } from '../../utils/log.ts';
-import type { FakeSession } from './fake-runtime.ts';
+import type { FakeSession } from './fake-runtime.testing.ts';
 
 /** Drives the kubelet's server with the official client, through the API server's HTTP front end. */
 let kubelet: TestKubelet;

@@ -8,7 +8,7 @@ import { type TestKubelet, testKubelet } from '../../../test/support/test-kubele
 import type { Client } from '../../client/client.ts';
 import { CaBundle } from '../../component-base/authentication/ca-bundle.ts';
 import { ClientCertificates } from '../../component-base/authentication/client-certificates.ts';
-import { realClock } from '../../utils/clock.ts';
+import { realClock } from '../../utils/async/clock.ts';
 import { ServerAuth } from './auth.ts';
 import type { ServerLimits } from './limits.ts';
 

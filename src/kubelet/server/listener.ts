@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import type { Server, Socket } from 'node:net';
-import type { Clock, Timer } from '../../utils/clock.ts';
-import { isErrno } from '../../utils/errno.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
+import { isErrno } from '../../utils/errors/errno.ts';
 import type { Logger } from '../../utils/log.ts';
 import { retryDelays } from '../util/backoff.ts';
 

@@ -2,7 +2,7 @@ import { type FSWatcher, watch } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ignoreErrno } from '../../utils/errno.ts';
+import { ignoreErrno } from '../../utils/errors/errno.ts';
 
 /** The state of the container that writes a followed log. */
 export interface LogSource {

@@ -1,5 +1,5 @@
 import { type FileHandle, open } from 'node:fs/promises';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import { LogFollower, type LogSource } from './log-follower.ts';
 
 export interface LogOptions {

@@ -1,6 +1,6 @@
 import type { ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
-import { quote } from '../../schema/quote.ts';
-import type { Clock } from '../../utils/clock.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { ServerBackend } from '../backend/types.ts';
 import { containerSpec } from '../container/pod.ts';
 import { HttpError } from './http-error.ts';

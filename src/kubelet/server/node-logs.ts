@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import type { ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
-import { messageOf } from '../../utils/message-of.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { pinWithin } from '../volumes/sub-path.ts';
 import { HttpError } from './http-error.ts';
 

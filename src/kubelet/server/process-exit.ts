@@ -1,5 +1,5 @@
-import { quote } from '../../schema/quote.ts';
-import type { Clock } from '../../utils/clock.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { ExitSource } from '../backend/types.ts';
 import { discardExecStdin } from '../containerd/exec-stdin.ts';
 import { eventIds } from '../runtime/cache.ts';

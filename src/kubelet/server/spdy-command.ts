@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream';
-import { closeBackend, closeClient, whenClosed } from '../../utils/sockets.ts';
+import { closeBackend, closeClient, whenClosed } from '../../utils/net/sockets.ts';
 import { controlFrame, dataFrame, FrameType } from './spdy/frames.ts';
 import { HeaderReader } from './spdy/headers.ts';
 import { readFrames, writeFrame } from './spdy/peer.ts';

@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
-import type { Clock } from '../../utils/clock.ts';
-import { whenClosed } from '../../utils/sockets.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { whenClosed } from '../../utils/net/sockets.ts';
 import { rpcMessage } from '../util/grpc.ts';
 import { serveSpdy } from './spdy/server.ts';
 import { SpdySession } from './spdy/session.ts';

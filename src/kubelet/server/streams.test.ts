@@ -5,7 +5,7 @@ import { connect as connectTls } from 'node:tls';
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { type TestKubelet, testKubelet } from '../../../test/support/test-kubelet.ts';
-import type { FakeSession, FakeStream } from './fake-runtime.ts';
+import type { FakeSession, FakeStream } from './fake-runtime.testing.ts';
 import { dataFrame, HeaderWriter, ping } from './spdy/frames.ts';
 
 let kubelet: TestKubelet;

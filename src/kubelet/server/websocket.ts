@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { type RawData, type WebSocket, WebSocketServer } from 'ws';
-import { whenClosed } from '../../utils/sockets.ts';
+import { whenClosed } from '../../utils/net/sockets.ts';
 
 /** The features of a channel subprotocol. */
 export interface ChannelProtocol {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type MonitorOptions, startMonitor } from '../../dataplane/monitor.ts';
 import { run, systemEnv } from '../../dataplane/run.ts';
 import { isSystemdRunning } from '../../dataplane/systemd.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import type { ShutdownHost } from './manager.ts';
 
 const MANAGER = ['org.freedesktop.login1', '/org/freedesktop/login1', 'org.freedesktop.login1.Manager'] as const;

@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { kubeletConfig } from '../config/load.ts';
-import { container, pod } from '../container/fixtures.ts';
+import { container, pod } from '../container/fixtures.testing.ts';
 import { ShutdownManager } from './manager.ts';
 import { shutdownStages } from './stages.ts';
 

@@ -1,5 +1,5 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import { podUid } from '../container/pod.ts';
 import type { Termination } from '../container/termination.ts';
 import type { StatusManager } from '../pods/status-manager.ts';

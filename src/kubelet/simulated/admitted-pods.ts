@@ -1,6 +1,6 @@
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
-import { type HostPort, HostPortSet, hostPortsOf } from '../../api/host-ports.ts';
-import { addTo, noResources, podRequests, type Resources } from '../../api/resource-amounts.ts';
+import { type HostPort, HostPortSet, hostPortsOf } from '../../api/helpers/host-ports.ts';
+import { addTo, noResources, podRequests, type Resources } from '../../api/helpers/resource-amounts.ts';
 import { type AdmissionFailure, checkResources, hostPortConflict } from '../allocation/admission.ts';
 
 /** The kubelet's admission checks for resources and host ports on one simulated node, over running sums. */

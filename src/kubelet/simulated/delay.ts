@@ -1,4 +1,4 @@
-import { parseDuration } from '../../schema/duration.ts';
+import { parseDuration } from '../../schema/scalars/duration.ts';
 
 /** A duration sampled uniformly between two bounds. */
 export interface Delay {

@@ -1,14 +1,14 @@
+import { isSimulated } from '../../api/contracts/simulated-usage.ts';
 import { leases } from '../../api/coordination/v1.gen.ts';
 import { type Node, nodes } from '../../api/core/v1.gen.ts';
-import { isAlreadyExists, isNotFound } from '../../api/errors.ts';
-import { readyCondition } from '../../api/node-conditions.ts';
-import { isSimulated } from '../../api/simulated-usage.ts';
+import { readyCondition } from '../../api/helpers/node-conditions.ts';
+import { isAlreadyExists, isNotFound } from '../../api/machinery/errors.ts';
 import type { Client } from '../../client/client.ts';
 import type { Lister } from '../../client/store.ts';
-import { formatMicroTime } from '../../schema/time.ts';
-import type { Clock, Timer } from '../../utils/clock.ts';
+import { formatMicroTime } from '../../schema/scalars/time.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
-import { messageOf } from '../../utils/message-of.ts';
 import { inParallel } from './in-parallel.ts';
 import { conditionsOf, isSilenced, leaseOf, type NodeSpec, simulatedNode } from './simulated-node.ts';
 

@@ -1,6 +1,6 @@
 import type { Node } from '../../api/core/v1.gen.ts';
 import type { Informer } from '../../client/informer.ts';
-import type { Clock, Timer } from '../../utils/clock.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
 import type { Heartbeats } from './heartbeats.ts';
 import { isSilenced } from './simulated-node.ts';
 import type { Stages } from './stages.ts';

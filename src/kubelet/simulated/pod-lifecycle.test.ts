@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { runSecondsAnnotation } from '../../api/annotations.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { makePod } from '../../scheduler/testing.ts';
+import { runSecondsAnnotation } from '../../api/machinery/annotations.ts';
+import { makePod } from '../../scheduler/fixtures.testing.ts';
 import { nextStep } from './pod-lifecycle.ts';
 import { running as runningStatus } from './pod-status.ts';
 import { Stages } from './stages.ts';

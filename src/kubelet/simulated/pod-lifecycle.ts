@@ -1,5 +1,5 @@
 import type { Pod, PodStatus } from '../../api/core/v1.gen.ts';
-import { isPodTerminal } from '../../api/pod-status.ts';
+import { isPodTerminal } from '../../api/helpers/pod-status.ts';
 import { backingOff, ended, type PodPlacement, readyAgain, restarted, running } from './pod-status.ts';
 
 /** How a pod on a simulated node lives. Its containers start and exit together. */

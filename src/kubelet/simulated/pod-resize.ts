@@ -1,6 +1,6 @@
 import type { ContainerStatus, Pod, PodCondition, PodStatus } from '../../api/core/v1.gen.ts';
-import { formatTime } from '../../schema/time.ts';
-import { lookupBy } from '../../utils/lookup.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
+import { lookupBy } from '../../utils/collections/lookup.ts';
 import { withAllocation } from '../allocation/allocation.ts';
 import { sameRequirements } from '../allocation/amounts.ts';
 

@@ -1,5 +1,5 @@
 import { pods } from '../../api/core/v1.gen.ts';
-import { isAlreadyExists } from '../../api/errors.ts';
+import { isAlreadyExists } from '../../api/machinery/errors.ts';
 import type { Client } from '../../client/client.ts';
 import { inParallel } from './in-parallel.ts';
 import { simulatedLabels } from './simulated-node.ts';

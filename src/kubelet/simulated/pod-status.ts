@@ -1,8 +1,8 @@
 /** The status that a kubelet would report at each stage of a pod, as merge patches. `now` is in milliseconds. */
 
 import type { Container, ContainerStatus, Pod, PodCondition, PodStatus } from '../../api/core/v1.gen.ts';
-import { isSidecar } from '../../api/pod-containers.ts';
-import { formatTime } from '../../schema/time.ts';
+import { isSidecar } from '../../api/helpers/pod-containers.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
 import type { AdmissionFailure } from '../allocation/admission.ts';
 import { goDuration } from '../util/backoff.ts';
 

@@ -1,5 +1,5 @@
-import { parseLabelSelector } from '../../api/labels.ts';
-import { labelValueProblems } from '../../api/names.ts';
+import { parseLabelSelector } from '../../api/machinery/labels.ts';
+import { labelValueProblems } from '../../api/machinery/names.ts';
 import { checkTaintEffect } from '../../api/validation/pod-scheduling.ts';
 import {
   addAll,
@@ -14,9 +14,9 @@ import {
 } from '../../api/validation/values.ts';
 import { configKind } from '../../component-base/config-file/kinds.ts';
 import { ConfigError, decodeConfigValue, readConfigFile } from '../../component-base/config-file/read.ts';
-import { aggregate, fieldErrors, Path } from '../../schema/field-error.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { aggregate, fieldErrors, Path } from '../../schema/errors/field-error.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { DELAY_FORM, parseDelay } from './delay.ts';
 import {
   MAX_NODES,

@@ -1,5 +1,5 @@
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
-import { isPodActive } from '../../api/pod-status.ts';
+import { isPodActive } from '../../api/helpers/pod-status.ts';
 import type { Informer } from '../../client/informer.ts';
 import { indexByNode, podsOnNode } from '../../client/node-pods.ts';
 import { keyOf } from '../../client/store.ts';

@@ -1,7 +1,7 @@
 import type { Lease } from '../../api/coordination/v1.gen.ts';
 import type { Node, NodeCondition } from '../../api/core/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
-import { formatMicroTime, formatTime } from '../../schema/time.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
+import { formatMicroTime, formatTime } from '../../schema/scalars/time.ts';
 import { kubernetesVersion } from '../../utils/version.ts';
 import { nodeConditions } from '../node/node-status.ts';
 import type { NodeGroup } from './simulation.ts';

@@ -3,7 +3,7 @@ import { leases } from '../../api/coordination/v1.gen.ts';
 import { nodes, pods } from '../../api/core/v1.gen.ts';
 import { InformerFactory } from '../../client/informer.ts';
 import { FakeClock, startCluster } from '../../testing/index.ts';
-import { settle } from '../../utils/clock.ts';
+import { settle } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { startSimulatedNodes } from './simulated-nodes.ts';
 

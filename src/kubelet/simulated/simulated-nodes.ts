@@ -1,7 +1,7 @@
 import { nodes } from '../../api/core/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
 import type { InformerFactory } from '../../client/informer.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import { startLocalPathAgent } from '../volumes/local-path.ts';
 import { Heartbeats } from './heartbeats.ts';

@@ -1,12 +1,12 @@
 import { type Node, nodes, type Pod, pods } from '../../api/core/v1.gen.ts';
-import { isNotFound } from '../../api/errors.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
 import type { Client, ResourceClient } from '../../client/client.ts';
 import { type RunningController, runController } from '../../client/controller.ts';
 import type { Informer, InformerFactory } from '../../client/informer.ts';
 import { indexByNode, podsOnNode } from '../../client/node-pods.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import { WorkQueue } from '../../client/work-queue.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { AdmissionFailure } from '../allocation/admission.ts';
 import { AdmittedPods } from './admitted-pods.ts';

@@ -1,7 +1,7 @@
-/** A simulation's configuration, from a file or `startCluster`: docs/simulate.md. Delays are "30s" or "500ms..2s". */
+/** A simulation's configuration, from a file or `startCluster`: docs/guides/simulate.md. Delays are "30s" or "500ms..2s". */
 import type { NodeCondition, PodTemplateSpec, Taint } from '../../api/core/v1.gen.ts';
-import type { Labels } from '../../api/labels.ts';
-import type { Draft } from '../../api/resource.ts';
+import type { Labels } from '../../api/machinery/labels.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 
 export interface Simulation {
   /** Together with pod and node names, determines all random choices. Default 0. */

@@ -1,11 +1,11 @@
 import { afterEach, expect, test } from 'vitest';
 import { jobs } from '../../api/batch/v1.gen.ts';
 import { nodes, type Pod, pods } from '../../api/core/v1.gen.ts';
-import { isPodReady } from '../../api/pod-status.ts';
-import type { Draft } from '../../api/resource.ts';
-import { makePod } from '../../scheduler/testing.ts';
+import { isPodReady } from '../../api/helpers/pod-status.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
+import { makePod } from '../../scheduler/fixtures.testing.ts';
 import { FakeClock, type Simulation, startCluster, type TestCluster } from '../../testing/index.ts';
-import { settle } from '../../utils/clock.ts';
+import { settle } from '../../utils/async/clock.ts';
 import { readSimulation } from './read-simulation.ts';
 import { Stages } from './stages.ts';
 

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
-import { runSecondsAnnotation } from '../../api/annotations.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { type Labels, parseLabelSelector } from '../../api/labels.ts';
+import { runSecondsAnnotation } from '../../api/machinery/annotations.ts';
+import { type Labels, parseLabelSelector } from '../../api/machinery/labels.ts';
 import { keyOf } from '../../client/store.ts';
 import { parseDelay } from './delay.ts';
 import type { PodLifecycle } from './pod-lifecycle.ts';

@@ -1,14 +1,14 @@
 import { createHash } from 'node:crypto';
-import { MIRROR_ANNOTATION } from '../../api/annotations.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
+import { qosClass } from '../../api/helpers/pod-qos.ts';
+import { MIRROR_ANNOTATION } from '../../api/machinery/annotations.ts';
+import { dns1123LabelProblems, dns1123SubdomainProblems } from '../../api/machinery/names.ts';
+import type { Mutable } from '../../api/machinery/resource.ts';
 import { model } from '../../api/model.ts';
-import { dns1123LabelProblems, dns1123SubdomainProblems } from '../../api/names.ts';
-import { qosClass } from '../../api/pod-qos.ts';
-import type { Mutable } from '../../api/resource.ts';
-import { decodeKind } from '../../schema/decode.ts';
-import { isJsonObject } from '../../schema/json.ts';
-import { quote } from '../../schema/quote.ts';
-import { formatTime } from '../../schema/time.ts';
+import { decodeKind } from '../../schema/decode/decode.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
 import { hasSeveralDocuments, parseYamlFile } from '../../schema/yaml/file.ts';
 import { type StaticPodSource, staticPodUid } from '../container/static-pod.ts';
 

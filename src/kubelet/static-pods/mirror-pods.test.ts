@@ -3,7 +3,7 @@ import { coreFixture } from '../../../test/support/core-fixture.ts';
 import { nodes, pods } from '../../api/core/v1.gen.ts';
 import { InformerFactory } from '../../client/informer.ts';
 import { silent } from '../../utils/log.ts';
-import { pod } from '../container/fixtures.ts';
+import { pod } from '../container/fixtures.testing.ts';
 import { MirrorPods } from './mirror-pods.ts';
 
 it('retries a mirror pod that cannot be created with backoff, and reports it once', async () => {

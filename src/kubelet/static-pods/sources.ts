@@ -1,8 +1,8 @@
 import { type FSWatcher, type Stats, statSync, watch } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { messageOf } from '../../utils/message-of.ts';
-import { decodeText, MAX_FILE_BYTES, readBounded } from '../../utils/text-file.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
+import { decodeText, MAX_FILE_BYTES, readBounded } from '../../utils/fs/text-file.ts';
 import { milliseconds } from '../config/setting.ts';
 import type { KubeletConfig } from '../config/settings.ts';
 import type { StaticPodSource } from '../container/static-pod.ts';

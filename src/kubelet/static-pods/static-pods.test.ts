@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { prepareStaticPod } from '../../cluster/agent/static-pod-rules.ts';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { kubeletConfig } from '../config/load.ts';
 import { staticSourceOf } from '../container/static-pod.ts';

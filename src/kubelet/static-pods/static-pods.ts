@@ -1,7 +1,7 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import type { Clock, Timer } from '../../utils/clock.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
-import { messageOf } from '../../utils/message-of.ts';
 import { podUid } from '../container/pod.ts';
 import type { RuntimePod } from '../container/state.ts';
 import { isStaticPod, staticSourceOf } from '../container/static-pod.ts';

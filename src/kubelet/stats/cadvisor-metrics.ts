@@ -1,6 +1,6 @@
 /** /metrics/cadvisor, with cAdvisor's names and labels: https://github.com/google/cadvisor/blob/master/docs/storage/prometheus.md */
-import { timeToMs } from '../../schema/time.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
+import { timeToMs } from '../../schema/scalars/time.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import { type Family, header, type Labels, labelText } from '../../utils/metrics.ts';
 import type { ServerBackend } from '../backend/types.ts';
 import type { GroupUsage } from '../cgroups/usage.ts';

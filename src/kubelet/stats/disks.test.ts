@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { PodVolumes } from './disks.ts';
 
 const pod = (name: string) =>

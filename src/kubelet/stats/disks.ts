@@ -1,9 +1,9 @@
 import { readdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { claimNameOf } from '../../api/persistent-volumes.ts';
-import { formatTime } from '../../schema/time.ts';
-import type { Clock } from '../../utils/clock.ts';
+import { claimNameOf } from '../../api/helpers/persistent-volumes.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { ServerBackend } from '../backend/types.ts';
 import { podUid } from '../container/pod.ts';
 import { diskUsage } from '../eviction/usage.ts';

@@ -1,5 +1,5 @@
 import { processMetrics } from '../../component-base/process-metrics.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import { type Family, METRICS_TYPE, metricsText } from '../../utils/metrics.ts';
 import type { ServerBackend } from '../backend/types.ts';
 import { cadvisorMetrics } from './cadvisor-metrics.ts';

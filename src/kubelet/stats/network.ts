@@ -1,5 +1,5 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { LruMap } from '../../utils/lru-map.ts';
+import { LruMap } from '../../utils/collections/lru-map.ts';
 import type { ServerBackend } from '../backend/types.ts';
 import { readKernelFile } from '../util/kernel-file.ts';
 

@@ -1,5 +1,5 @@
-import { formatMicroTime } from '../../schema/time.ts';
-import type { Clock } from '../../utils/clock.ts';
+import { formatMicroTime } from '../../schema/scalars/time.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { ServerBackend } from '../backend/types.ts';
 import { podUid } from '../container/pod.ts';
 import { machineUsage } from './machine-usage.ts';

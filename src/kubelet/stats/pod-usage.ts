@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import type { ContainerStatus, Pod, PodStatus } from '../../api/core/v1.gen.ts';
-import { allContainers } from '../../api/pod-containers.ts';
-import { timeToMs } from '../../schema/time.ts';
+import { allContainers } from '../../api/helpers/pod-containers.ts';
+import { timeToMs } from '../../schema/scalars/time.ts';
 import type { ServerBackend } from '../backend/types.ts';
 import type { GroupUsage } from '../cgroups/usage.ts';
 

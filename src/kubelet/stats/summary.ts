@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { formatTime } from '../../schema/time.ts';
-import type { Clock } from '../../utils/clock.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { ServerBackend } from '../backend/types.ts';
 import type { GroupUsage } from '../cgroups/usage.ts';
 import { podUid } from '../container/pod.ts';

@@ -1,9 +1,9 @@
 import { beforeEach, expect, it } from 'vitest';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { computePodActions } from '../container/actions.ts';
-import { container, instance, pod, runtime, sandbox } from '../container/fixtures.ts';
+import { container, instance, pod, runtime, sandbox } from '../container/fixtures.testing.ts';
 import type { RuntimePod } from '../container/state.ts';
-import { plainNode } from './fixtures.ts';
+import { plainNode } from './fixtures.testing.ts';
 import { StartGate } from './start-gate.ts';
 
 let events: string[];

@@ -1,7 +1,7 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { allContainers } from '../../api/pod-containers.ts';
+import { allContainers } from '../../api/helpers/pod-containers.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import type { AdmissionFailure } from '../allocation/admission.ts';
 import type { PodActions } from '../container/actions.ts';
 import { isStopped, type RuntimePod, type RuntimeSandbox } from '../container/state.ts';

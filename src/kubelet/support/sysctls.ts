@@ -1,7 +1,7 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { dottedSysctl, ipcSysctl, netSysctl, safeSysctls } from '../../api/sysctls.ts';
-import { quote } from '../../schema/quote.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { dottedSysctl, ipcSysctl, netSysctl, safeSysctls } from '../../api/helpers/sysctls.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 
 /** The safe sysctls and those of --allowed-unsafe-sysctls: names, or prefixes that end in `*`. */
 export function sysctlAllowlist(unsafe: readonly string[]): string[] {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Container, PodSpec } from '../../api/core/v1.gen.ts';
-import { container, pod } from '../container/fixtures.ts';
-import { capableNode, plainNode } from './fixtures.ts';
+import { container, pod } from '../container/fixtures.testing.ts';
+import { capableNode, plainNode } from './fixtures.testing.ts';
 import { sysctlAllowlist } from './sysctls.ts';
 import { checkContainerSupport, checkPodSupport, podWarnings } from './unsupported.ts';
 

@@ -1,9 +1,9 @@
-/** Pod fields that the API accepts and this node cannot honour. Pure; docs/pod-fields.md has the same list for users. */
+/** Pod fields that the API accepts and this node cannot honour. Pure; docs/reference/pod-fields.md has the same list for users. */
 
 import type { NodeRuntimeHandlerFeatures, Pod, SELinuxOptions } from '../../api/core/v1.gen.ts';
-import { type AnyContainer, allContainers } from '../../api/pod-containers.ts';
-import { podTotals } from '../../api/pod-resources.ts';
-import { quote } from '../../schema/quote.ts';
+import { type AnyContainer, allContainers } from '../../api/helpers/pod-containers.ts';
+import { podTotals } from '../../api/helpers/pod-resources.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import type { AdmissionFailure } from '../allocation/admission.ts';
 import { appArmorProfile } from '../container/pod.ts';
 import { handlerSupports } from '../cri/features.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { goDuration, KeyedBackoff } from './backoff.ts';
 
 it('doubles from the initial to the maximum delay, and resets after twice the maximum', async () => {

@@ -1,5 +1,5 @@
 import { Backoff } from '../../client/backoff.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 
 interface Entry {
   backoff: number;

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { copyFile, readFile } from 'node:fs/promises';
-import { ignoreErrno } from '../../utils/errno.ts';
+import { ignoreErrno } from '../../utils/errors/errno.ts';
+import { replaceFile } from '../../utils/fs/replace-file.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
-import { replaceFile } from '../../utils/replace-file.ts';
 
 export type Checkpoint<T> =
   | { readonly state: 'intact'; readonly value: T }

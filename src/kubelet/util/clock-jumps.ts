@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../utils/clock.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
 
 const INTERVAL = 2_000;
 const TOLERANCE = 5_000;

@@ -7,7 +7,7 @@ import {
   type ServiceError,
 } from '@grpc/grpc-js';
 import type { MethodDefinition, PackageDefinition } from '@grpc/proto-loader';
-import { messageOf } from '../../utils/message-of.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 
 /** A failed gRPC call. `message` is the status message. */
 export class RpcError extends Error {

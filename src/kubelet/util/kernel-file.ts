@@ -1,5 +1,5 @@
 import { closeSync, openSync, readSync } from 'node:fs';
-import { isErrno } from '../../utils/errno.ts';
+import { isErrno } from '../../utils/errors/errno.ts';
 
 const buffer = Buffer.allocUnsafeSlow(8192);
 

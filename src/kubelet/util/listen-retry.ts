@@ -1,5 +1,5 @@
-import type { Clock, Timer } from '../../utils/clock.ts';
-import { isErrno } from '../../utils/errno.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
+import { isErrno } from '../../utils/errors/errno.ts';
 import type { Logger } from '../../utils/log.ts';
 import { retryDelays } from './backoff.ts';
 

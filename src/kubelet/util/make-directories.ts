@@ -1,5 +1,5 @@
 import { chmod } from 'node:fs/promises';
-import { makeDirectory } from '../../utils/make-directory.ts';
+import { makeDirectory } from '../../utils/fs/make-directory.ts';
 
 /** `mkdir -p` whose new directories get exactly `mode`, whatever the umask. Existing ones are left alone. */
 export async function makeDirectories(path: string, mode: number): Promise<void> {

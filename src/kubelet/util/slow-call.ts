@@ -1,6 +1,6 @@
 import type { ObjectReference, Pod } from '../../api/core/v1.gen.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 
 const NOTICE_MS = 10_000;
 

@@ -1,6 +1,6 @@
-import type { Clock, Timer } from '../../utils/clock.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
-import { messageOf } from '../../utils/message-of.ts';
 
 /** Keeps conflicts with another writer from becoming a hot loop. */
 const MIN_INTERVAL_MS = 250;

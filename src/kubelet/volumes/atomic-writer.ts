@@ -14,7 +14,7 @@ import {
   writeFile,
 } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { removeTree } from '../../utils/remove-tree.ts';
+import { removeTree } from '../../utils/fs/remove-tree.ts';
 import { makeDirectories } from '../util/make-directories.ts';
 
 /** One file of a volume. */

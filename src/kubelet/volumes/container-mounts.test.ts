@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { VolumeMount } from '../../api/core/v1.gen.ts';
-import { pod } from '../container/fixtures.ts';
+import { pod } from '../container/fixtures.testing.ts';
 import { containerMounts } from './container-mounts.ts';
 import { mounted } from './set-up.ts';
 import { systemMounter } from './util/mounter.ts';

@@ -1,10 +1,10 @@
 import { lstat, stat } from 'node:fs/promises';
 import { isAbsolute, join, normalize, relative, resolve } from 'node:path';
 import type { Pod, VolumeMount } from '../../api/core/v1.gen.ts';
-import type { AnyContainer } from '../../api/pod-containers.ts';
-import { quote } from '../../schema/quote.ts';
-import { messageOf } from '../../utils/message-of.ts';
-import { isWithin } from '../../utils/mount-table.ts';
+import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
+import { isWithin } from '../../utils/fs/mount-table.ts';
 import { containerSpec, podUid } from '../container/pod.ts';
 import { ContainerConfigError } from '../env/types.ts';
 import { expand } from '../util/expand.ts';

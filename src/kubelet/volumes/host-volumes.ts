@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import type { LocalVolumeSource, NFSVolumeSource, PersistentVolume, Pod } from '../../api/core/v1.gen.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import { checkHostPath } from './host-path.ts';
 import { nfsFileSystem } from './nfs.ts';
 import { ensureMounted, volumeDir } from './pod-mounts.ts';

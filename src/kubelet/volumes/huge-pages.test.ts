@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { container, pod } from '../container/fixtures.ts';
+import { container, pod } from '../container/fixtures.testing.ts';
 import { hugePagesFileSystem } from './huge-pages.ts';
 
 const requesting = (requests: Record<string, string>) =>

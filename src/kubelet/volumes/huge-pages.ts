@@ -1,6 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { podTotals } from '../../api/pod-resources.ts';
-import { quantityNumber } from '../../schema/quantity.ts';
+import { podTotals } from '../../api/helpers/pod-resources.ts';
+import { quantityNumber } from '../../schema/scalars/quantity.ts';
 import type { FileSystem } from './util/mounter.ts';
 
 const PREFIX = 'hugepages-';

@@ -1,9 +1,9 @@
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { PersistentVolume } from '../../api/core/v1.gen.ts';
-import { isLocalPathVolume, isVolumePath } from '../../api/local-path-orders.ts';
-import { quote } from '../../schema/quote.ts';
-import { ignoreErrno } from '../../utils/errno.ts';
+import { isLocalPathVolume, isVolumePath } from '../../api/helpers/local-path-orders.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { ignoreErrno } from '../../utils/errors/errno.ts';
 
 const statIfPresent = (path: string) => stat(path, { bigint: true }).catch(ignoreErrno('ENOENT', 'ENOTDIR'));
 

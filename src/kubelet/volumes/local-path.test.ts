@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { type CoreFixture, coreFixture } from '../../../test/support/core-fixture.ts';
 import { nodes } from '../../api/core/v1.gen.ts';
-import { orderAnnotation, ordersOf } from '../../api/local-path-orders.ts';
+import { orderAnnotation, ordersOf } from '../../api/helpers/local-path-orders.ts';
 import { InformerFactory } from '../../client/informer.ts';
 import { silent } from '../../utils/log.ts';
 import { localPathStorage, startLocalPathAgent } from './local-path.ts';

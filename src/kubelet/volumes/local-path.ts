@@ -1,17 +1,17 @@
 import { chmod, lstat, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Node, nodes } from '../../api/core/v1.gen.ts';
-import { isNotFound } from '../../api/errors.ts';
-import { isUnanswered, orderAnnotation, ordersOf } from '../../api/local-path-orders.ts';
+import { isUnanswered, orderAnnotation, ordersOf } from '../../api/helpers/local-path-orders.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
 import type { Client } from '../../client/client.ts';
 import { runController } from '../../client/controller.ts';
 import type { Informer } from '../../client/informer.ts';
 import { WorkQueue } from '../../client/work-queue.ts';
-import type { Clock } from '../../utils/clock.ts';
-import { ignoreErrno } from '../../utils/errno.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { ignoreErrno } from '../../utils/errors/errno.ts';
+import { makeDirectory } from '../../utils/fs/make-directory.ts';
+import { removeTree } from '../../utils/fs/remove-tree.ts';
 import type { Logger } from '../../utils/log.ts';
-import { makeDirectory } from '../../utils/make-directory.ts';
-import { removeTree } from '../../utils/remove-tree.ts';
 import type { Mounter } from './util/mounter.ts';
 
 /** A node's storage for local-path volumes. */

@@ -1,6 +1,6 @@
 import { isIPv6 } from 'node:net';
 import type { NFSVolumeSource } from '../../api/core/v1.gen.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import type { FileSystem } from './util/mounter.ts';
 
 /** The mount of an `nfs` volume. `mountOptions` are those of its PersistentVolume. */

@@ -1,8 +1,8 @@
 import { type ConfigMap, configmaps, type Secret, secrets } from '../../api/core/v1.gen.ts';
-import type { KubeObject, ResourceType } from '../../api/resource.ts';
+import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
 import type { Client } from '../../client/client.ts';
 import { Informer, type InformerDependencies } from '../../client/informer.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 
 export interface ObjectReference {
   readonly kind: 'configmap' | 'secret';

@@ -6,8 +6,8 @@ import type {
   Secret,
   VolumeProjection,
 } from '../../api/core/v1.gen.ts';
-import { allContainers } from '../../api/pod-containers.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { allContainers } from '../../api/helpers/pod-containers.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { metadataField, type NodeAllocatable, resourceField } from '../env/downward-api.ts';
 import type { FileProjection, Payload } from './atomic-writer.ts';
 import { MissingObjectError, type ObjectCache } from './object-cache.ts';

@@ -6,10 +6,10 @@ import {
   persistentvolumes,
   type Volume,
 } from '../../api/core/v1.gen.ts';
-import { localPathNodeOf } from '../../api/local-path-orders.ts';
-import { claimNameOf, ephemeralClaimProblem } from '../../api/persistent-volumes.ts';
+import { localPathNodeOf } from '../../api/helpers/local-path-orders.ts';
+import { claimNameOf, ephemeralClaimProblem } from '../../api/helpers/persistent-volumes.ts';
 import type { Client } from '../../client/client.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import { hasRun } from '../container/history.ts';
 import { UnresolvedVolumeError } from './util/errors.ts';
 

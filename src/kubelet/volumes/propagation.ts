@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
-import { mount } from '../../utils/mount.ts';
-import { mountOf } from '../../utils/mount-table.ts';
+import { mount } from '../../utils/fs/mount.ts';
+import { mountOf } from '../../utils/fs/mount-table.ts';
 
 /** The files by which Docker, Podman, and systemd-nspawn or LXC mark a container. */
 const CONTAINER_MARKERS = ['/.dockerenv', '/run/.containerenv', '/run/systemd/container'];

@@ -1,5 +1,5 @@
 import type { Pod, Volume } from '../../api/core/v1.gen.ts';
-import { allContainers } from '../../api/pod-containers.ts';
+import { allContainers } from '../../api/helpers/pod-containers.ts';
 import type { ObjectReference } from './object-cache.ts';
 
 /** The volumes in some container's volumeMounts or volumeDevices. Others are not set up. */

@@ -1,5 +1,5 @@
-import { mount } from '../../utils/mount.ts';
-import { canonicalPath, mountOf, mountsBelow } from '../../utils/mount-table.ts';
+import { mount } from '../../utils/fs/mount.ts';
+import { canonicalPath, mountOf, mountsBelow } from '../../utils/fs/mount-table.ts';
 
 /**
  * Puts the kubelet's directory on a shared mount, which `mountPropagation` and CSI node plugins need. Where the host's

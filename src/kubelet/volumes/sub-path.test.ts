@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { bindWithin, makeDirectoryWithin } from './sub-path.ts';
-import { fakeMounter } from './util/fake-mounter.ts';
+import { fakeMounter } from './util/fake-mounter.testing.ts';
 
 let dir: string;
 let volume: string;

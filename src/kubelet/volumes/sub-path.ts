@@ -2,10 +2,10 @@ import { constants, createReadStream } from 'node:fs';
 import { chmod, type FileHandle, mkdir, open, realpath, writeFile } from 'node:fs/promises';
 import { dirname, join, relative, sep } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { ignoreErrno } from '../../utils/errno.ts';
-import { isWithin } from '../../utils/mount-table.ts';
-import { O_PATH } from '../../utils/pinned-file.ts';
-import { removeTree } from '../../utils/remove-tree.ts';
+import { ignoreErrno } from '../../utils/errors/errno.ts';
+import { isWithin } from '../../utils/fs/mount-table.ts';
+import { O_PATH } from '../../utils/fs/pinned-file.ts';
+import { removeTree } from '../../utils/fs/remove-tree.ts';
 import type { Mounter } from './util/mounter.ts';
 
 /**

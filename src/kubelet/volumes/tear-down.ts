@@ -1,6 +1,6 @@
 import { readdir, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { removeTree, StillMountedError } from '../../utils/remove-tree.ts';
+import { removeTree, StillMountedError } from '../../utils/fs/remove-tree.ts';
 import type { Mounter } from './util/mounter.ts';
 
 /**

@@ -18,12 +18,12 @@ import {
   type VolumeMount,
 } from '../../api/core/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
-import { formatTime } from '../../schema/time.ts';
-import { settle } from '../../utils/clock.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
+import { settle } from '../../utils/async/clock.ts';
 import { type Logger, silent } from '../../utils/log.ts';
 import { ContainerConfigError } from '../env/types.ts';
 import type { VolumeManager } from './types.ts';
-import { type FakeMounter, fakeMounter } from './util/fake-mounter.ts';
+import { type FakeMounter, fakeMounter } from './util/fake-mounter.testing.ts';
 import { ServiceAccountTokens } from './util/tokens.ts';
 import { createVolumeManager } from './volume-manager.ts';
 

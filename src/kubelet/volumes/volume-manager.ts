@@ -1,13 +1,13 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Pod, Volume } from '../../api/core/v1.gen.ts';
-import { isNotFound } from '../../api/errors.ts';
-import { isPodTerminal } from '../../api/pod-status.ts';
+import { isPodTerminal } from '../../api/helpers/pod-status.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
 import type { Client } from '../../client/client.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import type { Clock, Timer } from '../../utils/clock.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
-import { messageOf } from '../../utils/message-of.ts';
 import { podDescription, podUid } from '../container/pod.ts';
 import type { NodeAllocatable } from '../env/downward-api.ts';
 import { containerMounts } from './container-mounts.ts';

@@ -1,7 +1,7 @@
 import type { Namespace, Node, Pod, Service } from '../../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../../api/discovery/v1.gen.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { NetworkPolicy } from '../../api/networking/v1.gen.ts';
-import type { KubeObject } from '../../api/resource.ts';
 import { sandboxTime } from '../address-book.ts';
 import { type Party, podAddresses, podIdentity } from '../endpoint.ts';
 import type { Reference } from './query.ts';

@@ -1,4 +1,4 @@
-import { looseAddress } from '../../utils/ip.ts';
+import { looseAddress } from '../../utils/net/ip.ts';
 import { PROTOCOLS, type Protocol } from '../policy.ts';
 
 export type ObjectKind = 'Pod' | 'Service' | 'Node';

@@ -1,4 +1,4 @@
-import { familyOf } from '../../utils/ip.ts';
+import { familyOf } from '../../utils/net/ip.ts';
 import { type Policy, type Protocol, parsePolicy } from '../policy.ts';
 import { evaluate, type Verdict } from '../verdict.ts';
 import { type ClusterSnapshot, type Host, type HostName, resolve } from './hosts.ts';

@@ -1,7 +1,7 @@
 import type { Service, ServicePort } from '../../api/core/v1.gen.ts';
-import { serviceOfSlice } from '../../api/service-slices.ts';
+import { serviceOfSlice } from '../../api/helpers/service-slices.ts';
 import { hostPortsOf } from '../../dataplane/host-ports.ts';
-import { familyOf } from '../../utils/ip.ts';
+import { familyOf } from '../../utils/net/ip.ts';
 import { clusterDnsParty, DNS_NAMESPACE } from '../endpoint.ts';
 import type { Protocol } from '../policy.ts';
 import { type ClusterSnapshot, externalAddresses, type Host, hostAt, namespaceLabels, nodeAddresses } from './hosts.ts';

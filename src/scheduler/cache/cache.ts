@@ -1,5 +1,5 @@
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
-import { deepEqual } from '../../schema/equal.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
 import { type PodInfo, podInfo } from '../model/pod-info.ts';
 import { withEffectiveRequests } from '../model/resized-pods.ts';
 import { ChangeLog } from './change-log.ts';

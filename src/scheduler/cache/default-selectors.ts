@@ -1,7 +1,7 @@
 import { replicasets, statefulsets } from '../../api/apps/v1.gen.ts';
 import { type Pod, replicationcontrollers, type Service, services } from '../../api/core/v1.gen.ts';
-import { labelSet, Selector } from '../../api/labels.ts';
-import { controllerOf } from '../../api/owner-references.ts';
+import { labelSet, Selector } from '../../api/machinery/labels.ts';
+import { controllerOf } from '../../api/machinery/owner-references.ts';
 import { resolveControllerRef } from '../../client/controller-ref.ts';
 import type { InformerFactory } from '../../client/informer.ts';
 import { indexBySelector } from '../../client/selector-index.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { makeNode, makePod } from '../testing.ts';
+import { makeNode, makePod } from '../fixtures.testing.ts';
 import { Cache } from './cache.ts';
 
 it("keeps each node's amounts separate as columns grow and slots are reused", () => {

@@ -1,4 +1,4 @@
-import type { Resources } from '../../api/resource-amounts.ts';
+import type { Resources } from '../../api/helpers/resource-amounts.ts';
 
 const INITIAL_CAPACITY = 16;
 

@@ -1,6 +1,6 @@
 import type { Node, Taint } from '../../api/core/v1.gen.ts';
-import { type HostPort, HostPortSet } from '../../api/host-ports.ts';
-import { addTo, type Resources, readResources } from '../../api/resource-amounts.ts';
+import { type HostPort, HostPortSet } from '../../api/helpers/host-ports.ts';
+import { addTo, type Resources, readResources } from '../../api/helpers/resource-amounts.ts';
 import { isMigrated } from '../model/csi-migration.ts';
 import type { PodInfo } from '../model/pod-info.ts';
 import { NodeColumns, NodeResources } from './node-columns.ts';

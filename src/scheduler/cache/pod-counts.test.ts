@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { labelSet, parseLabelSelector } from '../../api/labels.ts';
+import { labelSet, parseLabelSelector } from '../../api/machinery/labels.ts';
+import { makeNode, makePod } from '../fixtures.testing.ts';
 import { podInfo } from '../model/pod-info.ts';
 import { podSelector } from '../model/pod-selector.ts';
-import { makeNode, makePod } from '../testing.ts';
 import { Cache } from './cache.ts';
 
 const selecting = (app: string) => podSelector({ namespaces: ['default'], selector: labelSet({ app }) });

@@ -1,9 +1,9 @@
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
-import type { Labels } from '../../api/labels.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
-import { LruMap } from '../../utils/lru-map.ts';
-import { atOnce, type Steps } from '../../utils/turns.ts';
+import type { Labels } from '../../api/machinery/labels.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { atOnce, type Steps } from '../../utils/async/turns.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
+import { LruMap } from '../../utils/collections/lru-map.ts';
 import type { AffinityTerm } from '../model/affinity-terms.ts';
 import type { PodInfo } from '../model/pod-info.ts';
 import { type PodSelector, type Selectable, selectsPod } from '../model/pod-selector.ts';

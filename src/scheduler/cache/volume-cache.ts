@@ -5,8 +5,9 @@ import {
   persistentvolumeclaims,
   persistentvolumes,
 } from '../../api/core/v1.gen.ts';
-import { claimNamesOf } from '../../api/persistent-volumes.ts';
-import type { KubeObject, ResourceType } from '../../api/resource.ts';
+import { claimNamesOf } from '../../api/helpers/persistent-volumes.ts';
+import { storageClassOf } from '../../api/helpers/storage-class.ts';
+import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
 import {
   csidrivers,
   csinodes,
@@ -15,7 +16,6 @@ import {
   storageclasses,
   volumeattachments,
 } from '../../api/storage/v1.gen.ts';
-import { storageClassOf } from '../../api/storage-class.ts';
 import { AssumeCache } from '../../client/assume-cache.ts';
 import type { Informer, InformerFactory } from '../../client/informer.ts';
 import { keyOf } from '../../client/store.ts';

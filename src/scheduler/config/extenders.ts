@@ -3,9 +3,9 @@ import { type ConnectionOptions, createSecureContext } from 'node:tls';
 import { isExtended } from '../../api/validation/resources.ts';
 import { checkQualifiedName, type FieldErrorList } from '../../api/validation/values.ts';
 import { ConfigError } from '../../component-base/config-file/read.ts';
-import { fieldErrors, Path } from '../../schema/field-error.ts';
-import { messageOf } from '../../utils/message-of.ts';
-import { fileProblem, readBounded } from '../../utils/text-file.ts';
+import { fieldErrors, Path } from '../../schema/errors/field-error.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
+import { fileProblem, readBounded } from '../../utils/fs/text-file.ts';
 import type { Extender } from './configuration.ts';
 import { readDuration } from './plugin-args.ts';
 

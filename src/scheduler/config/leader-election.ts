@@ -1,6 +1,6 @@
 import type { FieldErrorList } from '../../api/validation/values.ts';
 import type { LeaderElectionOptions } from '../../client/leader-election.ts';
-import { fieldErrors, Path } from '../../schema/field-error.ts';
+import { fieldErrors, Path } from '../../schema/errors/field-error.ts';
 import type { LeaderElectionConfiguration } from './configuration.ts';
 import { readDuration } from './plugin-args.ts';
 

@@ -1,5 +1,5 @@
-import { quote } from '../../schema/quote.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { byExtensionPoint, type ExtensionPoint } from '../framework/types.ts';
 
 export interface PluginSet {

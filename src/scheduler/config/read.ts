@@ -1,13 +1,13 @@
 import { dirname, resolve } from 'node:path';
 import type { FieldErrorList } from '../../api/validation/values.ts';
 import { ConfigError, decodeConfig } from '../../component-base/config-file/read.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { aggregate, fieldErrors, Path } from '../../schema/field-error.ts';
-import { isJsonObject } from '../../schema/json.ts';
-import { quote } from '../../schema/quote.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { aggregate, fieldErrors, Path } from '../../schema/errors/field-error.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { readTextFile } from '../../utils/fs/text-file.ts';
 import type { Logger } from '../../utils/log.ts';
-import { readTextFile } from '../../utils/text-file.ts';
 import type { PluginFactory } from '../framework/types.ts';
 import { loadPluginModule } from '../plugin-modules/load.ts';
 import {

@@ -1,5 +1,5 @@
 import type { FieldErrorList } from '../../api/validation/values.ts';
-import type { Path } from '../../schema/field-error.ts';
+import type { Path } from '../../schema/errors/field-error.ts';
 import type { AnyPlugin, Handle, PluginFactory } from '../framework/types.ts';
 import { balancedAllocation } from '../plugins/balanced-allocation.ts';
 import { defaultBinder } from '../plugins/default-binder.ts';

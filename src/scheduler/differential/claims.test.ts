@@ -9,6 +9,7 @@ import { csidrivers, csinodes, csistoragecapacities, storageclasses } from '../.
 import type { Client } from '../../client/client.ts';
 import { Cache } from '../cache/cache.ts';
 import { explainPlacement } from '../explain.ts';
+import { makeNode, makePod, nodeProfile, withPlugins } from '../fixtures.testing.ts';
 import type { Handle } from '../framework/types.ts';
 import { podInfo } from '../model/pod-info.ts';
 import { dynamicResources } from '../plugins/dynamic-resources.ts';
@@ -16,10 +17,9 @@ import { nodeVolumeLimits } from '../plugins/node-volume-limits.ts';
 import { volumeBinding } from '../plugins/volume-binding.ts';
 import { volumeRestrictions } from '../plugins/volume-restrictions.ts';
 import { volumeZone } from '../plugins/volume-zone.ts';
-import { RandomCluster } from '../random-cluster.ts';
+import { RandomCluster } from '../random-cluster.testing.ts';
 import { compileProfile } from '../runtime/schedule-pod.ts';
 import { startScheduler } from '../scheduler.ts';
-import { makeNode, makePod, nodeProfile, withPlugins } from '../testing.ts';
 
 const ZONE = 'topology.kubernetes.io/zone';
 const DRIVER = 'example.com';

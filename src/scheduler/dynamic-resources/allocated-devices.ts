@@ -1,5 +1,5 @@
 import type { AllocationResult, DeviceRequestAllocationResult } from '../../api/resource/v1.gen.ts';
-import { addQuantities, parseQuantity, type Quantity, subtractQuantities } from '../../schema/quantity.ts';
+import { addQuantities, parseQuantity, type Quantity, subtractQuantities } from '../../schema/scalars/quantity.ts';
 
 /** `driver/pool/device`, as messages show it. */
 export const deviceName = ({

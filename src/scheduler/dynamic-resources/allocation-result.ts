@@ -5,8 +5,8 @@ import type {
   DeviceRequestAllocationResult,
   ResourceClaim,
 } from '../../api/resource/v1.gen.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { formatQuantity } from '../../schema/quantity.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import { formatQuantity } from '../../schema/scalars/quantity.ts';
 import type { Amounts } from './allocated-devices.ts';
 import type { PoolDevice } from './pools.ts';
 import type { Request } from './requests.ts';

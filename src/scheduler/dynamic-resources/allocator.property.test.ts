@@ -9,8 +9,8 @@ import type {
   ResourceClaim,
 } from '../../api/resource/v1.gen.ts';
 import { seededRandom } from '../../utils/seeded-random.ts';
-import { makeNode } from '../testing.ts';
-import { allocate, DRIVER, exactly, makeClaim, makeClass, makeSlice, selector } from './testing.ts';
+import { makeNode } from '../fixtures.testing.ts';
+import { allocate, DRIVER, exactly, makeClaim, makeClass, makeSlice, selector } from './fixtures.testing.ts';
 
 const WORLDS = 6000;
 const node = makeNode({ name: 'n1' });

@@ -1,8 +1,17 @@
 import { expect, test } from 'vitest';
 import type { Node } from '../../api/core/v1.gen.ts';
 import type { Device, DeviceRequest, ResourceClaim } from '../../api/resource/v1.gen.ts';
-import { makeNode } from '../testing.ts';
-import { allocate, DRIVER, exactly, makeClaim, makeClass, makeSlice, selector, type TestCluster } from './testing.ts';
+import { makeNode } from '../fixtures.testing.ts';
+import {
+  allocate,
+  DRIVER,
+  exactly,
+  makeClaim,
+  makeClass,
+  makeSlice,
+  selector,
+  type TestCluster,
+} from './fixtures.testing.ts';
 
 const node = makeNode({ name: 'n1', labels: { rack: 'a' } });
 

@@ -1,5 +1,5 @@
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
-import { compileNodeSelector, type NodeMatcher } from '../../api/node-affinity.ts';
+import { compileNodeSelector, type NodeMatcher } from '../../api/helpers/node-affinity.ts';
 import type { AllocationResult, ResourceClaim } from '../../api/resource/v1.gen.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { DeviceAllocator } from './allocator.ts';

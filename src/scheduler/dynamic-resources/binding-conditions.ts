@@ -1,6 +1,6 @@
 import type { AllocatedDeviceStatus, DeviceRequestAllocationResult, ResourceClaim } from '../../api/resource/v1.gen.ts';
-import { quote } from '../../schema/quote.ts';
-import { timeToMs } from '../../schema/time.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { timeToMs } from '../../schema/scalars/time.ts';
 
 const conditional = ({ status }: ResourceClaim): readonly DeviceRequestAllocationResult[] =>
   (status.allocation?.devices.results ?? []).filter(({ bindingConditions }) => bindingConditions?.length);

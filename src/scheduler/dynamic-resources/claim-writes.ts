@@ -1,12 +1,12 @@
 /** The scheduler's writes to claims, which match kube-scheduler's. */
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
-import { isConflict, isNotFound } from '../../api/errors.ts';
+import { deleteProtectionFinalizer } from '../../api/helpers/resource-claims.ts';
+import { isConflict, isNotFound } from '../../api/machinery/errors.ts';
 import { type AllocationResult, type ResourceClaim, resourceclaims } from '../../api/resource/v1.gen.ts';
-import { deleteProtectionFinalizer } from '../../api/resource-claims.ts';
 import type { Client } from '../../client/client.ts';
 import { keyOf } from '../../client/store.ts';
-import { formatTime } from '../../schema/time.ts';
-import type { Clock } from '../../utils/clock.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Mappings } from './extended-resources.ts';
 
 const TRIES = 5;

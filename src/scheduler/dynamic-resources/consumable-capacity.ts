@@ -6,7 +6,7 @@ import {
   parseQuantity,
   type Quantity,
   quantityValue,
-} from '../../schema/quantity.ts';
+} from '../../schema/scalars/quantity.ts';
 import { type Amounts, noAmounts } from './allocated-devices.ts';
 
 /**

@@ -2,7 +2,7 @@
  * The counters that the partitions of a device share.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/#partitionable-devices
  */
-import { compareQuantities, parseQuantity, type Quantity, subtractQuantities } from '../../schema/quantity.ts';
+import { compareQuantities, parseQuantity, type Quantity, subtractQuantities } from '../../schema/scalars/quantity.ts';
 import type { AllocatedDevices } from './allocated-devices.ts';
 import type { Pool, PoolDevice } from './pools.ts';
 

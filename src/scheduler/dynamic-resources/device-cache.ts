@@ -1,4 +1,5 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
+import { isForExtendedResources } from '../../api/helpers/resource-claims.ts';
 import {
   type AllocationResult,
   type DeviceClass,
@@ -7,11 +8,10 @@ import {
   resourceclaims,
   resourceslices,
 } from '../../api/resource/v1.gen.ts';
-import { isForExtendedResources } from '../../api/resource-claims.ts';
 import { AssumeCache } from '../../client/assume-cache.ts';
 import type { Informer, InformerFactory } from '../../client/informer.ts';
 import { keyOf } from '../../client/store.ts';
-import { deepEqual } from '../../schema/equal.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
 import { ObjectWaiters } from '../cache/object-waiters.ts';
 import type { OnEvent } from '../cache/volume-cache.ts';
 import { AllocatedDevices } from './allocated-devices.ts';

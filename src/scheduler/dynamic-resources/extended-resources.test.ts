@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Container } from '../../api/core/v1.gen.ts';
-import { makePod } from '../testing.ts';
+import { makePod } from '../fixtures.testing.ts';
 import { classesByResource, extendedResourceClaim } from './extended-resources.ts';
-import { makeClass } from './testing.ts';
+import { makeClass } from './fixtures.testing.ts';
 
 const GPU = 'example.com/gpu';
 const classes = new Map([[GPU, makeClass('gpu')]]);

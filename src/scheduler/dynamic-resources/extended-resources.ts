@@ -1,8 +1,8 @@
 import type { Container, Pod, PodExtendedResourceClaimStatus } from '../../api/core/v1.gen.ts';
+import { extendedResourceClaimAnnotation } from '../../api/helpers/resource-claims.ts';
 import type { DeviceClass, DeviceRequest, ResourceClaim } from '../../api/resource/v1.gen.ts';
-import { extendedResourceClaimAnnotation } from '../../api/resource-claims.ts';
-import { quantityValue } from '../../schema/quantity.ts';
-import { timeToMs } from '../../schema/time.ts';
+import { quantityValue } from '../../schema/scalars/quantity.ts';
+import { timeToMs } from '../../schema/scalars/time.ts';
 import type { CycleState } from '../model/cycle-state.ts';
 
 /** The prefix of every class's implicit extended resource name. */

@@ -1,7 +1,7 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
+import { isClaimForPod, resourceClaimNameOf } from '../../api/helpers/resource-claims.ts';
 import type { ResourceClaim } from '../../api/resource/v1.gen.ts';
-import { isClaimForPod, resourceClaimNameOf } from '../../api/resource-claims.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 
 export type ClaimGetter = (namespace: string, name: string) => ResourceClaim | undefined;
 

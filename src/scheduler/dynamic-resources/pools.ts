@@ -1,7 +1,7 @@
 import type { Node, NodeSelector } from '../../api/core/v1.gen.ts';
-import { compileNodeSelector, type NodeMatcher } from '../../api/node-affinity.ts';
+import { compileNodeSelector, type NodeMatcher } from '../../api/helpers/node-affinity.ts';
 import type { CounterSet, Device, ResourceSlice } from '../../api/resource/v1.gen.ts';
-import { maxInt64 } from '../../schema/int64.ts';
+import { maxInt64 } from '../../schema/json/int64.ts';
 import { deviceName } from './allocated-devices.ts';
 
 /** A device in a ResourceSlice, with its location. */

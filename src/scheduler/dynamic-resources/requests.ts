@@ -1,3 +1,4 @@
+import { tolerates } from '../../api/helpers/tolerations.ts';
 import type {
   DeviceClass,
   DeviceRequest,
@@ -5,7 +6,6 @@ import type {
   ExactDeviceRequest,
   ResourceClaim,
 } from '../../api/resource/v1.gen.ts';
-import { tolerates } from '../../api/tolerations.ts';
 import { consumedCapacity } from './consumable-capacity.ts';
 import type { NodeDevices, PoolDevice } from './pools.ts';
 import { AllocationError, type Evaluate, selects } from './selectors.ts';

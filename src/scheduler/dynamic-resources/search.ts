@@ -1,4 +1,4 @@
-import { getOrCreate } from '../../utils/get-or-create.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import type { AllocatedDevices } from './allocated-devices.ts';
 import type { Choice, ClaimAllocation } from './allocation-result.ts';
 import { comparedValue } from './constraints.ts';

@@ -1,5 +1,5 @@
 import type { DeviceConstraint } from '../../api/resource/v1.gen.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import type { AllocatedDevices, Amounts } from './allocated-devices.ts';
 import { areCompatible, comparedValue, covers } from './constraints.ts';
 import { consumedCapacity } from './consumable-capacity.ts';

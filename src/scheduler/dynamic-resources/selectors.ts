@@ -1,8 +1,8 @@
 import type { Device, DeviceSelector } from '../../api/resource/v1.gen.ts';
 import { beginDeviceMatch, type DeviceMatch } from '../../cel/device-value.ts';
 import { compileDeviceSelector } from '../../cel/devices.ts';
-import { CelError } from '../../cel/values.ts';
-import { LruMap } from '../../utils/lru-map.ts';
+import { CelError } from '../../cel/values/values.ts';
+import { LruMap } from '../../utils/collections/lru-map.ts';
 import type { PoolDevice } from './pools.ts';
 
 /** Aborts the allocation attempt: no other choice of devices could fix it. */

@@ -1,5 +1,5 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import { type ExtenderConfiguration, hasVerbs, type Verb } from '../config/extenders.ts';

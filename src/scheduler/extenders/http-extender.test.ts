@@ -1,14 +1,14 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { configurationText } from '../../../test/support/test-scheduler.ts';
 import { testAuthority, testServerCertificate } from '../../../test/support/x509-testing.ts';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { NodeInfo } from '../cache/node-info.ts';
 import { parseSchedulerConfiguration } from '../config/read.ts';
+import { makeNode, makePod } from '../fixtures.testing.ts';
 import { candidate } from '../framework/preemption.ts';
 import { podInfo } from '../model/pod-info.ts';
-import { makeNode, makePod } from '../testing.ts';
+import { startExtender } from './extender.testing.ts';
 import { HttpExtender } from './http-extender.ts';
-import { startExtender } from './testing.ts';
 
 const clock = new FakeClock();
 const pod = makePod({});

@@ -3,7 +3,7 @@
  * case-insensitively, so extenders write "NodeNames", "nodeNames" or "nodenames". Null means absent. All readers throw
  * an Error for a malformed response or one whose Error field is set.
  */
-import { isJsonObject } from '../../schema/json.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
 
 /** Messages are truncated because they end up in pod conditions. */
 const MAX_MESSAGE_LENGTH = 1024;

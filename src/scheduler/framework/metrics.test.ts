@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { testScheduler } from '../../../test/support/test-scheduler.ts';
 import { Registry } from '../../utils/metrics.ts';
+import { makePod } from '../fixtures.testing.ts';
 import { podInfo } from '../model/pod-info.ts';
-import { makePod } from '../testing.ts';
 import { SchedulerMetrics } from './metrics.ts';
 
 const render = (registry: Registry) => {

@@ -1,4 +1,4 @@
-import { getOrCreate } from '../../utils/get-or-create.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import { exponential, type Histogram, labelText, type Registry, Values } from '../../utils/metrics.ts';
 import type { QueuedPodInfo } from './types.ts';
 

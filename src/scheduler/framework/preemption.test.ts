@@ -2,12 +2,12 @@ import { expect, test } from 'vitest';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { model } from '../../api/model.ts';
 import type { PodDisruptionBudget } from '../../api/policy/v1.gen.ts';
-import { decodeKind } from '../../schema/decode.ts';
-import { atOnce } from '../../utils/turns.ts';
+import { decodeKind } from '../../schema/decode/decode.ts';
+import { atOnce } from '../../utils/async/turns.ts';
 import { Cache } from '../cache/cache.ts';
+import { makeNode, makePod, nodeProfile } from '../fixtures.testing.ts';
 import { podInfo } from '../model/pod-info.ts';
 import { compileProfile, nodeFilterFor } from '../runtime/schedule-pod.ts';
-import { makeNode, makePod, nodeProfile } from '../testing.ts';
 import { bestCandidate, findCandidates } from './preemption.ts';
 
 const profile = compileProfile(nodeProfile());

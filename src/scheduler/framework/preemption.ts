@@ -1,6 +1,6 @@
-import { labelSelector } from '../../api/labels.ts';
+import { labelSelector } from '../../api/machinery/labels.ts';
 import type { PodDisruptionBudget } from '../../api/policy/v1.gen.ts';
-import type { Steps } from '../../utils/turns.ts';
+import type { Steps } from '../../utils/async/turns.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { PodInfo } from '../model/pod-info.ts';
 import type { Status } from './types.ts';

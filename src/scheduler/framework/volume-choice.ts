@@ -1,5 +1,4 @@
 import type { Node, PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '../../api/core/v1.gen.ts';
-import { labelSelector } from '../../api/labels.ts';
 import {
   claimNameOf,
   ephemeralClaimProblem,
@@ -8,12 +7,13 @@ import {
   isReachableFrom,
   storageOf,
   volumeAnnotations,
-} from '../../api/persistent-volumes.ts';
+} from '../../api/helpers/persistent-volumes.ts';
+import { allowsTopologyOf } from '../../api/helpers/storage-class.ts';
+import { labelSelector } from '../../api/machinery/labels.ts';
 import type { StorageClass } from '../../api/storage/v1.gen.ts';
-import { allowsTopologyOf } from '../../api/storage-class.ts';
 import { candidateVolumes } from '../../client/volume-index.ts';
-import { compareQuantities } from '../../schema/quantity.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { compareQuantities } from '../../schema/scalars/quantity.ts';
 import type { VolumeCache } from '../cache/volume-cache.ts';
 
 /** A pod's bound volumes, and its claims with delayed binding. */

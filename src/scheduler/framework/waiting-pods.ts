@@ -1,6 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { formatDuration } from '../../schema/duration.ts';
-import type { Clock, Timer } from '../../utils/clock.ts';
+import { formatDuration } from '../../schema/scalars/duration.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
 import type { Status } from './types.ts';
 
 /** Upper bound on a Permit timeout. */

@@ -1,5 +1,5 @@
 import type { PersistentVolumeSpec, Volume } from '../../api/core/v1.gen.ts';
-import { provisionerFor } from '../../api/migrated-provisioners.ts';
+import { provisionerFor } from '../../api/helpers/migrated-provisioners.ts';
 
 export interface CsiVolume {
   readonly driver: string;

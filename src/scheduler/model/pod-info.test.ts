@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { PodSpec } from '../../api/core/v1.gen.ts';
-import { makePod } from '../testing.ts';
+import { makePod } from '../fixtures.testing.ts';
 import { podInfo } from './pod-info.ts';
 
 test('pods share a ranking only if they agree in all that a perNode plugin may read', () => {

@@ -1,8 +1,8 @@
 import type { Container, Pod } from '../../api/core/v1.gen.ts';
-import { type HostPort, hostPortsOf } from '../../api/host-ports.ts';
-import { claimNamesOf } from '../../api/persistent-volumes.ts';
-import { podRequests, type Resources } from '../../api/resource-amounts.ts';
-import { LruMap } from '../../utils/lru-map.ts';
+import { type HostPort, hostPortsOf } from '../../api/helpers/host-ports.ts';
+import { claimNamesOf } from '../../api/helpers/persistent-volumes.ts';
+import { podRequests, type Resources } from '../../api/helpers/resource-amounts.ts';
+import { LruMap } from '../../utils/collections/lru-map.ts';
 import { type AffinityTerms, affinityTerms } from './affinity-terms.ts';
 import { exceededLimit } from './pod-limits.ts';
 

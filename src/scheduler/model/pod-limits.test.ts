@@ -2,11 +2,11 @@ import { expect, test } from 'vitest';
 import { ReadCounter, times } from '../../../test/support/read-counter.ts';
 import { testScheduler } from '../../../test/support/test-scheduler.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
-import { atOnce } from '../../utils/turns.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
+import { atOnce } from '../../utils/async/turns.ts';
 import { NodeInfo } from '../cache/node-info.ts';
+import { makeNode, makePod, nodeProfile } from '../fixtures.testing.ts';
 import { compileProfile, schedulePod } from '../runtime/schedule-pod.ts';
-import { makeNode, makePod, nodeProfile } from '../testing.ts';
 import { podInfo } from './pod-info.ts';
 
 const avoiding = (count: number): Draft<Pod['spec']> => ({

@@ -1,5 +1,5 @@
 import type { NodeSelectorTerm, PodSpec } from '../../api/core/v1.gen.ts';
-import { MAX_POD_RESOURCE_CLAIMS } from '../../api/resource-claims.ts';
+import { MAX_POD_RESOURCE_CLAIMS } from '../../api/helpers/resource-claims.ts';
 
 const length = (...lists: (readonly unknown[] | undefined)[]) =>
   lists.reduce((sum, list) => sum + (list?.length ?? 0), 0);

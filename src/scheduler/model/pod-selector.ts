@@ -1,4 +1,4 @@
-import { type Labels, labelSelector, type Selector, SelectorError } from '../../api/labels.ts';
+import { type Labels, labelSelector, type Selector, SelectorError } from '../../api/machinery/labels.ts';
 import type { LabelSelector } from '../../api/meta/v1.gen.ts';
 
 /** Selects pods by namespace and labels. */

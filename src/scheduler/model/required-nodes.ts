@@ -1,6 +1,6 @@
 import type { Node, PodSpec } from '../../api/core/v1.gen.ts';
-import { type NodeMatcher, requiredNodes } from '../../api/node-affinity.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
+import { type NodeMatcher, requiredNodes } from '../../api/helpers/node-affinity.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import { hasLongNodeAffinity } from './pod-limits.ts';
 
 const matchers = new WeakMap<PodSpec, NodeMatcher | undefined>();

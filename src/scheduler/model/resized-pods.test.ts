@@ -3,7 +3,7 @@ import { NAMESPACE } from '../../../test/support/controller-cluster.ts';
 import { ReadCounter, times } from '../../../test/support/read-counter.ts';
 import { testScheduler } from '../../../test/support/test-scheduler.ts';
 import { pods } from '../../api/core/v1.gen.ts';
-import { makePod } from '../testing.ts';
+import { makePod } from '../fixtures.testing.ts';
 import { podInfo } from './pod-info.ts';
 import { withEffectiveRequests } from './resized-pods.ts';
 

@@ -4,8 +4,8 @@
  * https://kubernetes.io/docs/tasks/configure-pod-container/resize-container-resources/
  */
 import type { Container, ContainerStatus, Pod, ResourceRequirements } from '../../api/core/v1.gen.ts';
-import { maxResources } from '../../api/pod-resources.ts';
-import { podRequests } from '../../api/resource-amounts.ts';
+import { maxResources } from '../../api/helpers/pod-resources.ts';
+import { podRequests } from '../../api/helpers/resource-amounts.ts';
 import type { PodInfo } from './pod-info.ts';
 
 /** Only pods whose spec has changed need their status checked. Deletion also increments the generation. */

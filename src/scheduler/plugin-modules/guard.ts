@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
-import { isJsonObject } from '../../schema/json.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
-import { messageOf } from '../../utils/message-of.ts';
 import { NodeInfo } from '../cache/node-info.ts';
 import {
   type AnyPlugin,

@@ -1,10 +1,10 @@
 import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
 import { ConfigError } from '../../component-base/config-file/read.ts';
-import { isJsonObject } from '../../schema/json.ts';
-import { quote } from '../../schema/quote.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
+import { quote } from '../../schema/messages/quote.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { PluginFactory } from '../framework/types.ts';
 import { guard } from './guard.ts';
 

@@ -1,4 +1,4 @@
-import { amountOf, isScalar, type Resources } from '../../api/resource-amounts.ts';
+import { amountOf, isScalar, type Resources } from '../../api/helpers/resource-amounts.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import { type AnyPlugin, maxNodeScore } from '../framework/types.ts';
 

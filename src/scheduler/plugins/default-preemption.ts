@@ -1,10 +1,10 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { type PodDisruptionBudget, poddisruptionbudgets } from '../../api/policy/v1.gen.ts';
 import { evict } from '../../client/evict.ts';
-import { LruMap } from '../../utils/lru-map.ts';
-import { messageOf } from '../../utils/message-of.ts';
-import { settleInSlices } from '../../utils/time-slices.ts';
-import type { Steps } from '../../utils/turns.ts';
+import { settleInSlices } from '../../utils/async/time-slices.ts';
+import type { Steps } from '../../utils/async/turns.ts';
+import { LruMap } from '../../utils/collections/lru-map.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { writeNomination } from '../framework/nomination.ts';
 import {
   bestCandidate,

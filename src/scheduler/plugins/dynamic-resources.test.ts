@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { nodes, type Pod, pods } from '../../api/core/v1.gen.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import {
   type Device,
   type DeviceClassSpec,
@@ -11,7 +12,6 @@ import {
   resourceclaimtemplates,
   resourceslices,
 } from '../../api/resource/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
 import { startResourceClaimController } from '../../controllers/resourceclaim/resource-claim-controller.ts';
 import { seededRandom } from '../../utils/seeded-random.ts';
 import { startScheduler } from '../scheduler.ts';

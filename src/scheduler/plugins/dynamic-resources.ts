@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Pod } from '../../api/core/v1.gen.ts';
+import { isForExtendedResources, isReservedForPod } from '../../api/helpers/resource-claims.ts';
 import type { AllocationResult, DeviceClass, ResourceClaim } from '../../api/resource/v1.gen.ts';
-import { isForExtendedResources, isReservedForPod } from '../../api/resource-claims.ts';
 import { keyOf } from '../../client/store.ts';
 import { DeviceAllocator } from '../dynamic-resources/allocator.ts';
 import { Attempt } from '../dynamic-resources/attempt.ts';

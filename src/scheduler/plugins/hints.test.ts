@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { RandomCluster } from '../random-cluster.ts';
+import { RandomCluster } from '../random-cluster.testing.ts';
 import { interPodAffinity } from './inter-pod-affinity.ts';
 import { podTopologySpread } from './pod-topology-spread.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { ReferenceAffinity } from '../differential/reference-affinity.ts';
-import { RandomCluster } from '../random-cluster.ts';
+import { ReferenceAffinity } from '../differential/reference-affinity.testing.ts';
+import { RandomCluster } from '../random-cluster.testing.ts';
 import { interPodAffinity } from './inter-pod-affinity.ts';
 
 describe('InterPodAffinity against the reference implementation', () => {

@@ -1,6 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
-import type { Steps } from '../../utils/turns.ts';
+import type { Steps } from '../../utils/async/turns.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import type { NodeClasses } from '../cache/node-index.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { DomainCounts, PodTally } from '../cache/pod-tally.ts';

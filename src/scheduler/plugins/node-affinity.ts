@@ -1,5 +1,10 @@
 import type { NodeAffinity } from '../../api/core/v1.gen.ts';
-import { compileNodeSelector, compileNodeTerm, type NodeMatcher, nodesNamedBy } from '../../api/node-affinity.ts';
+import {
+  compileNodeSelector,
+  compileNodeTerm,
+  type NodeMatcher,
+  nodesNamedBy,
+} from '../../api/helpers/node-affinity.ts';
 import { type AnyPlugin, normalizeByMaximum, type Status } from '../framework/types.ts';
 import type { CycleState } from '../model/cycle-state.ts';
 import { requiredNodesOf } from '../model/required-nodes.ts';

@@ -1,5 +1,5 @@
-import { type HostPort, HostPortSet } from '../../api/host-ports.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
+import { type HostPort, HostPortSet } from '../../api/helpers/host-ports.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import type { AnyPlugin, Status } from '../framework/types.ts';
 
 const refusal: Status = {

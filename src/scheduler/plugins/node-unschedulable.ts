@@ -1,4 +1,4 @@
-import { tolerated } from '../../api/tolerations.ts';
+import { tolerated } from '../../api/helpers/tolerations.ts';
 import type { AnyPlugin, Status } from '../framework/types.ts';
 
 const refusal: Status = {

@@ -1,5 +1,5 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { claimNamesOf } from '../../api/persistent-volumes.ts';
+import { claimNamesOf } from '../../api/helpers/persistent-volumes.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { VolumeCache } from '../cache/volume-cache.ts';
 import type { AnyPlugin, Handle, Status } from '../framework/types.ts';

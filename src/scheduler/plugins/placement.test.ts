@@ -12,7 +12,7 @@ import {
   services,
   type TopologySpreadConstraint,
 } from '../../api/core/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import { startReplicaSetController } from '../../controllers/replicaset/replicaset-controller.ts';
 import { startReplicationController } from '../../controllers/replicationcontroller/replication-controller.ts';
 import { startScheduler } from '../scheduler.ts';

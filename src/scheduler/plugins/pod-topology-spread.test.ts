@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { labelSet } from '../../api/labels.ts';
-import { hostname, ReferenceSpread } from '../differential/reference-spread.ts';
-import { RandomCluster } from '../random-cluster.ts';
+import { labelSet } from '../../api/machinery/labels.ts';
+import { hostname, ReferenceSpread } from '../differential/reference-spread.testing.ts';
+import { RandomCluster } from '../random-cluster.testing.ts';
 import { podTopologySpread } from './pod-topology-spread.ts';
 
 describe('PodTopologySpread against the reference implementation', () => {

@@ -1,9 +1,9 @@
 import { hash } from 'node:crypto';
 import type { Pod, PodSpec, TopologySpreadConstraint } from '../../api/core/v1.gen.ts';
-import { labelSet, Selector } from '../../api/labels.ts';
-import { untolerated } from '../../api/tolerations.ts';
-import { getOrCreate } from '../../utils/get-or-create.ts';
-import type { Steps } from '../../utils/turns.ts';
+import { untolerated } from '../../api/helpers/tolerations.ts';
+import { labelSet, Selector } from '../../api/machinery/labels.ts';
+import type { Steps } from '../../utils/async/turns.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import type { NodeClasses } from '../cache/node-index.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { DomainCounts, PodTally } from '../cache/pod-tally.ts';

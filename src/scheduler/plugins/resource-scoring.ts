@@ -1,4 +1,4 @@
-import { amountOf, isScalar } from '../../api/resource-amounts.ts';
+import { amountOf, isScalar } from '../../api/helpers/resource-amounts.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import { maxNodeScore } from '../framework/types.ts';
 import type { PodInfo } from '../model/pod-info.ts';

@@ -1,5 +1,5 @@
 import type { Taint, Toleration } from '../../api/core/v1.gen.ts';
-import { tolerated } from '../../api/tolerations.ts';
+import { tolerated } from '../../api/helpers/tolerations.ts';
 import type { AnyPlugin, Status } from '../framework/types.ts';
 import { normalizeByMaximum } from '../framework/types.ts';
 

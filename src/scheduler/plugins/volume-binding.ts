@@ -1,13 +1,13 @@
-import { withAnnotations } from '../../api/annotations.ts';
 import {
   type Node,
   type PersistentVolumeClaim,
   persistentvolumeclaims,
   persistentvolumes,
 } from '../../api/core/v1.gen.ts';
-import { isFullyBound, isReachableFrom, reserveFor, volumeAnnotations } from '../../api/persistent-volumes.ts';
+import { isFullyBound, isReachableFrom, reserveFor, volumeAnnotations } from '../../api/helpers/persistent-volumes.ts';
+import { withAnnotations } from '../../api/machinery/annotations.ts';
 import { keyOf } from '../../client/store.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import type { VolumeCache } from '../cache/volume-cache.ts';
 import type { AnyPlugin, Handle } from '../framework/types.ts';
 import {

@@ -1,5 +1,5 @@
 import type { Volume } from '../../api/core/v1.gen.ts';
-import { quote } from '../../schema/quote.ts';
+import { quote } from '../../schema/messages/quote.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { AnyPlugin, Handle, Status } from '../framework/types.ts';
 

@@ -8,7 +8,7 @@ import {
   persistentvolumes,
   pods,
 } from '../../api/core/v1.gen.ts';
-import type { Draft } from '../../api/resource.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
 import { csidrivers, csinodes, csistoragecapacities, storageclasses } from '../../api/storage/v1.gen.ts';
 import { startPersistentVolumeBinder } from '../../controllers/persistentvolume/persistent-volume-binder.ts';
 import { startScheduler } from '../scheduler.ts';

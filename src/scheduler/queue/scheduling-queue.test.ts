@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
+import { makePod } from '../fixtures.testing.ts';
 import type { ClusterEvent } from '../model/events.ts';
 import { prioritySort } from '../plugins/priority-sort.ts';
-import { makePod } from '../testing.ts';
 import { SchedulingQueue } from './scheduling-queue.ts';
 
 let clock: FakeClock;

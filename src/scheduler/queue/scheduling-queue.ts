@@ -1,6 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import type { Clock, Timer } from '../../utils/clock.ts';
-import { Heap } from '../../utils/heap.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
+import { Heap } from '../../utils/collections/heap.ts';
 import type { QueueName } from '../framework/metrics.ts';
 import type { QueuedPodInfo } from '../framework/types.ts';
 import type { ClusterEvent } from '../model/events.ts';

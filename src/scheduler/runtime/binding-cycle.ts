@@ -1,4 +1,4 @@
-import { messageOf } from '../../utils/message-of.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type {
   AnyPlugin,

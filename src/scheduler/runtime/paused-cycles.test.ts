@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import type { EventRecorder } from '../../client/recorder.ts';
-import { atOnce, type Steps } from '../../utils/turns.ts';
+import { atOnce, type Steps } from '../../utils/async/turns.ts';
 import { Cache } from '../cache/cache.ts';
+import { makeNode, makePod, nodeProfile } from '../fixtures.testing.ts';
 import { findCandidates } from '../framework/preemption.ts';
 import type { AnyPlugin } from '../framework/types.ts';
 import { podInfo } from '../model/pod-info.ts';
 import { podSelector, readSelector } from '../model/pod-selector.ts';
 import { requiredNodesOf } from '../model/required-nodes.ts';
 import { interPodAffinity } from '../plugins/inter-pod-affinity.ts';
-import { makeNode, makePod, nodeProfile } from '../testing.ts';
 import { Framework } from './framework.ts';
 
 const times = <T>(count: number, make: (i: number) => T): T[] => Array.from({ length: count }, (_, i) => make(i));

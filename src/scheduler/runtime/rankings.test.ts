@@ -1,16 +1,16 @@
 import { expect, it } from 'vitest';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { labelSet } from '../../api/labels.ts';
+import { labelSet } from '../../api/machinery/labels.ts';
+import { atOnce } from '../../utils/async/turns.ts';
 import { seededRandom } from '../../utils/seeded-random.ts';
-import { atOnce } from '../../utils/turns.ts';
 import { Cache } from '../cache/cache.ts';
+import { makeNode, makePod, nodeProfile } from '../fixtures.testing.ts';
 import type { AnyPlugin } from '../framework/types.ts';
 import { CycleState } from '../model/cycle-state.ts';
 import { podInfo } from '../model/pod-info.ts';
 import { interPodAffinity } from '../plugins/inter-pod-affinity.ts';
 import { podTopologySpread } from '../plugins/pod-topology-spread.ts';
-import { RandomCluster } from '../random-cluster.ts';
-import { makeNode, makePod, nodeProfile } from '../testing.ts';
+import { RandomCluster } from '../random-cluster.testing.ts';
 import { Rankings } from './rankings.ts';
 import { type CompiledProfile, compileProfile, schedulePod, scoreNodes, scorersFor } from './schedule-pod.ts';
 

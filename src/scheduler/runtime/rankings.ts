@@ -1,4 +1,4 @@
-import { LruMap } from '../../utils/lru-map.ts';
+import { LruMap } from '../../utils/collections/lru-map.ts';
 import type { Cache } from '../cache/cache.ts';
 import type { NodeClasses } from '../cache/node-index.ts';
 import type { NodeInfo } from '../cache/node-info.ts';

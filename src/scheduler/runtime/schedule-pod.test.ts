@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
+import { atOnce } from '../../utils/async/turns.ts';
 import { seededRandom } from '../../utils/seeded-random.ts';
-import { atOnce } from '../../utils/turns.ts';
 import { Cache } from '../cache/cache.ts';
+import { makeNode, makePod, nodeProfile } from '../fixtures.testing.ts';
 import { podInfo } from '../model/pod-info.ts';
-import { makeNode, makePod, nodeProfile } from '../testing.ts';
 import { compileProfile, failureMessage, numFeasibleNodesToFind, schedulePod } from './schedule-pod.ts';
 
 const profile = compileProfile(nodeProfile());

@@ -1,4 +1,4 @@
-import { atOnce, type Steps } from '../../utils/turns.ts';
+import { atOnce, type Steps } from '../../utils/async/turns.ts';
 import type { NodeIndex } from '../cache/node-index.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { ProfileMetrics } from '../framework/metrics.ts';

@@ -1,6 +1,6 @@
 import { isCollection, parseAllDocuments } from 'yaml';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { hasInvalidBytes, INVALID_BYTES, readTextFile } from '../../utils/text-file.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { hasInvalidBytes, INVALID_BYTES, readTextFile } from '../../utils/fs/text-file.ts';
 import { YamlSyntaxError } from './error.ts';
 import { lineOfScalar } from './locate.ts';
 import { type ParsedYaml, parseYaml, YamlError } from './parse.ts';

@@ -1,4 +1,4 @@
-import type { Steps } from '../../utils/turns.ts';
+import type { Steps } from '../../utils/async/turns.ts';
 
 /** Keys are prepared in batches of this size. */
 const BATCH = 2000;

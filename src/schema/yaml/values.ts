@@ -6,10 +6,10 @@ import {
   SCALAR_STYLE,
   type ScalarEvent,
 } from 'js-yaml';
-import { fromBigInt } from '../int64.ts';
-import { isJsonObject, type JsonObject, setOwn } from '../json.ts';
-import { MAX_REPORTED } from '../message-limits.ts';
-import { quote } from '../quote.ts';
+import { fromBigInt } from '../json/int64.ts';
+import { isJsonObject, type JsonObject, setOwn } from '../json/json.ts';
+import { MAX_REPORTED } from '../messages/message-limits.ts';
+import { quote } from '../messages/quote.ts';
 import { errorAt } from './error.ts';
 import { type EventStream, MAX_YAML_DEPTH } from './events.ts';
 import { keyName, resolvePlain, resolveTagged, type Scalar } from './resolve.ts';

@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { realClock } from '../../utils/clock.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { hedge, within } from '../../utils/hedge.ts';
+import { realClock } from '../../utils/async/clock.ts';
+import { hedge, within } from '../../utils/async/hedge.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
-import { messageOf } from '../../utils/message-of.ts';
 import { StoreUnavailableError } from '../store.ts';
 import { NotProcessedError, OutcomeUnknownError } from './errors.ts';
 import { type EtcdTls, MemberConnection } from './member.ts';

@@ -1,5 +1,5 @@
 import { type ServiceError, status } from '@grpc/grpc-js';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { CompactedError, FutureRevisionError, StoreUnavailableError } from '../store.ts';
 
 /** The member did not process the request, so even a write may be sent again. */

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { Etcd, etcdMissing } from '../../../test/support/test-etcd.ts';
-import { FakeClock, realClock } from '../../utils/clock.ts';
+import { FakeClock, realClock } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
-import { storeConformance } from '../conformance.ts';
+import { storeConformance } from '../conformance.testing.ts';
 import { type Change, type Store, StoreUnavailableError } from '../store.ts';
 import { EtcdStore } from './etcd-store.ts';
 

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { Etcd, etcdMissing } from '../../../test/support/test-etcd.ts';
 import { TestRelay } from '../../../test/support/test-relay.ts';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { CompactedError, type Store, ValueTooLargeError } from '../store.ts';
 import { type EtcdOptions, EtcdStore, raiseEtcdRevision } from './etcd-store.ts';

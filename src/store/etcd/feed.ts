@@ -1,5 +1,5 @@
-import { realClock } from '../../utils/clock.ts';
-import { within } from '../../utils/hedge.ts';
+import { realClock } from '../../utils/async/clock.ts';
+import { within } from '../../utils/async/hedge.ts';
 import type { Logger } from '../../utils/log.ts';
 import { inRange } from '../keys.ts';
 import {

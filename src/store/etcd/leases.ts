@@ -1,4 +1,4 @@
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { EtcdClient } from './client.ts';
 
 /** Leases are expensive in etcd, so writes that are close in time share one, as in kube-apiserver. */

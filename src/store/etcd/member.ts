@@ -1,8 +1,8 @@
 import { isIP } from 'node:net';
 import { checkServerIdentity } from 'node:tls';
 import { Client, type ClientDuplexStream, connectivityState, credentials, Metadata } from '@grpc/grpc-js';
-import { realClock } from '../../utils/clock.ts';
-import { readBounded } from '../../utils/text-file.ts';
+import { realClock } from '../../utils/async/clock.ts';
+import { readBounded } from '../../utils/fs/text-file.ts';
 import { NotProcessedError, toStoreError } from './errors.ts';
 import { type Method, type Response, rpc, type WatchRequest, type WatchResponse } from './proto.ts';
 

@@ -1,4 +1,4 @@
-import { SizedQueue } from '../../utils/sized-queue.ts';
+import { SizedQueue } from '../../utils/collections/sized-queue.ts';
 import { inRange } from '../keys.ts';
 import type { Change } from '../store.ts';
 import type { ChangeLog } from '../watchers.ts';

@@ -1,5 +1,5 @@
-import { isJsonObject } from '../../schema/json.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
 import type { EtcdKeyValue } from './proto.ts';
 

@@ -1,8 +1,8 @@
 import { linkSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { batches } from '../../utils/batches.ts';
-import { fsyncPath } from '../../utils/fsync.ts';
-import { Slab } from '../../utils/slab.ts';
+import { batches } from '../../utils/collections/batches.ts';
+import { Slab } from '../../utils/collections/slab.ts';
+import { fsyncPath } from '../../utils/fs/fsync.ts';
 import type { RestoredRecord } from '../snapshot.ts';
 import { dataFile, type Environment, lockFile, openEnvironment } from './environment.ts';
 import { Headroom } from './headroom.ts';

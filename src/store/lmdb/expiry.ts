@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../utils/clock.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
 import type { Operation } from '../store.ts';
 import { revisionOf } from './records.ts';
 import type { Tables } from './tables.ts';

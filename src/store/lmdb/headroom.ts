@@ -1,7 +1,7 @@
 import { closeSync, fstatSync, ftruncateSync, openSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { isErrno } from '../../utils/errno.ts';
-import { messageOf } from '../../utils/message-of.ts';
+import { isErrno } from '../../utils/errors/errno.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Environment } from './environment.ts';
 import { cannotWrite, NO_SPACE } from './space.ts';
 

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../utils/clock.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
 import type { StateDraft } from './batch.ts';
 import { bytesInFile, positionOf, revisionOf } from './records.ts';
 import type { Tables } from './tables.ts';

@@ -1,6 +1,6 @@
-import type { Clock } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { Slab } from '../../utils/collections/slab.ts';
 import type { Logger } from '../../utils/log.ts';
-import { Slab } from '../../utils/slab.ts';
 import { compareKeys, inRange } from '../keys.ts';
 import { checkOperations, tooLong } from '../operations.ts';
 import type { Snapshot } from '../snapshot.ts';

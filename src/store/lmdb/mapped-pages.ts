@@ -1,5 +1,5 @@
 import { readFileSync, realpathSync } from 'node:fs';
-import { libcFunction } from '../../utils/libc.ts';
+import { libcFunction } from '../../utils/memory/libc.ts';
 
 const MADV_DONTNEED = 4;
 /** Pages are unmapped after commits of this many bytes. */

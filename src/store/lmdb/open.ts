@@ -1,7 +1,7 @@
 import { chmodSync, existsSync, realpathSync } from 'node:fs';
-import { turnOffCopyOnWrite } from '../../utils/copy-on-write.ts';
-import { isErrno } from '../../utils/errno.ts';
-import { makeDirectorySync } from '../../utils/make-directory.ts';
+import { isErrno } from '../../utils/errors/errno.ts';
+import { turnOffCopyOnWrite } from '../../utils/fs/copy-on-write.ts';
+import { makeDirectorySync } from '../../utils/fs/make-directory.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { StoreUnavailableError } from '../store.ts';
 import { createFile, migrateFile } from './build.ts';

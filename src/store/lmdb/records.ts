@@ -1,4 +1,4 @@
-import type { Slab } from '../../utils/slab.ts';
+import type { Slab } from '../../utils/collections/slab.ts';
 import { MAX_OPERATIONS } from '../operations.ts';
 import { CHECKSUM_BYTES } from './checksum.ts';
 

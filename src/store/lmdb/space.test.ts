@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { realClock } from '../../utils/clock.ts';
+import { realClock } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { dataFile } from './environment.ts';
 import { LmdbStore } from './lmdb-store.ts';

@@ -1,5 +1,5 @@
 import { type StatsFs, statfsSync } from 'node:fs';
-import { messageOf } from '../../utils/message-of.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { StoreUnavailableError } from '../store.ts';
 
 export const NO_SPACE = 'no space left on device';

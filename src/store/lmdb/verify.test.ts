@@ -3,14 +3,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { open } from 'lmdb';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
-import { random } from '../conformance.ts';
+import { random } from '../conformance.testing.ts';
 import { StoreDamagedError, writeChecksum } from './checksum.ts';
+import { downgradeToFormat1 } from './fixtures.testing.ts';
 import { LmdbStore } from './lmdb-store.ts';
 import type { BeforeMigration } from './open.ts';
 import { openSnapshot } from './snapshot.ts';
-import { downgradeToFormat1 } from './testing.ts';
 
 const PAGE = 4096;
 const FLIPS = Number(process.env.BIT_FLIPS ?? 150);

@@ -1,5 +1,5 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { hasValidChecksum, StoreDamagedError } from './checksum.ts';
 import { PageReader, type Tree } from './pages.ts';
 import { decodeHeader, FORMAT, TABLE_NAMES } from './records.ts';

@@ -1,7 +1,7 @@
 import type { Taint } from '../../../api/core/v1.gen.ts';
+import type { KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
 import type { Condition } from '../../../api/meta/v1.gen.ts';
-import type { KubeObject, ResourceType } from '../../../api/resource.ts';
-import { isJsonObject } from '../../../schema/json.ts';
+import { isJsonObject } from '../../../schema/json/json.ts';
 import { jsonParse } from '../../../utils/json-parse.ts';
 import { GROUP } from './names.ts';
 

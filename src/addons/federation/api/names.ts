@@ -1,7 +1,7 @@
-import { FEDERATION_GROUP, FEDERATION_POLICY_GROUP } from '../../../api/federation-rights.ts';
-import type { ResourceType } from '../../../api/resource.ts';
+import { FEDERATION_GROUP, FEDERATION_POLICY_GROUP } from '../../../api/contracts/federation-rights.ts';
+import type { ResourceType } from '../../../api/machinery/resource.ts';
 
-export { MOVE_VOLUMES_ANNOTATION } from '../../../api/federation-rights.ts';
+export { MOVE_VOLUMES_ANNOTATION } from '../../../api/contracts/federation-rights.ts';
 
 export const GROUP = FEDERATION_GROUP;
 export const POLICY_GROUP = FEDERATION_POLICY_GROUP;

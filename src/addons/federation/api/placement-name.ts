@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { dns1123SubdomainProblems } from '../../../api/names.ts';
+import { dns1123SubdomainProblems } from '../../../api/machinery/names.ts';
 import { HUB_NAMESPACE, type TemplateRef } from './names.ts';
 
 /** "deployment-web". Where that could be ambiguous or invalid, a hash is added. */

@@ -1,5 +1,5 @@
+import type { KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
 import type { Condition } from '../../../api/meta/v1.gen.ts';
-import type { KubeObject, ResourceType } from '../../../api/resource.ts';
 import { GROUP, type TemplateRef } from './names.ts';
 import type { PlacementRules } from './policies.ts';
 

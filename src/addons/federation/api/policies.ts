@@ -1,7 +1,7 @@
+import type { FederationPolicy, ResourceSelector } from '../../../api/contracts/federation-rights.ts';
 import type { Toleration } from '../../../api/core/v1.gen.ts';
-import type { FederationPolicy, ResourceSelector } from '../../../api/federation-rights.ts';
+import type { ResourceType } from '../../../api/machinery/resource.ts';
 import type { LabelSelector } from '../../../api/meta/v1.gen.ts';
-import type { ResourceType } from '../../../api/resource.ts';
 import { POLICY_GROUP } from './names.ts';
 
 // The subset of Karmada's policy API that Skiff implements. policy-crds.ts describes the fields.

@@ -1,6 +1,6 @@
-import type { Labels } from '../../../api/labels.ts';
+import type { Labels } from '../../../api/machinery/labels.ts';
+import type { KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
 import type { Condition } from '../../../api/meta/v1.gen.ts';
-import type { KubeObject, ResourceType } from '../../../api/resource.ts';
 import { conditionsSchema, defineCrd, schema as s } from '../../../component-base/crd-schema.ts';
 
 /** https://github.com/kubernetes/enhancements/tree/master/keps/sig-multicluster/1645-multi-cluster-services-api */

@@ -1,4 +1,4 @@
-import type { KubeObject, ResourceType } from '../../../api/resource.ts';
+import type { KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
 import { GROUP, type TemplateRef } from './names.ts';
 import type { Assignment } from './placement.ts';
 

@@ -1,9 +1,9 @@
+import { isFederationTemplate, TEMPLATE_LABEL } from '../../../api/contracts/federation-template.ts';
 import { namespaces } from '../../../api/core/v1.gen.ts';
-import { isAlreadyExists, isConflict, isNotFound, unlessNotFound } from '../../../api/errors.ts';
-import { isFederationTemplate, TEMPLATE_LABEL } from '../../../api/federation-template.ts';
-import { apiVersionOf, type KubeObject } from '../../../api/resource.ts';
+import { isAlreadyExists, isConflict, isNotFound, unlessNotFound } from '../../../api/machinery/errors.ts';
+import { apiVersionOf, type KubeObject } from '../../../api/machinery/resource.ts';
 import type { Client } from '../../../client/client.ts';
-import { messageOf } from '../../../utils/message-of.ts';
+import { messageOf } from '../../../utils/errors/message-of.ts';
 import {
   HUB_LABEL,
   keyOfRef,

@@ -1,9 +1,9 @@
 import { secrets } from '../../../api/core/v1.gen.ts';
-import { unlessNotFound } from '../../../api/errors.ts';
-import type { ResourceType } from '../../../api/resource.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
+import type { ResourceType } from '../../../api/machinery/resource.ts';
 import type { Client } from '../../../client/client.ts';
-import { type Clock, realClock } from '../../../utils/clock.ts';
-import { messageOf } from '../../../utils/message-of.ts';
+import { type Clock, realClock } from '../../../utils/async/clock.ts';
+import { messageOf } from '../../../utils/errors/message-of.ts';
 import { clusterId } from '../api/cluster-id.ts';
 import { clusterprofiles, MEMBER_SELECTOR } from '../api/cluster-profile.ts';
 import { HUB_LABEL, HUB_NAMESPACE, keyOfRef, kindKey, templateKey } from '../api/names.ts';

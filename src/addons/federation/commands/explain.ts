@@ -1,4 +1,4 @@
-import { unlessNotFound } from '../../../api/errors.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
 import type { Client } from '../../../client/client.ts';
 import type { TemplateRef } from '../api/names.ts';
 import { type Placement, placements } from '../api/placement.ts';

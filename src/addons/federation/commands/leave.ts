@@ -1,9 +1,9 @@
 import { namespaces, secrets, serviceaccounts } from '../../../api/core/v1.gen.ts';
-import { unlessNotFound } from '../../../api/errors.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
 import type { Client } from '../../../client/client.ts';
 import { InformerFactory } from '../../../client/informer.ts';
 import { ResourceCatalog } from '../../../component-base/resource-catalog.ts';
-import { type Clock, realClock } from '../../../utils/clock.ts';
+import { type Clock, realClock } from '../../../utils/async/clock.ts';
 import { silent } from '../../../utils/log.ts';
 import { clusterId } from '../api/cluster-id.ts';
 import { clusterprofiles } from '../api/cluster-profile.ts';

@@ -1,9 +1,9 @@
 import type { Secret } from '../../../api/core/v1.gen.ts';
 import type { Client } from '../../../client/client.ts';
 import { createHttpClient } from '../../../client/http/http-client.ts';
-import type { Clock } from '../../../utils/clock.ts';
-import { within } from '../../../utils/hedge.ts';
-import { messageOf } from '../../../utils/message-of.ts';
+import type { Clock } from '../../../utils/async/clock.ts';
+import { within } from '../../../utils/async/hedge.ts';
+import { messageOf } from '../../../utils/errors/message-of.ts';
 import { endpointOf, tokenOf } from '../members/credentials.ts';
 
 const CONNECT_TIMEOUT_MS = 10_000;

@@ -1,4 +1,4 @@
-import { unlessNotFound } from '../../../api/errors.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
 import type { Client } from '../../../client/client.ts';
 import { kindKey } from '../api/names.ts';
 import type { Cascade } from '../api/template-deletion.ts';

@@ -1,5 +1,5 @@
 import { namespaces } from '../../../api/core/v1.gen.ts';
-import { unlessNotFound } from '../../../api/errors.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
 import type { Client } from '../../../client/client.ts';
 import { HUB_LABEL } from '../api/names.ts';
 import { copyOf } from '../members/copies.ts';

@@ -1,5 +1,5 @@
-import { findCondition } from '../../../api/conditions.ts';
-import { unlessNotFound } from '../../../api/errors.ts';
+import { findCondition } from '../../../api/machinery/conditions.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
 import type { Client } from '../../../client/client.ts';
 import {
   type ClusterProfile,

@@ -1,8 +1,8 @@
 import type { Taint } from '../../../api/core/v1.gen.ts';
-import { unlessNotFound } from '../../../api/errors.ts';
-import { labelValueProblems, qualifiedNameProblems } from '../../../api/names.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
+import { labelValueProblems, qualifiedNameProblems } from '../../../api/machinery/names.ts';
 import type { Client } from '../../../client/client.ts';
-import { formatTime } from '../../../schema/time.ts';
+import { formatTime } from '../../../schema/scalars/time.ts';
 import { clusterprofiles, TAINTS_ANNOTATION, taintsOf } from '../api/cluster-profile.ts';
 import { HUB_NAMESPACE } from '../api/names.ts';
 

@@ -1,8 +1,8 @@
-import { isAlreadyExists, unlessNotFound } from '../../../api/errors.ts';
+import { isAlreadyExists, unlessNotFound } from '../../../api/machinery/errors.ts';
 import type { ResourceClient } from '../../../client/client.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
-import type { Clock } from '../../../utils/clock.ts';
-import { getOrCreate } from '../../../utils/get-or-create.ts';
+import type { Clock } from '../../../utils/async/clock.ts';
+import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import { HUB_NAMESPACE, keyOfRef } from '../api/names.ts';
 import { type TemplateDeletion, templatedeletions } from '../api/template-deletion.ts';
 import type { Removal } from '../members/removal.ts';

@@ -1,14 +1,14 @@
-import { setCondition } from '../../../api/conditions.ts';
 import { type Secret, secrets, type Taint } from '../../../api/core/v1.gen.ts';
-import { unlessNotFound } from '../../../api/errors.ts';
-import type { KubeObject, ResourceType } from '../../../api/resource.ts';
+import { setCondition } from '../../../api/machinery/conditions.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
+import type { KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
 import { runController } from '../../../client/controller.ts';
 import type { Informer } from '../../../client/informer.ts';
 import { WorkQueue } from '../../../client/work-queue.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
 import type { Running } from '../../../component-base/component.ts';
-import { deepEqual } from '../../../schema/equal.ts';
-import { messageOf } from '../../../utils/message-of.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
+import { messageOf } from '../../../utils/errors/message-of.ts';
 import {
   CLUSTER_ID_ANNOTATION,
   type ClusterProfile,

@@ -1,9 +1,9 @@
 import { replicasets } from '../../../api/apps/v1.gen.ts';
+import { isFederationTemplate, TEMPLATE_LABEL } from '../../../api/contracts/federation-template.ts';
 import { type Pod, persistentvolumeclaims, pods } from '../../../api/core/v1.gen.ts';
-import { unlessNotFound } from '../../../api/errors.ts';
-import { isFederationTemplate, TEMPLATE_LABEL } from '../../../api/federation-template.ts';
-import { controllerOf } from '../../../api/owner-references.ts';
-import type { KubeObject, ResourceType } from '../../../api/resource.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
+import { controllerOf } from '../../../api/machinery/owner-references.ts';
+import type { KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
 import type { Client } from '../../../client/client.ts';
 import { MOVE_VOLUMES_ANNOTATION, templateKey } from '../api/names.ts';
 import { objectsAt, valueAt } from '../templates/json-path.ts';

@@ -1,5 +1,5 @@
-import type { KubeObject } from '../../../api/resource.ts';
-import { deepEqual } from '../../../schema/equal.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
 import type { Assignment, Claim, Placement } from '../api/placement.ts';
 import type { TemplateDeletion } from '../api/template-deletion.ts';
 import type { Copy } from '../members/copies.ts';

@@ -1,7 +1,7 @@
 import { customresourcedefinitions } from '../../../api/apiextensions/v1.gen.ts';
+import type { FederationPolicy } from '../../../api/contracts/federation-rights.ts';
 import { namespaces } from '../../../api/core/v1.gen.ts';
-import type { FederationPolicy } from '../../../api/federation-rights.ts';
-import type { KubeObject } from '../../../api/resource.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { runController } from '../../../client/controller.ts';
 import { ExponentialLimiter } from '../../../client/rate-limiter.ts';
 import { createEventRecorder } from '../../../client/recorder.ts';
@@ -9,7 +9,7 @@ import { keyOf } from '../../../client/store.ts';
 import { WorkQueue } from '../../../client/work-queue.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
 import { ComponentManager, type Running } from '../../../component-base/component.ts';
-import { deepEqual } from '../../../schema/equal.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
 import { clusterId } from '../api/cluster-id.ts';
 import { kindKey, parseTemplateKey } from '../api/names.ts';
 import { ServicesController } from '../services/controller.ts';

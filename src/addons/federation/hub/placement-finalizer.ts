@@ -1,8 +1,8 @@
 import { customresourcedefinitions } from '../../../api/apiextensions/v1.gen.ts';
 import { namespaces } from '../../../api/core/v1.gen.ts';
-import { unlessNotFound } from '../../../api/errors.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
+import type { ResourceType } from '../../../api/machinery/resource.ts';
 import { model } from '../../../api/model.ts';
-import type { ResourceType } from '../../../api/resource.ts';
 import type { Client } from '../../../client/client.ts';
 import type { InformerFactory } from '../../../client/informer.ts';
 import { kindKey, parseTemplateKey, type TemplateRef } from '../api/names.ts';

@@ -1,9 +1,9 @@
-import { isAlreadyExists, isConflict, isNotFound, unlessNotFound } from '../../../api/errors.ts';
-import { apiVersionOf, type ResourceType } from '../../../api/resource.ts';
+import { isAlreadyExists, isConflict, isNotFound, unlessNotFound } from '../../../api/machinery/errors.ts';
+import { apiVersionOf, type ResourceType } from '../../../api/machinery/resource.ts';
 import type { Client, ResourceClient } from '../../../client/client.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
-import { deepEqual } from '../../../schema/equal.ts';
-import { cloneJson } from '../../../schema/json.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
+import { cloneJson } from '../../../schema/json/json.ts';
 import { keyOfRef, PLACEMENT_FINALIZER, parseTemplateKey } from '../api/names.ts';
 import { type Placement, placements } from '../api/placement.ts';
 import { placementName } from '../api/placement-name.ts';

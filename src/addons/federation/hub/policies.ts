@@ -1,8 +1,12 @@
-import { type FederationPolicy, isAuthorized, type ResourceSelector } from '../../../api/federation-rights.ts';
-import { labelSelector } from '../../../api/labels.ts';
+import {
+  type FederationPolicy,
+  isAuthorized,
+  type ResourceSelector,
+} from '../../../api/contracts/federation-rights.ts';
+import { labelSelector } from '../../../api/machinery/labels.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
 import type { CatalogEntry } from '../../../component-base/resource-catalog.ts';
-import { messageOf } from '../../../utils/message-of.ts';
+import { messageOf } from '../../../utils/errors/message-of.ts';
 import {
   clusteroverridepolicies,
   clusterpropagationpolicies,

@@ -1,4 +1,3 @@
-import { unlessNotFound } from '../../../api/errors.ts';
 import {
   ALL_KINDS,
   DEPENDENCY_KINDS,
@@ -6,14 +5,15 @@ import {
   type FederationPolicy,
   selectedKinds,
   usesDependencies,
-} from '../../../api/federation-rights.ts';
+} from '../../../api/contracts/federation-rights.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
+import type { ResourceType } from '../../../api/machinery/resource.ts';
 import { clusterrolebindings, clusterroles, type PolicyRule, rolebindings, roles } from '../../../api/rbac/v1.gen.ts';
-import type { ResourceType } from '../../../api/resource.ts';
 import type { Client } from '../../../client/client.ts';
 import type { ResourceCatalog } from '../../../component-base/resource-catalog.ts';
-import type { Clock } from '../../../utils/clock.ts';
-import { getOrCreate } from '../../../utils/get-or-create.ts';
-import { mapInSlices } from '../../../utils/time-slices.ts';
+import type { Clock } from '../../../utils/async/clock.ts';
+import { mapInSlices } from '../../../utils/async/time-slices.ts';
+import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import { kindKey, parseTemplateKey } from '../api/names.ts';
 import { overridepolicies, propagationpolicies } from '../api/policies.ts';
 

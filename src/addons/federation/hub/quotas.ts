@@ -1,7 +1,7 @@
 import { resourcequotas } from '../../../api/core/v1.gen.ts';
-import type { KubeObject } from '../../../api/resource.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
-import { deepEqual } from '../../../schema/equal.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
 import { templateKey } from '../api/names.ts';
 import { type Placement, placements } from '../api/placement.ts';
 import type { Placements } from './placements.ts';

@@ -1,4 +1,4 @@
-import { setCondition } from '../../../api/conditions.ts';
+import { setCondition } from '../../../api/machinery/conditions.ts';
 import type { Assignment, ClusterStatus, Placement } from '../api/placement.ts';
 import type { Member } from '../members/member.ts';
 import { numberAt } from '../templates/json-path.ts';

@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../../api/resource.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { PLACEMENT_FINALIZER } from '../api/names.ts';
 import type { Placement } from '../api/placement.ts';
 import type { Cascade } from '../api/template-deletion.ts';

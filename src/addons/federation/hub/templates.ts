@@ -1,11 +1,11 @@
 import { configmaps } from '../../../api/core/v1.gen.ts';
-import { unlessNotFound } from '../../../api/errors.ts';
-import type { KubeObject, ResourceType } from '../../../api/resource.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
+import type { KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
 import type { Client } from '../../../client/client.ts';
 import type { Informer } from '../../../client/informer.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
 import { type CatalogEntry, ResourceCatalog } from '../../../component-base/resource-catalog.ts';
-import { KeyedLock } from '../../../utils/keyed-lock.ts';
+import { KeyedLock } from '../../../utils/async/keyed-lock.ts';
 import { HUB_NAMESPACE, KINDS_CONFIG_MAP, kindKey, parseTemplateKey, templateKey } from '../api/names.ts';
 import type { Cascade } from '../api/template-deletion.ts';
 import { cascadeOf } from './template-fate.ts';

@@ -1,12 +1,12 @@
-import { isConflict, isReason, unlessNotFound } from '../../../api/errors.ts';
-import type { ResourceType } from '../../../api/resource.ts';
+import { isConflict, isReason, unlessNotFound } from '../../../api/machinery/errors.ts';
+import type { ResourceType } from '../../../api/machinery/resource.ts';
 import type { Client } from '../../../client/client.ts';
 import { runController } from '../../../client/controller.ts';
 import { WorkQueue } from '../../../client/work-queue.ts';
 import type { Running } from '../../../component-base/component.ts';
-import type { Clock } from '../../../utils/clock.ts';
+import type { Clock } from '../../../utils/async/clock.ts';
+import { messageOf } from '../../../utils/errors/message-of.ts';
 import type { Logger } from '../../../utils/log.ts';
-import { messageOf } from '../../../utils/message-of.ts';
 import {
   FIELD_MANAGER,
   HUB_LABEL,

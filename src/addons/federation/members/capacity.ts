@@ -1,6 +1,6 @@
 import { type Node, nodes, type Pod, pods } from '../../../api/core/v1.gen.ts';
-import { requiredNodes } from '../../../api/node-affinity.ts';
-import { isNodeReady } from '../../../api/node-conditions.ts';
+import { requiredNodes } from '../../../api/helpers/node-affinity.ts';
+import { isNodeReady } from '../../../api/helpers/node-conditions.ts';
 import {
   addTo,
   amountOf,
@@ -8,8 +8,8 @@ import {
   podRequests,
   type Resources,
   readResources,
-} from '../../../api/resource-amounts.ts';
-import { untolerated } from '../../../api/tolerations.ts';
+} from '../../../api/helpers/resource-amounts.ts';
+import { untolerated } from '../../../api/helpers/tolerations.ts';
 import type { Client } from '../../../client/client.ts';
 import type { InformerDependencies } from '../../../client/informer.ts';
 import { reducedInformer } from './reduced-informer.ts';

@@ -1,12 +1,12 @@
 import { type Secret, secrets } from '../../../api/core/v1.gen.ts';
-import { isReason } from '../../../api/errors.ts';
+import { isReason } from '../../../api/machinery/errors.ts';
 import type { Client } from '../../../client/client.ts';
 import { createHttpClient } from '../../../client/http/http-client.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
 import type { Running } from '../../../component-base/component.ts';
-import { deepEqual } from '../../../schema/equal.ts';
-import { within } from '../../../utils/hedge.ts';
-import { messageOf } from '../../../utils/message-of.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
+import { within } from '../../../utils/async/hedge.ts';
+import { messageOf } from '../../../utils/errors/message-of.ts';
 import { valueAt } from '../templates/json-path.ts';
 import { Applier, type Wanted } from './applier.ts';
 import { Capacity } from './capacity.ts';

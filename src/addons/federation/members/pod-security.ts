@@ -1,7 +1,7 @@
-import type { Labels } from '../../../api/labels.ts';
+import type { Labels } from '../../../api/machinery/labels.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import type { LevelVersion, Version } from '../../../api/pod-security/levels.ts';
 import { compareLevels, describe, labelPrefix, type Mode, modes, policyOf } from '../../../api/pod-security/policy.ts';
-import type { KubeObject } from '../../../api/resource.ts';
 import { FIELD_MANAGER, GROUP } from '../api/names.ts';
 import { valueAt } from '../templates/json-path.ts';
 

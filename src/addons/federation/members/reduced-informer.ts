@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../../api/resource.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import type { ResourceClient } from '../../../client/client.ts';
 import { Informer, type InformerDependencies, type InformerOptions } from '../../../client/informer.ts';
 

@@ -1,6 +1,6 @@
 import type { Taint, Toleration } from '../../../api/core/v1.gen.ts';
-import { type Labels, labelSelector } from '../../../api/labels.ts';
-import { tolerates } from '../../../api/tolerations.ts';
+import { tolerates } from '../../../api/helpers/tolerations.ts';
+import { type Labels, labelSelector } from '../../../api/machinery/labels.ts';
 import type { ClusterAffinity, PlacementRules } from '../api/policies.ts';
 
 /** Karmada's taint keys, so that its tolerations work unchanged. */

@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import { deepEqual } from '../../../schema/equal.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
 import type { Shares } from '../api/placement.ts';
 import type { PlacementRules } from '../api/policies.ts';
 import { divide, type Strategy, strategyOf, weightOf } from './divide.ts';

@@ -1,14 +1,14 @@
-import { setCondition } from '../../../api/conditions.ts';
 import { pods, services } from '../../../api/core/v1.gen.ts';
 import { endpointslices } from '../../../api/discovery/v1.gen.ts';
+import { setCondition } from '../../../api/machinery/conditions.ts';
 import type { Condition } from '../../../api/meta/v1.gen.ts';
 import { runController } from '../../../client/controller.ts';
 import { keyOf, splitKey } from '../../../client/store.ts';
 import { WorkQueue } from '../../../client/work-queue.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
 import type { Running } from '../../../component-base/component.ts';
-import { deepEqual } from '../../../schema/equal.ts';
-import { joinHostPort } from '../../../utils/ip.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
+import { joinHostPort } from '../../../utils/net/ip.ts';
 import { kindKey, parseTemplateKey, templateKey } from '../api/names.ts';
 import { serviceimports } from '../api/services.ts';
 import type { Wanted } from '../members/applier.ts';

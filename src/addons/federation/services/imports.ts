@@ -1,12 +1,12 @@
 import { hash } from 'node:crypto';
+import { IMPORT_NAME_LABEL, SOURCE_CLUSTER_LABEL } from '../../../api/contracts/multicluster-services.ts';
 import { pods, services } from '../../../api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../../api/discovery/v1.gen.ts';
+import { SERVICE_NAME_LABEL } from '../../../api/helpers/service-slices.ts';
+import { apiVersionOf, type ResourceType } from '../../../api/machinery/resource.ts';
 import type { Condition } from '../../../api/meta/v1.gen.ts';
-import { IMPORT_NAME_LABEL, SOURCE_CLUSTER_LABEL } from '../../../api/multicluster-services.ts';
-import { apiVersionOf, type ResourceType } from '../../../api/resource.ts';
-import { SERVICE_NAME_LABEL } from '../../../api/service-slices.ts';
-import type { JsonObject } from '../../../schema/json.ts';
-import { familyOf } from '../../../utils/ip.ts';
+import type { JsonObject } from '../../../schema/json/json.ts';
+import { familyOf } from '../../../utils/net/ip.ts';
 import {
   GROUP,
   HUB_LABEL,

@@ -1,6 +1,6 @@
 import type { Service, ServicePort } from '../../../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../../../api/discovery/v1.gen.ts';
-import { deepEqual } from '../../../schema/equal.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
 import type { ServiceExport } from '../api/services.ts';
 
 /** One cluster's valid export of a Service. */

@@ -2,9 +2,9 @@ import {
   mutatingadmissionpolicies,
   mutatingadmissionpolicybindings,
 } from '../../../api/admissionregistration/v1.gen.ts';
-import { unlessNotFound } from '../../../api/errors.ts';
-import { TEMPLATE_LABEL } from '../../../api/federation-template.ts';
-import { apiVersionOf, type ResourceType } from '../../../api/resource.ts';
+import { TEMPLATE_LABEL } from '../../../api/contracts/federation-template.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
+import { apiVersionOf, type ResourceType } from '../../../api/machinery/resource.ts';
 import type { Client } from '../../../client/client.ts';
 import { ADMISSION_POLICIES, FIELD_MANAGER } from '../api/names.ts';
 import { clusterpropagationpolicies, propagationpolicies } from '../api/policies.ts';

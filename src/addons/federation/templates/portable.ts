@@ -1,7 +1,7 @@
-import { TEMPLATE_LABEL } from '../../../api/federation-template.ts';
-import { volumeAnnotations } from '../../../api/persistent-volumes.ts';
-import type { KubeObject } from '../../../api/resource.ts';
-import { cloneJson, isJsonObject, type JsonObject } from '../../../schema/json.ts';
+import { TEMPLATE_LABEL } from '../../../api/contracts/federation-template.ts';
+import { volumeAnnotations } from '../../../api/helpers/persistent-volumes.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
+import { cloneJson, isJsonObject, type JsonObject } from '../../../schema/json/json.ts';
 import { objectAt, objectsAt, valueAt } from './json-path.ts';
 
 /** Annotations that clients and controllers on the hub keep for themselves. */

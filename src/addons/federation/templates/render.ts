@@ -1,13 +1,13 @@
 import { hash } from 'node:crypto';
-import type { Labels } from '../../../api/labels.ts';
+import type { Labels } from '../../../api/machinery/labels.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { describeViolations, violations } from '../../../api/pod-security/levels.ts';
 import { describe, type Policy, policyOf } from '../../../api/pod-security/policy.ts';
-import type { KubeObject } from '../../../api/resource.ts';
-import type { JsonObject } from '../../../schema/json.ts';
-import { ValueCounter } from '../../../schema/json-limits.ts';
-import { getOrCreate } from '../../../utils/get-or-create.ts';
-import { messageOf } from '../../../utils/message-of.ts';
-import { timeSlices } from '../../../utils/time-slices.ts';
+import type { JsonObject } from '../../../schema/json/json.ts';
+import { ValueCounter } from '../../../schema/json/json-limits.ts';
+import { timeSlices } from '../../../utils/async/time-slices.ts';
+import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
+import { messageOf } from '../../../utils/errors/message-of.ts';
 import {
   HUB_LABEL,
   PRESERVE_ANNOTATION,

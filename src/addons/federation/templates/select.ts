@@ -1,10 +1,15 @@
-import { DEPENDENCY_KINDS, type FederationPolicy, isAuthorized, selectedKind } from '../../../api/federation-rights.ts';
-import { labelSelector } from '../../../api/labels.ts';
+import {
+  DEPENDENCY_KINDS,
+  type FederationPolicy,
+  isAuthorized,
+  selectedKind,
+} from '../../../api/contracts/federation-rights.ts';
+import { labelSelector } from '../../../api/machinery/labels.ts';
+import { controllerOf } from '../../../api/machinery/owner-references.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import type { LabelSelector } from '../../../api/meta/v1.gen.ts';
-import { controllerOf } from '../../../api/owner-references.ts';
-import type { KubeObject } from '../../../api/resource.ts';
-import { memoized } from '../../../utils/lookup.ts';
-import { mapInSlices } from '../../../utils/time-slices.ts';
+import { mapInSlices } from '../../../utils/async/time-slices.ts';
+import { memoized } from '../../../utils/collections/lookup.ts';
 import { FIELD_MANAGER, GROUP, MOVE_VOLUMES_ANNOTATION, POLICY_GROUP } from '../api/names.ts';
 import type { Claim } from '../api/placement.ts';
 import type { OverridePolicy, PropagationPolicy } from '../api/policies.ts';

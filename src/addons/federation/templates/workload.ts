@@ -1,6 +1,6 @@
 import type { Pod, PodSpec, PodTemplateSpec, Volume } from '../../../api/core/v1.gen.ts';
-import { visitReferences } from '../../../api/pod-references.ts';
-import type { KubeObject } from '../../../api/resource.ts';
+import { visitReferences } from '../../../api/helpers/pod-references.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { templateKey } from '../api/names.ts';
 import { containerKinds, isBuiltIn } from './data-kinds.ts';
 import { numberAt, objectAt, objectsAt, valueAt } from './json-path.ts';

@@ -1,5 +1,5 @@
+import type { KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
 import type { Condition } from '../../../api/meta/v1.gen.ts';
-import type { KubeObject, ResourceType } from '../../../api/resource.ts';
 import { GROUP } from './names.ts';
 
 /** crd.ts describes the fields and their defaults. */

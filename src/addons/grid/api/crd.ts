@@ -1,5 +1,5 @@
 import { conditionsSchema, defineCrd, schema } from '../../../component-base/crd-schema.ts';
-import type { JsonObject } from '../../../schema/json.ts';
+import type { JsonObject } from '../../../schema/json/json.ts';
 import { batches, MAX_INPUTS, QUANTITY_PATTERN } from './batch.ts';
 import { platforms } from './platforms.ts';
 

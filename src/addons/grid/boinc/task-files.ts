@@ -1,6 +1,6 @@
 // The names under which hosts know tasks and files. They hold only a batch's UID and numbers.
 import { hash } from 'node:crypto';
-import { getOrCreate } from '../../../utils/get-or-create.ts';
+import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import type { Task } from '../core/quorum.ts';
 import type { StoredFile } from '../project/batch-files.ts';
 import type { BatchRun } from '../project/batch-run.ts';

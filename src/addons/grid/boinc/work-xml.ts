@@ -1,4 +1,4 @@
-import { getOrCreate } from '../../../utils/get-or-create.ts';
+import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import type { BatchRun } from '../project/batch-run.ts';
 import type { CodeSigner } from './signing.ts';
 import { type Assignment, filesOf, taskName, unitName, type Wrapper, wrapperOf } from './task-files.ts';

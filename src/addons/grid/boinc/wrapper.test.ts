@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { writeFiles } from '../../../../test/support/grid-fixture.ts';
 import { waitFor } from '../../../testing/wait-for.ts';
-import { findProgram } from '../../../utils/find-program.ts';
+import { findProgram } from '../../../utils/process/find-program.ts';
 import { wrapperScript } from './wrapper.ts';
 
 function start(

@@ -1,5 +1,5 @@
 // Texts about batches that the command line and the dashboard share.
-import { formatDuration } from '../../../schema/duration.ts';
+import { formatDuration } from '../../../schema/scalars/duration.ts';
 import type { Batch, BatchSpec } from '../api/batch.ts';
 
 function describeValidation({ quorum, relativeTolerance, absoluteTolerance }: BatchSpec): string {

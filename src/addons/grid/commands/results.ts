@@ -3,8 +3,8 @@ import { appendFileSync, createReadStream, existsSync, renameSync, rmSync } from
 import { dirname, join } from 'node:path';
 import type { Client } from '../../../client/client.ts';
 import { resourcePath } from '../../../client/http/paths.ts';
-import { isJsonObject } from '../../../schema/json.ts';
-import { makeDirectorySync } from '../../../utils/make-directory.ts';
+import { isJsonObject } from '../../../schema/json/json.ts';
+import { makeDirectorySync } from '../../../utils/fs/make-directory.ts';
 import { batches } from '../api/batch.ts';
 import { fileNameProblem, type ResultCursor, type ResultPage } from '../api/endpoints.ts';
 

@@ -1,5 +1,5 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import { isAlreadyExists } from '../../../api/errors.ts';
+import { isAlreadyExists } from '../../../api/machinery/errors.ts';
 import type { Client } from '../../../client/client.ts';
 import { type Batch, type BatchSpec, batches } from '../api/batch.ts';
 import { type FileUpload, PAGE } from '../api/endpoints.ts';

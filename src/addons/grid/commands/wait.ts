@@ -1,7 +1,7 @@
-import { isReason } from '../../../api/errors.ts';
+import { isReason } from '../../../api/machinery/errors.ts';
 import type { Client } from '../../../client/client.ts';
 import { Informer } from '../../../client/informer.ts';
-import type { Clock } from '../../../utils/clock.ts';
+import type { Clock } from '../../../utils/async/clock.ts';
 import { silent } from '../../../utils/log.ts';
 import { type Batch, batches, isFinished } from '../api/batch.ts';
 

@@ -3,7 +3,7 @@ import { runController } from '../../../client/controller.ts';
 import { WorkQueue } from '../../../client/work-queue.ts';
 import type { ServerAddonContext } from '../../../component-base/addon.ts';
 import type { Running } from '../../../component-base/component.ts';
-import { messageOf } from '../../../utils/message-of.ts';
+import { messageOf } from '../../../utils/errors/message-of.ts';
 import { NAMESPACE, SETTINGS_CONFIG_MAP, TLS_SECRET } from '../api/names.ts';
 import type { Listener } from './listener.ts';
 import { readSettings, type Settings } from './settings.ts';

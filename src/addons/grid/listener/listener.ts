@@ -4,11 +4,11 @@ import { createServer as createSecureServer, type Server as SecureServer } from 
 import { isIP, type Socket } from 'node:net';
 import { hostname } from 'node:os';
 import { createSecureContext, type SecureContext } from 'node:tls';
-import { errors } from '../../../api/errors.ts';
+import { errors } from '../../../api/machinery/errors.ts';
 import { ConnectionCount } from '../../../component-base/http/connection-count.ts';
-import { joinHostPort, rangesContain } from '../../../utils/ip.ts';
-import { messageOf } from '../../../utils/message-of.ts';
-import { createCertificate, generateKey, type KeyPair, loadCa, privateKeyPem } from '../../../utils/x509.ts';
+import { messageOf } from '../../../utils/errors/message-of.ts';
+import { joinHostPort, rangesContain } from '../../../utils/net/ip.ts';
+import { createCertificate, generateKey, type KeyPair, loadCa, privateKeyPem } from '../../../utils/x509/x509.ts';
 import { NAMESPACE, SETTINGS_CONFIG_MAP } from '../api/names.ts';
 import type { Addresses } from '../project/endpoints.ts';
 import type { Keys } from '../storage/keys.ts';

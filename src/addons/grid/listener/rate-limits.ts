@@ -1,7 +1,7 @@
 import { TokenBucket } from '../../../client/rate-limiter.ts';
-import type { Clock } from '../../../utils/clock.ts';
-import { getOrCreate } from '../../../utils/get-or-create.ts';
-import { LruMap } from '../../../utils/lru-map.ts';
+import type { Clock } from '../../../utils/async/clock.ts';
+import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
+import { LruMap } from '../../../utils/collections/lru-map.ts';
 import { type Exchange, HttpError } from './exchange.ts';
 
 const ANONYMOUS = { perSecond: 5, burst: 100 };

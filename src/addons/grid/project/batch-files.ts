@@ -1,6 +1,6 @@
 import { createHash, type Hash } from 'node:crypto';
-import { errors } from '../../../api/errors.ts';
-import { isJsonObject } from '../../../schema/json.ts';
+import { errors } from '../../../api/machinery/errors.ts';
+import { isJsonObject } from '../../../schema/json/json.ts';
 import type { BatchSpec } from '../api/batch.ts';
 import { type FileRole, fileNameProblem, fileRoles, MAX_FILE_BYTES, MAX_SHARED_FILES, PAGE } from '../api/endpoints.ts';
 import type { FileEvent } from '../core/events.ts';

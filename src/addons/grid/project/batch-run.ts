@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { quantityNumber } from '../../../schema/quantity.ts';
-import { fsyncPath } from '../../../utils/fsync.ts';
-import { KeyedLock } from '../../../utils/keyed-lock.ts';
-import { Pacer } from '../../../utils/turns.ts';
+import { quantityNumber } from '../../../schema/scalars/quantity.ts';
+import { KeyedLock } from '../../../utils/async/keyed-lock.ts';
+import { Pacer } from '../../../utils/async/turns.ts';
+import { fsyncPath } from '../../../utils/fs/fsync.ts';
 import type { Batch, BatchSpec } from '../api/batch.ts';
 import { Dispatcher } from '../core/dispatcher.ts';
 import type { BatchEvent } from '../core/events.ts';

@@ -1,11 +1,11 @@
-import { unlessNotFound } from '../../../api/errors.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
 import { runController } from '../../../client/controller.ts';
 import { keyOf, splitKey } from '../../../client/store.ts';
 import { WorkQueue } from '../../../client/work-queue.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
 import type { Running } from '../../../component-base/component.ts';
-import { deepEqual } from '../../../schema/equal.ts';
-import { messageOf } from '../../../utils/message-of.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
+import { messageOf } from '../../../utils/errors/message-of.ts';
 import { type Batch, type BatchStatus, batches, isFinished } from '../api/batch.ts';
 import type { Project } from './project.ts';
 import { statusOf, withConditions } from './status.ts';

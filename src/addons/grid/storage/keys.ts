@@ -1,7 +1,7 @@
 import { generateKeyPair, randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { createCertificate, generateKey, privateKeyPem } from '../../../utils/x509.ts';
+import { createCertificate, generateKey, privateKeyPem } from '../../../utils/x509/x509.ts';
 import { readState, writeState } from './state-file.ts';
 
 const DAY_MS = 86_400_000;

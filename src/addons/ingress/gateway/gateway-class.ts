@@ -1,5 +1,5 @@
-import { isAlreadyExists, isNotFound } from '../../../api/errors.ts';
-import { apiVersionOf } from '../../../api/resource.ts';
+import { isAlreadyExists, isNotFound } from '../../../api/machinery/errors.ts';
+import { apiVersionOf } from '../../../api/machinery/resource.ts';
 import type { Client } from '../../../client/client.ts';
 import { runController } from '../../../client/controller.ts';
 import { WorkQueue } from '../../../client/work-queue.ts';

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { getOrCreate } from '../../../utils/get-or-create.ts';
+import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import type { Endpoint, EndpointLookup } from '../model/endpoints.ts';
 import type { CertificatePlan } from './certificates.ts';
 import { type BackendGroup, type ProcessSettings, renderFiles } from './config.ts';

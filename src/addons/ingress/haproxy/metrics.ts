@@ -1,4 +1,4 @@
-import { getOrCreate } from '../../../utils/get-or-create.ts';
+import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import { header, labelText, sample } from '../../../utils/metrics.ts';
 import type { BackendPlan } from './targets.ts';
 

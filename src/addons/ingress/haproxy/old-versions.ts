@@ -2,7 +2,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../../../dataplane/run.ts';
-import { isOlderThan, minimumVersions, versionIn } from '../../../utils/program-versions.ts';
+import { isOlderThan, minimumVersions, versionIn } from '../../../utils/process/program-versions.ts';
 import { BODY_LIMIT_FILTER, respond } from './filters.ts';
 
 export interface Dialect {

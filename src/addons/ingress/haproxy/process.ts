@@ -14,8 +14,8 @@ import {
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { systemEnv } from '../../../dataplane/run.ts';
-import type { Clock } from '../../../utils/clock.ts';
-import { findProgram } from '../../../utils/find-program.ts';
+import type { Clock } from '../../../utils/async/clock.ts';
+import { findProgram } from '../../../utils/process/find-program.ts';
 import { CONFIG_FILE, type ProcessSettings } from './config.ts';
 import { type Dialect, inDialect, readDialect } from './old-versions.ts';
 import { configDirOf, proxyProcesses, signalProxy } from './processes.ts';

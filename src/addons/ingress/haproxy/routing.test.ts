@@ -19,7 +19,7 @@ import {
 } from '../../../../test/support/haproxy.ts';
 import { testAuthority } from '../../../../test/support/x509-testing.ts';
 import { run } from '../../../dataplane/run.ts';
-import { isOlderThan } from '../../../utils/program-versions.ts';
+import { isOlderThan } from '../../../utils/process/program-versions.ts';
 import type { EndpointLookup } from '../model/endpoints.ts';
 import type { Certificate, Filter, HttpRule, Listener, VirtualHost } from '../model/model.ts';
 import { proxyProcesses } from './processes.ts';

@@ -5,7 +5,7 @@ import { afterAll, expect, test } from 'vitest';
 import { freePort } from '../../../../test/support/free-port.ts';
 import { hasHaproxy, send, startEchoBackend, startTestProxy } from '../../../../test/support/haproxy.ts';
 import { ingressOf, serviceOf } from '../../../../test/support/ingress-fixtures.ts';
-import { atOnce } from '../../../utils/turns.ts';
+import { atOnce } from '../../../utils/async/turns.ts';
 import type { Filter, HttpRule, VirtualHost } from '../model/model.ts';
 import { normalizePath } from '../model/paths.ts';
 import { quoteRegex } from '../model/regex.ts';

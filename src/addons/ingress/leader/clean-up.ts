@@ -1,5 +1,5 @@
 import { configmaps } from '../../../api/core/v1.gen.ts';
-import { isNotFound } from '../../../api/errors.ts';
+import { isNotFound } from '../../../api/machinery/errors.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
 import type { SourceDefinition } from '../model/source.ts';
 import { STATUS } from '../state/status.ts';

@@ -1,13 +1,13 @@
 import { afterEach, expect, test } from 'vitest';
 import { ingressOf, serviceOf } from '../../../../test/support/ingress-fixtures.ts';
 import { memoryControlPlane } from '../../../../test/support/memory-control-plane.ts';
+import { setAddon } from '../../../addon-manager/commands.ts';
 import type { SubjectAccessReview } from '../../../api/authorization/v1.gen.ts';
 import { configmaps, events, nodes, services } from '../../../api/core/v1.gen.ts';
+import type { ResourceType } from '../../../api/machinery/resource.ts';
 import { ingressclasses, ingresses } from '../../../api/networking/v1.gen.ts';
 import { rolebindings, roles } from '../../../api/rbac/v1.gen.ts';
-import type { ResourceType } from '../../../api/resource.ts';
-import { setAddon } from '../../../cluster/addons/commands.ts';
-import { realClock } from '../../../utils/clock.ts';
+import { realClock } from '../../../utils/async/clock.ts';
 import { ingress } from '../addon.ts';
 import { checkIngress } from '../explain/health.ts';
 import type { Problem } from '../model/model.ts';

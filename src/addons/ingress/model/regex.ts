@@ -1,6 +1,6 @@
-import { compileRegExp } from '../../../cel/regexp.ts';
-import { expandsBeyond } from '../../../cel/regexp-source.ts';
-import { CelError } from '../../../cel/values.ts';
+import { compileRegExp } from '../../../cel/values/regexp.ts';
+import { expandsBeyond } from '../../../cel/values/regexp-source.ts';
+import { CelError } from '../../../cel/values/values.ts';
 
 const MAX_LENGTH = 1024;
 /** Of one Ingress or route. Compiling blocks the server, and that many take some 50 ms. */

@@ -1,4 +1,4 @@
-import { familyOf } from '../../../utils/ip.ts';
+import { familyOf } from '../../../utils/net/ip.ts';
 import type { ObjectRef, Problem } from './model.ts';
 import type { References } from './source.ts';
 

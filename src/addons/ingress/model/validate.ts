@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { getOrCreate } from '../../../utils/get-or-create.ts';
+import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import { isDnsName } from './hostnames.ts';
 import type { Backend, Filter, HeaderChanges, HttpMatch, HttpRule, PasswordEntry, PathRewrite } from './model.ts';
 import { regexProblem } from './regex.ts';

@@ -1,5 +1,5 @@
+import { assignedPorts, LOAD_BALANCER_NODE_ANNOTATION } from '../../../api/contracts/load-balancer.ts';
 import type { Service } from '../../../api/core/v1.gen.ts';
-import { assignedPorts, LOAD_BALANCER_NODE_ANNOTATION } from '../../../api/load-balancer.ts';
 import { keyOf } from '../../../client/store.ts';
 import type { Problem } from '../model/model.ts';
 import { listenerProblem, type Socket } from '../model/sockets.ts';

@@ -1,6 +1,6 @@
 import { createServer, type Server } from 'node:http';
+import { messageOf } from '../../../utils/errors/message-of.ts';
 import type { Logger } from '../../../utils/log.ts';
-import { messageOf } from '../../../utils/message-of.ts';
 import { METRICS_TYPE } from '../../../utils/metrics.ts';
 import type { Settings } from '../model/settings.ts';
 

@@ -1,5 +1,5 @@
 import type { SelfSubjectAccessReview } from '../../../api/authorization/v1.gen.ts';
-import type { KubeObject, ResourceType } from '../../../api/resource.ts';
+import type { KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
 import { Informer } from '../../../client/informer.ts';
 import type { SourceContext } from '../model/source.ts';
 

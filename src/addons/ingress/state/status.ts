@@ -1,10 +1,10 @@
+import { INGRESS_STATUS, parseIngressReport } from '../../../api/contracts/ingress-status.ts';
 import { type ConfigMap, configmaps } from '../../../api/core/v1.gen.ts';
-import { isNotFound } from '../../../api/errors.ts';
-import { INGRESS_STATUS, parseIngressReport } from '../../../api/ingress-status.ts';
+import { isNotFound } from '../../../api/machinery/errors.ts';
 import type { Client } from '../../../client/client.ts';
 import { Informer } from '../../../client/informer.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
-import { isJsonObject } from '../../../schema/json.ts';
+import { isJsonObject } from '../../../schema/json/json.ts';
 import type { Problem } from '../model/model.ts';
 import type { NodeReport } from '../model/source.ts';
 

@@ -1,8 +1,8 @@
 import { type ConfigMap, configmaps, type Secret, type Service, secrets, services } from '../../../api/core/v1.gen.ts';
 import { type Informer, InformerFactory } from '../../../client/informer.ts';
-import { getOrCreate } from '../../../utils/get-or-create.ts';
-import { messageOf } from '../../../utils/message-of.ts';
-import { paced } from '../../../utils/turns.ts';
+import { paced } from '../../../utils/async/turns.ts';
+import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
+import { messageOf } from '../../../utils/errors/message-of.ts';
 import { readSettings, type Settings } from '../model/settings.ts';
 import type { References, RouteSource, SourceContext, SourceDefinition, Translation } from '../model/source.ts';
 import { NamedObjects } from './named-objects.ts';

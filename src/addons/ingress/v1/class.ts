@@ -1,5 +1,5 @@
-import { isDefaultClass } from '../../../api/default-class.ts';
-import { isFederationTemplate } from '../../../api/federation-template.ts';
+import { isFederationTemplate } from '../../../api/contracts/federation-template.ts';
+import { isDefaultClass } from '../../../api/helpers/default-class.ts';
 import type { Ingress, IngressClass } from '../../../api/networking/v1.gen.ts';
 import type { ObjectRef } from '../model/model.ts';
 

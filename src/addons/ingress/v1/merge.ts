@@ -1,4 +1,4 @@
-import { getOrCreate } from '../../../utils/get-or-create.ts';
+import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import { readKeyPair } from '../model/key-pair.ts';
 import {
   type Hostname,

@@ -1,7 +1,7 @@
-import { isNotFound } from '../../../api/errors.ts';
+import { isNotFound } from '../../../api/machinery/errors.ts';
 import { type Ingress, type IngressLoadBalancerIngress, ingresses } from '../../../api/networking/v1.gen.ts';
 import { createEventRecorder, type EventBroadcaster } from '../../../client/recorder.ts';
-import { deepEqual } from '../../../schema/equal.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
 import { refKey } from '../model/model.ts';
 import { socketKey } from '../model/sockets.ts';
 import type { NodeReport, SourceContext } from '../model/source.ts';

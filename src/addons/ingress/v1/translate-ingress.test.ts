@@ -4,7 +4,7 @@ import { type IngressOptions, ingressOf, serviceOf } from '../../../../test/supp
 import { testAuthority } from '../../../../test/support/x509-testing.ts';
 import type { Secret, Service } from '../../../api/core/v1.gen.ts';
 import type { Ingress } from '../../../api/networking/v1.gen.ts';
-import { atOnce } from '../../../utils/turns.ts';
+import { atOnce } from '../../../utils/async/turns.ts';
 import { explainRoute } from '../explain/explain-route.ts';
 import { formatExplanation } from '../explain/format.ts';
 import { readSettings } from '../model/settings.ts';

@@ -1,8 +1,8 @@
 import { type Ingress, ingresses as ingressType } from '../../../api/networking/v1.gen.ts';
 import type { ObjectGuard } from '../../../client/object-guard.ts';
 import { keyOf } from '../../../client/store.ts';
-import { deepEqual } from '../../../schema/equal.ts';
-import type { Steps } from '../../../utils/turns.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
+import type { Steps } from '../../../utils/async/turns.ts';
 import type { Settings } from '../model/settings.ts';
 import type { References } from '../model/source.ts';
 import { closeIngress, type TranslatedIngress, translateIngress } from './translate-ingress.ts';

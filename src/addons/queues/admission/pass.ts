@@ -1,4 +1,4 @@
-import { Heap } from '../../../utils/heap.ts';
+import { Heap } from '../../../utils/collections/heap.ts';
 import { book, type Charges, fits, isHeld, someCharge } from './account.ts';
 import { type Selection, selectFlavors } from './flavors.ts';
 import { findVictims, type Victim } from './preemption.ts';

@@ -1,6 +1,6 @@
 import type { PodSpec, Taint, Toleration } from '../../../api/core/v1.gen.ts';
+import type { KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
 import type { Condition, LabelSelector } from '../../../api/meta/v1.gen.ts';
-import type { KubeObject, ResourceType } from '../../../api/resource.ts';
 import type { FlavorPolicy, PreemptionPolicy } from '../admission/types.ts';
 import { GROUP, type RESOURCES } from './names.ts';
 

@@ -1,5 +1,5 @@
 import { schema } from '../../../component-base/crd-schema.ts';
-import type { JsonObject } from '../../../schema/json.ts';
+import type { JsonObject } from '../../../schema/json/json.ts';
 
 // Parts that several of the CRDs share.
 

@@ -1,4 +1,4 @@
-import { findCondition, setCondition } from '../../../api/conditions.ts';
+import { findCondition, setCondition } from '../../../api/machinery/conditions.ts';
 import type { Cause } from '../admission/types.ts';
 import type { Admission, Workload } from './resources.ts';
 

@@ -2,10 +2,10 @@ import { mutatingadmissionpolicies } from '../../../api/admissionregistration/v1
 import { customresourcedefinitions } from '../../../api/apiextensions/v1.gen.ts';
 import { jobs } from '../../../api/batch/v1.gen.ts';
 import { limitranges, namespaces, type Pod, pods } from '../../../api/core/v1.gen.ts';
-import { unlessNotFound } from '../../../api/errors.ts';
+import { isPodActive } from '../../../api/helpers/pod-status.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
+import type { KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
 import { runtimeclasses } from '../../../api/node/v1.gen.ts';
-import { isPodActive } from '../../../api/pod-status.ts';
-import type { KubeObject, ResourceType } from '../../../api/resource.ts';
 import { priorityclasses } from '../../../api/scheduling/v1.gen.ts';
 import type { Client } from '../../../client/client.ts';
 import { Indexer } from '../../../client/store.ts';

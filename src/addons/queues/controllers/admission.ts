@@ -1,13 +1,13 @@
-import { unlessNotFound } from '../../../api/errors.ts';
-import { controllerOf } from '../../../api/owner-references.ts';
-import type { KubeObject } from '../../../api/resource.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
+import { controllerOf } from '../../../api/machinery/owner-references.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { type ControllerOptions, runController } from '../../../client/controller.ts';
 import { ObjectGuard } from '../../../client/object-guard.ts';
 import { ExponentialLimiter } from '../../../client/rate-limiter.ts';
 import { keyOf, splitKey } from '../../../client/store.ts';
 import { WorkQueue } from '../../../client/work-queue.ts';
-import { deepEqual } from '../../../schema/equal.ts';
-import { turns } from '../../../utils/turns.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
+import { turns } from '../../../utils/async/turns.ts';
 import { Admitter } from '../admission/admitter.ts';
 import type { Examine } from '../admission/pass.ts';
 import type { Cause, Decision, PreemptionReason } from '../admission/types.ts';

@@ -1,7 +1,7 @@
 import { jobs } from '../../../api/batch/v1.gen.ts';
 import { limitranges, namespaces, pods } from '../../../api/core/v1.gen.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { runtimeclasses } from '../../../api/node/v1.gen.ts';
-import type { KubeObject } from '../../../api/resource.ts';
 import { priorityclasses } from '../../../api/scheduling/v1.gen.ts';
 import type { Informer, InformerFactory } from '../../../client/informer.ts';
 import type { EventRecorder } from '../../../client/recorder.ts';

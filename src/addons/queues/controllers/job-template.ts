@@ -1,6 +1,6 @@
 import type { Job } from '../../../api/batch/v1.gen.ts';
-import { stableStringify } from '../../../api/template-hash.ts';
-import { isJsonContainer, isJsonObject } from '../../../schema/json.ts';
+import { stableStringify } from '../../../api/helpers/template-hash.ts';
+import { isJsonContainer, isJsonObject } from '../../../schema/json/json.ts';
 import { jsonParse } from '../../../utils/json-parse.ts';
 import { ADDED_ANNOTATION, WORKLOAD_ANNOTATION } from '../api/names.ts';
 import { type Placement, withPlacement } from './owned-workloads.ts';

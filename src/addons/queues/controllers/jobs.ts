@@ -1,9 +1,9 @@
 import { type Job, jobs } from '../../../api/batch/v1.gen.ts';
-import { findCondition } from '../../../api/conditions.ts';
-import { unlessNotFound } from '../../../api/errors.ts';
-import { isFederationTemplate } from '../../../api/federation-template.ts';
+import { isFederationTemplate } from '../../../api/contracts/federation-template.ts';
+import { findCondition } from '../../../api/machinery/conditions.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
 import { controlledBy, indexByController } from '../../../client/controller-ref.ts';
-import { deepEqual } from '../../../schema/equal.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
 import { JOB_UID_LABEL, QUEUE_LABEL } from '../api/names.ts';
 import type { Admission, Workload, WorkloadSpec } from '../api/resources.ts';
 import { parseSourceKey } from '../api/sources.ts';

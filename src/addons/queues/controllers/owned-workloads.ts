@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 import type { Pod, PodSpec, Toleration } from '../../../api/core/v1.gen.ts';
-import { isAlreadyExists, isNamespaceTerminating, unlessNotFound } from '../../../api/errors.ts';
-import { newControllerRef } from '../../../api/owner-references.ts';
-import { isPodTerminal } from '../../../api/pod-status.ts';
-import type { KubeObject } from '../../../api/resource.ts';
+import { isPodTerminal } from '../../../api/helpers/pod-status.ts';
+import { isAlreadyExists, isNamespaceTerminating, unlessNotFound } from '../../../api/machinery/errors.ts';
+import { newControllerRef } from '../../../api/machinery/owner-references.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import type { ResourceClient } from '../../../client/client.ts';
-import { deepEqual } from '../../../schema/equal.ts';
-import { timeToMs } from '../../../schema/time.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
+import { timeToMs } from '../../../schema/scalars/time.ts';
 import { GROUP, JOB_UID_LABEL, PRIORITY_LABEL, QUEUED_AT_ANNOTATION, SOURCE_ANNOTATION } from '../api/names.ts';
 import { type PodSetAssignment, type Workload, type WorkloadSpec, workloads } from '../api/resources.ts';
 import { parseSourceKey, workloadSource } from '../api/sources.ts';

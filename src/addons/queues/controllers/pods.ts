@@ -1,10 +1,10 @@
 import { type Pod, pods } from '../../../api/core/v1.gen.ts';
-import { unlessNotFound } from '../../../api/errors.ts';
-import { podTotals } from '../../../api/pod-resources.ts';
-import { isPodActive, isPodTerminal } from '../../../api/pod-status.ts';
-import { stableStringify } from '../../../api/template-hash.ts';
+import { podTotals } from '../../../api/helpers/pod-resources.ts';
+import { isPodActive, isPodTerminal } from '../../../api/helpers/pod-status.ts';
+import { stableStringify } from '../../../api/helpers/template-hash.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
 import { AssumeCache } from '../../../client/assume-cache.ts';
-import { deepEqual } from '../../../schema/equal.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
 import {
   ADMITTED_BY_ANNOTATION,
   GATE,

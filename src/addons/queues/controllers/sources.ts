@@ -1,5 +1,5 @@
-import { isReason } from '../../../api/errors.ts';
-import { controllerOf } from '../../../api/owner-references.ts';
+import { isReason } from '../../../api/machinery/errors.ts';
+import { controllerOf } from '../../../api/machinery/owner-references.ts';
 import { runController } from '../../../client/controller.ts';
 import { ExponentialLimiter } from '../../../client/rate-limiter.ts';
 import { keyOf } from '../../../client/store.ts';

@@ -1,5 +1,5 @@
 import { jobs } from '../../../api/batch/v1.gen.ts';
-import { apiVersionOf, type ResourceType } from '../../../api/resource.ts';
+import { apiVersionOf, type ResourceType } from '../../../api/machinery/resource.ts';
 import { loopbackUser } from '../../../component-base/authentication/user.ts';
 import { MANAGED_LABEL, QUEUE_LABEL, WORKLOAD_ANNOTATION } from '../api/names.ts';
 import { localqueues } from '../api/resources.ts';

@@ -5,12 +5,12 @@ import {
   validatingadmissionpolicybindings,
 } from '../../../api/admissionregistration/v1.gen.ts';
 import { customresourcedefinitions } from '../../../api/apiextensions/v1.gen.ts';
-import { unlessNotFound } from '../../../api/errors.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
+import type { ResourceType } from '../../../api/machinery/resource.ts';
 import { clusterroles } from '../../../api/rbac/v1.gen.ts';
-import type { ResourceType } from '../../../api/resource.ts';
 import type { Client } from '../../../client/client.ts';
 import { installCrds, OWNER_LABEL } from '../../../component-base/install-crds.ts';
-import type { Clock } from '../../../utils/clock.ts';
+import type { Clock } from '../../../utils/async/clock.ts';
 import { ADDON, FIELD_MANAGER, GROUP, KUEUE_ONLY_CRD, RESOURCES, USER_ROLES } from '../api/names.ts';
 import { queueCrds } from '../api/queue-crds.ts';
 import { workloadCrd } from '../api/workload-crd.ts';

@@ -1,4 +1,4 @@
-import { formatQuantity, newQuantity, quantityMilliValue, quantityValue } from '../../../schema/quantity.ts';
+import { formatQuantity, newQuantity, quantityMilliValue, quantityValue } from '../../../schema/scalars/quantity.ts';
 import type { Quantity } from '../api/resources.ts';
 
 /** Rounds up. Throws QuantityError. */

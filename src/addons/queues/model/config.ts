@@ -1,5 +1,5 @@
-import { labelSelector } from '../../../api/labels.ts';
-import { messageOf } from '../../../utils/message-of.ts';
+import { labelSelector } from '../../../api/machinery/labels.ts';
+import { messageOf } from '../../../utils/errors/message-of.ts';
 import type { Cause, Config, QueueConfig } from '../admission/types.ts';
 import { HOLD_AFTER_ANNOTATION } from '../api/names.ts';
 import type { ClusterQueue, Cohort, ResourceFlavor } from '../api/resources.ts';

@@ -1,10 +1,10 @@
 import type { LimitRange, Namespace } from '../../../api/core/v1.gen.ts';
-import { labelSelector } from '../../../api/labels.ts';
+import { labelSelector } from '../../../api/machinery/labels.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import type { RuntimeClass } from '../../../api/node/v1.gen.ts';
-import type { KubeObject } from '../../../api/resource.ts';
 import { keyOf, type Lister } from '../../../client/store.ts';
-import { timeToMs } from '../../../schema/time.ts';
-import { messageOf } from '../../../utils/message-of.ts';
+import { timeToMs } from '../../../schema/scalars/time.ts';
+import { messageOf } from '../../../utils/errors/message-of.ts';
 import type { Assignment, Cause, Entry, PodSetRequest, Usage } from '../admission/types.ts';
 import { QUEUED_AT_ANNOTATION } from '../api/names.ts';
 import type { Admission, ClusterQueue, Cohort, LocalQueue, ResourceFlavor, Workload } from '../api/resources.ts';

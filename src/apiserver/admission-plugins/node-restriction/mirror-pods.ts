@@ -1,9 +1,9 @@
-import { MIRROR_ANNOTATION } from '../../../api/annotations.ts';
 import type { Pod } from '../../../api/core/v1.gen.ts';
-import { errors } from '../../../api/errors.ts';
+import { visitReferences } from '../../../api/helpers/pod-references.ts';
+import { MIRROR_ANNOTATION } from '../../../api/machinery/annotations.ts';
+import { errors } from '../../../api/machinery/errors.ts';
 import type { OwnerReference } from '../../../api/meta/v1.gen.ts';
-import { visitReferences } from '../../../api/pod-references.ts';
-import { quote } from '../../../schema/quote.ts';
+import { quote } from '../../../schema/messages/quote.ts';
 import { objectOf } from '../../admission/readers.ts';
 import type { NodeWrite } from './write.ts';
 

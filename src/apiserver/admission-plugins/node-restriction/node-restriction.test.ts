@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Node, Pod } from '../../../api/core/v1.gen.ts';
-import { readersOf, runPlugins, type TestRequest } from '../testing.ts';
+import { readersOf, runPlugins, type TestRequest } from '../plugins.testing.ts';
 import { nodeRestriction } from './node-restriction.ts';
 
 const n1 = { name: 'system:node:n1', groups: ['system:nodes', 'system:authenticated'] };

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { groups } from '../../../component-base/authentication/users.ts';
-import { quote } from '../../../schema/quote.ts';
+import { quote } from '../../../schema/messages/quote.ts';
 import { admissionForbidden } from '../../admission/readers.ts';
 import { nodeNameOf } from '../../authorization/node.ts';
 import type { AdmissionPlugin } from '../../interfaces/admission.ts';

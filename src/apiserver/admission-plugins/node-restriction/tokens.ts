@@ -1,8 +1,8 @@
 import type { TokenRequest } from '../../../api/authentication/v1.gen.ts';
 import type { Pod } from '../../../api/core/v1.gen.ts';
-import { claimNamesOf } from '../../../api/persistent-volumes.ts';
-import type { KubeObject } from '../../../api/resource.ts';
-import { quote } from '../../../schema/quote.ts';
+import { claimNamesOf } from '../../../api/helpers/persistent-volumes.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
+import { quote } from '../../../schema/messages/quote.ts';
 import { objectOf } from '../../admission/readers.ts';
 import { type NodeWrite, podNamed } from './write.ts';
 

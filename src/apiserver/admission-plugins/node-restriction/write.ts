@@ -1,5 +1,5 @@
 import type { Pod } from '../../../api/core/v1.gen.ts';
-import { errors } from '../../../api/errors.ts';
+import { errors } from '../../../api/machinery/errors.ts';
 import type { AdmissionReaders } from '../../admission/readers.ts';
 import type { AdmissionRequest } from '../../interfaces/admission.ts';
 import type { Authorizer } from '../../interfaces/authorizer.ts';

@@ -1,4 +1,4 @@
-import { dns1123LabelProblems, dns1123SubdomainProblems } from '../../../api/names.ts';
+import { dns1123LabelProblems, dns1123SubdomainProblems } from '../../../api/machinery/names.ts';
 import {
   isLevel,
   levelProblem,
@@ -9,7 +9,7 @@ import {
   versionProblem,
 } from '../../../api/pod-security/policy.ts';
 import { configKind } from '../../../component-base/config-file/kinds.ts';
-import { aggregate, type FieldError, fieldErrors, Path } from '../../../schema/field-error.ts';
+import { aggregate, type FieldError, fieldErrors, Path } from '../../../schema/errors/field-error.ts';
 import type { PluginConfigurations } from '../../admission/plugin-configuration.ts';
 
 const name = 'PodSecurity';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Pod } from '../../../api/core/v1.gen.ts';
-import { FakeClock } from '../../../utils/clock.ts';
+import { FakeClock } from '../../../utils/async/clock.ts';
 import { existingPodWarnings } from './namespace-changes.ts';
 
 const pod = (name: string, owner: string, spec = {}): Pod => ({

@@ -1,7 +1,7 @@
 import type { Pod } from '../../../api/core/v1.gen.ts';
 import { describeReasons, type LevelVersion, violations } from '../../../api/pod-security/levels.ts';
 import { compareLevels, describe, labelPrefix, modes, type Policy } from '../../../api/pod-security/policy.ts';
-import type { Clock } from '../../../utils/clock.ts';
+import type { Clock } from '../../../utils/async/clock.ts';
 
 /** Limits of the scan of existing pods, which runs within the namespace's update. */
 const MAX_PODS = 3000;

@@ -1,10 +1,10 @@
 import type { Namespace } from '../../../api/core/v1.gen.ts';
-import { errors } from '../../../api/errors.ts';
+import { errors } from '../../../api/machinery/errors.ts';
 import { describeViolations, type LevelVersion, violations } from '../../../api/pod-security/levels.ts';
 import { describe, labelPrefix, type Mode, type NamespacePolicy, policyOf } from '../../../api/pod-security/policy.ts';
-import { aggregate } from '../../../schema/field-error.ts';
-import type { Clock } from '../../../utils/clock.ts';
-import { getOrCreate } from '../../../utils/get-or-create.ts';
+import { aggregate } from '../../../schema/errors/field-error.ts';
+import type { Clock } from '../../../utils/async/clock.ts';
+import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import {
   type AdmissionReaders,
   admissionForbidden,

@@ -1,5 +1,6 @@
 import type { Pod, ResourceQuota } from '../../../api/core/v1.gen.ts';
-import { quantityOf, type ResourceList } from '../../../api/pod-resources.ts';
+import { quantityOf, type ResourceList } from '../../../api/helpers/pod-resources.ts';
+import type { GroupResource } from '../../../api/machinery/resource.ts';
 import { isTerminating } from '../../../api/quota/scopes.ts';
 import {
   describeResources,
@@ -8,8 +9,12 @@ import {
   quotaNameMatches,
   usageOf,
 } from '../../../api/quota/usage.ts';
-import type { GroupResource } from '../../../api/resource.ts';
-import { addQuantities, compareQuantities, formatQuantity, subtractQuantities } from '../../../schema/quantity.ts';
+import {
+  addQuantities,
+  compareQuantities,
+  formatQuantity,
+  subtractQuantities,
+} from '../../../schema/scalars/quantity.ts';
 import { admissionForbidden, objectOf, oldObjectOf } from '../../admission/readers.ts';
 import type { AdmissionRequest } from '../../interfaces/admission.ts';
 

@@ -1,6 +1,6 @@
 import type { ScopeRequirement } from '../../../api/quota/scopes.ts';
 import { configKind } from '../../../component-base/config-file/kinds.ts';
-import { aggregate, fieldErrors, Path } from '../../../schema/field-error.ts';
+import { aggregate, fieldErrors, Path } from '../../../schema/errors/field-error.ts';
 import type { PluginConfigurations } from '../../admission/plugin-configuration.ts';
 
 const name = 'ResourceQuota';

@@ -1,8 +1,8 @@
 import type { ResourceQuota } from '../../../api/core/v1.gen.ts';
-import { errors } from '../../../api/errors.ts';
+import { errors } from '../../../api/machinery/errors.ts';
 import { isInScope, requirementsOf, type ScopeRequirement } from '../../../api/quota/scopes.ts';
 import { usageOf } from '../../../api/quota/usage.ts';
-import { compareQuantities } from '../../../schema/quantity.ts';
+import { compareQuantities } from '../../../schema/scalars/quantity.ts';
 import { admissionForbidden, objectOf } from '../../admission/readers.ts';
 import type { AdmissionRequest } from '../../interfaces/admission.ts';
 import { groupResourceOf, increaseOf, limitsOn } from './charges.ts';

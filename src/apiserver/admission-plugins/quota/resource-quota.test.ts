@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { ResourceQuota } from '../../../api/core/v1.gen.ts';
-import { errors } from '../../../api/errors.ts';
-import { readersOf, runPlugins, type TestRequest } from '../testing.ts';
+import { errors } from '../../../api/machinery/errors.ts';
+import { readersOf, runPlugins, type TestRequest } from '../plugins.testing.ts';
 import type { LimitedResource } from './configuration.ts';
 import { resourceQuota } from './resource-quota.ts';
 

@@ -1,8 +1,8 @@
 import type { ResourceQuota } from '../../../api/core/v1.gen.ts';
-import { errors, isConflict, isNotFound } from '../../../api/errors.ts';
+import { errors, isConflict, isNotFound } from '../../../api/machinery/errors.ts';
 import { isIgnored } from '../../../api/quota/usage.ts';
-import { KeyedLock } from '../../../utils/keyed-lock.ts';
-import { LruMap } from '../../../utils/lru-map.ts';
+import { KeyedLock } from '../../../utils/async/keyed-lock.ts';
+import { LruMap } from '../../../utils/collections/lru-map.ts';
 import type { AdmissionReaders } from '../../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../../interfaces/admission.ts';
 import { canRaiseUsage, charge, isNeutralPodUpdate, limitsOn } from './charges.ts';

@@ -1,5 +1,5 @@
 import type { UserInfo } from '../../../component-base/authentication/user.ts';
-import type { Clock } from '../../../utils/clock.ts';
+import type { Clock } from '../../../utils/async/clock.ts';
 import type { Logger } from '../../../utils/log.ts';
 import { TokenError } from '../../interfaces/token-authenticator.ts';
 import type { JwtAuthenticatorConfig } from './config.ts';

@@ -2,12 +2,12 @@ import type { UserInfo } from '../../../component-base/authentication/user.ts';
 import { configHash, decodeConfig } from '../../../component-base/config-file/read.ts';
 import { reloadConfig } from '../../../component-base/config-file/reload.ts';
 import type { WatchedFile } from '../../../component-base/config-file/watch.ts';
-import type { FieldError } from '../../../schema/field-error.ts';
-import { aggregate, fieldErrors, Path } from '../../../schema/field-error.ts';
-import type { Clock } from '../../../utils/clock.ts';
-import { ConfigurationError } from '../../../utils/configuration-error.ts';
+import type { FieldError } from '../../../schema/errors/field-error.ts';
+import { aggregate, fieldErrors, Path } from '../../../schema/errors/field-error.ts';
+import type { Clock } from '../../../utils/async/clock.ts';
+import { LruMap } from '../../../utils/collections/lru-map.ts';
+import { ConfigurationError } from '../../../utils/errors/configuration-error.ts';
 import type { Logger } from '../../../utils/log.ts';
-import { LruMap } from '../../../utils/lru-map.ts';
 import { labelText, type Registry } from '../../../utils/metrics.ts';
 import {
   aggregated,

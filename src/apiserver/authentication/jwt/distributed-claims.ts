@@ -1,4 +1,4 @@
-import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
+import { isJsonObject, type JsonObject } from '../../../schema/json/json.ts';
 import { TokenError } from '../../interfaces/token-authenticator.ts';
 
 /** The location of a claim that a token only points to (OpenID Connect Core 1.0, 5.6.2). */

@@ -1,11 +1,11 @@
-import { children, type Expr } from '../../../cel/ast.ts';
-import type { Environment } from '../../../cel/environment.ts';
-import { kubernetesEnvironment } from '../../../cel/kubernetes.ts';
-import { objectType } from '../../../cel/object-types.ts';
+import type { Environment } from '../../../cel/declarations/environment.ts';
+import { objectType } from '../../../cel/declarations/object-types.ts';
+import { kubernetesEnvironment } from '../../../cel/library/kubernetes.ts';
 import { compile, type Program } from '../../../cel/program.ts';
-import { DYN, mapOf, STRING, structType } from '../../../cel/types.ts';
-import { CelDouble, CelError, CelList, CelMap, type Value } from '../../../cel/values.ts';
-import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
+import { children, type Expr } from '../../../cel/syntax/ast.ts';
+import { DYN, mapOf, STRING, structType } from '../../../cel/values/types.ts';
+import { CelDouble, CelError, CelList, CelMap, type Value } from '../../../cel/values/values.ts';
+import { isJsonObject, type JsonObject } from '../../../schema/json/json.ts';
 import { TokenError } from '../../interfaces/token-authenticator.ts';
 
 /** A compiled expression over `claims` or `user`. */

@@ -1,5 +1,5 @@
 import type { KeyObject } from 'node:crypto';
-import { isJsonObject, type JsonObject, parseJson } from '../../../schema/json.ts';
+import { isJsonObject, type JsonObject, parseJson } from '../../../schema/json/json.ts';
 
 /** A parsed but unverified JSON Web Signature in compact form. */
 export interface Jws {

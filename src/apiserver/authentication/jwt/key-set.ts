@@ -1,6 +1,6 @@
 import { createPublicKey, type KeyObject } from 'node:crypto';
-import { isJsonObject, parseJson } from '../../../schema/json.ts';
-import type { Clock } from '../../../utils/clock.ts';
+import { isJsonObject, parseJson } from '../../../schema/json/json.ts';
+import type { Clock } from '../../../utils/async/clock.ts';
 import { jsonParse } from '../../../utils/json-parse.ts';
 import { TokenError } from '../../interfaces/token-authenticator.ts';
 import type { Fetched, HttpsClient } from './https.ts';

@@ -1,6 +1,6 @@
 import type { UserInfo } from '../../../component-base/authentication/user.ts';
 import { extraKeys } from '../../../component-base/authentication/users.ts';
-import type { JsonObject } from '../../../schema/json.ts';
+import type { JsonObject } from '../../../schema/json/json.ts';
 import { TokenError } from '../../interfaces/token-authenticator.ts';
 import type { ClaimValidationRule, JwtAuthenticatorConfig, PrefixedClaimOrExpression } from './config.ts';
 import { compileExpression, evaluate, stringList, variableOf } from './expressions.ts';

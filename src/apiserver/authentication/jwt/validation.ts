@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { requireUnique, Setting } from '../../../component-base/config-file/setting.ts';
-import { type FieldError, fieldErrors } from '../../../schema/field-error.ts';
-import { checkDomainPrefixedPath } from '../../validation/domain-path.ts';
+import { type FieldError, fieldErrors } from '../../../schema/errors/field-error.ts';
+import { checkDomainPrefixedPath } from '../../validation/shared/domain-path.ts';
 import type { AuthenticationConfiguration, ClaimOrExpression, IssuerConfig, JwtAuthenticatorConfig } from './config.ts';
 import { compileExpression, readsClaim } from './expressions.ts';
 

@@ -1,6 +1,6 @@
-import { kindOf } from '../../../schema/go-type-names.ts';
-import { isJsonObject, parseJson } from '../../../schema/json.ts';
-import type { Clock, Timer } from '../../../utils/clock.ts';
+import { kindOf } from '../../../schema/errors/go-type-names.ts';
+import { isJsonObject, parseJson } from '../../../schema/json/json.ts';
+import type { Clock, Timer } from '../../../utils/async/clock.ts';
 import type { Logger } from '../../../utils/log.ts';
 import { TokenError } from '../../interfaces/token-authenticator.ts';
 import type { HttpsClient } from './https.ts';

@@ -1,6 +1,6 @@
 /** When a value matches no branch of an anyOf or oneOf, the errors of the branch that says the most about it are reported. */
 import type { JsonSchema } from '../../../api/crd/structural.ts';
-import { getOwn, isJsonObject } from '../../../schema/json.ts';
+import { getOwn, isJsonObject } from '../../../schema/json/json.ts';
 import { knownFormat } from './formats.ts';
 import { itemsOf } from './positions.ts';
 

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type JsonSchema, structuralOf } from '../../../api/crd/structural.ts';
-import { fieldsOfText, sourceOf } from '../../../schema/fields-v1.ts';
-import type { JsonObject } from '../../../schema/json.ts';
-import { atOnce } from '../../../utils/turns.ts';
+import { fieldsOfText, sourceOf } from '../../../schema/json/fields-v1.ts';
+import type { JsonObject } from '../../../schema/json/json.ts';
+import { atOnce } from '../../../utils/async/turns.ts';
 import { objectJson } from '../../cache/stored-text.ts';
 import { CrdVersionSchema } from '../version-schema.ts';
 import { compileSchema } from './compile.ts';

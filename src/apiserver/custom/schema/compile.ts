@@ -6,11 +6,11 @@
 
 import { type JsonSchema, type Structural, structuralOf } from '../../../api/crd/structural.ts';
 import { model } from '../../../api/model.ts';
-import { type FieldError, type FieldErrorType, fieldErrors, isFull, Path } from '../../../schema/field-error.ts';
-import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
-import { MAX_VALUES } from '../../../schema/json-limits.ts';
+import { type FieldError, type FieldErrorType, fieldErrors, isFull, Path } from '../../../schema/errors/field-error.ts';
+import { isJsonObject, type JsonObject } from '../../../schema/json/json.ts';
+import { MAX_VALUES } from '../../../schema/json/json-limits.ts';
 import type { ObjectSchema } from '../../../schema/model.ts';
-import { paced, type Steps } from '../../../utils/turns.ts';
+import { paced, type Steps } from '../../../utils/async/turns.ts';
 import { Correlated } from './correlation.ts';
 import { applyDefaults, dropNulls } from './defaulting.ts';
 import { evaluateRules, type Warn } from './evaluate.ts';

@@ -4,8 +4,8 @@
  */
 
 import { memberOf, type Structural } from '../../../api/crd/structural.ts';
-import { deepEqual } from '../../../schema/equal.ts';
-import { isJsonContainer, isJsonObject, type JsonObject } from '../../../schema/json.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
+import { isJsonContainer, isJsonObject, type JsonObject } from '../../../schema/json/json.ts';
 
 /** Indexes list elements by their list-map keys. Of duplicates, the first wins. */
 export class KeyedList {

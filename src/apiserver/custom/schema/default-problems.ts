@@ -4,11 +4,11 @@
  */
 
 import type { Structural } from '../../../api/crd/structural.ts';
-import { DecodeError } from '../../../schema/decode.ts';
-import { aggregate, type FieldError, fieldErrors, type Path } from '../../../schema/field-error.ts';
-import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
-import { sorted } from '../../../schema/sorted-keys.ts';
-import { atOnce } from '../../../utils/turns.ts';
+import { DecodeError } from '../../../schema/decode/decode.ts';
+import { aggregate, type FieldError, fieldErrors, type Path } from '../../../schema/errors/field-error.ts';
+import { isJsonObject, type JsonObject } from '../../../schema/json/json.ts';
+import { sorted } from '../../../schema/json/sorted-keys.ts';
+import { atOnce } from '../../../utils/async/turns.ts';
 import { evaluateNow } from './evaluate.ts';
 import { CoerceError, coerceEmbedded, coerceMetadata, embeddedProblems } from './object-meta.ts';
 import { pruneObject, pruneValue } from './pruning.ts';

@@ -4,8 +4,8 @@
  */
 
 import { memberOf, type Structural } from '../../../api/crd/structural.ts';
-import { isJsonContainer, isJsonObject, type JsonObject, setOwn } from '../../../schema/json.ts';
-import { countValues, ExcessError, excesses } from '../../../schema/json-limits.ts';
+import { isJsonContainer, isJsonObject, type JsonObject, setOwn } from '../../../schema/json/json.ts';
+import { countValues, ExcessError, excesses } from '../../../schema/json/json-limits.ts';
 import { mapList, mapMembers } from './pruning.ts';
 
 const isWrongNull = (value: unknown, node: Structural | undefined): node is Structural =>

@@ -2,11 +2,11 @@
 
 import { withTypeAndMetadata } from '../../../api/crd/structural.ts';
 import type { Execution, Program } from '../../../cel/program.ts';
-import { CelError, CelOptional, type Value } from '../../../cel/values.ts';
-import { type FieldError, fieldErrors, isFull, type Path } from '../../../schema/field-error.ts';
-import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
-import { quote } from '../../../schema/quote.ts';
-import { Pacer } from '../../../utils/turns.ts';
+import { CelError, CelOptional, type Value } from '../../../cel/values/values.ts';
+import { type FieldError, fieldErrors, isFull, type Path } from '../../../schema/errors/field-error.ts';
+import { isJsonObject, type JsonObject } from '../../../schema/json/json.ts';
+import { quote } from '../../../schema/messages/quote.ts';
+import { Pacer } from '../../../utils/async/turns.ts';
 import { type Correlated, KeyedList, memberValue } from './correlation.ts';
 import type { CompiledRule, RuleTree } from './rules.ts';
 import { toValue } from './values.ts';

@@ -1,7 +1,7 @@
 /** Field paths in CRDs, such as `.spec.items['key']`, resolved against the schema. */
 
 import type { Structural } from '../../../api/crd/structural.ts';
-import { Path } from '../../../schema/field-error.ts';
+import { Path } from '../../../schema/errors/field-error.ts';
 
 export interface FieldPath {
   readonly path: Path;

@@ -4,8 +4,8 @@
  */
 import { isIP } from 'node:net';
 import type { JsonSchema } from '../../../api/crd/structural.ts';
-import { dns1123LabelProblems, dns1123SubdomainProblems } from '../../../api/names.ts';
-import { parseDuration } from '../../../schema/duration.ts';
+import { dns1123LabelProblems, dns1123SubdomainProblems } from '../../../api/machinery/names.ts';
+import { parseDuration } from '../../../schema/scalars/duration.ts';
 
 const matches = (pattern: RegExp) => (text: string) => pattern.test(text);
 

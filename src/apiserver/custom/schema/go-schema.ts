@@ -1,8 +1,8 @@
 /** Renders parts of a CRD as Kubernetes' messages show its internal Go types: all fields, under their Go names. */
 import type { CustomResourceDefinitionVersion, ValidationRule } from '../../../api/apiextensions/v1.gen.ts';
 import { isSchema, type JsonSchema, toJsonSchema } from '../../../api/crd/structural.ts';
-import { asGiven } from '../../../schema/given-empty.ts';
-import { sorted } from '../../../schema/sorted-keys.ts';
+import { asGiven } from '../../../schema/decode/given-empty.ts';
+import { sorted } from '../../../schema/json/sorted-keys.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 

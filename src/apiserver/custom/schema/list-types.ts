@@ -4,10 +4,10 @@
  */
 
 import { memberOf, type Structural } from '../../../api/crd/structural.ts';
-import { type FieldError, fieldErrors, isFull, Path } from '../../../schema/field-error.ts';
-import { isJsonObject, type JsonObject, setOwn } from '../../../schema/json.ts';
-import { sorted } from '../../../schema/sorted-keys.ts';
-import { Effort, type Steps } from '../../../utils/turns.ts';
+import { type FieldError, fieldErrors, isFull, Path } from '../../../schema/errors/field-error.ts';
+import { isJsonObject, type JsonObject, setOwn } from '../../../schema/json/json.ts';
+import { sorted } from '../../../schema/json/sorted-keys.ts';
+import { Effort, type Steps } from '../../../utils/async/turns.ts';
 
 interface Search {
   readonly found: FieldError[];

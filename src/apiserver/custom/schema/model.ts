@@ -2,7 +2,7 @@
 
 import type { Structural } from '../../../api/crd/structural.ts';
 import type { Field, ListType, ObjectSchema, Schema } from '../../../schema/model.ts';
-import { contains } from '../../../utils/lookup.ts';
+import { contains } from '../../../utils/collections/lookup.ts';
 
 const ANYTHING: Schema = { node: 'scalar', type: 'JSON' };
 const INT_OR_STRING: Schema = { node: 'scalar', type: 'IntOrString' };

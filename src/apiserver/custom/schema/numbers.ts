@@ -1,8 +1,8 @@
 /** Validation of minimum, maximum and multipleOf. */
 
 import type { JsonSchema } from '../../../api/crd/structural.ts';
-import { formatFloat, formatNumber, isInt64, isWhole } from '../../../schema/go-number.ts';
-import { comparable, type JsonNumber, LargeInt } from '../../../schema/int64.ts';
+import { formatFloat, formatNumber, isInt64, isWhole } from '../../../schema/errors/go-number.ts';
+import { comparable, type JsonNumber, LargeInt } from '../../../schema/json/int64.ts';
 import { invalid, rootProblem, type ValidationResult } from './validation-result.ts';
 
 const MAX_FLOAT32 = 3.4028235677973366e38;

@@ -4,13 +4,13 @@
  */
 
 import { memberOf, type Structural } from '../../../api/crd/structural.ts';
+import { dns1035LabelProblems } from '../../../api/machinery/names.ts';
 import type { ObjectMeta } from '../../../api/meta/v1.gen.ts';
 import { model } from '../../../api/model.ts';
-import { dns1035LabelProblems } from '../../../api/names.ts';
-import { DecodeError, decode } from '../../../schema/decode.ts';
-import { type FieldError, fieldErrors, Path } from '../../../schema/field-error.ts';
-import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
-import { sorted } from '../../../schema/sorted-keys.ts';
+import { DecodeError, decode } from '../../../schema/decode/decode.ts';
+import { type FieldError, fieldErrors, Path } from '../../../schema/errors/field-error.ts';
+import { isJsonObject, type JsonObject } from '../../../schema/json/json.ts';
+import { sorted } from '../../../schema/json/sorted-keys.ts';
 import { pathSegment } from '../../metadata/names.ts';
 import { validateMetadata } from '../../metadata/object-meta.ts';
 import { mapList, mapMembers } from './pruning.ts';

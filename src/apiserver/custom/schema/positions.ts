@@ -1,6 +1,6 @@
 import { isSchema, type JsonSchema } from '../../../api/crd/structural.ts';
-import { deepEqual } from '../../../schema/equal.ts';
-import type { Path } from '../../../schema/field-error.ts';
+import type { Path } from '../../../schema/errors/field-error.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
 
 /** A subschema and where it stands in a CRD's schema. */
 export interface Position {

@@ -4,8 +4,8 @@
  */
 
 import { memberOf, type Structural } from '../../../api/crd/structural.ts';
-import { isJsonObject, type JsonObject, setOwn } from '../../../schema/json.ts';
-import { MAX_REPORTED } from '../../../schema/message-limits.ts';
+import { isJsonObject, type JsonObject, setOwn } from '../../../schema/json/json.ts';
+import { MAX_REPORTED } from '../../../schema/messages/message-limits.ts';
 
 const metaFields: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata']);
 

@@ -5,13 +5,13 @@
 
 import type { ValidationRule } from '../../../api/apiextensions/v1.gen.ts';
 import type { Structural } from '../../../api/crd/structural.ts';
-import { estimateCost } from '../../../cel/cost.ts';
+import { estimateCost } from '../../../cel/cost/cost.ts';
 import { type Declaration, declarationOf, ScopeTypes, sizeAt } from '../../../cel/crd-declarations.ts';
-import type { Environment } from '../../../cel/environment.ts';
-import { kubernetesEnvironment } from '../../../cel/kubernetes.ts';
+import type { Environment } from '../../../cel/declarations/environment.ts';
+import { kubernetesEnvironment } from '../../../cel/library/kubernetes.ts';
 import { compiling, type Program } from '../../../cel/program.ts';
-import { BOOL, optionalOf, STRING, sameType } from '../../../cel/types.ts';
-import { atOnce, type Steps } from '../../../utils/turns.ts';
+import { BOOL, optionalOf, STRING, sameType } from '../../../cel/values/types.ts';
+import { atOnce, type Steps } from '../../../utils/async/turns.ts';
 import { fieldPath } from './field-path.ts';
 
 /** A compiled rule, or its compile error. */

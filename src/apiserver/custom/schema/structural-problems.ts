@@ -4,10 +4,10 @@
  */
 
 import { isSchema, type JsonSchema } from '../../../api/crd/structural.ts';
-import { compileRegExp } from '../../../cel/regexp.ts';
-import { CelError } from '../../../cel/values.ts';
-import { type FieldError, fieldErrors, isFull, Path } from '../../../schema/field-error.ts';
-import { atOnce, type Steps } from '../../../utils/turns.ts';
+import { compileRegExp } from '../../../cel/values/regexp.ts';
+import { CelError } from '../../../cel/values/values.ts';
+import { type FieldError, fieldErrors, isFull, Path } from '../../../schema/errors/field-error.ts';
+import { atOnce, type Steps } from '../../../utils/async/turns.ts';
 import { itemsOf, type Position, positionsOf, propertyOf } from './positions.ts';
 
 /** A rule looks at one position and does not descend. */

@@ -1,8 +1,8 @@
-import { type FieldError, fieldErrors, MAX_ERRORS, type Path } from '../../../schema/field-error.ts';
-import { MAX_SHOWN_VALUE, truncate } from '../../../schema/message-limits.ts';
-import { quote } from '../../../schema/quote.ts';
-import { sorted } from '../../../schema/sorted-keys.ts';
-import { Effort } from '../../../utils/turns.ts';
+import { type FieldError, fieldErrors, MAX_ERRORS, type Path } from '../../../schema/errors/field-error.ts';
+import { sorted } from '../../../schema/json/sorted-keys.ts';
+import { MAX_SHOWN_VALUE, truncate } from '../../../schema/messages/message-limits.ts';
+import { quote } from '../../../schema/messages/quote.ts';
+import { Effort } from '../../../utils/async/turns.ts';
 
 /** A schema violation. */
 export interface Problem {

@@ -4,18 +4,18 @@
  */
 
 import { isSchema, type JsonSchema } from '../../../api/crd/structural.ts';
-import { compileRegExp } from '../../../cel/regexp.ts';
-import { CelError } from '../../../cel/values.ts';
-import { deepEqual } from '../../../schema/equal.ts';
-import { fieldErrors } from '../../../schema/field-error.ts';
-import { isInt64, isWhole } from '../../../schema/go-number.ts';
-import { isJsonNumber, LargeInt } from '../../../schema/int64.ts';
-import { isJsonContainer, isJsonObject, type JsonObject } from '../../../schema/json.ts';
-import { MAX_SHOWN_VALUE, truncate } from '../../../schema/message-limits.ts';
-import { quote } from '../../../schema/quote.ts';
-import { sorted } from '../../../schema/sorted-keys.ts';
-import { contains } from '../../../utils/lookup.ts';
-import type { Steps } from '../../../utils/turns.ts';
+import { compileRegExp } from '../../../cel/values/regexp.ts';
+import { CelError } from '../../../cel/values/values.ts';
+import { fieldErrors } from '../../../schema/errors/field-error.ts';
+import { isInt64, isWhole } from '../../../schema/errors/go-number.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
+import { isJsonNumber, LargeInt } from '../../../schema/json/int64.ts';
+import { isJsonContainer, isJsonObject, type JsonObject } from '../../../schema/json/json.ts';
+import { sorted } from '../../../schema/json/sorted-keys.ts';
+import { MAX_SHOWN_VALUE, truncate } from '../../../schema/messages/message-limits.ts';
+import { quote } from '../../../schema/messages/quote.ts';
+import type { Steps } from '../../../utils/async/turns.ts';
+import { contains } from '../../../utils/collections/lookup.ts';
 import { closestAlternative } from './closest-alternative.ts';
 import type { Correlated } from './correlation.ts';
 import { formatCheck, knownFormat } from './formats.ts';

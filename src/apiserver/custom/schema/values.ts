@@ -1,8 +1,8 @@
 /** Lazily converts JSON to CEL values according to the schema. */
 
 import { type Structural, withTypeAndMetadata } from '../../../api/crd/structural.ts';
-import { escapeProperty, fieldCalled } from '../../../cel/object-types.ts';
-import { toTimestamp } from '../../../cel/time.ts';
+import { escapeProperty, fieldCalled } from '../../../cel/declarations/object-types.ts';
+import { toTimestamp } from '../../../cel/values/time.ts';
 import {
   ArrayList,
   CelDouble,
@@ -14,11 +14,11 @@ import {
   display,
   equal,
   type Value,
-} from '../../../cel/values.ts';
-import { parseDuration } from '../../../schema/duration.ts';
-import { isInt64 } from '../../../schema/go-number.ts';
-import { isJsonNumber, LargeInt } from '../../../schema/int64.ts';
-import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
+} from '../../../cel/values/values.ts';
+import { isInt64 } from '../../../schema/errors/go-number.ts';
+import { isJsonNumber, LargeInt } from '../../../schema/json/int64.ts';
+import { isJsonObject, type JsonObject } from '../../../schema/json/json.ts';
+import { parseDuration } from '../../../schema/scalars/duration.ts';
 
 /** Converts a JSON value to a CEL value; a CelError if it does not match the schema. */
 export function toValue(value: unknown, node: Structural): Value {

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import type { Pod, Service } from '../../../api/core/v1.gen.ts';
 import type { Endpoint, EndpointSlice } from '../../../api/discovery/v1.gen.ts';
 import type { Authorizer } from '../../interfaces/authorizer.ts';
-import { everybody, json, TestServer, testCertificate } from '../test-server.ts';
+import { everybody, json, TestServer, testCertificate } from '../server.testing.ts';
 import { createConnector } from './connector.ts';
 import { podUpstream, serviceUpstream, splitSchemeNamePort } from './proxy.ts';
 

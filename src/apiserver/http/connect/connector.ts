@@ -1,12 +1,12 @@
 import type { Pod, Service } from '../../../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../../../api/discovery/v1.gen.ts';
-import { errors, unlessNotFound } from '../../../api/errors.ts';
-import type { KubeObject } from '../../../api/resource.ts';
+import { errors, unlessNotFound } from '../../../api/machinery/errors.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { loopbackUser } from '../../../component-base/authentication/user.ts';
 import { defaultLimits } from '../../../component-base/http/limits.ts';
 import type { KubeletAddress, NodeConnector } from '../../../component-base/node-connector.ts';
 import type { FindPodTunnel } from '../../../component-base/node-tunnel.ts';
-import { type FieldError, fieldErrors, Path } from '../../../schema/field-error.ts';
+import { type FieldError, fieldErrors, Path } from '../../../schema/errors/field-error.ts';
 import type { Authorizer } from '../../interfaces/authorizer.ts';
 import type { ApiCore, ConnectOptions, RequestContext, ServedResource } from '../../interfaces/core.ts';
 import type { Connector } from '../pipeline.ts';

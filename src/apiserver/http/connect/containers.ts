@@ -1,5 +1,5 @@
 import type { Pod } from '../../../api/core/v1.gen.ts';
-import { errors } from '../../../api/errors.ts';
+import { errors } from '../../../api/machinery/errors.ts';
 
 const names = (containers: readonly { readonly name: string }[] | undefined): readonly string[] =>
   (containers ?? []).map(({ name }) => name);

@@ -1,5 +1,5 @@
 import type { WebSocket } from 'ws';
-import { errors } from '../../../api/errors.ts';
+import { errors } from '../../../api/machinery/errors.ts';
 import { MAX_TUNNEL_MESSAGE_BYTES, TUNNEL_PROTOCOL } from '../../../component-base/node-tunnel.ts';
 import type { Authorizer } from '../../interfaces/authorizer.ts';
 import { authorize } from '../request/authorize.ts';

@@ -1,10 +1,10 @@
 import { isIP } from 'node:net';
 import type { Pod, Service } from '../../../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../../../api/discovery/v1.gen.ts';
-import { type ApiError, errors } from '../../../api/errors.ts';
+import { type ApiError, errors } from '../../../api/machinery/errors.ts';
 import type { FindPodTunnel } from '../../../component-base/node-tunnel.ts';
-import { quote } from '../../../schema/quote.ts';
-import { isHostLocal } from '../../../utils/ip.ts';
+import { quote } from '../../../schema/messages/quote.ts';
+import { isHostLocal } from '../../../utils/net/ip.ts';
 import type { Upstream } from '../upstream/upstream.ts';
 
 /** Parses a proxy target: `name`, `name:port` or `scheme:name:port`. Undefined if it is invalid. */

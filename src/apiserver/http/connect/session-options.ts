@@ -1,5 +1,5 @@
 import type { PodExecOptions, PodPortForwardOptions } from '../../../api/core/v1.gen.ts';
-import { errors } from '../../../api/errors.ts';
+import { errors } from '../../../api/machinery/errors.ts';
 import type { ConnectOptions } from '../../interfaces/core.ts';
 import { booleanParameter } from '../transport/request-info.ts';
 

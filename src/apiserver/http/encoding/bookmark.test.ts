@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { model } from '../../../api/model.ts';
-import type { KubeObject } from '../../../api/resource.ts';
 import { Entry } from '../../cache/entry.ts';
 import { buildResourceTable } from '../../resources/resource-table.ts';
 import { wholeBookmark } from './bookmark.ts';

@@ -1,7 +1,7 @@
-import { apiVersionOf, type KubeObject } from '../../../api/resource.ts';
-import { decodeKind } from '../../../schema/decode.ts';
-import type { JsonObject } from '../../../schema/json.ts';
-import { untypedForm } from '../../../schema/stored-form.ts';
+import { apiVersionOf, type KubeObject } from '../../../api/machinery/resource.ts';
+import { decodeKind } from '../../../schema/decode/decode.ts';
+import { untypedForm } from '../../../schema/decode/stored-form.ts';
+import type { JsonObject } from '../../../schema/json/json.ts';
 import type { ServedResource, Stored } from '../../interfaces/core.ts';
 
 type Shape = (metadata: KubeObject['metadata'], asConverted: boolean) => KubeObject;

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Entry } from '../../cache/entry.ts';
 import type { StoredList } from '../../interfaces/core.ts';
-import { table } from '../../strategies/testing.ts';
+import { table } from '../../strategies/strategies.testing.ts';
 import { joinParts } from '../transport/chunks.ts';
 import { compressedList, protobufSegments } from './compressed-list.ts';
 import { listBody } from './encode.ts';

@@ -3,8 +3,8 @@
  * of items are compressed separately and cached: a later list compresses only the runs in which something has changed.
  */
 import { crc32 } from 'node:zlib';
-import { LruMap } from '../../../utils/lru-map.ts';
-import { Pacer } from '../../../utils/turns.ts';
+import { Pacer } from '../../../utils/async/turns.ts';
+import { LruMap } from '../../../utils/collections/lru-map.ts';
 import { Entry } from '../../cache/entry.ts';
 import type { Stored, StoredList } from '../../interfaces/core.ts';
 import type { Part } from '../transport/chunks.ts';

@@ -1,8 +1,8 @@
+import { apiVersionOf, type KubeObject } from '../../../api/machinery/resource.ts';
 import { model } from '../../../api/model.ts';
-import { apiVersionOf, type KubeObject } from '../../../api/resource.ts';
-import { parseExactJson } from '../../../schema/json.ts';
-import { parsingJson } from '../../../schema/json-pieces.ts';
-import { storedForm as typedForm } from '../../../schema/stored-form.ts';
+import { storedForm as typedForm } from '../../../schema/decode/stored-form.ts';
+import { parseExactJson } from '../../../schema/json/json.ts';
+import { parsingJson } from '../../../schema/json/json-pieces.ts';
 import { Entry } from '../../cache/entry.ts';
 import { metadataOffset } from '../../cache/json-bytes.ts';
 import { metadataJson } from '../../cache/stored-text.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { turns } from '../../../utils/turns.ts';
-import { TestServer } from '../test-server.ts';
+import { turns } from '../../../utils/async/turns.ts';
+import { TestServer } from '../server.testing.ts';
 import { CHUNK_BYTES, Chunker } from '../transport/chunks.ts';
 import { documentParts, type LongDocument } from './list-document.ts';
 import { plainJson, type Representation, withPretty } from './negotiate.ts';

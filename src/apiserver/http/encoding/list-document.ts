@@ -1,5 +1,5 @@
-import { apiVersionOf } from '../../../api/resource.ts';
-import { parseExactJson } from '../../../schema/json.ts';
+import { apiVersionOf } from '../../../api/machinery/resource.ts';
+import { parseExactJson } from '../../../schema/json/json.ts';
 import { Entry } from '../../cache/entry.ts';
 import type { Stored, StoredList } from '../../interfaces/core.ts';
 import { LARGE_BYTES } from '../../registry/object-size.ts';

@@ -1,4 +1,4 @@
-import { ApiError, errors } from '../../../api/errors.ts';
+import { ApiError, errors } from '../../../api/machinery/errors.ts';
 import type { ServedResource } from '../../interfaces/core.ts';
 
 export type MediaType = 'application/json' | 'application/yaml' | 'application/vnd.kubernetes.protobuf';

@@ -1,7 +1,7 @@
-import { errors } from '../../../api/errors.ts';
+import { errors } from '../../../api/machinery/errors.ts';
+import { apiVersionOf, parseApiVersion } from '../../../api/machinery/resource.ts';
 import type { Status } from '../../../api/meta/v1.gen.ts';
 import { model } from '../../../api/model.ts';
-import { apiVersionOf, parseApiVersion } from '../../../api/resource.ts';
 import type { ObjectSchema } from '../../../schema/model.ts';
 import {
   decodeProtoMessage,
@@ -11,9 +11,9 @@ import {
   openProto,
   writeProtoEnvelope,
   writeProtoMessage,
-} from '../../../schema/protobuf.ts';
-import type { ProtoWriter } from '../../../schema/protobuf-wire.ts';
-import { Pacer } from '../../../utils/turns.ts';
+} from '../../../schema/protobuf/protobuf.ts';
+import type { ProtoWriter } from '../../../schema/protobuf/protobuf-wire.ts';
+import { Pacer } from '../../../utils/async/turns.ts';
 import { Entry } from '../../cache/entry.ts';
 import { storedForm } from '../../conversion/versions.ts';
 import type { ServedResource, Stored, StoredList, WatchEventType } from '../../interfaces/core.ts';

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { apiVersionOf, type KubeObject } from '../../../api/resource.ts';
+import { apiVersionOf, type KubeObject } from '../../../api/machinery/resource.ts';
 import { Entry } from '../../cache/entry.ts';
 import { versionsOf } from '../../conversion/versions.ts';
 import type { ServedResource, Stored } from '../../interfaces/core.ts';
-import { table } from '../../strategies/testing.ts';
+import { table } from '../../strategies/strategies.testing.ts';
 import { wholeBookmark } from './bookmark.ts';
 import { partialMetadata } from './encode.ts';
 import { documentParts } from './list-document.ts';

@@ -1,7 +1,7 @@
-import { errors } from '../../../api/errors.ts';
-import type { KubeObject } from '../../../api/resource.ts';
+import { errors } from '../../../api/machinery/errors.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
+import { quote } from '../../../schema/messages/quote.ts';
 import type { ColumnData } from '../../../schema/model.ts';
-import { quote } from '../../../schema/quote.ts';
 import { storedForm } from '../../conversion/versions.ts';
 import type { ServedResource, Stored, StoredList } from '../../interfaces/core.ts';
 import { joinParts, type Part } from '../transport/chunks.ts';

@@ -1,12 +1,12 @@
-import { errors } from '../../../api/errors.ts';
-import { DepthError, MAX_DEPTH, nestsDeeper, parseJson } from '../../../schema/json.ts';
-import { checkText } from '../../../schema/json-limits.ts';
-import { parsingJson } from '../../../schema/json-pieces.ts';
-import { mayHaveDuplicates } from '../../../schema/strict.ts';
+import { errors } from '../../../api/machinery/errors.ts';
+import { mayHaveDuplicates } from '../../../schema/decode/strict.ts';
+import { DepthError, MAX_DEPTH, nestsDeeper, parseJson } from '../../../schema/json/json.ts';
+import { checkText } from '../../../schema/json/json-limits.ts';
+import { parsingJson } from '../../../schema/json/json-pieces.ts';
 import { type ParsedYaml, parseYaml, YamlError } from '../../../schema/yaml/parse.ts';
-import { detectEncoding } from '../../../utils/text-file.ts';
-import { paced } from '../../../utils/turns.ts';
-import { WorkerLimitError, WorkerQueue } from '../../../utils/worker-queue.ts';
+import { paced } from '../../../utils/async/turns.ts';
+import { WorkerLimitError, WorkerQueue } from '../../../utils/async/worker-queue.ts';
+import { detectEncoding } from '../../../utils/fs/text-file.ts';
 import type { YamlResult } from './yaml-worker.ts';
 
 /** Shallow texts up to this many characters are parsed synchronously, which takes under 40 ms. */

@@ -1,6 +1,6 @@
 import { stringify } from 'yaml';
-import { LargeInt } from '../../../schema/int64.ts';
-import { isJsonContainer } from '../../../schema/json.ts';
+import { LargeInt } from '../../../schema/json/int64.ts';
+import { isJsonContainer } from '../../../schema/json/json.ts';
 import { sortingKeys } from '../../../schema/yaml/key-order.ts';
 import { yamlKey, yamlScalar } from '../../../schema/yaml/scalar.ts';
 import { type Part, withPauses } from '../transport/chunks.ts';

@@ -1,7 +1,7 @@
 import { connect as connectHttp2, constants } from 'node:http2';
 import { connect, type TLSSocket } from 'node:tls';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { ask, TestServer, testCertificate } from '../test-server.ts';
+import { ask, TestServer, testCertificate } from '../server.testing.ts';
 import { errorCode, flag, frameType, PREFACE, setting, writeFrameHeader } from './frames.ts';
 
 let server: TestServer;

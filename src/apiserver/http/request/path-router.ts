@@ -1,4 +1,4 @@
-import { errors } from '../../../api/errors.ts';
+import { errors } from '../../../api/machinery/errors.ts';
 import type { Request } from './request.ts';
 
 /** Kubernetes checks the method on these paths; others accept any. */

@@ -1,4 +1,4 @@
-import { errors } from '../../../api/errors.ts';
+import { errors } from '../../../api/machinery/errors.ts';
 import type { UserInfo } from '../../../component-base/authentication/user.ts';
 import type { AuditRecord } from '../../audit/record.ts';
 import { type AuditAnnotations, DeferredAnnotations } from '../../interfaces/audit-annotations.ts';

@@ -1,6 +1,6 @@
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
-import type { ApiError } from '../../../api/errors.ts';
+import type { ApiError } from '../../../api/machinery/errors.ts';
 import { auditIdOf } from '../../audit/audit-id.ts';
 import { NEWLINE, render } from '../encoding/encode.ts';
 import { COMPRESS_FROM, GZIP_LEVEL } from '../encoding/gzip.ts';

@@ -1,4 +1,4 @@
-import { turns } from '../../../utils/turns.ts';
+import { turns } from '../../../utils/async/turns.ts';
 import { compressChunk, gzipChunker, gzipStream, type Segment, type Segments } from '../encoding/gzip.ts';
 import { CHUNK_BYTES, Chunker, PAUSE, type Part } from '../transport/chunks.ts';
 import type { Exchange, ResponseHeaders } from '../transport/exchange.ts';

@@ -1,4 +1,4 @@
-import { MAX_SHOWN_VALUE } from '../../../schema/message-limits.ts';
+import { MAX_SHOWN_VALUE } from '../../../schema/messages/message-limits.ts';
 
 /** Once warnings exceed MAX_LETTERS characters in total, each is truncated to CUT_TO, as in Kubernetes. */
 const MAX_LETTERS = 4096;

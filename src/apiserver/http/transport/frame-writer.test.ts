@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { expect, onTestFinished, test } from 'vitest';
-import { BacklogBudget } from '../../../utils/backlog.ts';
-import { FakeClock } from '../../../utils/clock.ts';
-import { TestServer } from '../test-server.ts';
+import { FakeClock } from '../../../utils/async/clock.ts';
+import { BacklogBudget } from '../../../utils/collections/backlog.ts';
+import { TestServer } from '../server.testing.ts';
 import { CHUNK_BYTES } from './chunks.ts';
 import type { ResponseStream } from './exchange.ts';
 import { FrameWriter, STALL_MS } from './frame-writer.ts';

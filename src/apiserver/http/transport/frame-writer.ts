@@ -1,5 +1,5 @@
-import { Backlog, type BacklogBudget, type BacklogItem } from '../../../utils/backlog.ts';
-import type { Clock, Timer } from '../../../utils/clock.ts';
+import type { Clock, Timer } from '../../../utils/async/clock.ts';
+import { Backlog, type BacklogBudget, type BacklogItem } from '../../../utils/collections/backlog.ts';
 import { CHUNK_BYTES } from './chunks.ts';
 import type { Exchange, ResponseStream } from './exchange.ts';
 

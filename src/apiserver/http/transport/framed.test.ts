@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { turns } from '../../../utils/turns.ts';
+import { turns } from '../../../utils/async/turns.ts';
 import type { StoredList } from '../../interfaces/core.ts';
-import { ask, type TestResponse, TestServer } from '../test-server.ts';
+import { ask, type TestResponse, TestServer } from '../server.testing.ts';
 import { blockOf, frame } from './framed.ts';
 
 test('framing preserves the bytes', async () => {

@@ -1,4 +1,4 @@
-import { turns } from '../../../utils/turns.ts';
+import { turns } from '../../../utils/async/turns.ts';
 
 /** The frame payload size that every HTTP/2 client accepts, and the frame header size. */
 const PAYLOAD = 16_384;

@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { connect, type TLSSocket } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { FakeClock } from '../../../utils/clock.ts';
-import { TestServer, testCertificate } from '../test-server.ts';
+import { FakeClock } from '../../../utils/async/clock.ts';
+import { TestServer, testCertificate } from '../server.testing.ts';
 
 let server: TestServer;
 beforeAll(async () => {

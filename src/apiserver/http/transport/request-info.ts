@@ -1,5 +1,5 @@
-import { parseFieldSelector } from '../../../api/fields.ts';
-import { SelectorError } from '../../../api/labels.ts';
+import { parseFieldSelector } from '../../../api/machinery/fields.ts';
+import { SelectorError } from '../../../api/machinery/labels.ts';
 
 /**
  * A request's attributes from its method and URL (k8s.io/apiserver's RequestInfo):

@@ -1,5 +1,5 @@
 import type { WebSocket } from 'ws';
-import { errors } from '../../../api/errors.ts';
+import { errors } from '../../../api/machinery/errors.ts';
 import { CHUNK_BYTES } from './chunks.ts';
 import type { Exchange, ResponseHeaders, ResponseStream } from './exchange.ts';
 

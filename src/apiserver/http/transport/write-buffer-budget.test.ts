@@ -1,6 +1,6 @@
 import { connect } from 'node:tls';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { TestServer, testCertificate } from '../test-server.ts';
+import { TestServer, testCertificate } from '../server.testing.ts';
 import { WriteBufferBudget, writeBufferBudget } from './write-buffer-budget.ts';
 
 test("each connection's share shrinks when many bytes are unsent", () => {

@@ -1,7 +1,7 @@
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import type { Readable } from 'node:stream';
-import { ApiError, errors } from '../../../api/errors.ts';
+import { ApiError, errors } from '../../../api/machinery/errors.ts';
 import { TunnelAgent } from '../../../component-base/node-tunnel.ts';
 import { readBody } from '../encoding/bodies.ts';
 import { type Exchange, hopByHop, type ResponseHeaders, type ResponseStream } from '../transport/exchange.ts';

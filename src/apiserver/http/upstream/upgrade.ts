@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { joinSockets } from '../../../utils/sockets.ts';
+import { joinSockets } from '../../../utils/net/sockets.ts';
 import type { Upgrade } from '../transport/exchange.ts';
 
 /** A backend's response to an upgrade request. */

@@ -7,15 +7,15 @@ import type {
   ValidatingAdmissionPolicy,
   ValidatingAdmissionPolicyBinding,
 } from '../../../api/admissionregistration/v1.gen.ts';
-import { printedSelector } from '../../../api/labels.ts';
-import type { Mutable } from '../../../api/resource.ts';
+import { printedSelector } from '../../../api/machinery/labels.ts';
+import type { Mutable } from '../../../api/machinery/resource.ts';
 import {
   validateMutatingBinding,
   validateMutatingPolicy,
   validatePolicyBinding,
   validateValidatingPolicy,
   validateValidatingPolicyStatus,
-} from '../../validation/admission-policies.ts';
+} from '../../validation/admission/admission-policies.ts';
 import { age, UNSET } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { countsChanges, updateOnlyStatus, updateSpec } from '../shared/spec-and-status.ts';

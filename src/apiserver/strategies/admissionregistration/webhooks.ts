@@ -4,8 +4,8 @@ import type {
   ValidatingWebhook,
   ValidatingWebhookConfiguration,
 } from '../../../api/admissionregistration/v1.gen.ts';
-import type { Mutable } from '../../../api/resource.ts';
-import { validateWebhooks } from '../../validation/admission.ts';
+import type { Mutable } from '../../../api/machinery/resource.ts';
+import { validateWebhooks } from '../../validation/admission/admission.ts';
 import { age } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { countsChanges } from '../shared/spec-and-status.ts';

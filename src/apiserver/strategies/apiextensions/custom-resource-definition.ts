@@ -1,16 +1,16 @@
 import type { CustomResourceDefinition } from '../../../api/apiextensions/v1.gen.ts';
 import { toJsonSchema } from '../../../api/crd/structural.ts';
-import type { Mutable } from '../../../api/resource.ts';
-import { deepEqual } from '../../../schema/equal.ts';
-import { countValues } from '../../../schema/json-limits.ts';
-import { quote } from '../../../schema/quote.ts';
-import { atOnce, paced, turns } from '../../../utils/turns.ts';
+import type { Mutable } from '../../../api/machinery/resource.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
+import { countValues } from '../../../schema/json/json-limits.ts';
+import { quote } from '../../../schema/messages/quote.ts';
+import { atOnce, paced, turns } from '../../../utils/async/turns.ts';
 import { anySchema } from '../../custom/schema/any-schema.ts';
 import { knownFormat } from '../../custom/schema/formats.ts';
 import {
   validateCustomResourceDefinitionStatus,
   validatingDefinition,
-} from '../../validation/custom-resource-definition.ts';
+} from '../../validation/crd/custom-resource-definition.ts';
 import { define } from '../shared/define.ts';
 import { updateSpec, updateStatus } from '../shared/spec-and-status.ts';
 

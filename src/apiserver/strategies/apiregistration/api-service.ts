@@ -1,5 +1,5 @@
 import type { APIService } from '../../../api/apiregistration/v1.gen.ts';
-import { validateApiService, validateApiServiceStatus } from '../../validation/api-machinery.ts';
+import { validateApiService, validateApiServiceStatus } from '../../validation/cluster/api-machinery.ts';
 import { age } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { keepStatus, updateOnlyStatus } from '../shared/spec-and-status.ts';

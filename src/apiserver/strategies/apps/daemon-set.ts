@@ -1,9 +1,13 @@
 import type { DaemonSet } from '../../../api/apps/v1.gen.ts';
-import type { Mutable } from '../../../api/resource.ts';
-import { deepEqual } from '../../../schema/equal.ts';
-import { maxInt64, toBigInt } from '../../../schema/int64.ts';
-import { validateDaemonSet, validateDaemonSetStatusUpdate, validateDaemonSetUpdate } from '../../validation/apps.ts';
-import { legacyNumber, setLegacyNumber, TEMPLATE_GENERATION } from '../../validation/legacy-annotations.ts';
+import type { Mutable } from '../../../api/machinery/resource.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
+import { maxInt64, toBigInt } from '../../../schema/json/int64.ts';
+import {
+  validateDaemonSet,
+  validateDaemonSetStatusUpdate,
+  validateDaemonSetUpdate,
+} from '../../validation/workloads/apps.ts';
+import { legacyNumber, setLegacyNumber, TEMPLATE_GENERATION } from '../../validation/workloads/legacy-annotations.ts';
 import { dropDisabledTemplateFields } from '../core/disabled-fields.ts';
 import { setPodTemplateDefaults } from '../core/pod-spec-defaults.ts';
 import { podTemplateWarnings } from '../core/pod-warnings.ts';

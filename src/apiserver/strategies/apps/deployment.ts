@@ -1,8 +1,12 @@
 import type { Deployment } from '../../../api/apps/v1.gen.ts';
-import type { Mutable } from '../../../api/resource.ts';
-import { deepEqual } from '../../../schema/equal.ts';
-import { validateDeployment, validateDeploymentStatusUpdate, validateDeploymentUpdate } from '../../validation/apps.ts';
-import { legacyNumber, ROLLBACK_TO, setLegacyNumber } from '../../validation/legacy-annotations.ts';
+import type { Mutable } from '../../../api/machinery/resource.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
+import {
+  validateDeployment,
+  validateDeploymentStatusUpdate,
+  validateDeploymentUpdate,
+} from '../../validation/workloads/apps.ts';
+import { legacyNumber, ROLLBACK_TO, setLegacyNumber } from '../../validation/workloads/legacy-annotations.ts';
 import { dropDisabledTemplateFields } from '../core/disabled-fields.ts';
 import { setPodTemplateDefaults } from '../core/pod-spec-defaults.ts';
 import { nameWarnings, templateWarnings } from '../core/workload-warnings.ts';

@@ -1,5 +1,9 @@
 import type { ReplicaSet } from '../../../api/apps/v1.gen.ts';
-import { validateReplicaSet, validateReplicaSetUpdate, validateReplicaStatusUpdate } from '../../validation/apps.ts';
+import {
+  validateReplicaSet,
+  validateReplicaSetUpdate,
+  validateReplicaStatusUpdate,
+} from '../../validation/workloads/apps.ts';
 import { dropDisabledTemplateFields } from '../core/disabled-fields.ts';
 import { setPodTemplateDefaults } from '../core/pod-spec-defaults.ts';
 import { nameWarnings, templateWarnings } from '../core/workload-warnings.ts';

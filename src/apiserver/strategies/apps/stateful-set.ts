@@ -1,13 +1,13 @@
 import type { ControllerRevision, StatefulSet } from '../../../api/apps/v1.gen.ts';
-import type { Mutable } from '../../../api/resource.ts';
-import { Path } from '../../../schema/field-error.ts';
+import type { Mutable } from '../../../api/machinery/resource.ts';
+import { Path } from '../../../schema/errors/field-error.ts';
 import type { StrategyContext } from '../../interfaces/strategy.ts';
-import { validateControllerRevision, validateControllerRevisionUpdate } from '../../validation/apps.ts';
+import { validateControllerRevision, validateControllerRevisionUpdate } from '../../validation/workloads/apps.ts';
 import {
   validateStatefulSet,
   validateStatefulSetStatusUpdate,
   validateStatefulSetUpdate,
-} from '../../validation/stateful-set.ts';
+} from '../../validation/workloads/stateful-set.ts';
 import { dropDisabledTemplateFields } from '../core/disabled-fields.ts';
 import { setClaimDefaults } from '../core/persistent-volume.ts';
 import { setPodTemplateDefaults } from '../core/pod-spec-defaults.ts';

@@ -1,4 +1,4 @@
-import { ago, shows } from '../table-testing.ts';
+import { ago, shows } from '../tables.testing.ts';
 
 const leaving = { metadata: { deletionTimestamp: ago(5) } };
 const template = {

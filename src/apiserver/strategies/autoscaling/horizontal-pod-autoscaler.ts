@@ -6,14 +6,14 @@ import type {
   MetricTarget,
   MetricValueStatus,
 } from '../../../api/autoscaling/v2.gen.ts';
-import type { Mutable } from '../../../api/resource.ts';
-import { wasGivenEmpty } from '../../../schema/given-empty.ts';
+import type { Mutable } from '../../../api/machinery/resource.ts';
+import { wasGivenEmpty } from '../../../schema/decode/given-empty.ts';
 import { dropScalerAnnotations } from '../../conversion/conversion.ts';
 import {
   validateAutoscaler,
   validateAutoscalerStatusUpdate,
   validateAutoscalerUpdate,
-} from '../../validation/autoscaling.ts';
+} from '../../validation/workloads/autoscaling.ts';
 import { age, UNKNOWN, UNSET } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { keepStatus, updateStatus } from '../shared/spec-and-status.ts';

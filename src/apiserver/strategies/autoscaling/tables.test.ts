@@ -1,4 +1,4 @@
-import { shows } from '../table-testing.ts';
+import { shows } from '../tables.testing.ts';
 
 const metric = (type: string, target: object, name = 'cpu') => {
   const field = type[0]?.toLowerCase() + type.slice(1);

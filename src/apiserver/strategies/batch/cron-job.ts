@@ -1,6 +1,6 @@
 import type { CronJob } from '../../../api/batch/v1.gen.ts';
-import { Path } from '../../../schema/field-error.ts';
-import { validateCronJob, validateCronJobUpdate } from '../../validation/cron-job.ts';
+import { Path } from '../../../schema/errors/field-error.ts';
+import { validateCronJob, validateCronJobUpdate } from '../../validation/workloads/cron-job.ts';
 import { dropDisabledTemplateFields } from '../core/disabled-fields.ts';
 import { setPodTemplateDefaults } from '../core/pod-spec-defaults.ts';
 import { age, containersCells, NONE, selectorCell, since, UNSET } from '../shared/cells.ts';

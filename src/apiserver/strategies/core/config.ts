@@ -1,17 +1,17 @@
 import type { ConfigMap, LimitRange, ResourceQuota, Secret, ServiceAccount } from '../../../api/core/v1.gen.ts';
-import type { Mutable } from '../../../api/resource.ts';
+import type { Mutable } from '../../../api/machinery/resource.ts';
 import {
   validateConfigMap,
   validateConfigMapUpdate,
   validateSecret,
   validateSecretUpdate,
-} from '../../validation/config.ts';
-import { validateLimitRange } from '../../validation/limit-range.ts';
+} from '../../validation/cluster/config.ts';
+import { validateLimitRange } from '../../validation/cluster/limit-range.ts';
 import {
   validateResourceQuota,
   validateResourceQuotaStatusUpdate,
   validateResourceQuotaUpdate,
-} from '../../validation/resource-quota.ts';
+} from '../../validation/cluster/resource-quota.ts';
 import { age, nameAndAge } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { keepStatus, updateStatus } from '../shared/spec-and-status.ts';

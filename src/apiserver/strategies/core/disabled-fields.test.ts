@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { KubeObject } from '../../../api/resource.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { decodeAs, kindOf } from '../../registry/body.ts';
-import { context, table } from '../testing.ts';
+import { context, table } from '../strategies.testing.ts';
 
 const template = {
   metadata: { annotations: { 'pod.beta.kubernetes.io/init-containers': '[]' } },

@@ -1,5 +1,5 @@
 import type { Container, PodSpec, PodStatus, PodTemplateSpec } from '../../../api/core/v1.gen.ts';
-import type { Mutable } from '../../../api/resource.ts';
+import type { Mutable } from '../../../api/machinery/resource.ts';
 import type { StrategyContext } from '../../interfaces/strategy.ts';
 
 type Gated = Pick<StrategyContext, 'gates'>;

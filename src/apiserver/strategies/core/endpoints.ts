@@ -1,6 +1,6 @@
 import type { Endpoints } from '../../../api/core/v1.gen.ts';
-import { Path } from '../../../schema/field-error.ts';
-import { validateEndpoints } from '../../validation/endpoints.ts';
+import { Path } from '../../../schema/errors/field-error.ts';
+import { validateEndpoints } from '../../validation/networking/endpoints.ts';
 import { age, NONE } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { warnOfIp } from './ip-warnings.ts';

@@ -1,6 +1,6 @@
 import type { Event } from '../../../api/core/v1.gen.ts';
 import type { Event as NewEvent } from '../../../api/events/v1.gen.ts';
-import { validateEvent, validateEventUpdate } from '../../validation/events.ts';
+import { validateEvent, validateEventUpdate } from '../../validation/cluster/events.ts';
 import { since } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 

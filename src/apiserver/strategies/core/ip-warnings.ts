@@ -1,8 +1,8 @@
 import { isIP } from 'node:net';
-import type { Path } from '../../../schema/field-error.ts';
-import { quote } from '../../../schema/quote.ts';
-import { addressNumber, addressText, looseAddress } from '../../../utils/ip.ts';
-import type { Steps } from '../../../utils/turns.ts';
+import type { Path } from '../../../schema/errors/field-error.ts';
+import { quote } from '../../../schema/messages/quote.ts';
+import type { Steps } from '../../../utils/async/turns.ts';
+import { addressNumber, addressText, looseAddress } from '../../../utils/net/ip.ts';
 
 /** Warns about IP forms that are allowed for compatibility but that programs parse differently (KEP-4858). */
 export function warnOfIp(value: string, path: Path, found: string[]): void {

@@ -1,6 +1,6 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { testCertificate } from '../../http/test-server.ts';
+import { testCertificate } from '../../http/server.testing.ts';
 import { keyPairProblem } from './key-pair.ts';
 
 const { cert } = testCertificate();

@@ -1,6 +1,6 @@
 import type { Pod, PodAffinityTerm } from '../../../api/core/v1.gen.ts';
+import type { Mutable } from '../../../api/machinery/resource.ts';
 import type { LabelSelector } from '../../../api/meta/v1.gen.ts';
-import type { Mutable } from '../../../api/resource.ts';
 
 /**
  * Merges matchLabelKeys into the selectors, with the values of the pod's labels at creation.

@@ -1,10 +1,10 @@
 import type { Namespace } from '../../../api/core/v1.gen.ts';
-import type { Mutable } from '../../../api/resource.ts';
+import type { Mutable } from '../../../api/machinery/resource.ts';
 import {
   validateNamespace,
   validateNamespaceFinalizers,
   validateNamespaceStatusUpdate,
-} from '../../validation/cluster.ts';
+} from '../../validation/cluster/cluster.ts';
 import { age } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 

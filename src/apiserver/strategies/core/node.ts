@@ -1,7 +1,7 @@
 import type { Node } from '../../../api/core/v1.gen.ts';
-import type { Mutable } from '../../../api/resource.ts';
-import { Path } from '../../../schema/field-error.ts';
-import { validateNode, validateNodeStatusUpdate, validateNodeUpdate } from '../../validation/cluster.ts';
+import type { Mutable } from '../../../api/machinery/resource.ts';
+import { Path } from '../../../schema/errors/field-error.ts';
+import { validateNode, validateNodeStatusUpdate, validateNodeUpdate } from '../../validation/cluster/cluster.ts';
 import { age, NONE, UNKNOWN } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { warnOfCidr } from './ip-warnings.ts';

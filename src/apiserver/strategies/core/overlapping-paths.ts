@@ -1,7 +1,7 @@
 import type { Volume, VolumeProjection } from '../../../api/core/v1.gen.ts';
-import { MAX_REPORTED } from '../../../schema/message-limits.ts';
-import { quote } from '../../../schema/quote.ts';
-import { sortBy } from '../../../utils/small-sort.ts';
+import { MAX_REPORTED } from '../../../schema/messages/message-limits.ts';
+import { quote } from '../../../schema/messages/quote.ts';
+import { sortBy } from '../../../utils/collections/small-sort.ts';
 
 interface Placed {
   readonly path: string;

@@ -1,14 +1,17 @@
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../api/core/v1.gen.ts';
-import type { Mutable } from '../../../api/resource.ts';
-import { storageClassOf } from '../../../api/storage-class.ts';
-import { Path } from '../../../schema/field-error.ts';
-import { formatTime } from '../../../schema/time.ts';
-import { validatePersistentVolume, validatePersistentVolumeUpdate } from '../../validation/persistent-volume.ts';
+import { storageClassOf } from '../../../api/helpers/storage-class.ts';
+import type { Mutable } from '../../../api/machinery/resource.ts';
+import { Path } from '../../../schema/errors/field-error.ts';
+import { formatTime } from '../../../schema/scalars/time.ts';
+import {
+  validatePersistentVolume,
+  validatePersistentVolumeUpdate,
+} from '../../validation/storage/persistent-volume.ts';
 import {
   validateClaim,
   validateClaimStatusUpdate,
   validateClaimUpdate,
-} from '../../validation/persistent-volume-claim.ts';
+} from '../../validation/storage/persistent-volume-claim.ts';
 import { age, UNSET } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { keepStatus, updateStatus } from '../shared/spec-and-status.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ago, printed } from '../table-testing.ts';
+import { ago, printed } from '../tables.testing.ts';
 
 const one = { containers: [{ name: 'a' }] };
 const two = { containers: [{ name: 'a' }, { name: 'b' }] };

@@ -1,6 +1,6 @@
 import type { Container, ContainerStatus, Pod } from '../../../api/core/v1.gen.ts';
-import { humanDuration } from '../../../schema/duration.ts';
-import { timeToMs } from '../../../schema/time.ts';
+import { humanDuration } from '../../../schema/scalars/duration.ts';
+import { timeToMs } from '../../../schema/scalars/time.ts';
 import { age, NONE, orNone } from '../shared/cells.ts';
 
 /** The restart count of containers, and the time of the last termination. */

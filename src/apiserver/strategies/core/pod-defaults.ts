@@ -1,6 +1,6 @@
 import type { Container, Pod, PodSpec } from '../../../api/core/v1.gen.ts';
-import { containerTotals } from '../../../api/pod-resources.ts';
-import type { Mutable } from '../../../api/resource.ts';
+import { containerTotals } from '../../../api/helpers/pod-resources.ts';
+import type { Mutable } from '../../../api/machinery/resource.ts';
 import { dropInitContainerAnnotations, setPodSpecDefaults } from './pod-spec-defaults.ts';
 
 /** Defaults that apply to pods but not to pod templates. */

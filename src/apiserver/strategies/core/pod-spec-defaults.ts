@@ -12,7 +12,7 @@ import type {
   Probe,
   Volume,
 } from '../../../api/core/v1.gen.ts';
-import type { Mutable } from '../../../api/resource.ts';
+import type { Mutable } from '../../../api/machinery/resource.ts';
 import { defaultPullPolicy } from './image-tag.ts';
 import { roundQuantities } from './resource-list.ts';
 

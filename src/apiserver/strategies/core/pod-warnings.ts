@@ -1,4 +1,3 @@
-import { APPARMOR_PREFIX, profileOfAnnotation } from '../../../api/app-armor.ts';
 import type {
   Container,
   ContainerPort,
@@ -10,14 +9,15 @@ import type {
   PodTemplateSpec,
   Volume,
 } from '../../../api/core/v1.gen.ts';
+import { APPARMOR_PREFIX, profileOfAnnotation } from '../../../api/helpers/app-armor.ts';
+import { deprecatedNodeLabel } from '../../../api/helpers/node-labels.ts';
+import { dns1123LabelProblems, labelValueProblems } from '../../../api/machinery/names.ts';
 import type { ObjectMeta } from '../../../api/meta/v1.gen.ts';
-import { dns1123LabelProblems, labelValueProblems } from '../../../api/names.ts';
-import { deprecatedNodeLabel } from '../../../api/node-labels.ts';
-import { deepEqual } from '../../../schema/equal.ts';
-import { Path } from '../../../schema/field-error.ts';
-import { MAX_REPORTED } from '../../../schema/message-limits.ts';
-import { quantityMilliValue } from '../../../schema/quantity.ts';
-import { quote } from '../../../schema/quote.ts';
+import { Path } from '../../../schema/errors/field-error.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
+import { MAX_REPORTED } from '../../../schema/messages/message-limits.ts';
+import { quote } from '../../../schema/messages/quote.ts';
+import { quantityMilliValue } from '../../../schema/scalars/quantity.ts';
 import { warnOfIp } from './ip-warnings.ts';
 import { warnOfOverlappingPaths } from './overlapping-paths.ts';
 

@@ -1,8 +1,8 @@
 import type { PodTemplate, ReplicationController } from '../../../api/core/v1.gen.ts';
-import { dns1123LabelProblems } from '../../../api/names.ts';
-import { Path } from '../../../schema/field-error.ts';
-import { validateReplicaStatusUpdate, validateReplicationController } from '../../validation/apps.ts';
-import { validatePodTemplate } from '../../validation/pod-spec.ts';
+import { dns1123LabelProblems } from '../../../api/machinery/names.ts';
+import { Path } from '../../../schema/errors/field-error.ts';
+import { validatePodTemplate } from '../../validation/pods/pod-spec.ts';
+import { validateReplicaStatusUpdate, validateReplicationController } from '../../validation/workloads/apps.ts';
 import { age, containersCells, labelsCell } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { countsChanges, updateSpec, updateStatus } from '../shared/spec-and-status.ts';

@@ -1,11 +1,16 @@
 import type { Service, ServicePort } from '../../../api/core/v1.gen.ts';
-import type { Mutable } from '../../../api/resource.ts';
-import { deepEqual } from '../../../schema/equal.ts';
-import { Path } from '../../../schema/field-error.ts';
-import type { Steps } from '../../../utils/turns.ts';
-import { hasNodePorts } from '../../registry/service-node-ports.ts';
-import { isExternal, needsHealthCheck, type ServiceSpec, validateService } from '../../validation/service.ts';
-import { validateServiceStatusUpdate, validateServiceUpdate } from '../../validation/service-update.ts';
+import type { Mutable } from '../../../api/machinery/resource.ts';
+import { Path } from '../../../schema/errors/field-error.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
+import type { Steps } from '../../../utils/async/turns.ts';
+import { hasNodePorts } from '../../registry/services/service-node-ports.ts';
+import {
+  isExternal,
+  needsHealthCheck,
+  type ServiceSpec,
+  validateService,
+} from '../../validation/networking/service.ts';
+import { validateServiceStatusUpdate, validateServiceUpdate } from '../../validation/networking/service-update.ts';
 import { age, labelsCell, NONE, UNKNOWN } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { warnOfCidr, warnOfEach, warnOfIp } from './ip-warnings.ts';

@@ -1,4 +1,4 @@
-import { ago, shows } from '../table-testing.ts';
+import { ago, shows } from '../tables.testing.ts';
 
 const conditions = (...types: string[]) => ({ conditions: types.map((type) => ({ type, status: 'True' })) });
 shows('configmaps', 'Name | Data | Age', {

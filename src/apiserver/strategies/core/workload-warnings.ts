@@ -1,6 +1,6 @@
 import type { PodTemplateSpec } from '../../../api/core/v1.gen.ts';
-import { dns1123LabelProblems } from '../../../api/names.ts';
-import type { KubeObject } from '../../../api/resource.ts';
+import { dns1123LabelProblems } from '../../../api/machinery/names.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { podTemplateWarnings } from './pod-warnings.ts';
 
 /** Pods are named after the workload, so a name that is not a DNS label gives surprising hostnames. */

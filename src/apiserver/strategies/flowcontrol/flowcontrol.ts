@@ -4,7 +4,7 @@ import {
   validateFlowSchemaStatusUpdate,
   validatePriorityLevel,
   validatePriorityLevelStatusUpdate,
-} from '../../validation/flowcontrol.ts';
+} from '../../validation/cluster/flowcontrol.ts';
 import { age, NONE } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { updateOnlyStatus, updateSpec } from '../shared/spec-and-status.ts';

@@ -4,7 +4,7 @@ import {
   validateIpAddressUpdate,
   validateServiceCidr,
   validateServiceCidrUpdate,
-} from '../../validation/addresses.ts';
+} from '../../validation/shared/addresses.ts';
 import { age, NONE } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { keepStatus, updateOnlyStatus } from '../shared/spec-and-status.ts';

@@ -1,10 +1,10 @@
 import type { EndpointSlice } from '../../../api/discovery/v1.gen.ts';
-import { dns1123SubdomainProblems } from '../../../api/names.ts';
-import type { Mutable } from '../../../api/resource.ts';
-import { deepEqual } from '../../../schema/equal.ts';
-import { Path } from '../../../schema/field-error.ts';
-import type { Steps } from '../../../utils/turns.ts';
-import { validateEndpointSlice, validateEndpointSliceUpdate } from '../../validation/endpoints.ts';
+import { dns1123SubdomainProblems } from '../../../api/machinery/names.ts';
+import type { Mutable } from '../../../api/machinery/resource.ts';
+import { Path } from '../../../schema/errors/field-error.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
+import type { Steps } from '../../../utils/async/turns.ts';
+import { validateEndpointSlice, validateEndpointSliceUpdate } from '../../validation/networking/endpoints.ts';
 import { warnOfEach, warnOfIp } from '../core/ip-warnings.ts';
 import { age, UNSET } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';

@@ -6,7 +6,7 @@ import {
   validateIngressClassUpdate,
   validateIngressStatusUpdate,
   validateIngressUpdate,
-} from '../../validation/ingress.ts';
+} from '../../validation/networking/ingress.ts';
 import { age, classNameCell, NONE } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { countsChanges, updateSpec, updateStatus } from '../shared/spec-and-status.ts';

@@ -1,7 +1,7 @@
 import type { NetworkPolicy } from '../../../api/networking/v1.gen.ts';
-import { Path } from '../../../schema/field-error.ts';
-import type { Steps } from '../../../utils/turns.ts';
-import { validateNetworkPolicy, validateNetworkPolicyUpdate } from '../../validation/network-policy.ts';
+import { Path } from '../../../schema/errors/field-error.ts';
+import type { Steps } from '../../../utils/async/turns.ts';
+import { validateNetworkPolicy, validateNetworkPolicyUpdate } from '../../validation/networking/network-policy.ts';
 import { warnOfCidr, warnOfEach } from '../core/ip-warnings.ts';
 import { age, selectorCell } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';

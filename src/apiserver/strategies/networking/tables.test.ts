@@ -1,4 +1,4 @@
-import { shows } from '../table-testing.ts';
+import { shows } from '../tables.testing.ts';
 
 const port = (port: number, more = {}) => ({ port, ...more });
 const balanced = (...ingress: object[]) => ({ status: { loadBalancer: { ingress } } });

@@ -1,5 +1,5 @@
 import type { PodDisruptionBudget } from '../../../api/policy/v1.gen.ts';
-import { validateBudgetStatusUpdate, validatePodDisruptionBudget } from '../../validation/policy.ts';
+import { validateBudgetStatusUpdate, validatePodDisruptionBudget } from '../../validation/workloads/policy.ts';
 import { age } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { updateSpec, updateStatus } from '../shared/spec-and-status.ts';

@@ -1,5 +1,5 @@
+import type { Mutable } from '../../../api/machinery/resource.ts';
 import type { ClusterRole, ClusterRoleBinding, Role, RoleBinding, Subject } from '../../../api/rbac/v1.gen.ts';
-import type { Mutable } from '../../../api/resource.ts';
 import {
   validateClusterRole,
   validateClusterRoleBinding,
@@ -7,7 +7,7 @@ import {
   validateRole,
   validateRoleBinding,
   validateRoleBindingUpdate,
-} from '../../validation/policy.ts';
+} from '../../validation/workloads/policy.ts';
 import { age } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 

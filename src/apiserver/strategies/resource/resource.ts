@@ -1,3 +1,4 @@
+import type { Mutable } from '../../../api/machinery/resource.ts';
 import type {
   DeviceClass,
   DeviceSubRequest,
@@ -7,11 +8,10 @@ import type {
   ResourceClaimTemplate,
   ResourceSlice,
 } from '../../../api/resource/v1.gen.ts';
-import type { Mutable } from '../../../api/resource.ts';
-import { quote } from '../../../schema/quote.ts';
-import { formatTime } from '../../../schema/time.ts';
-import { checkClaimPermissions } from '../../validation/claim-permissions.ts';
-import { checkAdminRequests, checkAdminResults } from '../../validation/device-admin-access.ts';
+import { quote } from '../../../schema/messages/quote.ts';
+import { formatTime } from '../../../schema/scalars/time.ts';
+import { checkClaimPermissions } from '../../validation/devices/claim-permissions.ts';
+import { checkAdminRequests, checkAdminResults } from '../../validation/devices/device-admin-access.ts';
 import {
   deviceKey,
   validateDeviceClass,
@@ -20,8 +20,8 @@ import {
   validateResourceClaimTemplate,
   validateResourceClaimTemplateUpdate,
   validateResourceClaimUpdate,
-} from '../../validation/resource-claims.ts';
-import { validateResourceSlice } from '../../validation/resource-slices.ts';
+} from '../../validation/devices/resource-claims.ts';
+import { validateResourceSlice } from '../../validation/devices/resource-slices.ts';
 import { age, nameAndAge } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { countsChanges, keepStatus, updateOnlyStatus } from '../shared/spec-and-status.ts';

@@ -1,7 +1,7 @@
 import type { Lease } from '../../../api/coordination/v1.gen.ts';
+import { deprecatedNodeLabel } from '../../../api/helpers/node-labels.ts';
+import type { Mutable } from '../../../api/machinery/resource.ts';
 import type { RuntimeClass } from '../../../api/node/v1.gen.ts';
-import { deprecatedNodeLabel } from '../../../api/node-labels.ts';
-import type { Mutable } from '../../../api/resource.ts';
 import type { PriorityClass } from '../../../api/scheduling/v1.gen.ts';
 import {
   validateLease,
@@ -9,7 +9,7 @@ import {
   validatePriorityClassUpdate,
   validateRuntimeClass,
   validateRuntimeClassUpdate,
-} from '../../validation/classes.ts';
+} from '../../validation/cluster/classes.ts';
 import { roundQuantities } from '../core/resource-list.ts';
 import { age } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';

@@ -1,4 +1,4 @@
-import type { Mutable } from '../../../api/resource.ts';
+import type { Mutable } from '../../../api/machinery/resource.ts';
 import type { PodGroup, PodGroupTemplate, Workload } from '../../../api/scheduling/v1alpha2.gen.ts';
 import {
   validatePodGroup,
@@ -6,7 +6,7 @@ import {
   validatePodGroupUpdate,
   validateWorkload,
   validateWorkloadUpdate,
-} from '../../validation/pod-groups.ts';
+} from '../../validation/cluster/pod-groups.ts';
 import { define } from '../shared/define.ts';
 import { keepStatus, updateOnlyStatus } from '../shared/spec-and-status.ts';
 

@@ -1,10 +1,10 @@
 import type { Container } from '../../../api/core/v1.gen.ts';
-import { isDefaultClass } from '../../../api/default-class.ts';
-import { labelSelector } from '../../../api/labels.ts';
+import { isDefaultClass } from '../../../api/helpers/default-class.ts';
+import { labelSelector } from '../../../api/machinery/labels.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import type { LabelSelector } from '../../../api/meta/v1.gen.ts';
-import type { KubeObject } from '../../../api/resource.ts';
-import { humanDuration } from '../../../schema/duration.ts';
-import { timeToMs } from '../../../schema/time.ts';
+import { humanDuration } from '../../../schema/scalars/duration.ts';
+import { timeToMs } from '../../../schema/scalars/time.ts';
 
 /** Placeholders for missing values in table cells. */
 export const NONE = '<none>';

@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../../api/resource.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import type { Strategy } from '../../interfaces/strategy.ts';
 
 /** Erases a strategy's kind. The registry calls it only with objects of that kind. */

@@ -1,5 +1,5 @@
-import type { KubeObject, Mutable } from '../../../api/resource.ts';
-import { deepEqual } from '../../../schema/equal.ts';
+import type { KubeObject, Mutable } from '../../../api/machinery/resource.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
 
 export interface WithSpec extends KubeObject {
   readonly spec?: unknown;

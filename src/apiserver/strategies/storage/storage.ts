@@ -1,5 +1,5 @@
-import { deprecatedNodeLabel } from '../../../api/node-labels.ts';
-import type { Mutable } from '../../../api/resource.ts';
+import { deprecatedNodeLabel } from '../../../api/helpers/node-labels.ts';
+import type { Mutable } from '../../../api/machinery/resource.ts';
 import type {
   CSIDriver,
   CSINode,
@@ -8,8 +8,8 @@ import type {
   VolumeAttachment,
   VolumeAttributesClass,
 } from '../../../api/storage/v1.gen.ts';
-import { deepEqual } from '../../../schema/equal.ts';
-import { Path } from '../../../schema/field-error.ts';
+import { Path } from '../../../schema/errors/field-error.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
 import {
   validateCsiDriver,
   validateCsiDriverUpdate,
@@ -23,7 +23,7 @@ import {
   validateVolumeAttachmentUpdate,
   validateVolumeAttributesClass,
   validateVolumeAttributesClassUpdate,
-} from '../../validation/storage.ts';
+} from '../../validation/storage/storage.ts';
 import { setVolumeSpecDefaults } from '../core/persistent-volume.ts';
 import { age, classNameCell, UNSET } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';

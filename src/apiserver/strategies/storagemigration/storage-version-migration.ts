@@ -1,10 +1,10 @@
-import { groupResourceName } from '../../../api/resource.ts';
+import { groupResourceName } from '../../../api/machinery/resource.ts';
 import type { StorageVersionMigration } from '../../../api/storagemigration/v1beta1.gen.ts';
 import {
   validateMigration,
   validateMigrationStatusUpdate,
   validateMigrationUpdate,
-} from '../../validation/storage-version-migration.ts';
+} from '../../validation/cluster/storage-version-migration.ts';
 import { define } from '../shared/define.ts';
 import { keepStatus, updateOnlyStatus } from '../shared/spec-and-status.ts';
 

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { type Account, accounts, type Invitation } from '../../../addons/grid/api/endpoints.ts';
-import { isAlreadyExists } from '../../../api/errors.ts';
+import { isAlreadyExists } from '../../../api/machinery/errors.ts';
 import { type GridFlags, onGrid } from './connect.ts';
 
 interface InviteFlags extends GridFlags {

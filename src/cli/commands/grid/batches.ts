@@ -3,10 +3,10 @@ import { describeProgress } from '../../../addons/grid/commands/describe.ts';
 import { gatherResults } from '../../../addons/grid/commands/results.ts';
 import { waitForBatch } from '../../../addons/grid/commands/wait.ts';
 import { deleteWorkers } from '../../../addons/grid/commands/worker-pods.ts';
-import { isReason } from '../../../api/errors.ts';
+import { isReason } from '../../../api/machinery/errors.ts';
 import type { Client } from '../../../client/client.ts';
 import { resourcePath } from '../../../client/http/paths.ts';
-import { realClock } from '../../../utils/clock.ts';
+import { realClock } from '../../../utils/async/clock.ts';
 import { consoleProgress } from '../../output/progress.ts';
 import { type GridFlags, onGrid } from './connect.ts';
 

@@ -1,10 +1,10 @@
 import { accounts } from '../../../addons/grid/api/endpoints.ts';
-import { isNotFound } from '../../../api/errors.ts';
+import { isNotFound } from '../../../api/machinery/errors.ts';
 import type { Client } from '../../../client/client.ts';
 import { createHttpClient } from '../../../client/http/http-client.ts';
 import { loadConfig } from '../../../client/http/load-config.ts';
 import { NoResponseError } from '../../../client/no-response-error.ts';
-import { realClock } from '../../../utils/clock.ts';
+import { realClock } from '../../../utils/async/clock.ts';
 import { requireAdminKubeconfig } from '../admin-kubeconfig.ts';
 
 export interface GridFlags {

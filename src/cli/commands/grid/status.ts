@@ -1,9 +1,9 @@
 import { type AccountScore, type Batch, batches } from '../../../addons/grid/api/batch.ts';
 import { type Account, accounts } from '../../../addons/grid/api/endpoints.ts';
 import { batchFacts } from '../../../addons/grid/commands/describe.ts';
-import { isReason } from '../../../api/errors.ts';
-import { humanDuration } from '../../../schema/duration.ts';
-import { realClock } from '../../../utils/clock.ts';
+import { isReason } from '../../../api/machinery/errors.ts';
+import { humanDuration } from '../../../schema/scalars/duration.ts';
+import { realClock } from '../../../utils/async/clock.ts';
 import { UsageError } from '../../flags/usage-error.ts';
 import { table } from '../../output/table.ts';
 import { type GridFlags, onGrid } from './connect.ts';

@@ -1,7 +1,7 @@
 import { QUANTITY_PATTERN } from '../../../addons/grid/api/batch.ts';
 import { findInputs, findPrograms, findShared } from '../../../addons/grid/commands/local-files.ts';
 import { type Submission, submitBatch } from '../../../addons/grid/commands/submit.ts';
-import { parseDuration } from '../../../schema/duration.ts';
+import { parseDuration } from '../../../schema/scalars/duration.ts';
 import { UsageError } from '../../flags/usage-error.ts';
 import { consoleProgress } from '../../output/progress.ts';
 import { type GridFlags, onGrid } from './connect.ts';

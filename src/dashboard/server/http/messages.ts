@@ -1,10 +1,10 @@
 import type { ServerResponse } from 'node:http';
 import type { Readable } from 'node:stream';
-import { ApiError } from '../../../api/errors.ts';
+import { ApiError } from '../../../api/machinery/errors.ts';
 import { NoResponseError } from '../../../client/no-response-error.ts';
-import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
+import { isJsonObject, type JsonObject } from '../../../schema/json/json.ts';
+import { messageOf } from '../../../utils/errors/message-of.ts';
 import { jsonParse } from '../../../utils/json-parse.ts';
-import { messageOf } from '../../../utils/message-of.ts';
 import type { Failure } from '../../model/protocol.ts';
 
 /** An edit carries the object twice, and the API server accepts 3 MiB. */

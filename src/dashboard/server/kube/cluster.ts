@@ -1,16 +1,16 @@
 import { Agent, type IncomingMessage, type OutgoingHttpHeaders, request } from 'node:http';
 import type { Socket } from 'node:net';
-import { ApiError } from '../../../api/errors.ts';
+import { ApiError } from '../../../api/machinery/errors.ts';
 import type { Client } from '../../../client/client.ts';
 import type { ClientConfig } from '../../../client/http/config.ts';
 import { openSocket } from '../../../client/http/connection.ts';
 import { createHttpClient } from '../../../client/http/http-client.ts';
 import { isStatus } from '../../../client/http/transport.ts';
-import { parseExactJson } from '../../../schema/json.ts';
-import type { Clock } from '../../../utils/clock.ts';
+import { parseExactJson } from '../../../schema/json/json.ts';
+import type { Clock } from '../../../utils/async/clock.ts';
+import { untilAborted } from '../../../utils/async/until-aborted.ts';
+import { messageOf } from '../../../utils/errors/message-of.ts';
 import { jsonParse } from '../../../utils/json-parse.ts';
-import { messageOf } from '../../../utils/message-of.ts';
-import { untilAborted } from '../../../utils/until-aborted.ts';
 import { HttpError, readBody } from '../http/messages.ts';
 
 export interface ClusterRequest {

@@ -1,6 +1,6 @@
 import { kubeconfigContexts, type LoadConfigOptions, loadConfig } from '../../../client/http/load-config.ts';
-import type { Clock } from '../../../utils/clock.ts';
-import { getOrCreate } from '../../../utils/get-or-create.ts';
+import type { Clock } from '../../../utils/async/clock.ts';
+import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import type { Contexts } from '../../model/protocol.ts';
 import { HttpError } from '../http/messages.ts';
 import { Cluster } from './cluster.ts';

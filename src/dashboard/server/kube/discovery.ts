@@ -1,6 +1,6 @@
 import type { APIGroupDiscoveryList } from '../../../api/apidiscovery/v2.gen.ts';
+import { parseApiVersion } from '../../../api/machinery/resource.ts';
 import type { APIGroupList, APIResourceList, APIVersions } from '../../../api/meta/v1.gen.ts';
-import { parseApiVersion } from '../../../api/resource.ts';
 import type { Resource } from '../../model/protocol.ts';
 import type { Cluster } from './cluster.ts';
 

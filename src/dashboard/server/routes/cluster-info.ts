@@ -1,6 +1,6 @@
 import type { SelfSubjectReview } from '../../../api/authentication/v1.gen.ts';
 import type { SelfSubjectAccessReview } from '../../../api/authorization/v1.gen.ts';
-import { groupResourceName } from '../../../api/resource.ts';
+import { groupResourceName } from '../../../api/machinery/resource.ts';
 import type { ClusterInfo } from '../../model/protocol.ts';
 import { discover } from '../kube/discovery.ts';
 import type { RouteCall } from './route.ts';

@@ -1,9 +1,9 @@
 import { structuredPatch } from 'diff';
-import { manifestsIn } from '../../../api/manifests.ts';
-import type { KubeObject } from '../../../api/resource.ts';
+import { manifestsIn } from '../../../api/machinery/manifests.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { yamlText } from '../../../apiserver/http/encoding/yaml-text.ts';
 import { splitDocuments } from '../../../schema/yaml/documents.ts';
-import { messageOf } from '../../../utils/message-of.ts';
+import { messageOf } from '../../../utils/errors/message-of.ts';
 import type { DiffHunk } from '../../model/protocol.ts';
 import { hideSecretValues } from '../../model/secrets.ts';
 import { HttpError } from '../http/messages.ts';

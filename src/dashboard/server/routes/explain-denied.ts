@@ -1,7 +1,7 @@
 import { denialAnnotations } from '../../../apiserver/audit/denial-log.ts';
-import { deniedByPolicy } from '../../../cluster/explain/admission.ts';
-import type { DeniedRequest } from '../../../cluster/explain/audit-log.ts';
-import { explanationOf } from '../../../cluster/explain/denied.ts';
+import { deniedByPolicy } from '../../../explain/admission.ts';
+import type { DeniedRequest } from '../../../explain/audit-log.ts';
+import { explanationOf } from '../../../explain/denied.ts';
 import { stringField } from '../http/messages.ts';
 import type { RouteCall } from './route.ts';
 

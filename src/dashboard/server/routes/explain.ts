@@ -3,13 +3,13 @@ import { explainRoute } from '../../../addons/ingress/explain/explain-route.ts';
 import { formatExplanation } from '../../../addons/ingress/explain/format.ts';
 import { loadRoutingState } from '../../../addons/ingress/explain/load-state.ts';
 import { sources } from '../../../addons/ingress/sources.ts';
-import { explainPod, schedulerConfigurationOf } from '../../../cluster/explain/pod.ts';
-import { explainClusterTraffic } from '../../../cluster/explain/traffic.ts';
-import { describeTraffic } from '../../../cluster/explain/traffic-text.ts';
-import { listClusters } from '../../../cluster/host/list.ts';
+import { explainPod, schedulerConfigurationOf } from '../../../explain/pod.ts';
+import { explainClusterTraffic } from '../../../explain/traffic.ts';
+import { describeTraffic } from '../../../explain/traffic-text.ts';
+import { listClusters } from '../../../host/list.ts';
 import { parseQuery, type TrafficQuery } from '../../../network-policy/traffic/query.ts';
+import { messageOf } from '../../../utils/errors/message-of.ts';
 import { silent } from '../../../utils/log.ts';
-import { messageOf } from '../../../utils/message-of.ts';
 import { HttpError, stringField } from '../http/messages.ts';
 import type { RouteCall } from './route.ts';
 

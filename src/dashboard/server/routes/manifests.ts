@@ -1,6 +1,6 @@
-import { isConflict, isNotFound } from '../../../api/errors.ts';
-import { isManifest } from '../../../api/manifests.ts';
-import { apiVersionOf, groupResourceName, type KubeObject } from '../../../api/resource.ts';
+import { isConflict, isNotFound } from '../../../api/machinery/errors.ts';
+import { isManifest } from '../../../api/machinery/manifests.ts';
+import { apiVersionOf, groupResourceName, type KubeObject } from '../../../api/machinery/resource.ts';
 import { yamlText } from '../../../apiserver/http/encoding/yaml-text.ts';
 import { query, resourcePath, writeQuery } from '../../../client/http/paths.ts';
 import { textAt } from '../../model/fields.ts';

@@ -1,4 +1,4 @@
-import type { JsonObject } from '../../../schema/json.ts';
+import type { JsonObject } from '../../../schema/json/json.ts';
 import type { Cluster } from '../kube/cluster.ts';
 
 export interface RouteCall {

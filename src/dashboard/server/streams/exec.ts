@@ -1,8 +1,8 @@
 import { WebSocket } from 'ws';
 import { pods } from '../../../api/core/v1.gen.ts';
 import { resourcePath } from '../../../client/http/paths.ts';
-import type { Clock } from '../../../utils/clock.ts';
-import { messageOf } from '../../../utils/message-of.ts';
+import type { Clock } from '../../../utils/async/clock.ts';
+import { messageOf } from '../../../utils/errors/message-of.ts';
 import { responseError } from '../kube/cluster.ts';
 import type { KubeContexts } from '../kube/contexts.ts';
 

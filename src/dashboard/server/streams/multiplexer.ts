@@ -1,5 +1,5 @@
 import type { WebSocket } from 'ws';
-import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
+import { isJsonObject, type JsonObject } from '../../../schema/json/json.ts';
 import type { StreamRequest } from '../../model/protocol.ts';
 import { failureOf, HttpError, parseObject, stringField } from '../http/messages.ts';
 import type { KubeContexts } from '../kube/contexts.ts';

@@ -1,6 +1,6 @@
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import type { ListMeta } from '../../../api/meta/v1.gen.ts';
-import type { KubeObject } from '../../../api/resource.ts';
-import { isJsonContainer } from '../../../schema/json.ts';
+import { isJsonContainer } from '../../../schema/json/json.ts';
 import { digestOf } from '../../model/digest.ts';
 import type { Column, Row, Views } from '../../model/protocol.ts';
 import { hideSecretValues, withoutManagedFields } from '../../model/secrets.ts';

@@ -1,4 +1,4 @@
-import { ApiError } from '../../../api/errors.ts';
+import { ApiError } from '../../../api/machinery/errors.ts';
 import type { Status } from '../../../api/meta/v1.gen.ts';
 import { LineSplitter } from '../../../client/http/lines.ts';
 import { query } from '../../../client/http/paths.ts';

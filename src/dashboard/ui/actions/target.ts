@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../../api/resource.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import type { Resource } from '../../model/protocol.ts';
 import type { Access } from '../data/access.ts';
 import { resourcePath } from '../data/cluster.ts';

@@ -1,5 +1,5 @@
 import type { SelfSubjectAccessReview } from '../../../api/authorization/v1.gen.ts';
-import type { GroupResource } from '../../../api/resource.ts';
+import type { GroupResource } from '../../../api/machinery/resource.ts';
 import { api } from './cluster.ts';
 import { useAsync } from './use-async.ts';
 

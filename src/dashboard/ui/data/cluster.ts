@@ -1,5 +1,5 @@
 import { computed, signal } from '@preact/signals';
-import { groupResourceName } from '../../../api/resource.ts';
+import { groupResourceName } from '../../../api/machinery/resource.ts';
 import type { ClusterInfo, Contexts, Failure, Resource } from '../../model/protocol.ts';
 import type { ObjectRef } from '../../model/resources.ts';
 import { context, pageHref, param } from './location.ts';

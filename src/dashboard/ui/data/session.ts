@@ -1,6 +1,6 @@
 import { signal } from '@preact/signals';
+import { messageOf } from '../../../utils/errors/message-of.ts';
 import { jsonParse } from '../../../utils/json-parse.ts';
-import { messageOf } from '../../../utils/message-of.ts';
 import { textAt } from '../../model/fields.ts';
 import { type Failure, REQUEST_HEADER } from '../../model/protocol.ts';
 

@@ -1,5 +1,5 @@
 import { useLayoutEffect, useMemo, useReducer } from 'preact/hooks';
-import type { KubeObject, ResourceType } from '../../../api/resource.ts';
+import type { KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
 import type { Column, Failure, Views, WatchUpdate } from '../../model/protocol.ts';
 import { isKind } from '../../model/resources.ts';
 import { resourcePath } from './cluster.ts';

@@ -1,6 +1,6 @@
 import { cronjobs } from '../../../api/batch/v1.gen.ts';
 import { type Container, type ContainerStatus, type PodSpec, pods } from '../../../api/core/v1.gen.ts';
-import type { KubeObject } from '../../../api/resource.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { isKind } from '../../model/resources.ts';
 import { toneOf } from '../../model/table.ts';
 import { Card, SimpleTable } from '../components/layout.tsx';

@@ -1,6 +1,6 @@
 import { SearchX } from 'lucide-preact';
 import type { ComponentChild } from 'preact';
-import type { KubeObject } from '../../../api/resource.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { digestOf } from '../../model/digest.ts';
 import { pluralKind } from '../../model/format.ts';
 import { isCurrent } from '../../model/problem.ts';

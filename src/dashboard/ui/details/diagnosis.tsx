@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../../api/resource.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { digestOf } from '../../model/digest.ts';
 import { listAt } from '../../model/fields.ts';
 import { findProblems } from '../../model/findings.ts';

@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../../api/resource.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { Card, Scroller } from '../components/layout.tsx';
 
 const MAX_DEPTH = 12;

@@ -1,5 +1,5 @@
 import type { Node } from '../../../api/core/v1.gen.ts';
-import { quantityNumber } from '../../../schema/quantity.ts';
+import { quantityNumber } from '../../../schema/scalars/quantity.ts';
 import { digestOf } from '../../model/digest.ts';
 import { formatBytes } from '../../model/format.ts';
 import { Topology } from '../../model/topology.ts';

@@ -10,9 +10,9 @@ import {
 } from '../../../api/apps/v1.gen.ts';
 import { type Job, jobs } from '../../../api/batch/v1.gen.ts';
 import { namespaces, nodes, pods, replicationcontrollers, services } from '../../../api/core/v1.gen.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { networkpolicies } from '../../../api/networking/v1.gen.ts';
 import { poddisruptionbudgets } from '../../../api/policy/v1.gen.ts';
-import type { KubeObject } from '../../../api/resource.ts';
 import { isKind } from '../../model/resources.ts';
 import { selectorText } from '../../model/selector.ts';
 import type { UsageTarget } from '../charts/use-usage.ts';

@@ -1,6 +1,6 @@
 import type { CompletionContext, CompletionResult } from '@codemirror/autocomplete';
-import { apiVersionOf } from '../../../api/resource.ts';
-import { getOrCreate } from '../../../utils/get-or-create.ts';
+import { apiVersionOf } from '../../../api/machinery/resource.ts';
+import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import {
   type Cursor,
   cursorAt,

@@ -1,4 +1,4 @@
-import { apiVersionOf, groupResourceName } from '../../../api/resource.ts';
+import { apiVersionOf, groupResourceName } from '../../../api/machinery/resource.ts';
 import type { Resource } from '../../model/protocol.ts';
 
 const CONTAINERS = `containers:

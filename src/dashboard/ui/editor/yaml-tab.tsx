@@ -1,6 +1,6 @@
 import { Eye, Pencil } from 'lucide-preact';
 import { useRef, useState } from 'preact/hooks';
-import type { KubeObject } from '../../../api/resource.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import type { Resource } from '../../model/protocol.ts';
 import { ActionButton } from '../components/controls.tsx';
 import { Empty, FailureState, Loading } from '../components/states.tsx';

@@ -1,4 +1,4 @@
-import { groupResourceName } from '../../../api/resource.ts';
+import { groupResourceName } from '../../../api/machinery/resource.ts';
 import type { WriteResult } from '../../model/protocol.ts';
 import { Select } from '../components/controls.tsx';
 import { PageHeader } from '../components/layout.tsx';

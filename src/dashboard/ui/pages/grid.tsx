@@ -2,7 +2,7 @@ import { Grid3x3 } from 'lucide-preact';
 import { type AccountScore, type Batch, type BatchPhase, batches } from '../../../addons/grid/api/batch.ts';
 import { type Account, accounts } from '../../../addons/grid/api/endpoints.ts';
 import { batchFacts, describeProgress } from '../../../addons/grid/commands/describe.ts';
-import type { KubeList } from '../../../api/resource.ts';
+import type { KubeList } from '../../../api/machinery/resource.ts';
 import type { Tone } from '../../model/table.ts';
 import { Age, Badge, Card, Facts, ObjectLink, PageHeader, SimpleTable } from '../components/layout.tsx';
 import { Empty, FailureState, Loading, Notice } from '../components/states.tsx';

@@ -1,6 +1,6 @@
 import { Plus, SearchX, Tag } from 'lucide-preact';
 import { useMemo } from 'preact/hooks';
-import { apiVersionOf, groupResourceName } from '../../../api/resource.ts';
+import { apiVersionOf, groupResourceName } from '../../../api/machinery/resource.ts';
 import { pluralKind } from '../../model/format.ts';
 import type { Resource } from '../../model/protocol.ts';
 import { searchRows } from '../../model/table.ts';

@@ -2,7 +2,7 @@ import { ListOrdered } from 'lucide-preact';
 import { clusterqueues, cohorts, workloads } from '../../../addons/queues/api/resources.ts';
 import { formatAmount, formatShare } from '../../../addons/queues/model/amounts.ts';
 import { type OverviewRow, overviewOf, type ResourceRow } from '../../../addons/queues/model/overview.ts';
-import { groupResourceName } from '../../../api/resource.ts';
+import { groupResourceName } from '../../../api/machinery/resource.ts';
 import { Badge, Card, ObjectLink, PageHeader, SimpleTable } from '../components/layout.tsx';
 import { Empty, FailureState, Loading } from '../components/states.tsx';
 import { pageHref } from '../data/location.ts';

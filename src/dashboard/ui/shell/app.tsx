@@ -1,6 +1,6 @@
 import { ChevronDown, Folder, LogIn, Menu, Moon, Plus, Search, SearchX, Sun, Unplug } from 'lucide-preact';
 import { useEffect, useErrorBoundary, useState } from 'preact/hooks';
-import { messageOf } from '../../../utils/message-of.ts';
+import { messageOf } from '../../../utils/errors/message-of.ts';
 import { Toast } from '../components/dialog.tsx';
 import { PageHeader } from '../components/layout.tsx';
 import { Empty, FailureState, Loading } from '../components/states.tsx';

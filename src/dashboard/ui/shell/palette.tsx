@@ -1,5 +1,5 @@
 import { useMemo, useState } from 'preact/hooks';
-import { apiVersionOf } from '../../../api/resource.ts';
+import { apiVersionOf } from '../../../api/machinery/resource.ts';
 import { pluralKind } from '../../model/format.ts';
 import { contexts, findResource, info, listHref, namespace, objectHref } from '../data/cluster.ts';
 import { navigate, pageHref, pagePath, withParams } from '../data/location.ts';

@@ -1,6 +1,6 @@
-import { deepEqual } from '../../../schema/equal.ts';
-import { isJsonObject } from '../../../schema/json.ts';
-import { replaceFile } from '../../../utils/replace-file.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
+import { isJsonObject } from '../../../schema/json/json.ts';
+import { replaceFile } from '../../../utils/fs/replace-file.ts';
 import { CDI_ANNOTATION, type ContainerEdits, mergeEdits } from './container-edits.ts';
 import { hostNode } from './host-node.ts';
 import { type ResolvedEdits, resolveDevices } from './resolve.ts';

@@ -1,8 +1,8 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ignoreErrno } from '../../../utils/errno.ts';
-import { messageOf } from '../../../utils/message-of.ts';
-import { readBounded } from '../../../utils/text-file.ts';
+import { ignoreErrno } from '../../../utils/errors/errno.ts';
+import { messageOf } from '../../../utils/errors/message-of.ts';
+import { readBounded } from '../../../utils/fs/text-file.ts';
 import { type CdiEdits, type CdiSpec, parseSpec } from './spec.ts';
 
 export interface ResolvedEdits {

@@ -1,4 +1,4 @@
-import { isJsonObject } from '../../../schema/json.ts';
+import { isJsonObject } from '../../../schema/json/json.ts';
 import { jsonParse } from '../../../utils/json-parse.ts';
 
 export const STANDARD_SPEC_DIRS = ['/etc/cdi', '/var/run/cdi'];

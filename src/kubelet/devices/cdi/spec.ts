@@ -1,5 +1,5 @@
 /** Parses CDI spec files. https://github.com/cncf-tags/container-device-interface/blob/main/SPEC.md */
-import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
+import { isJsonObject, type JsonObject } from '../../../schema/json/json.ts';
 import { parseYamlFile } from '../../../schema/yaml/file.ts';
 
 export interface DeviceNode {

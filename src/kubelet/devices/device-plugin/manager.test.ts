@@ -2,7 +2,7 @@ import { existsSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
 import { devicesFixture, eventually, never } from '../../../../test/support/devices-fixture.ts';
-import { TestDevicePlugin, type TestDevicePluginOptions } from './test-device-plugin.ts';
+import { TestDevicePlugin, type TestDevicePluginOptions } from './device-plugin.testing.ts';
 
 const GPU = 'example.com/gpu';
 let node: Awaited<ReturnType<typeof devicesFixture>>;

@@ -1,7 +1,7 @@
 import type { Pod, ResourceStatus } from '../../../api/core/v1.gen.ts';
-import { qualifiedNameProblems } from '../../../api/names.ts';
-import { getOrCreate } from '../../../utils/get-or-create.ts';
-import { KeyedLock } from '../../../utils/keyed-lock.ts';
+import { qualifiedNameProblems } from '../../../api/machinery/names.ts';
+import { KeyedLock } from '../../../utils/async/keyed-lock.ts';
+import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import type { Logger } from '../../../utils/log.ts';
 import { podUid } from '../../container/pod.ts';
 import { AllocationStore, type AllocationStoreOptions } from '../../plugins/allocation-store.ts';

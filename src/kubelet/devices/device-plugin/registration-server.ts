@@ -1,6 +1,6 @@
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ignoreErrno } from '../../../utils/errno.ts';
+import { ignoreErrno } from '../../../utils/errors/errno.ts';
 import { type SocketServer, serveSocket, unary } from '../../plugins/socket-server.ts';
 import { devicePluginService, type RegisterRequest } from './schema.ts';
 

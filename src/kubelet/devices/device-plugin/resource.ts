@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../../utils/clock.ts';
+import type { Clock, Timer } from '../../../utils/async/clock.ts';
 import type { Logger } from '../../../utils/log.ts';
 import { retryDelays } from '../../util/backoff.ts';
 import type { DevicePluginClient, PluginOptions } from './client.ts';

@@ -1,7 +1,7 @@
 /** Decides which devices a container gets. Pure. */
 import type { Pod } from '../../../api/core/v1.gen.ts';
-import { isSidecar } from '../../../api/pod-containers.ts';
-import { quantityValue } from '../../../schema/quantity.ts';
+import { isSidecar } from '../../../api/helpers/pod-containers.ts';
+import { quantityValue } from '../../../schema/scalars/quantity.ts';
 
 export interface Demand {
   readonly container: string;

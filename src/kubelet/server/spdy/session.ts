@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream';
-import { closeBackend, whenClosed } from '../../../utils/sockets.ts';
+import { closeBackend, whenClosed } from '../../../utils/net/sockets.ts';
 import {
   Cancel,
   dataFrame,

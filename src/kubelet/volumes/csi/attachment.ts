@@ -1,9 +1,9 @@
 import { type Node, nodes } from '../../../api/core/v1.gen.ts';
+import { attachmentName, uniqueVolumeName } from '../../../api/helpers/volume-attachments.ts';
 import { volumeattachments } from '../../../api/storage/v1.gen.ts';
-import { attachmentName, uniqueVolumeName } from '../../../api/volume-attachments.ts';
 import type { Client } from '../../../client/client.ts';
 import type { Informer } from '../../../client/informer.ts';
-import type { Clock } from '../../../utils/clock.ts';
+import type { Clock } from '../../../utils/async/clock.ts';
 import type { VolumeRecord } from './records.ts';
 
 /** The kubelet's timeout for attaching and mounting a pod's volumes. */

@@ -1,8 +1,8 @@
 import { nodes } from '../../../api/core/v1.gen.ts';
-import { isNotFound } from '../../../api/errors.ts';
+import { isNotFound } from '../../../api/machinery/errors.ts';
 import { type CSINodeDriver, csinodes } from '../../../api/storage/v1.gen.ts';
 import type { Client } from '../../../client/client.ts';
-import { deepEqual } from '../../../schema/equal.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
 import type { NodeInfo } from './driver.ts';
 import { driverEntries, nodePatch } from './node-record.ts';
 

@@ -14,16 +14,16 @@ import {
   secrets,
   type Volume,
 } from '../../../api/core/v1.gen.ts';
+import { attachmentName, uniqueVolumeName } from '../../../api/helpers/volume-attachments.ts';
 import { csidrivers, csinodes, volumeattachments } from '../../../api/storage/v1.gen.ts';
-import { attachmentName, uniqueVolumeName } from '../../../api/volume-attachments.ts';
 import { InformerFactory } from '../../../client/informer.ts';
 import { silent } from '../../../utils/log.ts';
 import { PluginWatcher } from '../../plugins/watcher.ts';
 import type { VolumeManager } from '../types.ts';
-import { type FakeMounter, fakeMounter } from '../util/fake-mounter.ts';
+import { type FakeMounter, fakeMounter } from '../util/fake-mounter.testing.ts';
 import { createVolumeManager } from '../volume-manager.ts';
 import { startCsi } from './csi.ts';
-import { TestDriver, type TestDriverOptions } from './test-driver.ts';
+import { TestDriver, type TestDriverOptions } from './driver.testing.ts';
 
 /** Real sockets and directories do not follow the fake clock. */
 const eventually = (check: () => unknown) => vi.waitFor(check, 20_000);

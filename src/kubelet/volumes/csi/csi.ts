@@ -2,7 +2,7 @@ import type { Node } from '../../../api/core/v1.gen.ts';
 import type { Client } from '../../../client/client.ts';
 import type { Informer } from '../../../client/informer.ts';
 import { createEventRecorder } from '../../../client/recorder.ts';
-import type { Clock } from '../../../utils/clock.ts';
+import type { Clock } from '../../../utils/async/clock.ts';
 import type { Logger } from '../../../utils/log.ts';
 import type { PluginWatcher } from '../../plugins/watcher.ts';
 import { corruptionReporter } from '../../util/corrupted-checkpoint.ts';

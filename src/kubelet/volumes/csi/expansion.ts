@@ -4,13 +4,13 @@ import {
   type Pod,
   persistentvolumeclaims,
 } from '../../../api/core/v1.gen.ts';
-import { storageOf } from '../../../api/persistent-volumes.ts';
+import { storageOf } from '../../../api/helpers/persistent-volumes.ts';
 import type { Client } from '../../../client/client.ts';
 import type { EventRecorder } from '../../../client/recorder.ts';
-import { compareQuantities } from '../../../schema/quantity.ts';
-import { quote } from '../../../schema/quote.ts';
-import { formatTime } from '../../../schema/time.ts';
-import type { Clock } from '../../../utils/clock.ts';
+import { quote } from '../../../schema/messages/quote.ts';
+import { compareQuantities } from '../../../schema/scalars/quantity.ts';
+import { formatTime } from '../../../schema/scalars/time.ts';
+import type { Clock } from '../../../utils/async/clock.ts';
 import { RpcError, rpcMessage } from '../../util/grpc.ts';
 import { VolumeError } from '../util/errors.ts';
 import type { CsiSource } from './source.ts';

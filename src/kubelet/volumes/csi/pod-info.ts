@@ -1,8 +1,8 @@
 import { type Pod, type SecretReference, secrets } from '../../../api/core/v1.gen.ts';
-import { isNotFound } from '../../../api/errors.ts';
+import { isNotFound } from '../../../api/machinery/errors.ts';
 import { type CSIDriver, csidrivers } from '../../../api/storage/v1.gen.ts';
 import type { Client } from '../../../client/client.ts';
-import { formatTime } from '../../../schema/time.ts';
+import { formatTime } from '../../../schema/scalars/time.ts';
 import { VolumeError } from '../util/errors.ts';
 import type { ServiceAccountTokens } from '../util/tokens.ts';
 import type { CsiSource } from './source.ts';

@@ -1,10 +1,10 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
-import { isJsonObject } from '../../../schema/json.ts';
-import { ignoreErrno } from '../../../utils/errno.ts';
+import { isJsonObject } from '../../../schema/json/json.ts';
+import { ignoreErrno } from '../../../utils/errors/errno.ts';
+import { replaceFile } from '../../../utils/fs/replace-file.ts';
 import { jsonParse } from '../../../utils/json-parse.ts';
-import { replaceFile } from '../../../utils/replace-file.ts';
 import { readCheckpoint, writeCheckpoint } from '../../util/checkpoint-file.ts';
 import type { ReportCorruption } from '../../util/corrupted-checkpoint.ts';
 import type { CsiPaths } from './paths.ts';

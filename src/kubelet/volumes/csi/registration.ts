@@ -1,8 +1,8 @@
 import { type Node, nodes } from '../../../api/core/v1.gen.ts';
 import type { Client } from '../../../client/client.ts';
 import type { Informer } from '../../../client/informer.ts';
-import type { Clock, Timer } from '../../../utils/clock.ts';
-import { KeyedLock } from '../../../utils/keyed-lock.ts';
+import type { Clock, Timer } from '../../../utils/async/clock.ts';
+import { KeyedLock } from '../../../utils/async/keyed-lock.ts';
 import type { Logger } from '../../../utils/log.ts';
 import type { Plugin } from '../../plugins/watcher.ts';
 import { reconcileCsiNode } from './csi-node.ts';

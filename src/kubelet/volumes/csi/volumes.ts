@@ -1,13 +1,13 @@
 import { mkdir, rmdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Pod } from '../../../api/core/v1.gen.ts';
-import { attachmentName } from '../../../api/volume-attachments.ts';
+import { attachmentName } from '../../../api/helpers/volume-attachments.ts';
 import type { Client } from '../../../client/client.ts';
 import type { EventRecorder } from '../../../client/recorder.ts';
-import { quantityValue } from '../../../schema/quantity.ts';
-import type { Clock } from '../../../utils/clock.ts';
-import { KeyedLock } from '../../../utils/keyed-lock.ts';
-import { untilAborted } from '../../../utils/until-aborted.ts';
+import { quantityValue } from '../../../schema/scalars/quantity.ts';
+import type { Clock } from '../../../utils/async/clock.ts';
+import { KeyedLock } from '../../../utils/async/keyed-lock.ts';
+import { untilAborted } from '../../../utils/async/until-aborted.ts';
 import { podUid } from '../../container/pod.ts';
 import { rpcMessage } from '../../util/grpc.ts';
 import { reportIfSlow } from '../../util/slow-call.ts';

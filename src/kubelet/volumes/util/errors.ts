@@ -1,4 +1,4 @@
-import { quote } from '../../../schema/quote.ts';
+import { quote } from '../../../schema/messages/quote.ts';
 import { rpcMessage } from '../../util/grpc.ts';
 
 const unable = (volume: string, unattached: string, unresolved: string, why: string) =>

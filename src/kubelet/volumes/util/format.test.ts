@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { findProgram } from '../../../utils/find-program.ts';
+import { findProgram } from '../../../utils/process/find-program.ts';
 import { ensureFileSystem } from './format.ts';
 
 describe.runIf(findProgram('mkfs.ext4'))('formatting a device', () => {

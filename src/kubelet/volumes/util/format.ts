@@ -1,7 +1,7 @@
 import { open, realpath } from 'node:fs/promises';
-import { quote } from '../../../schema/quote.ts';
-import { KeyedLock } from '../../../utils/keyed-lock.ts';
-import { runStorageTool, StorageToolError } from '../../../utils/storage-tool.ts';
+import { quote } from '../../../schema/messages/quote.ts';
+import { KeyedLock } from '../../../utils/async/keyed-lock.ts';
+import { runStorageTool, StorageToolError } from '../../../utils/process/storage-tool.ts';
 
 const BLKID_NOT_FOUND = 2;
 const MKFS_TIMEOUT_MS = 1_800_000;

@@ -1,7 +1,7 @@
 import { mkdir, readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { canMount, scratchMount } from '../../../../test/support/mount-testing.ts';
-import { mountOf } from '../../../utils/mount-table.ts';
+import { mountOf } from '../../../utils/fs/mount-table.ts';
 import { localPathStorage } from '../local-path.ts';
 import { ensureSharedMount } from '../shared-mount.ts';
 import { bindWithin } from '../sub-path.ts';

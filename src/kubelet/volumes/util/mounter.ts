@@ -1,7 +1,7 @@
-import { findProgram } from '../../../utils/find-program.ts';
-import { mount, unmountBelow } from '../../../utils/mount.ts';
-import { canonicalPath, mountsBelow } from '../../../utils/mount-table.ts';
-import { runStorageTool } from '../../../utils/storage-tool.ts';
+import { mount, unmountBelow } from '../../../utils/fs/mount.ts';
+import { canonicalPath, mountsBelow } from '../../../utils/fs/mount-table.ts';
+import { findProgram } from '../../../utils/process/find-program.ts';
+import { runStorageTool } from '../../../utils/process/storage-tool.ts';
 import type { SnapshotMount } from '../../cri/types.ts';
 import { ensureFileSystem } from './format.ts';
 

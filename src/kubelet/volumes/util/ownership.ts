@@ -1,7 +1,7 @@
 import { chmod, chown, lchown, realpath, stat } from 'node:fs/promises';
 import type { Pod } from '../../../api/core/v1.gen.ts';
-import { ignoreErrno } from '../../../utils/errno.ts';
-import { childNames, childPath, type PinnedFile, withPinned } from '../../../utils/pinned-file.ts';
+import { ignoreErrno } from '../../../utils/errors/errno.ts';
+import { childNames, childPath, type PinnedFile, withPinned } from '../../../utils/fs/pinned-file.ts';
 
 const READ_WRITE = 0o660;
 const READ_ONLY = 0o440;

@@ -1,9 +1,9 @@
 import type { TokenRequest } from '../../../api/authentication/v1.gen.ts';
 import { type Pod, serviceaccounts } from '../../../api/core/v1.gen.ts';
 import type { Client } from '../../../client/client.ts';
-import { timeToMs } from '../../../schema/time.ts';
-import type { Clock } from '../../../utils/clock.ts';
-import { messageOf } from '../../../utils/message-of.ts';
+import { timeToMs } from '../../../schema/scalars/time.ts';
+import type { Clock } from '../../../utils/async/clock.ts';
+import { messageOf } from '../../../utils/errors/message-of.ts';
 
 const MAX_TOKEN_AGE_MS = 24 * 3600 * 1000;
 const JITTER = 10_000;

@@ -1,6 +1,6 @@
 import { customresourcedefinitions } from '../../../../api/apiextensions/v1.gen.ts';
-import { isNotFound } from '../../../../api/errors.ts';
-import type { KubeObject, ResourceType } from '../../../../api/resource.ts';
+import { isNotFound } from '../../../../api/machinery/errors.ts';
+import type { KubeObject, ResourceType } from '../../../../api/machinery/resource.ts';
 import type { Client } from '../../../../client/client.ts';
 import { Informer, type ResourceEventHandler } from '../../../../client/informer.ts';
 import type { AddonContext } from '../../../../component-base/addon.ts';

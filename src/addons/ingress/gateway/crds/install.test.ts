@@ -9,7 +9,7 @@ import { smallCrd } from '../../../../../test/support/gateway-api.ts';
 import { listen } from '../../../../../test/support/haproxy.ts';
 import { memoryControlPlane } from '../../../../../test/support/memory-control-plane.ts';
 import { customresourcedefinitions } from '../../../../api/apiextensions/v1.gen.ts';
-import { realClock as clock } from '../../../../utils/clock.ts';
+import { realClock as clock } from '../../../../utils/async/clock.ts';
 import { allTypes, gatewayclasses, gateways } from '../api/resources.ts';
 import { STANDARD_BUNDLE } from './bundle.ts';
 import { installCrds } from './install.ts';

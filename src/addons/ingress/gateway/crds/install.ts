@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
 import { customresourcedefinitions } from '../../../../api/apiextensions/v1.gen.ts';
-import { isAlreadyExists } from '../../../../api/errors.ts';
+import { isAlreadyExists } from '../../../../api/machinery/errors.ts';
 import type { Client } from '../../../../client/client.ts';
 import type { InstallOptions } from '../../../../component-base/addon.ts';
 import { waitUntilEstablished } from '../../../../component-base/install-crds.ts';
-import { isJsonObject } from '../../../../schema/json.ts';
+import { isJsonObject } from '../../../../schema/json/json.ts';
 import { parseYaml } from '../../../../schema/yaml/parse.ts';
-import { messageOf } from '../../../../utils/message-of.ts';
-import { readTextFile } from '../../../../utils/text-file.ts';
+import { messageOf } from '../../../../utils/errors/message-of.ts';
+import { readTextFile } from '../../../../utils/fs/text-file.ts';
 import { BUNDLE_VERSION_ANNOTATION, GROUP } from '../api/resources.ts';
 import { type Bundle, STANDARD_BUNDLE } from './bundle.ts';
 import { download } from './download.ts';

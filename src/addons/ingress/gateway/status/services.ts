@@ -1,11 +1,11 @@
 import type { Service } from '../../../../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../../../../api/discovery/v1.gen.ts';
+import { SERVICE_NAME_LABEL } from '../../../../api/helpers/service-slices.ts';
+import { labelValueProblems } from '../../../../api/machinery/names.ts';
+import { controllerOf, newControllerRef } from '../../../../api/machinery/owner-references.ts';
+import type { KubeObject } from '../../../../api/machinery/resource.ts';
 import type { OwnerReference } from '../../../../api/meta/v1.gen.ts';
-import { labelValueProblems } from '../../../../api/names.ts';
-import { controllerOf, newControllerRef } from '../../../../api/owner-references.ts';
-import type { KubeObject } from '../../../../api/resource.ts';
-import { SERVICE_NAME_LABEL } from '../../../../api/service-slices.ts';
-import { familyOf } from '../../../../utils/ip.ts';
+import { familyOf } from '../../../../utils/net/ip.ts';
 import { GROUP, MANAGED_BY, MANAGED_BY_LABEL } from '../api/resources.ts';
 import { SERVICE_TYPE_ANNOTATION } from '../translate/gateways.ts';
 import { portKey, transportOf } from '../translate/listeners.ts';

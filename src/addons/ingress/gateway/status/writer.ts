@@ -1,11 +1,11 @@
 import { nodes, services } from '../../../../api/core/v1.gen.ts';
 import { endpointslices } from '../../../../api/discovery/v1.gen.ts';
-import { isNamespaceTerminating, isReason } from '../../../../api/errors.ts';
-import type { KubeObject, ResourceType } from '../../../../api/resource.ts';
+import { isNamespaceTerminating, isReason } from '../../../../api/machinery/errors.ts';
+import type { KubeObject, ResourceType } from '../../../../api/machinery/resource.ts';
 import type { Informer } from '../../../../client/informer.ts';
-import { deepEqual } from '../../../../schema/equal.ts';
-import { formatTime } from '../../../../schema/time.ts';
-import { messageOf } from '../../../../utils/message-of.ts';
+import { deepEqual } from '../../../../schema/json/equal.ts';
+import { formatTime } from '../../../../schema/scalars/time.ts';
+import { messageOf } from '../../../../utils/errors/message-of.ts';
 import type { NodeReport, SourceContext } from '../../model/source.ts';
 import { onAnyChange } from '../api/optional-informer.ts';
 import { allTypes } from '../api/resources.ts';

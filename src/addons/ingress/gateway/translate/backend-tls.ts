@@ -1,5 +1,5 @@
 import type { Service, ServicePort } from '../../../../api/core/v1.gen.ts';
-import { getOrCreate } from '../../../../utils/get-or-create.ts';
+import { getOrCreate } from '../../../../utils/collections/get-or-create.ts';
 import type { BackendTls } from '../../model/model.ts';
 import type { BackendTlsPolicy, Gateway } from '../api/types.ts';
 import { type Failure, failure, unsupportedField } from './conditions.ts';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Service } from '../../../../api/core/v1.gen.ts';
-import { dns1035LabelProblems } from '../../../../api/names.ts';
-import { controllerOf } from '../../../../api/owner-references.ts';
+import { dns1035LabelProblems } from '../../../../api/machinery/names.ts';
+import { controllerOf } from '../../../../api/machinery/owner-references.ts';
 import type { Listener } from '../../model/model.ts';
 import type { Gateway } from '../api/types.ts';
 import { type Failure, failure } from './conditions.ts';

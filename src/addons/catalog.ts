@@ -1,0 +1,23 @@
+import type { Addon } from '../component-base/addon.ts';
+import { dns } from './dns/addon.ts';
+import { federation } from './federation/addon.ts';
+import { grid } from './grid/addon.ts';
+import { helm } from './helm/addon.ts';
+import { ingress } from './ingress/addon.ts';
+import { gateway } from './ingress/gateway/addon.ts';
+import { metricsHistory } from './metrics-history/addon.ts';
+import { metricsServer } from './metrics-server/addon.ts';
+import { queues } from './queues/addon.ts';
+
+/** Every add-on of the package. */
+export const addons: readonly Addon[] = [
+  dns,
+  federation,
+  gateway,
+  grid,
+  helm,
+  ingress,
+  metricsHistory,
+  metricsServer,
+  queues,
+];

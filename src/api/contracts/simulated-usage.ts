@@ -1,0 +1,24 @@
+import { parseQuantity, quantityNumber } from '../../schema/scalars/quantity.ts';
+import type { Node, Pod } from '../core/v1.gen.ts';
+
+/** The simulated usage of each container of a pod, as quantities: "250m", "64Mi". Default: zero. */
+export const usageAnnotations = {
+  cpu: 'simulated.skiff.dev/cpu-usage',
+  memory: 'simulated.skiff.dev/memory-usage',
+} as const;
+
+export const isSimulated = ({ metadata }: Node): boolean => metadata.labels?.['skiff.dev/simulated'] === 'true';
+
+/** In cores and bytes. */
+export function simulatedUsage({ metadata }: Pod): { readonly cpu: number; readonly memory: number } {
+  const amount = (name: string): number => {
+    const text = metadata.annotations?.[name];
+    if (text === undefined) return 0;
+    try {
+      return quantityNumber(parseQuantity(text));
+    } catch {
+      return 0; // annotations are not validated
+    }
+  };
+  return { cpu: amount(usageAnnotations.cpu), memory: amount(usageAnnotations.memory) };
+}

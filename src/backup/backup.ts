@@ -1,0 +1,106 @@
+import { accessSync, existsSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { type EtcdFlags, openEtcd, usesEtcd } from '../cluster-state/open-etcd.ts';
+import { checkDriver, explainDamage } from '../cluster-state/state-check.ts';
+import { isInitialized, readStoreRecord } from '../cluster-state/store-record.ts';
+import { resolveSymlinks, unlessErrno } from '../data-dir/files.ts';
+import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
+import { dataFile } from '../store/lmdb/environment.ts';
+import { openSnapshot } from '../store/lmdb/snapshot.ts';
+import { rangeSnapshot, type Snapshot } from '../store/snapshot.ts';
+import { CompactedError } from '../store/store.ts';
+import type { Clock } from '../utils/async/clock.ts';
+import { ConfigurationError } from '../utils/errors/configuration-error.ts';
+import { isErrno } from '../utils/errors/errno.ts';
+import { makeDirectorySync } from '../utils/fs/make-directory.ts';
+import { silent } from '../utils/log.ts';
+import type { Progress } from '../utils/progress.ts';
+import { listVolumes } from './pack-volumes.ts';
+import { describeContents } from './reader.ts';
+import { checkReplaceable } from './replaceable.ts';
+import { finishInterruptedRestore } from './staging.ts';
+import { readClusterFiles, writeBackup } from './writer.ts';
+
+const MAX_WARNINGS = 20;
+
+export interface CommandOptions extends EtcdFlags {
+  readonly file: string;
+  readonly dataDir: string;
+  readonly progress: Progress;
+  readonly clock: Clock;
+  readonly signal?: AbortSignal;
+}
+
+/** `skiff backup`. It reads the store directly, so the server may be running or stopped. */
+export async function backup(options: CommandOptions & { readonly volumes?: boolean }): Promise<void> {
+  const { progress, clock, signal } = options;
+  const paths = clusterPaths(options.dataDir);
+  const flags = locateStore(paths, options);
+  const files = readClusterFiles(paths);
+  const file = resolveSymlinks(options.file);
+  await prepareDestination(file, paths, options.volumes ?? false);
+  const warnings: string[] = [];
+  let warningCount = 0;
+  const warn = (text: string) => {
+    if (warningCount++ < MAX_WARNINGS) warnings.push(text);
+  };
+  const contents = await progress.step('Write and verify the backup', (onProgress) =>
+    writeBackup(file, {
+      snapshot: () => (usesEtcd(flags) ? etcdSnapshot(flags, clock) : openSnapshot(paths.database)),
+      files,
+      gridDir: paths.grid,
+      ...(options.volumes && { volumes: { dir: paths.localVolumes, warn } }),
+      now: clock.now(),
+      signal,
+      onProgress,
+    }).catch((error: unknown) => explainFailure(error, file, paths)),
+  );
+  for (const text of warnings) progress.say(`Warning: ${text}.`);
+  if (warningCount > MAX_WARNINGS) progress.say(`${warningCount - MAX_WARNINGS} more warnings are not shown.`);
+  progress.say(`Wrote ${file}: ${describeContents(contents)}`);
+  if (!options.volumes && (await listVolumes(paths.localVolumes)).length > 0) {
+    progress.say(`The local volumes in ${paths.localVolumes} are not included: add --volumes for that.`);
+  }
+  progress.say("The file contains the cluster's CA keys and Secrets: keep it private.");
+}
+
+function locateStore(paths: ClusterPaths, given: EtcdFlags): EtcdFlags {
+  // Reports missing permission, which would otherwise look like a missing cluster.
+  unlessErrno(['ENOENT'], () => accessSync(paths.certificates));
+  finishInterruptedRestore(paths);
+  if (!isInitialized(paths) && !existsSync(dataFile(paths.database))) {
+    throw new ConfigurationError(
+      `There is no control plane in ${paths.dataDir}: run this on a server, with its --data-dir.`,
+    );
+  }
+  const flags = { ...readStoreRecord(paths.dataDir), ...given };
+  checkDriver(flags, paths);
+  return flags;
+}
+
+async function prepareDestination(file: string, paths: ClusterPaths, withVolumes: boolean): Promise<void> {
+  if (file.startsWith(`${resolveSymlinks(paths.localVolumes)}/`)) {
+    throw new ConfigurationError(`${file} is inside a volume, where a pod could read it: choose another path`);
+  }
+  makeDirectorySync(dirname(file), 0o700);
+  await checkReplaceable(file, withVolumes);
+}
+
+async function etcdSnapshot(flags: EtcdFlags, clock: Clock): Promise<Snapshot> {
+  const store = await openEtcd(flags, { clock, log: silent, historyMs: 0 });
+  try {
+    return { ...(await rangeSnapshot(store)), close: () => store.close() };
+  } catch (error) {
+    await store.close();
+    throw error;
+  }
+}
+
+function explainFailure(error: unknown, file: string, paths: ClusterPaths): never {
+  if (error instanceof CompactedError) {
+    throw new Error('etcd compacted the revision that was being read: try again, or raise --etcd-compaction-interval');
+  }
+  if (isErrno(error, 'ENOSPC', 'EDQUOT'))
+    throw new Error(`no space left for ${file}: free some, or choose another path`);
+  return explainDamage(paths)(error);
+}

@@ -1,0 +1,59 @@
+// The entries of a backup, in order: manifest.json, settings, pki/*, store/NNNNNN, grid/*, volumes/**.
+
+import { Fields } from '../data-dir/files.ts';
+import type { SnapshotRecord } from '../store/snapshot.ts';
+import { ConfigurationError } from '../utils/errors/configuration-error.ts';
+import { jsonParse } from '../utils/json-parse.ts';
+
+/** Format 2 adds grid/*. A backup without such entries is written as format 1, which every release reads. */
+export const BACKUP_FORMAT = 2;
+export const MANIFEST_ENTRY = 'manifest.json';
+/** The options of `skiff up`, and the flags of a server that was started by hand. */
+export const SETTINGS_ENTRIES = ['cluster.json', 'skiff-server.json'];
+/** Leaf certificates are left out: the server reissues them for the host it starts on. */
+export const PKI_ENTRY = /^pki\/((front-proxy-)?ca(\.key|(-previous|-cross)?\.crt)|sa\.(key|pub))$/;
+export const STORE_ENTRY = /^store\/\d+$/;
+
+export interface Manifest {
+  readonly skiffBackupFormat: number;
+  readonly skiffVersion: string;
+  /** RFC 3339. */
+  readonly createdAt: string;
+  readonly revision: number;
+}
+
+export function decodeManifest(text: string): Manifest {
+  const fields = new Fields(jsonParse(text));
+  const skiffBackupFormat = fields.number('skiffBackupFormat');
+  if (skiffBackupFormat !== 1 && skiffBackupFormat !== BACKUP_FORMAT) {
+    throw new ConfigurationError(
+      `the backup has format ${skiffBackupFormat} and this version of Skiff reads up to format ${BACKUP_FORMAT}: upgrade Skiff`,
+    );
+  }
+  const createdAt = new Date(fields.string('createdAt')).toISOString();
+  const revision = fields.number('revision');
+  if (!Number.isSafeInteger(revision) || revision < 0) throw new Error('its revision is invalid');
+  return { skiffBackupFormat, skiffVersion: fields.string('skiffVersion'), createdAt, revision };
+}
+
+/** Each record is the lengths of key and value (32 bits, big endian), then the key, then the value. */
+export function encodeRecords(records: readonly SnapshotRecord[]): Buffer {
+  return Buffer.concat(
+    records.flatMap(({ key, value }) => {
+      const lengths = Buffer.allocUnsafe(8);
+      lengths.writeUInt32BE(Buffer.byteLength(key), 0);
+      lengths.writeUInt32BE(value.length, 4);
+      return [lengths, Buffer.from(key), value];
+    }),
+  );
+}
+
+export function* decodeRecords(bytes: Buffer): Iterable<SnapshotRecord> {
+  for (let at = 0; at < bytes.length; ) {
+    const keyEnd = at + 8 + bytes.readUInt32BE(at);
+    const end = keyEnd + bytes.readUInt32BE(at + 4);
+    if (end > bytes.length) throw new Error('a record is truncated');
+    yield { key: bytes.toString('utf8', at + 8, keyEnd), value: bytes.subarray(keyEnd, end) };
+    at = end;
+  }
+}

@@ -1,0 +1,34 @@
+import { copyFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { ClusterPaths } from '../data-dir/paths.ts';
+import { dataFile } from '../store/lmdb/environment.ts';
+import type { Snapshot } from '../store/snapshot.ts';
+import { ConfigurationError } from '../utils/errors/configuration-error.ts';
+import { isErrno } from '../utils/errors/errno.ts';
+import { fsyncPath } from '../utils/fs/fsync.ts';
+import { makeDirectorySync } from '../utils/fs/make-directory.ts';
+import { removeTree } from '../utils/fs/remove-tree.ts';
+import { ROLLBACK_DIR } from './staging.ts';
+import { readClusterFiles, writeBackup } from './writer.ts';
+
+/**
+ * Saves a backup, and a copy of the store file for going back to a version that has no `skiff restore`. Returns their
+ * directory. It is named by revision, so a start that keeps failing does not fill the disk.
+ */
+export async function backUpBeforeMigration(paths: ClusterPaths, snapshot: Snapshot, now: number): Promise<string> {
+  const files = readClusterFiles(paths);
+  const dir = join(paths.dataDir, ROLLBACK_DIR, `pre-migration-${snapshot.revision}`);
+  try {
+    makeDirectorySync(dir, 0o700);
+    await writeBackup(join(dir, 'backup.tar.gz'), { snapshot: async () => snapshot, files, gridDir: paths.grid, now });
+    copyFileSync(dataFile(paths.database), dataFile(dir));
+    for (const path of [dataFile(dir), dir, join(paths.dataDir, ROLLBACK_DIR), paths.dataDir]) fsyncPath(path);
+    return dir;
+  } catch (error) {
+    await removeTree(dir);
+    if (!isErrno(error, 'ENOSPC', 'EDQUOT')) throw error;
+    throw new ConfigurationError(
+      `no space to back up ${dataFile(paths.database)} before migrating it: free three times its size. The store is unchanged.`,
+    );
+  }
+}

@@ -1,0 +1,163 @@
+import { type FileHandle, open, stat } from 'node:fs/promises';
+import { clusterUid, encryptionKeyOf, KEY_PREFIXES, SYSTEM_NAMESPACE_KEY } from '../cluster-state/keys.ts';
+import { SIGNING_FILES } from '../pki/pki-check.ts';
+import { compareKeys } from '../store/keys.ts';
+import type { SnapshotRecord } from '../store/snapshot.ts';
+import { ConfigurationError } from '../utils/errors/configuration-error.ts';
+import { ignoreErrno } from '../utils/errors/errno.ts';
+import { messageOf } from '../utils/errors/message-of.ts';
+import { type Entry, readArchive, readBody } from './archive.ts';
+import {
+  decodeManifest,
+  decodeRecords,
+  MANIFEST_ENTRY,
+  type Manifest,
+  PKI_ENTRY,
+  SETTINGS_ENTRIES,
+  STORE_ENTRY,
+} from './format.ts';
+import { GRID_ENTRY } from './grid-files.ts';
+import { VolumeTree } from './volume-tree.ts';
+
+const MAX_FILE_BYTES = 2 ** 20;
+const MAX_RECORDS_BYTES = 2 ** 27;
+
+/** What verification found. */
+export interface BackupContents {
+  readonly manifest: Manifest;
+  /** Settings and keys, by their path in the data directory. */
+  readonly files: ReadonlyMap<string, string>;
+  readonly records: number;
+  readonly largestRecord: { readonly key: string; readonly bytes: number };
+  readonly clusterUid: string | undefined;
+  readonly encryptionKeys: readonly string[];
+  readonly gridFiles: readonly string[];
+  readonly volumes: readonly string[];
+}
+
+/** An open backup file. Every pass reads the same file, even if its name is reused meanwhile. */
+export class BackupReader implements AsyncDisposable {
+  readonly #path: string;
+  readonly #file: FileHandle;
+  readonly #signal: AbortSignal | undefined;
+
+  static async open(path: string, signal?: AbortSignal): Promise<BackupReader> {
+    const stats = await stat(path).catch(ignoreErrno('ENOENT'));
+    if (!stats?.isFile()) {
+      throw new ConfigurationError(`${path} ${stats ? 'is not a regular file' : 'does not exist'}: name a backup file`);
+    }
+    return new BackupReader(path, await open(path), signal);
+  }
+
+  private constructor(path: string, file: FileHandle, signal: AbortSignal | undefined) {
+    this.#path = path;
+    this.#file = file;
+    this.#signal = signal;
+  }
+
+  /** Reads only the first entry. */
+  async manifest(): Promise<Manifest> {
+    for await (const entry of this.#entries()) {
+      if (entry.name !== MANIFEST_ENTRY) break;
+      return decodeManifest((await readBody(entry, MAX_FILE_BYTES)).toString());
+    }
+    throw new Error(`it does not start with ${MANIFEST_ENTRY}`);
+  }
+
+  /** Reads the whole file and checks every name, record and checksum. Call it before the methods that read entries. */
+  async verify(): Promise<BackupContents> {
+    try {
+      return await this.#verify();
+    } catch (error) {
+      if (error instanceof ConfigurationError || this.#signal?.aborted) throw error;
+      throw new ConfigurationError(
+        `${this.#path} is damaged or not a Skiff backup (${messageOf(error)}). Nothing was changed; use another backup.`,
+      );
+    }
+  }
+
+  async *records(): AsyncIterable<SnapshotRecord> {
+    for await (const entry of this.#entries()) {
+      if (entry.name.startsWith('volumes/') || GRID_ENTRY.test(entry.name)) return;
+      if (STORE_ENTRY.test(entry.name)) yield* decodeRecords(await readBody(entry, MAX_RECORDS_BYTES));
+    }
+  }
+
+  async *gridEntries(): AsyncIterable<Entry> {
+    for await (const entry of this.#entries()) if (GRID_ENTRY.test(entry.name)) yield entry;
+  }
+
+  async *volumeEntries(): AsyncIterable<Entry> {
+    for await (const entry of this.#entries()) if (entry.name.startsWith('volumes/')) yield entry;
+  }
+
+  /** Reads up to the first volume entry. */
+  async hasVolumes(): Promise<boolean> {
+    for await (const _ of this.volumeEntries()) return true;
+    return false;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#file.close();
+  }
+
+  #entries(): AsyncIterable<Entry> {
+    return readArchive(this.#file, this.#signal);
+  }
+
+  async #verify(): Promise<BackupContents> {
+    const manifest = await this.manifest();
+    const files = new Map<string, string>();
+    const gridFiles = new Set<string>();
+    const tree = new VolumeTree();
+    const store = new StoreSummary();
+    for await (const entry of this.#entries()) {
+      if (SETTINGS_ENTRIES.includes(entry.name) || PKI_ENTRY.test(entry.name)) {
+        files.set(entry.name, (await readBody(entry, MAX_FILE_BYTES)).toString());
+      } else if (STORE_ENTRY.test(entry.name) && tree.volumes.length + gridFiles.size === 0) {
+        for (const record of decodeRecords(await readBody(entry, MAX_RECORDS_BYTES))) store.add(record);
+      } else if (GRID_ENTRY.test(entry.name) && entry.type === 'file' && !gridFiles.has(entry.name)) {
+        gridFiles.add(entry.name);
+      } else if (entry.name !== MANIFEST_ENTRY) tree.enter(entry);
+    }
+    const missing = SIGNING_FILES.find((name) => !files.has(`pki/${name}`));
+    if (missing) throw new Error(`it has no pki/${missing}`);
+    return {
+      manifest,
+      files,
+      ...store,
+      encryptionKeys: [...store.encryptionKeys],
+      gridFiles: [...gridFiles],
+      volumes: tree.volumes,
+    };
+  }
+}
+
+class StoreSummary {
+  records = 0;
+  largestRecord = { key: '', bytes: 0 };
+  clusterUid: string | undefined;
+  readonly encryptionKeys = new Set<string>();
+  #lastKey = '';
+
+  add({ key, value }: SnapshotRecord): void {
+    if (compareKeys(this.#lastKey, key) >= 0 || !KEY_PREFIXES.some((prefix) => key.startsWith(prefix))) {
+      throw new Error(`unexpected key ${JSON.stringify(key.slice(0, 200))}`);
+    }
+    this.#lastKey = key;
+    this.records++;
+    if (value.length > this.largestRecord.bytes) this.largestRecord = { key, bytes: value.length };
+    if (key === SYSTEM_NAMESPACE_KEY) this.clusterUid = clusterUid(value);
+    const encryptionKey = encryptionKeyOf(value);
+    if (encryptionKey) this.encryptionKeys.add(encryptionKey);
+  }
+}
+
+/** For the output of backup and restore. */
+export function describeContents({ manifest, records, volumes, gridFiles, encryptionKeys }: BackupContents): string {
+  const batches = gridFiles.filter((name) => name.endsWith('.journal')).length;
+  const grid = gridFiles.length > 0 ? `, the grid's accounts and ${batches} batch${batches === 1 ? '' : 'es'}` : '';
+  const summary = `${records} records at revision ${manifest.revision}, ${volumes.length} local volume${volumes.length === 1 ? '' : 's'}${grid}, taken ${manifest.createdAt}.`;
+  if (encryptionKeys.length === 0) return summary;
+  return `${summary}\nEncryption keys are not in the backup. The restored cluster needs an --encryption-provider-config with: ${encryptionKeys.join(', ')}.`;
+}

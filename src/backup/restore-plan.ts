@@ -1,0 +1,76 @@
+// What a restore changes in the records and settings of a backup. No I/O.
+import { basename, join } from 'node:path';
+import { MODEL_KEY } from '../cluster-state/keys.ts';
+import { isJsonObject } from '../schema/json/json.ts';
+import type { RestoredRecord, SnapshotRecord } from '../store/snapshot.ts';
+import { jsonParse } from '../utils/json-parse.ts';
+import type { Manifest } from './format.ts';
+
+const DAY_MS = 86_400_000;
+const EVENT_TTL_SECONDS = 3600;
+const VOLUME_PREFIX = '/registry/persistentvolumes/';
+
+/**
+ * A revision above any that clients can have seen. The lost cluster cannot be asked, so this adds the billion that
+ * Kubernetes recommends for etcd restores. It also grows with the backup's age (11,000 a second for a day, then 1,000),
+ * so that a second restore of one backup overtakes the first.
+ */
+export function restoredRevision(
+  { revision, createdAt }: Pick<Manifest, 'revision' | 'createdAt'>,
+  now: number,
+): number {
+  const age = Math.max(Math.floor(now - Date.parse(createdAt)), 0);
+  return revision + 1_000_000_000 + age + 10 * Math.min(age, DAY_MS);
+}
+
+export interface VolumePlacement {
+  /** The volumes in the backup, and the directory they are restored to. */
+  readonly names: ReadonlySet<string>;
+  readonly dir: string;
+  /** Told of each local PersistentVolume without data in the backup. */
+  readonly onNotIncluded: (name: string, path: string) => void;
+  /** Told of each included volume whose PersistentVolume is encrypted or not JSON. */
+  readonly onUnreadable: (name: string) => void;
+}
+
+export function restoredRecord(record: SnapshotRecord, volumes: VolumePlacement): RestoredRecord {
+  const { key, value } = record;
+  if (key.startsWith('/registry/events/')) return { key, value, ttlSeconds: EVENT_TTL_SECONDS };
+  if (key.startsWith(VOLUME_PREFIX))
+    return { key, value: relocatedVolume(key.slice(VOLUME_PREFIX.length), value, volumes) };
+  return key === MODEL_KEY ? { key, value: withoutRevision(value) } : record;
+}
+
+/** The record says up to which revision objects need defaulting. With an unknown hash, the next start renews that. */
+function withoutRevision(value: Buffer): Buffer {
+  const model: unknown = jsonParse(value.toString());
+  return isJsonObject(model) && model.since !== 0 ? Buffer.from(JSON.stringify({ ...model, hash: '' })) : value;
+}
+
+function relocatedVolume(name: string, value: Buffer, volumes: VolumePlacement): Buffer {
+  const text = value.toString();
+  if (!text.startsWith('{')) {
+    if (volumes.names.has(name)) volumes.onUnreadable(name);
+    return value;
+  }
+  const volume: unknown = jsonParse(text);
+  const path = ['spec', 'local', 'path'].reduce(
+    (at: unknown, field) => (isJsonObject(at) ? at[field] : undefined),
+    volume,
+  );
+  if (typeof path !== 'string') return value;
+  if (!volumes.names.has(name) || basename(path) !== name) {
+    volumes.onNotIncluded(name, path);
+    return value;
+  }
+  // Edited as text, so that the rest of the stored object stays byte for byte.
+  const field = (to: string) => `"path":${JSON.stringify(to)}`;
+  return Buffer.from(text.replaceAll(field(path), () => field(join(volumes.dir, name))));
+}
+
+/** Server arguments, pointed at the store that was restored into. `location` is empty for the embedded one. */
+export function restoredArgs(args: readonly string[], location: readonly string[]): string[] {
+  const replaced = location.length > 0 ? /^--etcd-(servers|prefix|cafile|certfile|keyfile)(=|$)/ : /^--etcd-/;
+  const takesNext = (arg = '') => replaced.test(arg) && !arg.includes('=');
+  return [...args.filter((arg, i) => !replaced.test(arg) && !takesNext(args[i - 1])), ...location];
+}

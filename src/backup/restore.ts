@@ -1,0 +1,140 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { usesEtcd } from '../cluster-state/open-etcd.ts';
+import { commandFor } from '../data-dir/invocation.ts';
+import { withLock } from '../data-dir/lock.ts';
+import { claimDataDir } from '../data-dir/ownership.ts';
+import type { OwnershipRecord } from '../data-dir/ownership-record.ts';
+import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
+import { importFile } from '../store/lmdb/build.ts';
+import type { RestoredRecord } from '../store/snapshot.ts';
+import { findInstallation, startCommand } from '../supervisor/installation.ts';
+import type { CommandOptions } from './backup.ts';
+import { listGridFiles, unpackGridFiles } from './grid-files.ts';
+import { type BackupContents, BackupReader, describeContents } from './reader.ts';
+import { restoreIntoEtcd } from './restore-etcd.ts';
+import { stageFiles } from './restore-files.ts';
+import { restoredRecord, restoredRevision, type VolumePlacement } from './restore-plan.ts';
+import {
+  embeddedRevision,
+  obsoleteEntries,
+  requireDriverChoice,
+  requireReplaceable,
+  requireStopped,
+} from './restore-target.ts';
+import { finishInterruptedRestore, Staging } from './staging.ts';
+import { unpackVolumes } from './unpack-volumes.ts';
+import { fileTimestamp } from './writer.ts';
+
+export interface RestoreOptions extends CommandOptions {
+  /** Confirms that a data directory moves from etcd to the embedded store. */
+  readonly embedded?: boolean;
+  readonly verifyOnly?: boolean;
+}
+
+interface Restore {
+  readonly options: RestoreOptions;
+  readonly paths: ClusterPaths;
+  readonly reader: BackupReader;
+  readonly contents: BackupContents;
+  readonly staging: Staging;
+  /** Printed at the end. */
+  readonly notes: string[];
+}
+
+/** `skiff restore`: verify the archive, stage everything beside the current state, then switch. */
+export async function restore(options: RestoreOptions): Promise<void> {
+  const { progress } = options;
+  await using reader = await BackupReader.open(options.file, options.signal);
+  const contents = await progress.step('Verify the backup', () => reader.verify());
+  progress.say(describeContents(contents));
+  if (options.verifyOnly) return;
+  const paths = clusterPaths(options.dataDir);
+  requireStopped(paths, contents);
+  const ownership = claimDataDir(paths, 'server', ...(contents.files.has('cluster.json') ? ['up' as const] : []));
+  const notes: string[] = [];
+  const done = await withLock(paths.dataDir, progress, async () => {
+    finishInterruptedRestore(paths);
+    requireDriverChoice(options, paths);
+    await requireReplaceable(paths, ownership, contents);
+    const staging = new Staging(paths.dataDir, `pre-restore-${fileTimestamp(options.clock.now())}`);
+    await staging.clean();
+    await replaceState({ options, paths, reader, contents, staging, notes }, ownership).finally(() => staging.clean());
+  });
+  if (!done) throw new Error(`${paths.dataDir} was removed by another command: run the restore again`);
+  for (const note of notes) progress.say(note);
+  const installation = findInstallation(paths);
+  const start = installation?.launches.server ? startCommand(installation) : commandFor(paths, 'server FLAGS');
+  progress.say(`The cluster is restored. Start it with: ${start}`);
+}
+
+async function replaceState(restore: Restore, ownership: OwnershipRecord): Promise<void> {
+  const { options, paths, reader, contents, staging, notes } = restore;
+  const { progress, clock, signal } = options;
+  const revision = Math.max(restoredRevision(contents.manifest, clock.now()), await embeddedRevision(paths));
+  notes.push(...stageFiles(contents.files, options, paths, staging));
+  if (contents.volumes.length > 0) {
+    let count = 0;
+    await progress.step('Restore local volumes', (detail) =>
+      unpackVolumes(reader.volumeEntries(), staging.directory('volumes'), () => detail(`${++count} files`)),
+    );
+  }
+  if (contents.gridFiles.length > 0) {
+    await progress.step("Restore the grid's files", () =>
+      unpackGridFiles(reader.gridEntries(), staging.directory('grid')),
+    );
+    if (usesEtcd(options))
+      notes.push(`Warning: the grid add-on does not run on etcd; its files stay in ${paths.grid}.`);
+  }
+  const gridFiles = (await listGridFiles(paths.grid)).map((name) => ['grid', name] as const);
+  const commit = () => {
+    signal?.throwIfAborted();
+    requireStopped(paths, contents);
+    const kept = staging.commit([...obsoleteEntries(paths, ownership), ...gridFiles]);
+    finishInterruptedRestore(paths);
+    if (kept.length > 0)
+      notes.push(`The replaced files are kept in ${kept.join(' and ')}; delete them when the cluster works.`);
+  };
+  await progress.step(`Restore into ${usesEtcd(options) ? 'etcd' : 'the embedded store'}`, async (onProgress) => {
+    const records = restoredRecords(restore, onProgress);
+    if (!usesEtcd(options)) {
+      await importFile(staging.directory('db'), records, { after: revision, now: clock.now() });
+      return commit();
+    }
+    const previousFile = join(staging.keptDirectory, 'etcd.tar.gz');
+    await restoreIntoEtcd({
+      flags: options,
+      contents,
+      records,
+      revision,
+      previousFile,
+      commit,
+      clock,
+      signal,
+      onProgress,
+    });
+    if (existsSync(previousFile)) notes.push(`The previous contents of etcd are backed up in ${previousFile}.`);
+  });
+}
+
+async function* restoredRecords(
+  { paths, reader, contents, notes }: Restore,
+  onProgress: (text: string) => void,
+): AsyncIterable<RestoredRecord> {
+  const volumes: VolumePlacement = {
+    names: new Set(contents.volumes),
+    dir: paths.localVolumes,
+    onNotIncluded: (name, path) =>
+      notes.push(`PersistentVolume ${name} has no data in the backup; it still uses ${path} on its node.`),
+    onUnreadable: (name) =>
+      notes.push(
+        `Warning: PersistentVolume ${name} is encrypted and keeps its path; check that this is ${join(paths.localVolumes, name)}.`,
+      ),
+  };
+  let count = 0;
+  for await (const record of reader.records()) {
+    if (++count % 100 === 0) onProgress(`${count} of ${contents.records} records`);
+    yield restoredRecord(record, volumes);
+  }
+  if (count !== contents.records) throw new Error('the backup file changed during the restore');
+}

@@ -1,0 +1,113 @@
+import { existsSync, readdirSync, unlinkSync } from 'node:fs';
+import { open, rename, rm } from 'node:fs/promises';
+import { hostname } from 'node:os';
+import { dirname, join } from 'node:path';
+import { backupRecords } from '../cluster-state/keys.ts';
+import { stateFileText, unlessErrno } from '../data-dir/files.ts';
+import type { ClusterPaths } from '../data-dir/paths.ts';
+import { read } from '../pki/key-pairs.ts';
+import { checkPki } from '../pki/pki-check.ts';
+import type { Snapshot, SnapshotRecord } from '../store/snapshot.ts';
+import { recordOf } from '../supervisor/process.ts';
+import { batches } from '../utils/collections/batches.ts';
+import { fsyncPath } from '../utils/fs/fsync.ts';
+import { skiffVersion } from '../utils/version.ts';
+import { type AddEntry, fileEntry, writeArchive } from './archive.ts';
+import { BACKUP_FORMAT, encodeRecords, MANIFEST_ENTRY, type Manifest, PKI_ENTRY, SETTINGS_ENTRIES } from './format.ts';
+import { listGridFiles, packGridFiles } from './grid-files.ts';
+import { packVolumes } from './pack-volumes.ts';
+import { type BackupContents, BackupReader } from './reader.ts';
+
+/** Small, because a scheduled backup reads each entry in one turn of the server's event loop. */
+const RECORDS_PER_ENTRY = { count: 1000, bytes: 2 ** 20, sizeOf: ({ value }: SnapshotRecord) => value.length };
+
+export interface BackupSource {
+  /** Closed as soon as its records are written. */
+  readonly snapshot: () => Promise<Snapshot>;
+  /** From `readClusterFiles`. */
+  readonly files: ReadonlyMap<string, string>;
+  /** The grid add-on's directory, which need not exist. */
+  readonly gridDir?: string;
+  readonly volumes?: { readonly dir: string; readonly warn: (text: string) => void };
+  /** Milliseconds since the epoch. */
+  readonly now: number;
+  readonly signal?: AbortSignal;
+  readonly onProgress?: (text: string) => void;
+}
+
+/** "20260102T030405Z": sorts by time. */
+export const fileTimestamp = (now: number): string => new Date(now).toISOString().replace(/[-:]|\.\d+/g, '');
+
+/** Settings and signing keys. Throws PkiDamagedError rather than archive keys that could not start a cluster. */
+export function readClusterFiles({ dataDir, certificates }: ClusterPaths): Map<string, string> {
+  const pki = existsSync(certificates) ? readdirSync(certificates).map((name) => `pki/${name}`) : [];
+  const files = new Map<string, string>();
+  for (const name of [...SETTINGS_ENTRIES, ...pki.filter((name) => PKI_ENTRY.test(name))]) {
+    const text = read(join(dataDir, name));
+    if (text !== undefined) files.set(name, text);
+  }
+  checkPki(certificates, (name) => files.get(`pki/${name}`));
+  return files;
+}
+
+/** Writes a backup with mode 0600. `path` changes only once the new file is synced and has been read back. */
+export async function writeBackup(path: string, source: BackupSource): Promise<BackupContents> {
+  removeAbandoned(dirname(path));
+  const partial = join(dirname(path), `.skiff-backup-${hostname()}-${process.pid}.partial`);
+  await rm(partial, { force: true });
+  await using file = await open(partial, 'wx', 0o600);
+  try {
+    await writeArchive(file, (add) => addEntries(add, source), source.signal);
+    await file.sync();
+    source.onProgress?.('verifying');
+    await using reader = await BackupReader.open(partial, source.signal);
+    const contents = await reader.verify();
+    await rename(partial, path);
+    fsyncPath(dirname(path));
+    return contents;
+  } finally {
+    await rm(partial, { force: true });
+  }
+}
+
+async function addEntries(write: AddEntry, source: BackupSource): Promise<void> {
+  const { now, volumes, gridDir } = source;
+  let bytes = 0;
+  const add: AddEntry = async (entry) => {
+    await write(entry);
+    bytes += entry.size;
+    source.onProgress?.(`${Math.round(bytes / 2 ** 20)} MiB read`);
+  };
+  const snapshot = await source.snapshot();
+  let gridFiles: readonly string[] = [];
+  try {
+    // Listed after the snapshot, so that every batch in it has its files.
+    if (gridDir) gridFiles = await listGridFiles(gridDir);
+    const manifest: Manifest = {
+      skiffBackupFormat: gridFiles.length > 0 ? BACKUP_FORMAT : 1,
+      skiffVersion,
+      createdAt: new Date(now).toISOString(),
+      revision: snapshot.revision,
+    };
+    await add(fileEntry(MANIFEST_ENTRY, Buffer.from(stateFileText(manifest)), now));
+    for (const [name, text] of source.files) await add(fileEntry(name, Buffer.from(text), now));
+    let count = 0;
+    for await (const records of batches(backupRecords(snapshot), RECORDS_PER_ENTRY)) {
+      await add(fileEntry(`store/${String(++count).padStart(6, '0')}`, encodeRecords(records), now));
+    }
+    if (count === 0) throw new Error('the store is empty: check --data-dir, or --etcd-servers and --etcd-prefix');
+  } finally {
+    await snapshot.close();
+  }
+  if (gridDir) await packGridFiles(gridDir, gridFiles, add, now);
+  if (volumes) await packVolumes(volumes.dir, add, volumes.warn);
+}
+
+/** Removes what killed backups left. The directory may be shared with other hosts and users. */
+function removeAbandoned(dir: string): void {
+  for (const name of unlessErrno(['EACCES'], () => readdirSync(dir)) ?? []) {
+    const [, host, pid] = /^\.skiff-backup-(.+)-(\d+)\.partial$/.exec(name) ?? [];
+    if (host !== hostname() || recordOf(Number(pid))) continue;
+    unlessErrno(['ENOENT', 'EPERM', 'EACCES'], () => unlinkSync(join(dir, name)));
+  }
+}

@@ -1,0 +1,71 @@
+import { hash } from 'node:crypto';
+import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import * as http from 'node:http';
+import * as https from 'node:https';
+import { dirname } from 'node:path';
+import { makeDirectorySync } from '../../utils/fs/make-directory.ts';
+
+const MAX_PROGRAM_BYTES = 256 << 20;
+const MAX_CHECKSUM_BYTES = 1024;
+const MAX_REDIRECTS = 5;
+const IDLE_TIMEOUT_MS = 30_000;
+
+/** Downloads a program and compares it with the SHA-256 at URL.sha256. `file` appears complete or not at all. */
+export async function downloadProgram(url: string, file: string, env: NodeJS.ProcessEnv): Promise<void> {
+  makeDirectorySync(dirname(file), 0o700);
+  const checksumFile = await get(new URL(`${url}.sha256`), env, MAX_CHECKSUM_BYTES);
+  const expected = /^[\da-f]{64}\b/.exec(checksumFile.toString())?.[0];
+  if (!expected) throw new Error('the .sha256 file beside it holds no checksum');
+  const program = await get(new URL(url), env, MAX_PROGRAM_BYTES);
+  const actual = hash('sha256', program);
+  if (actual !== expected) throw new Error(`its SHA-256 is ${actual}, but the published one is ${expected}`);
+  const temporary = `${file}.${process.pid}.new`;
+  try {
+    writeFileSync(temporary, program, { mode: 0o755, flush: true });
+    renameSync(temporary, file);
+  } catch (error) {
+    rmSync(temporary, { force: true });
+    // Windows cannot replace the file while a concurrent command, which was faster, runs it.
+    if (!existsSync(file)) throw error;
+  }
+}
+
+async function get(url: URL, env: NodeJS.ProcessEnv, maxBytes: number, redirects = 0): Promise<Buffer> {
+  const response = await request(url, env);
+  try {
+    const { statusCode = 0, headers } = response;
+    if (statusCode >= 300 && statusCode < 400 && headers.location) {
+      if (redirects === MAX_REDIRECTS) throw new Error(`more than ${MAX_REDIRECTS} redirects`);
+      return await get(new URL(headers.location, url), env, maxBytes, redirects + 1);
+    }
+    if (statusCode !== 200) throw new Error(`${url.host} answered ${statusCode} for ${url.pathname}`);
+    const chunks: Buffer[] = [];
+    let size = 0;
+    for await (const chunk of response) {
+      size += chunk.length;
+      if (size > maxBytes) throw new Error(`${url.pathname} is larger than ${maxBytes} bytes`);
+      chunks.push(chunk);
+    }
+    return Buffer.concat(chunks);
+  } finally {
+    response.destroy();
+  }
+}
+
+function request(url: URL, proxyEnv: NodeJS.ProcessEnv): Promise<http.IncomingMessage> {
+  const isTls = url.protocol === 'https:';
+  // Whoever could change the program could change its checksum too.
+  if (!isTls && !['127.0.0.1', '[::1]', 'localhost'].includes(url.hostname))
+    throw new Error(`${url.protocol}//${url.host} is not HTTPS`);
+  if (isTls && (proxyEnv.https_proxy || proxyEnv.HTTPS_PROXY) && !supportsProxies())
+    throw new Error(`HTTPS_PROXY needs Node.js 22.21, 24.5 or newer, and this is ${process.version}`);
+  const protocol = isTls ? https : http;
+  const agent = new protocol.Agent({ proxyEnv: isTls ? proxyEnv : undefined, timeout: IDLE_TIMEOUT_MS });
+  return new Promise((resolve, reject) => {
+    const sent = protocol.get(url, { agent, timeout: IDLE_TIMEOUT_MS }, resolve).on('error', reject);
+    sent.on('timeout', () => sent.destroy(new Error(`${url.host} sent nothing for ${IDLE_TIMEOUT_MS / 1000} s`)));
+  });
+}
+
+/** Older versions ignore `proxyEnv`, and would connect directly. */
+const supportsProxies = (): boolean => process.allowedNodeEnvironmentFlags.has('--use-env-proxy');

@@ -1,0 +1,86 @@
+// Runs the command-line client of Docker or Podman. It knows the user's contexts, sockets and credentials.
+import { type ChildProcess, execFile, type SpawnOptions, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { type EngineName, engineNames } from '../data-dir/driver-record.ts';
+import { ConfigurationError } from '../utils/errors/configuration-error.ts';
+import { isErrno } from '../utils/errors/errno.ts';
+import { messageOf } from '../utils/errors/message-of.ts';
+import { jsonParse } from '../utils/json-parse.ts';
+import { type EngineInfo, parseEngineInfo, unreachableRemedy } from './engine-info.ts';
+
+const MAX_OUTPUT_BYTES = 64 << 20;
+const INFO_TIMEOUT_MS = 30_000;
+
+export class EngineMissingError extends ConfigurationError {}
+
+export class Engine {
+  readonly name: EngineName;
+
+  constructor(name: EngineName) {
+    this.name = name;
+  }
+
+  /** Returns standard output. The error has the engine's message. */
+  run(args: readonly string[], { timeout = 0, env = process.env } = {}): Promise<string> {
+    return new Promise((resolve, reject) => {
+      const options = { maxBuffer: MAX_OUTPUT_BYTES, timeout, env, windowsHide: true };
+      execFile(this.name, args, options, (error, stdout, stderr) => {
+        if (!error) return resolve(stdout);
+        const cause = error.killed ? 'no answer' : stderr.trim().replaceAll(/\s*\n\s*/g, ' ') || error.message;
+        reject(this.#missing(error) ?? this.failure(args[0] ?? '', cause));
+      }).stdin?.end();
+    });
+  }
+
+  spawn(args: readonly string[], options: SpawnOptions): ChildProcess {
+    return spawn(this.name, args, { windowsHide: true, ...options });
+  }
+
+  /** The exit code of a process from `spawn`. */
+  async wait(child: ChildProcess): Promise<number> {
+    await once(child, 'close').catch((error: unknown) => Promise.reject(this.#missing(error) ?? error));
+    return child.exitCode ?? 1;
+  }
+
+  async info(): Promise<EngineInfo> {
+    const text = await this.run(['info', '--format', '{{json .}}'], { timeout: INFO_TIMEOUT_MS });
+    try {
+      return parseEngineInfo(jsonParse(text));
+    } catch (error) {
+      throw this.failure('info', messageOf(error));
+    }
+  }
+
+  /** The ID of an image; undefined if the engine does not have it. */
+  imageId(reference: string): Promise<string | undefined> {
+    return this.run(['image', 'inspect', '--format', '{{.Id}}', '--', reference]).then(
+      (id) => id.trim(),
+      (error: unknown) => (/no such image|not known/i.test(messageOf(error)) ? undefined : Promise.reject(error)),
+    );
+  }
+
+  failure(command: string, cause: string): Error {
+    const remedy = unreachableRemedy(this.name, cause);
+    return new Error(
+      `"${this.name} ${command}" failed: ${remedy ? `${cause.replace(/[.?]$/, '')}. ${remedy}` : cause}`,
+    );
+  }
+
+  #missing(error: unknown): Error | undefined {
+    if (!isErrno(error, 'ENOENT')) return undefined;
+    return new EngineMissingError(`${this.name} was not found on PATH: install it, or add its directory to PATH.`);
+  }
+}
+
+/** The first engine that answers. */
+export async function findEngine(): Promise<{ readonly engine: Engine; readonly info: EngineInfo }> {
+  const problems: string[] = [];
+  for (const engine of engineNames.map((name) => new Engine(name))) {
+    try {
+      return { engine, info: await engine.info() };
+    } catch (error) {
+      if (!(error instanceof EngineMissingError)) problems.push(messageOf(error));
+    }
+  }
+  throw new ConfigurationError(problems.join(' ') || 'install Docker or Podman.');
+}

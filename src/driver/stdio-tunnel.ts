@@ -1,0 +1,38 @@
+// The node tunnel's protocol over the standard streams of `docker exec`. It needs no port and no credentials.
+import { lookup } from 'node:dns/promises';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { hostname } from 'node:os';
+import { Duplex, type Readable, type Writable } from 'node:stream';
+import { WebSocket, WebSocketServer } from 'ws';
+import { canRewritePackets } from '../dataplane/nft.ts';
+import { run } from '../dataplane/run.ts';
+import { Multiplexer } from '../tunnel/multiplexer.ts';
+import { serveDials } from '../tunnel/serve-dials.ts';
+import { LOOPBACK } from './ports.ts';
+
+const HANDSHAKE_TIMEOUT_MS = 30_000;
+
+/** Where the node serves its published ports. In a user namespace, the kernel refuses the rules for localhost. */
+export const nodeAddress = async (): Promise<string> =>
+  (await canRewritePackets(run)) ? LOOPBACK : (await lookup(hostname(), 4)).address;
+
+/** The container's end. The target of a stream is a port of `address`. Resolves when the other end is gone. */
+export async function serveTunnel(readable: Readable, writable: Writable, address: string): Promise<void> {
+  const server = createServer();
+  const dial = serveDials(() => true);
+  new WebSocketServer({ server }).on('connection', (socket) => {
+    new Multiplexer(socket, (stream, port, connected) => dial(stream, `${address} ${port}`, connected));
+  });
+  const connection = Duplex.from({ readable, writable });
+  server.emit('connection', connection);
+  await new Promise((resolve) => connection.on('error', resolve).once('close', resolve));
+}
+
+/** The host's end. */
+export async function openTunnel(readable: Readable, writable: Writable): Promise<Multiplexer> {
+  const socket = new WebSocket('ws://node', { createConnection: () => Duplex.from({ readable, writable }) });
+  const tunnel = new Multiplexer(socket);
+  await once(socket, 'open', { signal: AbortSignal.timeout(HANDSHAKE_TIMEOUT_MS) });
+  return tunnel;
+}

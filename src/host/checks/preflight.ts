@@ -1,0 +1,70 @@
+import { existsSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { readIfPresent } from '../../data-dir/files.ts';
+import { skiffCommand } from '../../data-dir/invocation.ts';
+import { run } from '../../dataplane/run.ts';
+import { cniPackage, installHint, programPackages } from '../../supervisor/packages.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { isErrno } from '../../utils/errors/errno.ts';
+import { findProgram } from '../../utils/process/find-program.ts';
+import { checkPrograms } from './program-checks.ts';
+
+/** Debian's, the CNI project's, and that of Fedora, RHEL, SUSE and Alpine. */
+const cniBinDirs = ['/usr/lib/cni', '/opt/cni/bin', '/usr/libexec/cni'];
+const cniPlugins = ['ptp', 'host-local', 'loopback'];
+
+export function findCniBinDir(exists: (file: string) => boolean = existsSync): string | undefined {
+  return cniBinDirs.find((dir) => cniPlugins.every((plugin) => exists(join(dir, plugin))));
+}
+
+/** The packages that this host lacks for running containers, by their Debian names. */
+export function missingPackages(): string[] {
+  const missing = Object.entries(programPackages).flatMap(([program, name]) => (findProgram(program) ? [] : name));
+  return [...new Set(missing), ...(findCniBinDir() ? [] : [cniPackage])];
+}
+
+/** Throws a ConfigurationError if this host or this user cannot run containers. */
+export function checkNode(): void {
+  const refusal = (problem: string) =>
+    new ConfigurationError(
+      `${problem}. For a control plane with simulated nodes instead: "${skiffCommand()} server", then "${skiffCommand()} simulate".`,
+    );
+  if (process.platform !== 'linux') throw refusal(`Containers need Linux, this is ${process.platform}`);
+  if (process.getuid?.() !== 0) throw refusal('Running containers needs root: try again with sudo');
+  const missing = missingPackages();
+  if (missing.length === 0) return;
+  throw refusal(`Missing for running containers: ${missing.join(', ')}. ${installHint(missing, readOsRelease())}`);
+}
+
+/** Throws a ConfigurationError if a program is too old, or the kernel refuses nftables. Returns warnings. */
+export const checkInstalledPrograms = (): Promise<string[]> =>
+  checkPrograms({ run, findProgram, cniBinDir: findCniBinDir() ?? '', osRelease: readOsRelease() });
+
+const readOsRelease = () => readIfPresent('/etc/os-release') ?? readIfPresent('/usr/lib/os-release') ?? '';
+
+function tryListen(port: number, host: string): Promise<Error | undefined> {
+  return new Promise((resolve) => {
+    const probe = createServer().once('error', resolve);
+    probe.listen({ port, host, exclusive: true }, () => probe.close(() => resolve(undefined)));
+  });
+}
+
+export const isPortFree = async (port: number): Promise<boolean> => !(await tryListen(port, '0.0.0.0'));
+
+export async function checkPort(port: number, address: string): Promise<void> {
+  const error = await tryListen(port, address);
+  if (!error) return;
+  throw new ConfigurationError(
+    isErrno(error, 'EADDRINUSE')
+      ? `Port ${port} on ${address} is taken by another program. Stop it, or choose another port: skiff up --secure-port PORT.`
+      : `Port ${port} on ${address} cannot be used: ${error.message}.`,
+  );
+}
+
+export async function checkNodeIp(address: string): Promise<void> {
+  if (!isErrno(await tryListen(0, address), 'EADDRNOTAVAIL')) return;
+  throw new ConfigurationError(
+    `--node-ip ${address} is not an address of this host. Give one that is, or "--node-ip auto" to follow the default route.`,
+  );
+}

@@ -1,0 +1,34 @@
+import { lstatSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { claimDataDir } from '../../data-dir/ownership.ts';
+import type { ClusterPaths } from '../../data-dir/paths.ts';
+import { claimRunDir } from '../../data-dir/run-dir.ts';
+import { markWorkerDir, requireWorkerDirFree } from '../../data-dir/worker-dirs.ts';
+import { serverUrl } from '../../pki/server-url.ts';
+import { issueCredentials } from './credentials.ts';
+import { ensureNamespaces } from './namespaces.ts';
+import { applyNodeTable, isAttached, syncNodeLinks } from './network.ts';
+import type { NodeNetwork, WorkerNode } from './topology.ts';
+
+/** Creates what the agents of these worker nodes need in order to start: directories, credentials, namespaces, links. */
+export async function provisionWorkers(
+  cluster: ClusterPaths,
+  network: NodeNetwork,
+  nodes: readonly WorkerNode[],
+  securePort: number,
+): Promise<void> {
+  const server = serverUrl({ address: network.firstNodeIps[0] ?? '', port: securePort });
+  for (const node of nodes) {
+    // "rm -rf" under a running node takes the marker, but not the pods' mount points.
+    if (!isAttached(node)) requireWorkerDirFree(node.paths.dataDir);
+    claimDataDir(node.paths);
+    markWorkerDir(node.paths.dataDir);
+    // Volume names are unique in the cluster. In one directory, backups find them and they outlive `node remove`.
+    const volumes = join(node.paths.dataDir, 'volumes');
+    if (!lstatSync(volumes, { throwIfNoEntry: false })) symlinkSync('../../volumes', volumes);
+    claimRunDir(node.paths);
+    issueCredentials(cluster, node, server, Date.now());
+  }
+  await Promise.all(nodes.map(ensureNamespaces));
+  await Promise.all([syncNodeLinks(network), applyNodeTable(network)]);
+}

@@ -1,0 +1,42 @@
+import { configmaps } from '../../api/core/v1.gen.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
+import type { Client } from '../../client/client.ts';
+import type { Logger } from '../../utils/log.ts';
+
+const NAMESPACE = 'kube-public';
+const NAME = 'local-registry-hosting';
+/** Names the server that wrote the ConfigMap: the others of a cluster may run without a registry. */
+const OWNER = 'skiff.dev/registry-server';
+
+/**
+ * Tells tools such as Tilt where to push (KEP-1755), or withdraws that if `port` is undefined. A ConfigMap of anyone
+ * else stays as it is.
+ */
+export async function announceRegistry(
+  client: Client,
+  {
+    port,
+    server,
+    isOnlyServer,
+  }: { readonly port: number | undefined; readonly server: string; readonly isOnlyServer: boolean },
+  log: Logger,
+): Promise<void> {
+  const api = client.resource(configmaps);
+  const found = await api.get(NAMESPACE, NAME).catch((error: unknown) => {
+    if (!isNotFound(error)) throw error;
+  });
+  const owner = found?.metadata.annotations?.[OWNER];
+  if (found && (owner === undefined || (owner !== server && !isOnlyServer))) {
+    if (port) log.warn(`the registry is not announced: the ConfigMap ${NAMESPACE}/${NAME} describes another one`);
+    return;
+  }
+  if (port === undefined) {
+    if (found) await api.delete(NAMESPACE, NAME, { preconditions: { uid: found.metadata.uid } });
+    return;
+  }
+  const data = { 'localRegistryHosting.v1': `host: "localhost:${port}"\n` };
+  const metadata = { name: NAME, annotations: { [OWNER]: server } };
+  await (found
+    ? api.patch(NAMESPACE, NAME, { type: 'merge', body: { metadata, data } })
+    : api.create(NAMESPACE, { metadata, data }));
+}

@@ -1,0 +1,84 @@
+// Chooses the ports and address ranges of a cluster so that it fits beside the others on its host.
+
+import { type ClusterSettings, defaultSettings, MAX_ORDINAL } from '../../data-dir/settings.ts';
+import { type ClusterRanges, findConflict, pickRanges, type UsedRange } from '../../network/range-conflicts.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+
+export interface OtherCluster {
+  readonly dataDir: string;
+  readonly name: string | undefined;
+  readonly settings: ClusterSettings;
+  /** Running, or being started. */
+  readonly started: boolean;
+}
+
+/** What the host has in use when a cluster is prepared. */
+export interface HostUsage {
+  /** Addresses and routes in the kernel. */
+  readonly ranges: readonly UsedRange[];
+  readonly clusters: readonly OtherCluster[];
+}
+
+/** A named cluster leaves these to the default cluster, whether that exists yet or not. */
+const defaultRanges: readonly UsedRange[] = [
+  defaultSettings.clusterCidr,
+  defaultSettings.serviceClusterIpRange,
+  '10.200.0.0/24',
+  'fd00:10:244::/56',
+  'fd00:10:96::/112',
+  'fd00:10:200::/64',
+].map((cidr) => ({ cidr, usedBy: 'the default cluster' }));
+
+const rangesOf = (clusters: readonly OtherCluster[]): UsedRange[] =>
+  clusters.flatMap(({ settings, name, dataDir }) =>
+    [settings.clusterCidr, settings.serviceClusterIpRange, settings.nodeCidr ?? []]
+      .flat()
+      .flatMap((ranges) => ranges.split(','))
+      .map((cidr) => ({ cidr, usedBy: `another Skiff cluster's range ${cidr} (${name ?? dataDir})` })),
+  );
+
+/** Unnamed clusters may take turns on the same port and ranges, so a stopped one holds nothing against another. */
+const competitors = ({ clusters }: HostUsage, named: boolean) =>
+  clusters.filter((other) => other.started || named || other.name !== undefined);
+
+/** What is in use now. */
+export const takenRanges = (host: HostUsage): UsedRange[] => [
+  ...host.ranges,
+  ...rangesOf(host.clusters.filter(({ started }) => started)),
+];
+
+/** What an automatically chosen range must avoid. */
+export const reservedRanges = (host: HostUsage, named: boolean): UsedRange[] => [
+  ...host.ranges,
+  ...rangesOf(competitors(host, named)),
+  ...(named ? defaultRanges : []),
+];
+
+/** The ranges of a new cluster. One that the user chose only has to be free now. */
+export function allocateRanges(chosen: Partial<ClusterSettings>, host: HostUsage, named: boolean): ClusterRanges {
+  const given = [chosen.clusterCidr ?? [], chosen.serviceClusterIpRange ?? []].flat();
+  const avoided = reservedRanges(host, named).filter((range) => !given.some((cidr) => findConflict(cidr, [range])));
+  const nodes = chosen.nodeCidr?.split(',').map((cidr) => ({ cidr, usedBy: '--node-cidr' })) ?? [];
+  return pickRanges(chosen, [...takenRanges(host), ...avoided, ...nodes]);
+}
+
+/**
+ * The position of a new cluster among those of its host, which determines its ports: 0 has the standard ones. A port
+ * that another program holds is skipped, except the standard one, which scripts rely on.
+ */
+export async function allocateOrdinal(
+  host: HostUsage,
+  named: boolean,
+  isFree: (ordinal: number) => Promise<boolean>,
+): Promise<number> {
+  const others = competitors(host, named).map(({ settings }) => settings);
+  for (let ordinal = named ? 1 : 0; ordinal <= MAX_ORDINAL; ordinal++) {
+    const isTaken = others.some(
+      (other) => (other.ordinal ?? 0) === ordinal || other.securePort === defaultSettings.securePort + ordinal,
+    );
+    if (!isTaken && (ordinal === 0 || (await isFree(ordinal)))) return ordinal;
+  }
+  throw new ConfigurationError(
+    `This host has ${others.length} clusters and no free ports for another. Delete one with "skiff reset".`,
+  );
+}

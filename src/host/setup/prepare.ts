@@ -1,0 +1,243 @@
+import { existsSync } from 'node:fs';
+import { nodes } from '../../api/core/v1.gen.ts';
+import { finishInterruptedRestore } from '../../backup/staging.ts';
+import { isInitialized } from '../../cluster-state/store-record.ts';
+import { claimName, DEFAULT_CLUSTER } from '../../data-dir/cluster-name.ts';
+import { commandFor } from '../../data-dir/invocation.ts';
+import { components } from '../../data-dir/layout.ts';
+import { withLock } from '../../data-dir/lock.ts';
+import { claimDataDir, findOwnership } from '../../data-dir/ownership.ts';
+import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
+import { claimRunDir, requireOwnInstance } from '../../data-dir/run-dir.ts';
+import {
+  type ClusterSettings,
+  componentArgs,
+  defaultSettings,
+  firstNodeIp,
+  flagName,
+  type RequestedSettings,
+  rangeSettings,
+  resolveSettings,
+  storeSettings,
+} from '../../data-dir/settings.ts';
+import { isWorkerDir } from '../../data-dir/worker-dirs.ts';
+import { requireKernelNamesFree } from '../../network/name-lock.ts';
+import { findConflict, type UsedRange } from '../../network/range-conflicts.ts';
+import { withClient } from '../../pki/connect.ts';
+import { flagValue } from '../../supervisor/component-processes.ts';
+import {
+  componentTitles,
+  findInstallation,
+  type Installation,
+  launchOf,
+  nodeIdentity,
+  withSettings,
+} from '../../supervisor/installation.ts';
+import { componentState } from '../../supervisor/supervision.ts';
+import { hasUnit } from '../../supervisor/systemd.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { type Progress, silentProgress } from '../../utils/progress.ts';
+import { checkInstalledPrograms, checkNode, checkNodeIp, checkPort, isPortFree } from '../checks/preflight.ts';
+import { checkNodeCidr, pickNodeCidr, readForeignRanges } from '../nodes/node-cidr.ts';
+import { refuseWorkerDataDir, workersOf } from '../nodes/topology.ts';
+import { removeDataDir } from '../teardown/remove-data-dir.ts';
+import { allocateOrdinal, allocateRanges, reservedRanges, takenRanges } from './allocation.ts';
+import { checkKubeletSettings } from './kubelet-settings.ts';
+import { findOtherClusters } from './other-clusters.ts';
+
+export interface UpOptions {
+  readonly dataDir: string;
+  /** From --name; `dataDir` agrees with it. */
+  readonly name?: string;
+  /** Only what the user asked for. */
+  readonly settings: RequestedSettings;
+  readonly progress: Progress;
+}
+
+interface PrepareRequest extends Omit<UpOptions, 'settings'> {
+  /** A function gets the stored settings, under the lock. */
+  readonly settings: RequestedSettings | ((stored: ClusterSettings | undefined) => RequestedSettings);
+  readonly keepStandalone?: boolean;
+}
+
+export interface Prepared extends Installation {
+  /** The stored settings before this command changed them. */
+  readonly previous: ClusterSettings | undefined;
+  /** Nothing of it was running or configured in the kernel before this command. */
+  readonly wasDown: boolean;
+}
+
+/**
+ * Runs the preflight checks, creates the cluster's settings if the data directory holds none, and runs `work` under the
+ * lock. A directory of `skiff server` gets a node added, unless `keepStandalone` is set or it is installed as a service.
+ */
+export async function withPrepared(
+  request: PrepareRequest,
+  work: (prepared: Prepared) => Promise<void>,
+): Promise<void> {
+  if (process.platform !== 'linux' || process.getuid?.() !== 0) checkNode();
+  process.umask(0o022);
+  const paths = clusterPaths(request.dataDir);
+  refuseWorkerDataDir(paths);
+  requireOwnInstance(paths);
+  // Repeats if a concurrent reset removed the directory while this waited for the lock.
+  for (let done = false; !done; ) {
+    const isNew = findOwnership(paths) === undefined;
+    claimDataDir(paths, 'up');
+    const locked = await withLock(paths.dataDir, request.progress, async () => {
+      finishInterruptedRestore(paths);
+      const ownership = claimDataDir(paths, 'up');
+      const found = findInstallation(paths);
+      const wasDown = !existsSync(paths.runDir);
+      const { settings } = request;
+      const options = { ...request, settings: typeof settings === 'function' ? settings(found?.settings) : settings };
+      const standalone = found && isStandalone(found, options.keepStandalone ?? false);
+      const preparing = standalone ? prepareStandalone(found, options) : prepareCluster(paths, found, options);
+      const prepared = await preparing.catch(async (error: unknown) => {
+        if (isNew && found?.components.length === 0) await removeDataDir(ownership);
+        throw error;
+      });
+      await work({ ...prepared, previous: found?.settings, wasDown });
+    });
+    done = locked !== undefined;
+  }
+}
+
+function isStandalone({ settings, components, paths }: Installation, keepServer: boolean): boolean {
+  if (settings || components.length === 0) return false;
+  return !components.includes('server') || keepServer || hasUnit(paths, 'server');
+}
+
+async function prepareStandalone(installation: Installation, options: UpOptions): Promise<Installation> {
+  const { paths, components } = installation;
+  if (Object.keys(options.settings).length > 0) {
+    throw new ConfigurationError(
+      `${paths.dataDir} was set up by "skiff ${components[0]}" and starts with the flags it last ran with. To change them, run that command once with the new flags.`,
+    );
+  }
+  for (const component of components) launchOf(installation, component);
+  if (!components.includes('agent')) return installation;
+  checkNode();
+  for (const warning of await checkInstalledPrograms()) options.progress.say(`Warning: ${warning}`);
+  if (nodeIdentity(installation).kubeconfig) return installation;
+  throw new ConfigurationError(
+    'This node uses a bearer token, which Skiff does not store. Run "skiff agent" once with --kubeconfig or a join token.',
+  );
+}
+
+async function prepareCluster(
+  paths: ClusterPaths,
+  found: Installation | undefined,
+  options: UpOptions,
+): Promise<Installation> {
+  checkNode();
+  for (const warning of await checkInstalledPrograms()) options.progress.say(`Warning: ${warning}`);
+  const states = await Promise.all(components.map((component) => componentState(paths, component)));
+  const active = components.find((_, i) => states[i]?.mode !== 'stopped');
+  // Started in the foreground, or left over from a deleted data directory.
+  if (active && !found?.settings) {
+    throw new ConfigurationError(
+      `A ${componentTitles[active]} is already running on ${paths.dataDir}. Stop it first: ${commandFor(paths, 'down')}`,
+    );
+  }
+  if (states[components.indexOf('agent')]?.mode === 'stopped') await requireKernelNamesFree(paths.clusterId);
+  const stored = found?.settings;
+  const running = states.some(({ mode }) => mode !== 'stopped');
+  if (running && stored) await refuseToStrandJoinedNodes(paths, stored, options.settings);
+  // Other `up`s wait until this one has stored its choice and claimed its run directory.
+  const locked = await withLock('/run', silentProgress, async () => {
+    const settings = await chooseSettings(paths, found, options, running);
+    const startsNodes = !running || (settings.workers?.length ?? 0) > (stored?.workers?.length ?? 0);
+    for (const warning of startsNodes ? checkKubeletSettings(settings) : [])
+      options.progress.say(`Warning: ${warning}`);
+    for (const address of settings.nodeIp?.split(',') ?? []) await checkNodeIp(address);
+    if (states[0]?.mode === 'stopped')
+      await checkPort(settings.securePort, flagValue(componentArgs(settings, 'server'), '--bind-address') ?? '0.0.0.0');
+    const claimed = claimDataDir(paths, ...components);
+    refuseForeignWorkerDirs(paths, settings, stored);
+    if (options.name !== undefined) claimName(claimed, options.name);
+    if (!stored) reportDroppedFlags(found?.launches.server?.args ?? [], settings, options.progress);
+    storeSettings(paths.dataDir, settings);
+    claimRunDir(paths);
+    return withSettings({ paths, ownership: findOwnership(paths) ?? claimed }, settings);
+  });
+  if (!locked) throw new ConfigurationError('/run does not exist: create it.');
+  return locked.result;
+}
+
+function refuseForeignWorkerDirs(paths: ClusterPaths, settings: ClusterSettings, stored: ClusterSettings | undefined) {
+  const added = workersOf(paths, settings).filter(
+    ({ name }) => !stored?.workers?.some((worker) => worker.name === name),
+  );
+  const dir = added.map((node) => node.paths.dataDir).find((path) => existsSync(path) && !isWorkerDir(path));
+  if (dir)
+    throw new ConfigurationError(`${dir} was not created by Skiff. Move it away, or give the node another name.`);
+}
+
+/** The first worker node moves the API server to an address that only this host can reach. */
+async function refuseToStrandJoinedNodes(paths: ClusterPaths, stored: ClusterSettings, asked: RequestedSettings) {
+  if (firstNodeIp(stored) || !(asked.workers || asked.nodeCidr || (asked.nodes ?? 1) > 1)) return;
+  const { items } = await withClient(paths.adminKubeconfig, (client) => client.resource(nodes).list(''));
+  const joined = items.find(
+    ({ metadata, status }) => metadata.name !== stored.nodeName && status.daemonEndpoints?.kubeletEndpoint?.Port,
+  );
+  if (!joined) return;
+  throw new ConfigurationError(
+    `Node ${joined.metadata.name} joined at this host's address. To keep it, first run "${commandFor(paths, 'down')}" and "${commandFor(paths, 'up --node-ip ADDRESS')}".`,
+  );
+}
+
+/** The stored and requested settings, with free ports and ranges for what they leave open. */
+async function chooseSettings(
+  paths: ClusterPaths,
+  found: Installation | undefined,
+  options: UpOptions,
+  running: boolean,
+): Promise<ClusterSettings> {
+  const stored = found?.settings;
+  const asked = options.settings;
+  const named = (options.name ?? found?.ownership.name ?? DEFAULT_CLUSTER) !== DEFAULT_CLUSTER;
+  const host = { ranges: await readForeignRanges(paths), clusters: findOtherClusters(paths) };
+  let settings = resolveSettings(stored, { ...inheritedRanges(found), ...asked }, { running });
+  // Objects in an existing store have addresses already.
+  const isNew = !stored && !isInitialized(paths);
+  if (isNew) {
+    const ordinal = await allocateOrdinal(host, named, (offset) => isPortFree(defaultSettings.securePort + offset));
+    const securePort = asked.securePort ?? defaultSettings.securePort + ordinal;
+    const ranges = allocateRanges(asked, host, named);
+    settings = resolveSettings(undefined, { ...settings, ...ranges, ordinal, securePort }, { running });
+  } else reportRangeConflicts(settings, takenRanges(host), options.progress);
+  checkNodeCidr(settings, takenRanges(host));
+  // With a node address of its own, a named cluster's NodePorts, host ports and load balancers collide with nobody's.
+  if (settings.nodeCidr || !(settings.workers || (named && isNew && !settings.nodeIp))) return settings;
+  return { ...settings, nodeCidr: pickNodeCidr(settings, reservedRanges(host, named)) };
+}
+
+/** The ranges that a server last ran with in this directory. */
+function inheritedRanges(found: Installation | undefined): Partial<ClusterSettings> {
+  const args = found?.launches.server?.args ?? [];
+  return Object.fromEntries(rangeSettings.map(({ key, flag }) => [key, flagValue(args, `--${flag}`)]));
+}
+
+function reportDroppedFlags(serverArgs: readonly string[], settings: ClusterSettings, progress: Progress): void {
+  const kept = componentArgs(settings, 'server').map(flagName);
+  const dropped = serverArgs.map(flagName).filter((name) => name.startsWith('--') && !kept.includes(name));
+  if (dropped.length > 0)
+    progress.say(
+      `Warning: "skiff server" last ran here with ${dropped.join(', ')}. To keep a flag, pass it as --server-flag.`,
+    );
+}
+
+/** The ranges cannot change, and refusing to start would lock the user out of the cluster on this network. */
+function reportRangeConflicts(settings: ClusterSettings, used: readonly UsedRange[], progress: Progress): void {
+  for (const { key, label } of rangeSettings) {
+    const conflict = findConflict(settings[key], used);
+    if (!conflict) continue;
+    const problem = `The ${label} ${settings[key]} overlaps ${conflict.usedBy}.`;
+    if (conflict.usedBy.startsWith('another Skiff cluster'))
+      throw new ConfigurationError(`${problem} Stop that cluster first.`);
+    progress.say(
+      `Warning: ${problem} An address in both reaches only one of them. A cluster created on this network gets free ranges.`,
+    );
+  }
+}

@@ -1,0 +1,133 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { removeDataPlane } from '../../addons/ingress/node/teardown.ts';
+import { cgroupName, podProcesses, removeCgroups, stopSlices } from '../../data-dir/cgroups.ts';
+import { removeCniCacheEntries } from '../../data-dir/cni-cache.ts';
+import type { OwnershipRecord } from '../../data-dir/ownership-record.ts';
+import type { ClusterPaths } from '../../data-dir/paths.ts';
+import { removeRuntimeDirs } from '../../data-dir/run-dir.ts';
+import { kernelNames } from '../../dataplane/names.ts';
+import { run } from '../../dataplane/run.ts';
+import { podSlice } from '../../kubelet/cgroups/open.ts';
+import { startContainerd } from '../../kubelet/containerd/containerd.ts';
+import { recordedContainerd, runtimeProcesses } from '../../kubelet/containerd/processes.ts';
+import { CriClient } from '../../kubelet/cri/client.ts';
+import { drainRuntime } from '../../kubelet/drain.ts';
+import { criReady } from '../../kubelet/runtime/connect.ts';
+import { restoreInhibitDelay } from '../../kubelet/shutdown/logind.ts';
+import { hasCniConfig, removeCniConfig } from '../../network/cni.ts';
+import { areKernelNamesLocked } from '../../network/name-lock.ts';
+import { hasExternalPodNetwork } from '../../network/record.ts';
+import { removeNetworkFiles, tearDownNetwork } from '../../network/teardown.ts';
+import { removePolicyTable } from '../../network-policy/table-writer.ts';
+import { realClock } from '../../utils/async/clock.ts';
+import { untilAborted } from '../../utils/async/until-aborted.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
+import { unmountBelow } from '../../utils/fs/mount.ts';
+import { removeTree } from '../../utils/fs/remove-tree.ts';
+import { createLogger } from '../../utils/log.ts';
+import { killAll } from '../../utils/process/kill-all.ts';
+import { releaseMountPoints } from '../node-paths/standard-paths.ts';
+import { drainExternalRuntime } from './external-runtime.ts';
+import { unmountPodVolumes } from './pod-mounts.ts';
+import { runtimeDirs } from './runtime-dirs.ts';
+
+/** Between SIGTERM and SIGKILL for containers, whatever their pods' grace periods. */
+const GRACE_SECONDS = 5;
+const DRAIN_TIMEOUT_MS = 60_000;
+const KILL_TIMEOUT_MS = 10_000;
+
+/**
+ * Whose links and tables have the cluster's names in this network namespace. A worker's go with its own namespace. Foreign
+ * ones are those of another Skiff, such as one in a container with the host's network.
+ */
+type NodeNetwork = 'own' | 'worker' | 'foreign';
+
+/**
+ * Stops the node's containers and removes its processes, mounts, interfaces, rules and cgroups. The agent must be
+ * stopped. Safe to repeat after a failure, a crash or a reboot.
+ */
+export async function tearDownNode(
+  paths: ClusterPaths,
+  ownership: OwnershipRecord | undefined,
+  network: NodeNetwork,
+): Promise<void> {
+  await removeDataPlane(paths, { keepRules: network !== 'own' });
+  await stopContainers(paths);
+  killAll(runtimeProcesses(paths.containerd.socket));
+  const busyCgroups = await emptyCgroups(paths);
+  if (ownership) await unmountPodVolumes(ownership);
+  await unmountBelow(paths.runDir, { keepSelf: true });
+  releaseMountPoints(paths);
+  if (network === 'worker') {
+    await removeCniConfig(paths.cniConfDir);
+    await removeTree(paths.cniStateDir);
+  } else if (network === 'foreign') await removeNetworkFiles(paths);
+  else {
+    await removePolicyTable(kernelNames(paths.clusterId), run);
+    await tearDownNetwork(paths);
+  }
+  removeCniCacheEntries(paths.instance);
+  removeRuntimeDirs(paths);
+  await restoreInhibitDelay(paths.instance);
+  if (busyCgroups.length > 0)
+    throw new Error(`Processes in ${busyCgroups[0]} survived SIGKILL, probably blocked on I/O. Try again, or reboot.`);
+}
+
+/** The node's agent must be stopped. The names are foreign after a completed teardown, and while another agent has them. */
+export async function firstNodeNetwork(paths: ClusterPaths): Promise<Exclude<NodeNetwork, 'worker'>> {
+  const wasStarted = existsSync(paths.runDir) || existsSync(paths.cniStateDir) || hasCniConfig(paths.cniConfDir);
+  return wasStarted && !(await areKernelNamesLocked(paths.clusterId)) ? 'own' : 'foreign';
+}
+
+/** A broken runtime must not block the teardown: what it leaves running is killed by cgroup. */
+async function stopContainers(paths: ClusterPaths): Promise<void> {
+  const { dir, runDir, socket } = paths.containerd;
+  const log = createLogger({ name: 'down', level: 'error' });
+  await untilAborted(drainExternalRuntime(paths, GRACE_SECONDS, log), AbortSignal.timeout(DRAIN_TIMEOUT_MS)).catch(
+    (error: unknown) =>
+      log.error(`the container runtime did not stop the containers, killing them: ${messageOf(error)}`),
+  );
+  if (!existsSync(socket) && runtimeProcesses(socket).length === 0) return;
+  try {
+    const dirs = runtimeDirs(paths, await hasExternalPodNetwork(paths.cniStateDir));
+    const slice = podSlice(`/${cgroupName(paths)}`);
+    const options = { ...dirs, slice, clock: realClock, log };
+    const containerd = await startContainerd(options).catch((error: unknown) => {
+      if (!(error instanceof ConfigurationError)) throw error;
+      return startContainerd({ ...options, dropInDirs: [] });
+    });
+    const cri = new CriClient(socket);
+    try {
+      // containerd accepts connections before it has recovered its containers.
+      const drained = criReady(cri, realClock).then(() => drainRuntime(cri, realClock, GRACE_SECONDS, log));
+      await untilAborted(drained, AbortSignal.timeout(DRAIN_TIMEOUT_MS));
+    } finally {
+      cri.close();
+      await containerd.stop();
+    }
+  } catch (error) {
+    log.error(`containerd did not stop the containers, killing them: ${messageOf(error)}`);
+    const daemon = recordedContainerd(join(runDir, 'containerd.pid'), join(dir, 'config.toml'));
+    if (daemon !== undefined) killAll([daemon]);
+  }
+}
+
+/** Returns the cgroups that could not be removed. */
+async function emptyCgroups(paths: ClusterPaths): Promise<string[]> {
+  const deadline = performance.now() + KILL_TIMEOUT_MS;
+  for (;;) {
+    // Without a run directory this cluster has not started since the boot, so the processes are not its own.
+    const started = existsSync(paths.runDir);
+    if (started) {
+      killAll(podProcesses(paths));
+      await stopSlices(paths);
+    }
+    const busy = removeCgroups(paths);
+    if (!started) return [];
+    if (busy.length === 0 || performance.now() > deadline) return busy;
+    await sleep(50);
+  }
+}

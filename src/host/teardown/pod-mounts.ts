@@ -1,0 +1,26 @@
+import { dirname, join, relative } from 'node:path';
+import { matchesLayout } from '../../data-dir/layout.ts';
+import { isOwned, scanByRecord } from '../../data-dir/ownership.ts';
+import type { OwnershipRecord } from '../../data-dir/ownership-record.ts';
+import { unmountBelow } from '../../utils/fs/mount.ts';
+import { mountOf, mountsBelow } from '../../utils/fs/mount-table.ts';
+
+/** The only places in a data directory below which Skiff, containerd or a CSI driver mounts anything. */
+const mountRoots = ['agent/kubelet/pods', 'agent/kubelet/plugins', 'containerd/root'];
+
+/** Unmounts what the node mounted in its data directory. The user's mounts stay. */
+export async function unmountPodVolumes(ownership: OwnershipRecord): Promise<void> {
+  for (const entry of scanByRecord(ownership)) {
+    const { name, path } = entry;
+    if (mountRoots.includes(name) && isOwned(ownership, entry)) await unmountBelow(path, { keepSelf: true });
+    if (name === 'agent/kubelet' && matchesLayout(entry) && (await isBareSelfBind(path))) await unmountBelow(path);
+  }
+}
+
+/** The kubelet binds its directory onto itself to make it a shared mount. */
+async function isBareSelfBind(dir: string): Promise<boolean> {
+  const [mount, ...others] = await mountsBelow(dir);
+  const parent = await mountOf(dirname(dir));
+  if (!parent || mount?.point !== dir || others.length > 0) return false;
+  return mount.source === parent.source && mount.root === join(parent.root, relative(parent.point, dir));
+}

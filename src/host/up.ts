@@ -1,0 +1,169 @@
+import { ensureDefaultStorageClass } from '../controllers/localpath/default-class.ts';
+import { driverHost } from '../data-dir/driver-host.ts';
+import { commandFor, shellQuote } from '../data-dir/invocation.ts';
+import type { Component } from '../data-dir/layout.ts';
+import { logFile } from '../data-dir/log-files.ts';
+import type { ClusterPaths } from '../data-dir/paths.ts';
+import { claimRunDir } from '../data-dir/run-dir.ts';
+import { componentArgs, firstNodeIp, flagName, registryPort, storeSettings } from '../data-dir/settings.ts';
+import { standardCniDirs } from '../network/cni.ts';
+import { hasExternalPodNetwork } from '../network/record.ts';
+import { withClient } from '../pki/connect.ts';
+import { launchOf, localKubeconfig, nodeIdentity } from '../supervisor/installation.ts';
+import { componentState, startComponent, stopComponent } from '../supervisor/supervision.ts';
+import { hasUnit, writeUnit } from '../supervisor/systemd.ts';
+import { messageOf } from '../utils/errors/message-of.ts';
+import { type Progress, silentProgress } from '../utils/progress.ts';
+import { checkBuild } from './checks/build-check.ts';
+import { checkDisks } from './checks/disk-checks.ts';
+import { checkNetwork } from './checks/network-checks.ts';
+import { stopInstallation } from './down.ts';
+import { addUserContext } from './kubeconfig/user-kubeconfig.ts';
+import { fileSize } from './logs/log-reader.ts';
+import { nextSteps } from './next-steps.ts';
+import { workersOf } from './nodes/topology.ts';
+import { StartError, waitUntilReady } from './readiness.ts';
+import { type Prepared, type UpOptions, withPrepared } from './setup/prepare.ts';
+import { StartDeadline } from './start-deadline.ts';
+import { type StartedWorker, startWorkers, waitForWorkers } from './workers.ts';
+
+/** For Service rules and DNS endpoints to appear after the node is Ready. */
+const DATA_PATH_TIMEOUT_SECONDS = 15;
+
+/** Starts whatever is not running and waits until it works. Idempotent; concurrent calls take turns. */
+export const up = (options: UpOptions): Promise<void> =>
+  withPrepared(options, (prepared) => startInstallation(prepared, options.progress));
+
+export async function startInstallation(installation: Prepared, progress: Progress): Promise<void> {
+  const { paths, settings, components } = installation;
+  // On a full disk the node never becomes ready, and cannot log why.
+  for (const disk of await checkDisks(paths))
+    if (!disk.healthy) progress.say(`Warning: ${disk.message}. ${disk.remedy}`);
+  const started = await startComponents(installation, progress);
+  // The container driver sets up kubectl on the user's machine.
+  const isForUser = !driverHost();
+  const access =
+    settings && isForUser && `https://127.0.0.1:${settings.securePort}, ${configureKubectl(installation, started)}`;
+  if (started && components.includes('agent')) await progress.step('Pod network and DNS', () => waitForDataPath(paths));
+  const failure = !started && components.includes('agent') && (await dataPathFailure(paths));
+  if (failure) progress.say(`Warning: ${failure}`);
+  const subject = settings ? 'cluster' : components.includes('server') ? 'control plane' : 'node';
+  progress.say(
+    `The ${subject} ${started ? 'is ready' : 'runs already, nothing was changed'}${access ? `: ${access}` : ''}.`,
+  );
+  await warnOfOtherBuild(installation, progress);
+  if (await hasExternalPodNetwork(paths.cniStateDir)) {
+    const { cniConfDir, cniBinDir } = standardCniDirs;
+    progress.say(`The pod network is disabled: nodes need a CNI plugin in ${cniBinDir} and ${cniConfDir} to be Ready.`);
+  }
+  if (!settings) return;
+  const flags = new Set([...(settings.serverFlags ?? []), ...(settings.agentFlags ?? [])].map(flagName));
+  const extra = flags.size > 0 ? ` Stored flags: ${[...flags].join(', ')}.` : '';
+  progress.say(
+    `Pods use ${settings.clusterCidr}, Services ${settings.serviceClusterIpRange}${settings.nodeCidr ? `, nodes ${settings.nodeCidr}` : ''}.${extra}`,
+  );
+  const port = registryPort(settings);
+  if (port) progress.say(`The registry is at localhost:${port}, for example: docker push localhost:${port}/app`);
+  for (const paragraph of isForUser ? nextSteps(paths, started) : []) progress.say(`\n${paragraph}`);
+}
+
+/** Returns whether anything had to be started. */
+export async function startComponents(
+  installation: Prepared,
+  progress: Progress,
+  workerNodes = workersOf(installation.paths, installation.settings),
+): Promise<boolean> {
+  const { paths, components, settings, previous } = installation;
+  const gainsNodeNetwork = settings?.nodeCidr !== undefined && previous?.nodeCidr === undefined;
+  claimRunDir(paths);
+  // The agent first: it needs the server to shut down cleanly.
+  for (const component of components.toReversed()) {
+    const { mode } = await componentState(paths, component);
+    if (mode !== 'orphaned' && !(gainsNodeNetwork && mode !== 'stopped')) continue;
+    if (gainsNodeNetwork && component === 'agent')
+      progress.say(`Restarting Skiff with node address ${firstNodeIp(settings)}. Containers keep running.`);
+    await stopComponent(paths, component);
+  }
+  let startedAny = false;
+  let workers: StartedWorker[] = [];
+  for (const component of components) {
+    const title = component === 'server' ? 'Control plane' : `Node ${nodeIdentity(installation).name}`;
+    const stopped = (await componentState(paths, component)).mode === 'stopped';
+    const start = stopped
+      ? { time: Date.now(), logSize: fileSize(logFile(paths, component)) }
+      : { time: 0, logSize: 0 };
+    try {
+      await progress.step(title, async (detail) => {
+        // All agents start at once. This also creates the bridge that has the first node's address.
+        if (component === 'agent') workers = await startWorkers(installation, workerNodes);
+        if (stopped) await startComponent(paths, component, launchOf(installation, component));
+        await waitUntilReady(installation, component, start, detail);
+      });
+    } catch (error) {
+      if (error instanceof StartError && stopped) {
+        await rollBack(installation, component, progress).catch((failure: unknown) =>
+          progress.say(`Cleanup failed (${messageOf(failure)}). Run: ${commandFor(paths, 'down')}`),
+        );
+      }
+      throw error;
+    }
+    if (stopped && component === 'server' && installation.settings)
+      await withClient(paths.adminKubeconfig, ensureDefaultStorageClass, 60_000);
+    startedAny ||= stopped;
+  }
+  await waitForWorkers(paths, workers, progress);
+  return startedAny || workers.some(({ start }) => start);
+}
+
+async function warnOfOtherBuild(installation: Prepared, progress: Progress): Promise<void> {
+  const kubeconfig = localKubeconfig(installation);
+  if (!kubeconfig) return;
+  const check = await withClient(kubeconfig, (client) => checkBuild(client, installation)).catch((error: unknown) => {
+    progress.say(`Warning: cannot tell which build is running: ${messageOf(error)}`);
+  });
+  if (check?.healthy && check.warning) progress.say(`Warning: ${check.message}. ${check.warning}`);
+}
+
+/** Leaves no crash loop behind, and no stored flag that would make the next start fail too. */
+async function rollBack(installation: Prepared, failed: Component, progress: Progress) {
+  const { paths, settings, previous, wasDown } = installation;
+  const key = `${failed}Flags` as const;
+  if (settings && settings[key]?.join() !== previous?.[key]?.join()) {
+    const restored = { ...settings, [key]: previous?.[key] };
+    storeSettings(paths.dataDir, restored);
+    if (hasUnit(paths, failed)) await writeUnit(paths, failed, { args: componentArgs(restored, failed), cwd: '/' });
+    progress.say(`The new ${failed} flags were not stored.`);
+  }
+  // Containers that ran before this command keep running.
+  await (wasDown ? stopInstallation(installation, silentProgress) : stopComponent(paths, failed));
+}
+
+/** Returns where kubectl finds the cluster. A user who switched contexts since the start keeps their choice. */
+function configureKubectl({ paths, ownership }: Prepared, started: boolean): string {
+  try {
+    const { context, files } = addUserContext(paths, ownership, { keepCurrent: !started, env: process.env });
+    return `context "${context}" in ${files.join(' and ')}`;
+  } catch (error) {
+    throw new Error(
+      `The cluster is running, but the kubeconfig cannot be updated: ${messageOf(error)}. ` +
+        `Fix that file and run "${commandFor(paths, 'up')}" again, or: export KUBECONFIG=${shellQuote(paths.adminKubeconfig)}`,
+    );
+  }
+}
+
+async function waitForDataPath(paths: ClusterPaths): Promise<void> {
+  const deadline = new StartDeadline(DATA_PATH_TIMEOUT_SECONDS);
+  for (;;) {
+    const failure = await dataPathFailure(paths);
+    if (!failure) return;
+    if (deadline.hasPassed) throw new Error(`The node is running, but ${failure}`);
+    await deadline.nextPoll();
+  }
+}
+
+/** Cause and remedy of the first failed check. Overlapping ranges have their own warning. */
+async function dataPathFailure(paths: ClusterPaths): Promise<string | undefined> {
+  const checks = (await checkNetwork(paths)).filter(({ name }) => name !== 'address ranges');
+  const failed = checks.find((check) => !check.healthy);
+  return failed && `${failed.message}. ${failed.remedy}`;
+}

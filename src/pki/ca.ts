@@ -1,0 +1,170 @@
+import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto';
+import { existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { replaceFile } from '../utils/fs/replace-file.ts';
+import {
+  type CertificateAuthority,
+  createCertificate,
+  generateKey,
+  type KeyPair,
+  loadCa,
+  privateKeyPem,
+} from '../utils/x509/x509.ts';
+import { BACKDATE_MS, pkiReader, read, write } from './key-pairs.ts';
+import { checkCa, parsePrivateKey } from './pki-check.ts';
+
+const CA_LIFETIME_MS = 3650 * 86_400_000;
+
+/** An authority that signs, and what others need to believe it. */
+export interface Signer {
+  readonly pair: KeyPair;
+  readonly certificate: X509Certificate;
+  /** PEM: itself, and those before it that are still trusted. */
+  readonly bundle: string;
+  /** PEM: itself, signed by the one before it, for those who know no other; "" where there is none. */
+  readonly chain: string;
+  /** Parsed when something is to be signed: at most starts nothing is. */
+  readonly authority: () => CertificateAuthority;
+}
+
+/*
+ * An authority is replaced in steps, each of which may be the last before a power cut. Its successor lies ready as
+ * FILE-next; the authority signs it (FILE-cross) and is kept as FILE-previous; the successor takes its place. From then
+ * on both are trusted, everything new is signed by the successor, and shown together with FILE-cross, by which those who
+ * know only the one before believe it. `finishRotation` ends that.
+ */
+const names = (dir: string, file: string) => ({
+  asked: join(dir, `${file}.rotate`),
+  cert: join(dir, `${file}.crt`),
+  key: join(dir, `${file}.key`),
+  nextCert: join(dir, `${file}-next.crt`),
+  nextKey: join(dir, `${file}-next.key`),
+  previous: join(dir, `${file}-previous.crt`),
+  cross: join(dir, `${file}-cross.crt`),
+});
+
+/** Asks for a new authority: the server makes it at once where it runs, else when it starts. Throws where the last is not over. */
+export function requestRotation(dir: string, file: string): void {
+  const { asked, cert, previous } = names(dir, file);
+  if (!existsSync(cert)) throw new Error(`${cert} does not exist yet: it is created when the cluster starts.`);
+  if (existsSync(previous)) {
+    throw new Error(
+      `A CA rotation is in progress (${previous} is still trusted): finish it first with "skiff certs rotate --ca --finish".`,
+    );
+  }
+  write(asked, '');
+}
+
+export function isRotating(dir: string, file: string): boolean {
+  return existsSync(names(dir, file).previous);
+}
+
+export function isRotationRequested(dir: string, file: string): boolean {
+  return existsSync(names(dir, file).asked);
+}
+
+/** Trusts the newest authority alone. Whoever shows, or knows, nothing but the one before it is shut out from now on. */
+export function finishRotation(dir: string, file: string): void {
+  const { previous, cross } = names(dir, file);
+  // In this order: what is not trusted any more must not be shown.
+  rmSync(cross, { force: true });
+  rmSync(previous, { force: true });
+}
+
+/** Reads the CA named `file` and carries out a requested rotation. Throws where it is missing, damaged or expired. */
+export function loadSigner(dir: string, file: string, commonName: string, now: number): Signer {
+  const { asked, previous, cross, nextCert } = names(dir, file);
+  if (existsSync(nextCert)) replace(dir, file, now);
+  let pair = readCa(dir, file, now);
+  if (existsSync(asked) && !existsSync(previous)) {
+    createCa(dir, `${file}-next`, `${commonName}@${Math.floor(now / 1000)}`, now);
+    replace(dir, file, now);
+    pair = readCa(dir, file, now);
+  }
+  rmSync(asked, { force: true });
+  const { cert: ownCert } = pair;
+  const own = pair;
+  let authority: CertificateAuthority | undefined;
+  return {
+    pair,
+    certificate: new X509Certificate(ownCert),
+    bundle: [ownCert, read(previous) ?? ''].filter((text) => text !== '' && !hasExpired(text, now)).join(''),
+    chain: chainFor(ownCert, read(cross), now),
+    authority: () => {
+      authority ??= loadCa(own);
+      return authority;
+    },
+  };
+}
+
+/** Puts FILE-next in the place of FILE. Ends what was begun before, wherever that was left. */
+function replace(dir: string, file: string, now: number): void {
+  const { cert, key, nextCert, nextKey, previous, cross } = names(dir, file);
+  if (existsSync(nextKey)) {
+    rmSync(cross, { force: true });
+    const current = readCa(dir, file, now);
+    const next = readCa(dir, `${file}-next`, now);
+    replaceFile(previous, current.cert);
+    replaceFile(cross, crossSigned(next, current, now));
+    renameSync(nextKey, key);
+  } else {
+    // The key must have been moved already; otherwise a good certificate would be overwritten.
+    checkCa(dir, `${file}-next`, (name) => read(name.endsWith('.key') ? key : join(dir, name)));
+  }
+  renameSync(nextCert, cert);
+}
+
+/** What crosses over to the authority, if it is for this one: after a crash between two steps it may be for none. */
+function chainFor(cert: string, cross: string | undefined, now: number): string {
+  if (cross === undefined || hasExpired(cross, now)) return '';
+  const [one, other] = [new X509Certificate(cert), new X509Certificate(cross)];
+  return one.publicKey.equals(other.publicKey) ? cross : '';
+}
+
+const hasExpired = (cert: string, now: number) => new X509Certificate(cert).validToDate.getTime() <= now;
+
+function readCa(dir: string, file: string, now: number): KeyPair {
+  const { cert, key } = names(dir, file);
+  checkCa(dir, file, pkiReader(dir));
+  const pair = { cert: readFileSync(cert, 'utf8'), key: readFileSync(key, 'utf8') };
+  const end = new X509Certificate(pair.cert).validToDate;
+  if (end.getTime() <= now) throw new Error(`the CA certificate ${cert} expired at ${end.toISOString()}`);
+  return pair;
+}
+
+const caUsages = ['digital signature', 'key encipherment', 'cert sign'] as const;
+
+/** Creates a self-signed CA unless its certificate exists. A key left by an interrupted attempt is used, not replaced. */
+export function createCa(dir: string, file: string, commonName: string, now: number): void {
+  const paths = names(dir, file);
+  if (existsSync(paths.cert)) return;
+  if (!existsSync(paths.key)) replaceFile(paths.key, privateKeyPem(generateKey().privateKey));
+  const privateKey = parsePrivateKey(paths.key, read(paths.key));
+  const publicKey = createPublicKey(privateKey);
+  const cert = createCertificate({
+    subject: { commonName, organizations: [] },
+    publicKey,
+    signingKey: privateKey,
+    notBefore: now - BACKDATE_MS,
+    notAfter: now + CA_LIFETIME_MS,
+    isCa: true,
+    usages: caUsages,
+    names: { dns: [commonName.replace(/@.*/, '')] },
+  });
+  replaceFile(paths.cert, cert);
+}
+
+function crossSigned(next: KeyPair, by: KeyPair, now: number): string {
+  const authority = loadCa(by);
+  const [, commonName = ''] = /^CN=(.*)$/m.exec(new X509Certificate(next.cert).subject) ?? [];
+  return createCertificate({
+    subject: { commonName, organizations: [] },
+    publicKey: createPublicKey(createPrivateKey(next.key)),
+    issuer: authority,
+    signingKey: authority.key,
+    notBefore: now - BACKDATE_MS,
+    notAfter: Math.min(now + CA_LIFETIME_MS, authority.notAfter),
+    isCa: true,
+    usages: caUsages,
+  });
+}

@@ -1,0 +1,28 @@
+import type { ClusterPaths } from '../data-dir/paths.ts';
+import { replaceFile } from '../utils/fs/replace-file.ts';
+import type { ClusterCertificates } from './certificates.ts';
+import { buildKubeconfig } from './kubeconfig.ts';
+import { type Listener, localEndpoint } from './local-access.ts';
+
+/** Writes the kubeconfigs that lie in the data directory: for the administrator, and the parts of a node on this machine. */
+export function writeLocalKubeconfigs(
+  paths: ClusterPaths,
+  certificates: ClusterCertificates,
+  options: Listener & { readonly nodeName: string | undefined },
+): void {
+  const { nodeName } = options;
+  const { server, serverName } = localEndpoint(options);
+  const write = (file: string, name: string, certificate: ClusterCertificates['admin']) => {
+    const text = buildKubeconfig({
+      name,
+      server,
+      certificateAuthority: certificates.caBundle,
+      ...(serverName !== undefined && { serverName }),
+      credentials: { certificate },
+    });
+    replaceFile(file, text);
+  };
+  write(paths.adminKubeconfig, paths.instance, certificates.admin);
+  write(paths.proxyKubeconfig, 'system:kube-proxy', certificates.proxy);
+  if (certificates.node && nodeName) write(paths.nodeKubeconfig, `system:node:${nodeName}`, certificates.node.client);
+}

@@ -1,0 +1,173 @@
+/**
+ * FieldsV1 values kept as JSON text. managedFields are a third of a typical object and are rarely read, so the value is
+ * a frozen object whose properties parse the text on first access. Encoders copy the text.
+ */
+
+import { jsonParse } from '../../utils/json-parse.ts';
+import { deepFreeze } from './freeze.ts';
+import { isJsonObject, type JsonObject } from './json.ts';
+
+const SOURCE = Symbol('FieldsV1 source');
+
+export interface FieldsSource {
+  readonly text: string;
+  /** The text is exactly what FieldSet writes. */
+  readonly canonical: boolean;
+  /** For a canonical text: the shape that the set is known to fit. See `reconcileWithSchema`. */
+  fits: object | undefined;
+  parsed: JsonObject | undefined;
+}
+
+type LazyFields = JsonObject & { readonly [SOURCE]?: FieldsSource };
+
+/** Undefined for an ordinary object. */
+export const sourceOf = (value: LazyFields): FieldsSource | undefined => value[SOURCE];
+
+/** `JSON.stringify(value)`, without parsing a lazy value. */
+export const fieldsText = (value: JsonObject): string => sourceOf(value)?.text ?? JSON.stringify(value);
+
+const MAX_GETTERS = 256;
+/** Objects with the same getters share a hidden class. */
+const getters = new Map<string, PropertyDescriptor>();
+
+function getterOf(key: string): PropertyDescriptor {
+  let getter = getters.get(key);
+  if (!getter) {
+    getter = {
+      enumerable: true,
+      get(this: LazyFields): unknown {
+        const source = this[SOURCE];
+        if (source) source.parsed ??= deepFreeze(jsonParse(source.text));
+        return source?.parsed?.[key];
+      },
+    };
+    if (getters.size < MAX_GETTERS) getters.set(key, getter);
+  }
+  return getter;
+}
+
+/** Recent canonical values by a hash of their text, so that pods of one template share a value. */
+const recent: (JsonObject | undefined)[] = new Array(256).fill(undefined);
+const MAX_SHARED_LENGTH = 16 * 1024;
+const HASHED_CHARACTERS = 32;
+
+function slotOf(text: string): number {
+  let hash = text.length;
+  const stride = Math.ceil(text.length / HASHED_CHARACTERS);
+  for (let i = 0; i < text.length; i += stride) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
+  return (hash ^ (hash >>> 16)) & (recent.length - 1);
+}
+
+function shared(text: string, slot = slotOf(text)): JsonObject | undefined {
+  const value = recent[slot];
+  return value && sourceOf(value)?.text === text ? value : undefined;
+}
+
+function lazy(text: string, keys: readonly string[], canonical: boolean): JsonObject {
+  const source: FieldsSource = { text, canonical, fits: undefined, parsed: undefined };
+  const value: JsonObject = {};
+  Object.defineProperty(value, SOURCE, { value: source });
+  for (const key of keys) Object.defineProperty(value, key, getterOf(key));
+  return Object.freeze(value);
+}
+
+/** The value of a FieldSet's text, whose top-level keys are `keys`. */
+export function canonicalFields(text: string, keys: readonly string[]): JsonObject {
+  const slot = slotOf(text);
+  const known = shared(text, slot);
+  if (known) return known;
+  const value = lazy(text, keys, true);
+  if (text.length <= MAX_SHARED_LENGTH) recent[slot] = value;
+  return value;
+}
+
+/** The shape that all these values fit, if they are canonical and there is one. */
+export function commonFit(values: readonly unknown[]): object | undefined {
+  const [first, ...rest] = values.map((value) => (isJsonObject(value) ? sourceOf(value)?.fits : undefined));
+  return rest.every((fits) => fits === first) ? first : undefined;
+}
+
+/** The value for the text of one whose `commonFit` was `fits`. */
+export function restoredFields(text: string, fits: object): JsonObject {
+  const restored = canonicalFields(text, splitFields(text, Number.POSITIVE_INFINITY)?.keys ?? []);
+  const source = sourceOf(restored);
+  if (source) source.fits = fits;
+  return restored;
+}
+
+const MAX_LAZY_KEYS = 32;
+
+/** The value of a client's text; undefined unless that is compact JSON made of objects only. */
+export function fieldsOfText(text: string): JsonObject | undefined {
+  const known = shared(text);
+  if (known) return known;
+  const keys = splitFields(text)?.keys;
+  if (!keys || keys.length > MAX_LAZY_KEYS || keys.some((key, i) => keys.indexOf(key) < i)) return undefined;
+  return lazy(text, keys, false);
+}
+
+/** The same for a parsed value. */
+export function compactFields(value: JsonObject): JsonObject | undefined {
+  if (sourceOf(value)) return value;
+  try {
+    return fieldsOfText(JSON.stringify(value));
+  } catch (error) {
+    // Nested too deeply for JSON.stringify.
+    if (error instanceof RangeError) return undefined;
+    throw error;
+  }
+}
+
+const QUOTE = 0x22;
+const COMMA = 0x2c;
+const COLON = 0x3a;
+const BACKSLASH = 0x5c;
+const OPEN = 0x7b;
+const CLOSE = 0x7d;
+const rareEscape = /^(?:[/bfnrt]|u[0-9a-fA-F]{4})/;
+
+/** The offset after the JSON string that starts at `at`, or -1. */
+function stringEnd(text: string, at: number): number {
+  for (let i = at + 1; i < text.length; i++) {
+    const code = text.charCodeAt(i);
+    if (code === QUOTE) return i + 1;
+    if (code < 0x20) return -1;
+    if (code !== BACKSLASH) continue;
+    const escaped = text.charCodeAt(++i);
+    if (escaped !== QUOTE && escaped !== BACKSLASH && !rareEscape.test(text.slice(i, i + 5))) return -1;
+  }
+  return -1;
+}
+
+const MAX_LAZY_DEPTH = 100;
+
+/** The top-level keys of such a text, and the text of each value. Undefined if the syntax is anything else. */
+export function splitFields(
+  text: string,
+  maxDepth = MAX_LAZY_DEPTH,
+): { readonly keys: string[]; readonly values: string[] } | undefined {
+  const keys: string[] = [];
+  const values: string[] = [];
+  let at = 0;
+  let depth = 0;
+  let valueStart = 0;
+  for (;;) {
+    if (text.charCodeAt(at++) !== OPEN || ++depth > maxDepth) return undefined;
+    if (text.charCodeAt(at) === CLOSE) {
+      do {
+        at++;
+        if (--depth === 0) return at === text.length ? { keys, values } : undefined;
+        if (depth === 1) values.push(text.slice(valueStart, at));
+      } while (text.charCodeAt(at) === CLOSE);
+      if (text.charCodeAt(at++) !== COMMA) return undefined;
+    }
+    const end = text.charCodeAt(at) === QUOTE ? stringEnd(text, at) : -1;
+    if (end < 0 || text.charCodeAt(end) !== COLON) return undefined;
+    if (depth === 1) {
+      const key = text.slice(at + 1, end - 1);
+      keys.push(key.includes('\\') ? jsonParse(text.slice(at, end)) : key);
+      valueStart = end + 1;
+    }
+    at = end + 1;
+  }
+}

@@ -1,0 +1,60 @@
+import { beforeEach, expect, test } from 'vitest';
+import { meterStalls } from '../../../test/support/stalls.ts';
+import { settle } from './clock.ts';
+import { mapInSlices, settleInSlices, timeSlices } from './time-slices.ts';
+
+beforeEach(() => settle());
+
+const numbers = (length: number) => Array.from({ length }, (_, i) => i);
+
+test('concurrent callers whose work follows an await do not share one slice', async () => {
+  const meter = meterStalls();
+  const order: number[] = [];
+  await Promise.all(
+    numbers(50).map(async (i) => {
+      await timeSlices.enter();
+      for (let step = 0; step < 5; step++) await Promise.resolve();
+      meter.spend(20);
+      order.push(i);
+    }),
+  );
+  expect(meter.longest).toBe(20);
+  expect(order).toEqual(numbers(50));
+});
+
+test('settleInSlices starts expensive runs one by one, and keeps results and failures in order', async () => {
+  const meter = meterStalls();
+  const results = await settleInSlices(numbers(100), async (i) => {
+    await Promise.resolve();
+    meter.spend(30);
+    if (i === 7) throw new Error('seven');
+    return i;
+  });
+  expect(meter.longest).toBe(30);
+  expect(results.map((result) => (result.status === 'fulfilled' ? result.value : -1))).toEqual(
+    numbers(100).with(7, -1),
+  );
+});
+
+test('settleInSlices does not wait for one run to end before it starts the next', async () => {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  let started = 0;
+  const all = settleInSlices(numbers(200), () => {
+    started++;
+    return promise;
+  });
+  await settle();
+  expect(started).toBe(200);
+  resolve();
+  expect(await all).toHaveLength(200);
+});
+
+test('mapInSlices yields when the slice is used up', async () => {
+  const meter = meterStalls();
+  const doubled = await mapInSlices(numbers(100), (i) => {
+    meter.spend(3);
+    return i * 2;
+  });
+  expect(meter.longest).toBe(9);
+  expect(doubled).toEqual(numbers(100).map((i) => i * 2));
+});

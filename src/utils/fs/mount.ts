@@ -1,0 +1,54 @@
+import { messageOf } from '../errors/message-of.ts';
+import { runStorageTool, StorageToolError } from '../process/storage-tool.ts';
+import { canonicalPath, isWithin, mountsBelow } from './mount-table.ts';
+
+const UNMOUNT_TIMEOUT_MS = 30_000;
+
+/** mount(8). Paths go to the kernel as they are, so that /proc/PID/fd/N is not resolved twice. */
+export const mount = (...args: readonly string[]): Promise<void> => run('mount', args);
+
+/**
+ * Unmounts everything below `dir`, and `dir` itself unless `keepSelf`. Symlinks in `dir` are resolved. Busy mounts, and
+ * those of a file server that does not respond, are detached lazily. Rejects if a mount stays.
+ */
+export async function unmountBelow(dir: string, { keepSelf = false } = {}): Promise<void> {
+  const base = await canonicalPath(dir);
+  let failure: unknown;
+  // A round takes one layer: mounts may be stacked, or cover others.
+  for (let before = Number.POSITIVE_INFINITY; ; ) {
+    const points = (await mountsBelow(base)).map((m) => m.point).filter((point) => !keepSelf || point !== base);
+    if (points.length === 0) return;
+    if (points.length >= before) throw failure ?? new Error(`cannot unmount ${points.join(', ')}`);
+    before = points.length;
+    for (const point of new Set(points)) {
+      const others = points.filter((other) => other !== point);
+      if (others.some((other) => isWithin(other, point))) continue;
+      try {
+        await (others.some((other) => isWithin(point, other)) ? detachTree(point) : unmount(point));
+      } catch (error) {
+        failure = error;
+      }
+    }
+  }
+}
+
+/** Mounts inside a bind mount may be propagated copies of the host's: unmounting a shared copy unmounts the original. */
+async function detachTree(point: string): Promise<void> {
+  await mount('--make-rprivate', point);
+  await run('umount', ['--lazy', point]);
+}
+
+async function unmount(point: string): Promise<void> {
+  try {
+    // umount.nfs contacts the server, and would outlive the timeout.
+    await run('umount', ['--internal-only', point], UNMOUNT_TIMEOUT_MS);
+  } catch (error) {
+    if (error instanceof StorageToolError && error.timedOut) return run('umount', ['--internal-only', '--lazy', point]);
+    if (!messageOf(error).includes('is busy')) throw error;
+    await detachTree(point);
+  }
+}
+
+async function run(program: string, args: readonly string[], timeout?: number): Promise<void> {
+  await runStorageTool(program, ['--no-canonicalize', ...args], { timeout });
+}

@@ -1,0 +1,73 @@
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { FakeClock } from '../async/clock.ts';
+import { RECLAIM_INTERVAL_MS, reportGarbage, startMemoryReclaimer } from './memory-reclaimer.ts';
+import { processMemory } from './process-memory.ts';
+
+/** Returns a function that runs one interval, and resolves with what the reclaimer did. */
+function setUp(collectionMs = 10) {
+  const clock = new FakeClock();
+  const calls: string[] = [];
+  let bytes = 50e6;
+  let cpu = 0;
+  const memory = {
+    heapUsedBytes: () => bytes,
+    residentBytes: () => bytes,
+    allocatedBytes: () => bytes,
+    cpuMs: () => cpu,
+    trim: () => void calls.push('trim'),
+    collectGarbage() {
+      calls.push('gc');
+      cpu += collectionMs;
+    },
+  };
+  onTestFinished(startMemoryReclaimer(memory, clock).stop);
+  return async (cpuMs: number, megabytes: number) => {
+    cpu += cpuMs;
+    bytes = megabytes * 1e6;
+    await clock.advance(RECLAIM_INTERVAL_MS);
+    return calls.splice(0).join();
+  };
+}
+
+test('collects and trims once after a burst, not during it', async () => {
+  const run = setUp();
+  expect([await run(9000, 500), await run(0, 500), await run(0, 500), await run(0, 500)]).toEqual([
+    '',
+    'gc',
+    'trim',
+    '',
+  ]);
+});
+
+test('leaves a process alone that has not grown', async () => {
+  const run = setUp();
+  expect([await run(9000, 60), await run(0, 60)]).toEqual(['', '']);
+});
+
+test('trims a busy process whose heap has shrunk', async () => {
+  const run = setUp();
+  expect([await run(9000, 500), await run(9000, 100)]).toEqual(['', 'trim']);
+});
+
+test('an expensive collection is not repeated soon', async () => {
+  const run = setUp(1000);
+  expect([await run(900, 500), await run(900, 500), await run(900, 500)]).toEqual(['gc', 'trim', '']);
+});
+
+test.each([
+  ['once for large objects in a small heap', 1e6, 100, 'gc'],
+  ['never without growth', 1e6, 50, ''],
+  ['never for small objects', 1e4, 100, ''],
+  ['never in a large heap', 1e6, 500, ''],
+])('under load, collects %s', async (_, bytes, heapMegabytes, expected) => {
+  const run = setUp();
+  await run(9000, heapMegabytes);
+  for (let total = 0; total < 200e6; total += bytes) reportGarbage(bytes);
+  expect(await run(9000, heapMegabytes)).toBe(expected);
+});
+
+test.runIf(process.platform === 'linux')('malloc_trim can be called', () => {
+  const info = vi.fn();
+  processMemory({ info }).trim();
+  expect(info).not.toHaveBeenCalled();
+});

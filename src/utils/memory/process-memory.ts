@@ -1,0 +1,54 @@
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { messageOf } from '../errors/message-of.ts';
+import type { Logger } from '../log.ts';
+import type { TunableHeap } from './heap-tuner.ts';
+import { libcFunction } from './libc.ts';
+import type { ProcessMemory } from './memory-reclaimer.ts';
+
+let gc: (() => void) | undefined;
+
+/** Runs a full garbage collection, also in a process that was started without --expose-gc. */
+export function collectGarbage(): void {
+  if (!gc) {
+    setFlagsFromString('--expose-gc');
+    gc = runInNewContext('gc');
+  }
+  gc?.();
+}
+
+function loadMallocTrim(log: Pick<Logger, 'info'>): (padding: number) => void {
+  try {
+    return libcFunction('int malloc_trim(size_t)');
+  } catch (error) {
+    log.info(
+      { error: messageOf(error) },
+      'malloc_trim needs glibc and the optional package koffi; freed memory may stay resident',
+    );
+    return () => undefined;
+  }
+}
+
+export function processMemory(log: Pick<Logger, 'info'>): ProcessMemory & TunableHeap {
+  let mallocTrim: ((padding: number) => void) | undefined;
+  return {
+    heapUsedBytes: () => getHeapStatistics().used_heap_size,
+    youngBytes: () => getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')?.space_size ?? 0,
+    hasMaglev: Boolean(Reflect.get(process.config.variables, 'v8_enable_maglev')),
+    setFlag: setFlagsFromString,
+    residentBytes: process.memoryUsage.rss,
+    allocatedBytes() {
+      const { heapTotal, external } = process.memoryUsage();
+      return heapTotal + external;
+    },
+    cpuMs() {
+      const { user, system } = process.cpuUsage();
+      return (user + system) / 1000;
+    },
+    collectGarbage,
+    trim() {
+      mallocTrim ??= loadMallocTrim(log);
+      mallocTrim(0);
+    },
+  };
+}
