@@ -214,7 +214,7 @@ describe('LmdbStore', () => {
 
   test('a full disk fails writes without exposing them, and the store recovers', async () => {
     const path = directory();
-    const script = join(import.meta.dirname, 'full-disk-writer.ts');
+    const script = join(import.meta.dirname, 'full-disk-writer.testing.ts');
     const child = started(spawn('prlimit', ['--fsize=20000000:', process.execPath, script, path]));
     const decode = (line: string): Record<string, number[]> => JSON.parse(line);
     const sorted = (list: number[] | undefined) => [...(list ?? [])].sort((a, b) => a - b);
@@ -289,7 +289,7 @@ interface Writer {
 }
 
 function crashWriter(path: string, round: number): Writer {
-  const script = join(import.meta.dirname, 'crash-writer.ts');
+  const script = join(import.meta.dirname, 'crash-writer.testing.ts');
   return started(spawn(process.execPath, [script, path, String(round)]));
 }
 
