@@ -1,16 +1,16 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 
 const docs = join(import.meta.dirname, '..', '..', 'docs');
 /** A page cites a test as `[claim](FILE "TITLE")`. */
 const CITATION = /\]\(([^)\s]+\.test\.ts)(?:\s+"([^"]+)")?\)/g;
 
-function brokenCitations(text: string): string[] {
+function brokenCitations(text: string, folder = docs): string[] {
   return [...text.matchAll(CITATION)].flatMap(([, file = '', title]) => {
-    if (!existsSync(join(docs, file))) return `no file ${file}`;
+    if (!existsSync(join(folder, file))) return `no file ${file}`;
     if (title === undefined) return `no title for ${file}`;
-    const source = readFileSync(join(docs, file), 'utf8');
+    const source = readFileSync(join(folder, file), 'utf8');
     return source.includes(`'${title}'`) || source.includes(`"${title}"`) ? [] : `no test "${title}" in ${file}`;
   });
 }
@@ -26,8 +26,8 @@ test('reports a missing file, a missing title and part of a title', () => {
   ]);
 });
 
-test.each(['security.md', 'advisories.md'])('the tests that %s cites exist', (page) => {
+test.each(['reference/security.md', 'internals/advisories.md'])('the tests that %s cites exist', (page) => {
   const text = readFileSync(join(docs, page), 'utf8');
   expect(text).toMatch(CITATION);
-  expect(brokenCitations(text)).toEqual([]);
+  expect(brokenCitations(text, dirname(join(docs, page)))).toEqual([]);
 });
