@@ -99,7 +99,7 @@ const entry = (name: string, type: Entry['type'] = 'file', target = ''): Entry =
   type,
   target,
 });
-const linkUp = entry('volumes/v/up', 'symlink', '..');
+const linkUp = entry('volumes/v/up', 'symlink', '../..');
 
 test.each<[string, Entry[]]>([
   ['a parent reference', [entry('volumes/v/../../outside')]],

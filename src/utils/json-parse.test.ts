@@ -75,7 +75,7 @@ describe('jsonParse', () => {
   it('is the only caller of JSON.parse in the source', () => {
     const src = join(import.meta.dirname, '..');
     // These hold scripts for child processes, whose input Skiff writes and which can import nothing.
-    const allowed = ['cluster/nodes/loopback-relay.ts', 'network/announce.ts', 'network/probe-pods.ts'];
+    const allowed = ['host/nodes/loopback-relay.ts', 'network/announce.ts', 'network/probe-pods.ts'];
     const callers = readdirSync(src, { recursive: true, encoding: 'utf8' })
       .filter((file) => /(?<!\.test)\.tsx?$/.test(file))
       .filter((file) => /JSON\.parse[(,)]|\.json\(\)/.test(readFileSync(join(src, file), 'utf8')));

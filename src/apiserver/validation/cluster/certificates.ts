@@ -191,7 +191,7 @@ const requestUpdate = define<Request, RequestUpdate>(() => [
         ),
         whenParent(
           (_, { old }) => decisions.some((type) => ofType(old, type).length === 0),
-          withContext(() => new Set<string>(), each({ type: at('../../..', singleDecision) })),
+          withContext(() => new Set<string>(), each({ type: at('../..', singleDecision) })),
         ),
       ],
     },

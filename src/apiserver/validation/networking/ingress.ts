@@ -68,11 +68,11 @@ const backend = define<IngressBackend>(() =>
           {},
           firstError(
             at(
-              '../../..',
+              '../..',
               invalidIf(({ name, number }) => name && number, 'cannot set both port name & port number', emptyString),
             ),
             at(
-              '../../..',
+              '../..',
               missingIf(({ name, number }) => !name && !number, 'port name or number is required'),
             ),
             { name: optional(portName), number: optional(portNumber) },

@@ -52,7 +52,7 @@ function stackList(field: 'clusterIPs' | 'ipFamilies', noun: string): Rule<Servi
   const replaced: Rule<Update<string>, unknown, ServiceSpec> = invalidIf(changed, FIXED, (_, spec) => spec[field]);
   return when(
     (spec, _, update) => growth(spec, update) === 0,
-    at(field, derived(entries, each(field === 'ipFamilies' ? at(`../../../${first}`, replaced) : replaced))),
+    at(field, derived(entries, each(field === 'ipFamilies' ? at(`../../${first}`, replaced) : replaced))),
     [
       at(
         first,

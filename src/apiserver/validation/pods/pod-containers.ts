@@ -43,9 +43,9 @@ export const unpaddedImage = define<string>(() =>
 const resizePolicy = define<ContainerResizePolicy, PodScope>(() => [
   unique(({ resourceName }) => resourceName),
   {
-    resourceName: at('../../..', required(oneOf('cpu', 'memory'))),
+    resourceName: at('../..', required(oneOf('cpu', 'memory'))),
     restartPolicy: at(
-      '../../..',
+      '../..',
       required(oneOf('NotRequired', 'RestartContainer')),
       invalidIf(
         (policy, _, { spec }) => spec.restartPolicy === 'Never' && policy !== 'NotRequired',

@@ -27,7 +27,7 @@ const handler = define<Pick<Probe, 'grpc'> & LifecycleHandler, PodScope>(() =>
         path: required(),
         port: portNumberOrName,
         scheme: orEmpty(oneOf('HTTP', 'HTTPS')),
-        httpHeaders: each({ name: at('../../..', headerName) }),
+        httpHeaders: each({ name: at('../..', headerName) }),
       },
       tcpSocket: { port: portNumberOrName },
       grpc: { port: portNumber },

@@ -87,7 +87,7 @@ const containerLevel = define<Update<PodSpec>>(() =>
     [
       eachPair('initContainers', nothingRemoved('resource')),
       eachPair('containers', nothingRemoved('resource')),
-      eachPair('containers', at('../../..', forbiddenIf(changesMore, ONLY))),
+      eachPair('containers', at('../..', forbiddenIf(changesMore, ONLY))),
       eachPair('initContainers', [
         forbiddenIf(changesMore, 'only cpu and memory resources for init or sidecar containers are mutable'),
         forbiddenIf(

@@ -61,7 +61,7 @@ const keyToPath = define<KeyToPath>(() => ({ key: required(), path: required(vol
 /** Kubernetes reports these errors at the volume source, without `items[i]`. */
 const downwardFile = define<DownwardAPIVolumeFile>(() =>
   at(
-    '../../..',
+    '../..',
     { path: required(volumeFilePath) },
     when(
       ({ fieldRef }) => fieldRef,
@@ -92,7 +92,7 @@ const downwardFile = define<DownwardAPIVolumeFile>(() =>
 /** The context is the set of paths that the projected volume has so far. */
 const freePath = <P>(shown: (file: string, source: P) => unknown): Rule<{ readonly path: string }, Set<string>, P> =>
   at(
-    '../../../../../..',
+    '../../../../..',
     invalidIf(
       ({ path }, _, taken) => path && taken.size === taken.add(path).size,
       'conflicting duplicate paths',

@@ -166,7 +166,7 @@ const csiNode = define<CSINode>(() => ({
         nodeID: required(invalidIf((id) => Buffer.byteLength(id) > 256, 'must be 256 characters or less')),
         allocatable: { count: nonNegative },
       },
-      { name: unique(), topologyKeys: each(at('../../..', required(), unique(), qualifiedName)) },
+      { name: unique(), topologyKeys: each(at('../..', required(), unique(), qualifiedName)) },
     ),
   },
 }));
