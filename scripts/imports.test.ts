@@ -76,3 +76,9 @@ test('reports a cycle between nested folders that runs through different files a
   ]);
   expect(check({ ...files, 'kubelet/z/e.ts': "import '../w/f.ts';" })).toEqual([]);
 });
+
+test('reports a cycle between files of one folder', () => {
+  expect(check({ 'api/a.ts': "import './b.ts';", 'api/b.ts': "import type { A } from './a.ts';" })).toEqual([
+    'import cycle between files: src/api/a.ts imports src/api/b.ts; src/api/b.ts imports src/api/a.ts',
+  ]);
+});

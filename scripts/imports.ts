@@ -1,4 +1,4 @@
-// The import rules of src: an allow-list per folder, and no cycles between folders. Type imports count.
+// The import rules of src: an allow-list per folder, and no cycles between folders or files. Type imports count.
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize, relative } from 'node:path';
 
@@ -77,7 +77,8 @@ export function importViolations(root: string): string[] {
   return [
     ...[...unlisted].map((unit) => `src/${unit} has no allow-list in scripts/imports.ts`),
     ...imports.flatMap((one) => forbidden(one) ?? []),
-    ...cycles(imports),
+    ...cycles(imports, 'folders', dirname),
+    ...cycles(imports, 'files', (file) => file),
   ];
 }
 
@@ -109,22 +110,22 @@ function forbidden({ file, target }: Import): string | undefined {
 }
 
 /** Reports one cycle per back edge of a depth-first search, with an example import for each step. */
-function cycles(imports: readonly Import[]): string[] {
-  const crossing = imports.filter(({ file, target }) => dirname(file) !== dirname(target));
-  const byFolder = Map.groupBy(crossing, ({ file }) => dirname(file));
+function cycles(imports: readonly Import[], between: string, nodeOf: (file: string) => string): string[] {
+  const crossing = imports.filter(({ file, target }) => nodeOf(file) !== nodeOf(target));
+  const byNode = Map.groupBy(crossing, ({ file }) => nodeOf(file));
   const finished = new Set<string>();
   const found: string[] = [];
-  const visit = (folder: string, path: readonly Import[]): void => {
-    const start = path.findIndex(({ file }) => dirname(file) === folder);
+  const visit = (node: string, path: readonly Import[]): void => {
+    const start = path.findIndex(({ file }) => nodeOf(file) === node);
     if (start >= 0) {
       const steps = path.slice(start).map(({ file, target }) => `${file} imports ${target}`);
-      found.push(`import cycle between folders: ${steps.join('; ')}`);
-    } else if (!finished.has(folder)) {
-      const edges = new Map(byFolder.get(folder)?.map((one) => [dirname(one.target), one]));
+      found.push(`import cycle between ${between}: ${steps.join('; ')}`);
+    } else if (!finished.has(node)) {
+      const edges = new Map(byNode.get(node)?.map((one) => [nodeOf(one.target), one]));
       for (const [next, one] of edges) visit(next, [...path, one]);
-      finished.add(folder);
+      finished.add(node);
     }
   };
-  for (const folder of byFolder.keys()) visit(folder, []);
+  for (const node of byNode.keys()) visit(node, []);
   return found;
 }

@@ -1,6 +1,6 @@
 import type { Pod } from '../api/core/v1.gen.ts';
 import type { NodeResult } from '../scheduler/explain.ts';
-import type { Status } from '../scheduler/framework/types.ts';
+import type { Status } from '../scheduler/framework/status.ts';
 
 /** Nodes listed without --all. */
 const MAX_NODES = 20;

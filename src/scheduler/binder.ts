@@ -8,7 +8,7 @@ import type { PodGroups } from './cache/pod-groups.ts';
 import type { FailureHandler } from './failure-handler.ts';
 import type { SchedulerMetrics } from './framework/metrics.ts';
 import { writeNomination } from './framework/nomination.ts';
-import type { Status } from './framework/types.ts';
+import type { Status } from './framework/status.ts';
 import type { WaitingPods } from './framework/waiting-pods.ts';
 import type { SchedulingQueue } from './queue/scheduling-queue.ts';
 import type { BindingCycle } from './runtime/binding-cycle.ts';

@@ -1,6 +1,6 @@
 import { messageOf } from '../utils/errors/message-of.ts';
 import type { NodeInfo } from './cache/node-info.ts';
-import type { Status } from './framework/types.ts';
+import type { Status } from './framework/status.ts';
 import { CycleState } from './model/cycle-state.ts';
 import type { PodInfo } from './model/pod-info.ts';
 import {

@@ -2,6 +2,7 @@
 
 import type { Pod } from '../api/core/v1.gen.ts';
 import type { NodeInfo } from './cache/node-info.ts';
+import type { Status as FrameworkStatus } from './framework/status.ts';
 import type * as framework from './framework/types.ts';
 import type { CycleState } from './model/cycle-state.ts';
 import type { PodInfo } from './model/pod-info.ts';
@@ -14,7 +15,7 @@ export type { ClusterEvent } from './model/events.ts';
 export type { NodeInfo, PodInfo };
 
 /** Why a pod is rejected. Return undefined to accept it. */
-export type Status = Omit<framework.Status, 'plugin'>;
+export type Status = Omit<FrameworkStatus, 'plugin'>;
 
 /** What the scheduler offers a plugin. */
 export interface Handle

@@ -1,7 +1,8 @@
 import type { Steps } from '../utils/async/turns.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
 import type { Cache } from './cache/cache.ts';
-import type { Nomination, QueuedPodInfo, Status } from './framework/types.ts';
+import type { Status } from './framework/status.ts';
+import type { Nomination, QueuedPodInfo } from './framework/types.ts';
 import type { WaitingPods } from './framework/waiting-pods.ts';
 import { GANG_SCHEDULING } from './plugins/gang-scheduling.ts';
 import type { BindingCycle } from './runtime/binding-cycle.ts';

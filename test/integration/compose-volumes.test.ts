@@ -4,8 +4,8 @@ import { REQUIRE_MOUNTS_ANNOTATION, unmountedVolumesMessage } from '../../src/ap
 import { claimNamesOf } from '../../src/api/helpers/persistent-volumes.ts';
 import type { ResourceClient } from '../../src/client/client.ts';
 import { manifestsOf } from '../../src/compose/convert/convert.ts';
+import type { NodeFiles } from '../../src/compose/run/inventory.ts';
 import { findOwn, type Session, SUPPORTING_TYPES, WORKLOAD_TYPES } from '../../src/compose/run/inventory.ts';
-import type { NodeFiles } from '../../src/compose/run/node-files.ts';
 import { listReplicas } from '../../src/compose/run/ps.ts';
 import { saveImageVolumes } from '../../src/compose/run/save-image-volumes.ts';
 import {

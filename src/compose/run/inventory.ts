@@ -9,13 +9,34 @@ import type { Client } from '../../client/client.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { keyOf } from '../convert/convert.ts';
 import { objectName, PROJECT_LABEL, SERVICE_LABEL } from '../convert/manifest.ts';
-import type { NodeFiles } from './node-files.ts';
 
 export const POLL_MS = 200;
 export const FIELD_MANAGER = 'skiff-compose';
 
 export const WORKLOAD_TYPES: readonly ResourceType<KubeObject>[] = [deployments, daemonsets, jobs];
 export const SUPPORTING_TYPES: readonly ResourceType<KubeObject>[] = [services, networkpolicies, secrets, configmaps];
+
+/** A directory of a node that is deleted with its container or pod. */
+export interface TransientVolume {
+  readonly container: string;
+  /** In the container. */
+  readonly target: string;
+  /** On the node. */
+  readonly path: string;
+}
+
+/** The disks of the nodes on this machine. */
+export interface NodeFiles {
+  /** The pod's disk-backed `emptyDir` and image volumes. Undefined if no node that this command can read has the pod. */
+  transientVolumes(pod: Pod): Promise<readonly TransientVolume[] | undefined>;
+  /** Moves a volume into an empty directory, with its container's last writes. False, and no change, if that has files. */
+  move(pod: Pod, volume: TransientVolume, destination: string): Promise<boolean>;
+  /**
+   * Copies the image's files at a stopped container's VOLUME paths into the directories for those paths, unless they have
+   * files. Returns the paths that it found.
+   */
+  seed(pod: Pod, container: string, destinations: ReadonlyMap<string, string>): Promise<readonly string[]>;
+}
 
 export interface Session {
   readonly client: Client;

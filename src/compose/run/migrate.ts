@@ -9,9 +9,17 @@ import { anonymousClaim, renamedClaim } from '../convert/claims.ts';
 import { digest, type Manifest, objectName } from '../convert/manifest.ts';
 import { REVISION_ANNOTATION } from './annotations.ts';
 import { ensureClaim } from './claims.ts';
-import { isOriginal, listOwn, listWorkloads, type Session, serviceOf, workloadNameOf } from './inventory.ts';
+import {
+  isOriginal,
+  listOwn,
+  listWorkloads,
+  type Session,
+  serviceOf,
+  type TransientVolume,
+  workloadNameOf,
+} from './inventory.ts';
 import { hasImageVolume } from './mount-info.ts';
-import { claimDirectory, hasStarted, type TransientVolume } from './node-files.ts';
+import { claimDirectory, hasStarted } from './node-files.ts';
 
 export interface Migration {
   readonly service: string;

@@ -4,11 +4,15 @@ import { addTo, type Resources, readResources } from '../../api/helpers/resource
 import { isMigrated } from '../model/csi-migration.ts';
 import type { PodInfo } from '../model/pod-info.ts';
 import { NodeColumns, NodeResources } from './node-columns.ts';
-import type { PodCounts } from './pod-counts.ts';
 
 // Shared by most nodes, which avoids a CPU cache miss per node.
 const noTaints: readonly Taint[] = [];
-const nobody: ReadonlyMap<string, PodInfo> = new Map();
+const noPods: ReadonlyMap<string, PodInfo> = new Map();
+
+interface PodObserver {
+  add(pod: PodInfo, node: NodeInfo): void;
+  remove(pod: PodInfo, node: NodeInfo): void;
+}
 
 /** A node and the aggregated state of its pods. */
 export class NodeInfo {
@@ -39,14 +43,14 @@ export class NodeInfo {
   /** The number of its pods' inline in-tree volumes that CSI drivers attach. Shared ones count once per pod. */
   inlineVolumeCount = 0;
   /** Pods nominated to this node, by uid. */
-  nominated = nobody;
+  nominated = noPods;
   readonly #ports = new HostPortSet();
   /** How many of the pods use a volume claim, by "namespace/name". */
   readonly #claims = new Map<string, number>();
-  readonly #counts: PodCounts | undefined;
+  readonly #counts: PodObserver | undefined;
 
   /** `counts`, if given, is notified of pod changes. */
-  constructor(name: string, columns = new NodeColumns(), counts?: PodCounts) {
+  constructor(name: string, columns = new NodeColumns(), counts?: PodObserver) {
     this.name = name;
     this.columns = columns;
     this.slot = columns.allocate();
@@ -95,7 +99,7 @@ export class NodeInfo {
 
   withdraw(uid: string): void {
     const others = [...this.nominated].filter(([other]) => other !== uid);
-    this.nominated = others.length > 0 ? new Map(others) : nobody;
+    this.nominated = others.length > 0 ? new Map(others) : noPods;
   }
 
   /** The number of distinct volume claims that its pods use. */

@@ -4,7 +4,7 @@ import type { Logger } from '../../utils/log.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import { type ExtenderConfiguration, hasVerbs, type Verb } from '../config/extenders.ts';
 import type { Candidate } from '../framework/preemption.ts';
-import type { Code, Status } from '../framework/types.ts';
+import type { Code, Status } from '../framework/status.ts';
 import type { ExtenderResults } from '../runtime/extender-results.ts';
 import { HttpExtender } from './http-extender.ts';
 

@@ -1,6 +1,5 @@
 import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import { exponential, type Histogram, labelText, type Registry, Values } from '../../utils/metrics.ts';
-import type { QueuedPodInfo } from './types.ts';
 
 /** kube-scheduler's queue names. */
 export type QueueName = 'active' | 'backoff' | 'unschedulable' | 'gated';
@@ -113,7 +112,7 @@ export class SchedulerMetrics {
   }
 
   /** `now` is on the queue's clock. */
-  bound({ attempts, added }: QueuedPodInfo, now: number): void {
+  bound({ attempts, added }: { readonly attempts: number; readonly added: number }, now: number): void {
     this.#tries.observe('', attempts);
     this.#sliOf(Math.min(attempts, MAX_ATTEMPTS)).observe((now - added) / 1000);
   }

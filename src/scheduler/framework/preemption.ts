@@ -3,7 +3,7 @@ import type { PodDisruptionBudget } from '../../api/policy/v1.gen.ts';
 import type { Steps } from '../../utils/async/turns.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { PodInfo } from '../model/pod-info.ts';
-import type { Status } from './types.ts';
+import type { Status } from './status.ts';
 
 /** A node on which the pod fits once the victims are evicted. */
 export interface Candidate {

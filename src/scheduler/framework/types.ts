@@ -18,6 +18,7 @@ import type { ClusterEvent } from '../model/events.ts';
 import type { PodInfo } from '../model/pod-info.ts';
 import type { SchedulerMetrics } from './metrics.ts';
 import type { Candidate } from './preemption.ts';
+import type { Status } from './status.ts';
 import type { WaitingPods } from './waiting-pods.ts';
 
 /** https://kubernetes.io/docs/concepts/scheduling-eviction/scheduling-framework/ */
@@ -51,18 +52,6 @@ export const byExtensionPoint = <T>(at: (point: ExtensionPoint) => T): Readonly<
   bind: at('bind'),
   postBind: at('postBind'),
 });
-
-export type Code =
-  | 'Unschedulable'
-  /** Unschedulable, and evicting other pods would not help. */
-  | 'UnschedulableAndUnresolvable';
-
-/** A rejection. Success is the absence of a status, so the common case allocates nothing. */
-export interface Status {
-  readonly code: Code;
-  readonly plugin: string;
-  readonly reasons: readonly string[];
-}
 
 /** The framework handle, for plugins that need more than pods and nodes or that write to the API. */
 export interface Handle {

@@ -1,7 +1,7 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { formatDuration } from '../../schema/scalars/duration.ts';
 import type { Clock, Timer } from '../../utils/async/clock.ts';
-import type { Status } from './types.ts';
+import type { Status } from './status.ts';
 
 /** Upper bound on a Permit timeout. */
 const MAX_WAIT_MS = 15 * 60_000;

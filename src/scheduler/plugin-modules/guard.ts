@@ -3,6 +3,7 @@ import { isJsonObject } from '../../schema/json/json.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
 import { NodeInfo } from '../cache/node-info.ts';
+import type { Status } from '../framework/status.ts';
 import {
   type AnyPlugin,
   extensionPoints,
@@ -10,7 +11,6 @@ import {
   maxNodeScore,
   type Nomination,
   type NoNomination,
-  type Status,
 } from '../framework/types.ts';
 import { clusterEvents } from '../model/events.ts';
 import { PluginError } from '../runtime/binding-cycle.ts';

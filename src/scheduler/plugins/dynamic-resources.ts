@@ -17,7 +17,8 @@ import {
 } from '../dynamic-resources/claim-writes.ts';
 import { delegate, type ResourceClasses } from '../dynamic-resources/extended-resources.ts';
 import { AllocationError } from '../dynamic-resources/selectors.ts';
-import { type AnyPlugin, type Handle, normalizeByMaximum, type Status } from '../framework/types.ts';
+import type { Status } from '../framework/status.ts';
+import { type AnyPlugin, type Handle, normalizeByMaximum } from '../framework/types.ts';
 import type { CycleState } from '../model/cycle-state.ts';
 import type { PodInfo } from '../model/pod-info.ts';
 

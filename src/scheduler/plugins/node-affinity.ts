@@ -5,7 +5,8 @@ import {
   type NodeMatcher,
   nodesNamedBy,
 } from '../../api/helpers/node-affinity.ts';
-import { type AnyPlugin, normalizeByMaximum, type Status } from '../framework/types.ts';
+import type { Status } from '../framework/status.ts';
+import { type AnyPlugin, normalizeByMaximum } from '../framework/types.ts';
 import type { CycleState } from '../model/cycle-state.ts';
 import { requiredNodesOf } from '../model/required-nodes.ts';
 

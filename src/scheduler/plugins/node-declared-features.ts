@@ -1,5 +1,6 @@
 import type { Container, Pod } from '../../api/core/v1.gen.ts';
-import type { AnyPlugin, Status } from '../framework/types.ts';
+import type { Status } from '../framework/status.ts';
+import type { AnyPlugin } from '../framework/types.ts';
 
 const name = 'NodeDeclaredFeatures';
 const refusal: Status = {

@@ -1,4 +1,5 @@
-import type { AnyPlugin, Status } from '../framework/types.ts';
+import type { Status } from '../framework/status.ts';
+import type { AnyPlugin } from '../framework/types.ts';
 
 const refusal: Status = {
   code: 'UnschedulableAndUnresolvable',

@@ -1,6 +1,7 @@
 import { type HostPort, HostPortSet } from '../../api/helpers/host-ports.ts';
 import { getOrCreate } from '../../utils/collections/get-or-create.ts';
-import type { AnyPlugin, Status } from '../framework/types.ts';
+import type { Status } from '../framework/status.ts';
+import type { AnyPlugin } from '../framework/types.ts';
 
 const refusal: Status = {
   code: 'Unschedulable',

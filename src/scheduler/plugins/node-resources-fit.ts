@@ -1,7 +1,8 @@
 import { isNative } from '../../api/validation/resources.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import { isDelegated } from '../dynamic-resources/extended-resources.ts';
-import type { AnyPlugin, Status } from '../framework/types.ts';
+import type { Status } from '../framework/status.ts';
+import type { AnyPlugin } from '../framework/types.ts';
 import type { CycleState } from '../model/cycle-state.ts';
 import type { PodInfo } from '../model/pod-info.ts';
 import { nodeScorer, type ScoringStrategy } from './resource-scoring.ts';

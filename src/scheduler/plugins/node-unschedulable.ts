@@ -1,5 +1,6 @@
 import { tolerated } from '../../api/helpers/tolerations.ts';
-import type { AnyPlugin, Status } from '../framework/types.ts';
+import type { Status } from '../framework/status.ts';
+import type { AnyPlugin } from '../framework/types.ts';
 
 const refusal: Status = {
   code: 'UnschedulableAndUnresolvable',

@@ -2,7 +2,8 @@ import type { Pod } from '../../api/core/v1.gen.ts';
 import { claimNamesOf } from '../../api/helpers/persistent-volumes.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { VolumeCache } from '../cache/volume-cache.ts';
-import type { AnyPlugin, Handle, Status } from '../framework/types.ts';
+import type { Status } from '../framework/status.ts';
+import type { AnyPlugin, Handle } from '../framework/types.ts';
 import { type CsiVolume, driverOf, isMigrated, migratedVolume } from '../model/csi-migration.ts';
 
 const name = 'NodeVolumeLimits';

@@ -1,6 +1,7 @@
 import type { Taint, Toleration } from '../../api/core/v1.gen.ts';
 import { tolerated } from '../../api/helpers/tolerations.ts';
-import type { AnyPlugin, Status } from '../framework/types.ts';
+import type { Status } from '../framework/status.ts';
+import type { AnyPlugin } from '../framework/types.ts';
 import { normalizeByMaximum } from '../framework/types.ts';
 
 const refusal: Status = {

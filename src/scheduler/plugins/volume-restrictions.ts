@@ -1,7 +1,8 @@
 import type { Volume } from '../../api/core/v1.gen.ts';
 import { quote } from '../../schema/messages/quote.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
-import type { AnyPlugin, Handle, Status } from '../framework/types.ts';
+import type { Status } from '../framework/status.ts';
+import type { AnyPlugin, Handle } from '../framework/types.ts';
 
 const name = 'VolumeRestrictions';
 const refusal = (reason: string): Status => ({ code: 'Unschedulable', plugin: name, reasons: [reason] });

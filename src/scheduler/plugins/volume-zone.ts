@@ -1,5 +1,6 @@
 import type { PersistentVolume } from '../../api/core/v1.gen.ts';
-import type { AnyPlugin, Handle, Status } from '../framework/types.ts';
+import type { Status } from '../framework/status.ts';
+import type { AnyPlugin, Handle } from '../framework/types.ts';
 
 const name = 'VolumeZone';
 const refusal: Status = {

@@ -2,7 +2,8 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { nodes, pods } from '../../api/core/v1.gen.ts';
 import { withPlugins } from '../fixtures.testing.ts';
-import type { AnyPlugin, Handle, Status } from '../framework/types.ts';
+import type { Status } from '../framework/status.ts';
+import type { AnyPlugin, Handle } from '../framework/types.ts';
 import { startScheduler } from '../scheduler.ts';
 
 let cluster: TestCluster;

@@ -1,5 +1,6 @@
 import { messageOf } from '../../utils/errors/message-of.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
+import type { Status } from '../framework/status.ts';
 import type {
   AnyPlugin,
   BindPlugin,
@@ -7,7 +8,6 @@ import type {
   PostBindPlugin,
   PreBindPlugin,
   ReservePlugin,
-  Status,
 } from '../framework/types.ts';
 import type { WaitingPod, WaitingPods } from '../framework/waiting-pods.ts';
 import type { CycleState } from '../model/cycle-state.ts';

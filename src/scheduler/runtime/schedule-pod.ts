@@ -3,6 +3,7 @@ import type { NodeIndex } from '../cache/node-index.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { ProfileMetrics } from '../framework/metrics.ts';
 import { priorityOf } from '../framework/preemption.ts';
+import type { Status } from '../framework/status.ts';
 import type {
   AnyPlugin,
   BindPlugin,
@@ -17,7 +18,6 @@ import type {
   Profile,
   ReservePlugin,
   ScorePlugin,
-  Status,
 } from '../framework/types.ts';
 import { CycleState } from '../model/cycle-state.ts';
 import type { PodInfo } from '../model/pod-info.ts';
