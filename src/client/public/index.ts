@@ -1,4 +1,4 @@
-/** `skiff/client`: a Kubernetes client, and the building blocks of controllers. See docs/guides/client.md. */
+/** `skiff/client`: a Kubernetes client, and the building blocks of controllers. See docs/reference/client.md. */
 import { realClock } from '../../utils/async/clock.ts';
 import type { Client } from '../client.ts';
 import type { ClientConfig } from '../http/config.ts';

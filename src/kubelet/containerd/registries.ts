@@ -13,7 +13,7 @@ const SYSTEM_CERTS_DIR = '/etc/containerd/certs.d';
 
 /**
  * The certs.d tree that the flags stand for: file contents by relative path.
- * https://github.com/containerd/containerd/blob/main/docs/reference/hosts.md
+ * https://github.com/containerd/containerd/blob/main/docs/hosts.md
  */
 export function registryFiles(flags: RegistryFlags, readCa: (file: string) => string): Map<string, string> {
   const mirrors = (flags.registryMirror ?? []).map(parseMirror);

@@ -38,7 +38,7 @@ const LINGER_MS = 500;
 
 /**
  * The server side of one HTTP/2 connection (RFC 9113). Optimized for many small responses on few connections, batched
- * into one write per event loop turn, and for watch streams that share their bytes. docs/design.md explains why it does
+ * into one write per event loop turn, and for watch streams that share their bytes. docs/internals/dependencies.md explains why it does
  * not use node:http2.
  */
 export class Http2Connection {
