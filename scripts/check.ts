@@ -17,6 +17,7 @@ const checks: Readonly<Record<string, () => boolean>> = {
   // Not in biome.json: the rule infers types across the project, which would slow down linting a single file.
   'floating promises': () => run('biome', 'lint', '--diagnostic-level=error', '--config-path=biome.promises.json', '.'),
   'generated types': () => run('node', 'scripts/generate-types.ts', '--check'),
+  'public API and command reference': () => run('node', 'scripts/generate-reports.ts', '--check'),
   'import rules': () => {
     const violations = importViolations(root);
     for (const line of violations) console.error(line);

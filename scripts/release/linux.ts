@@ -63,7 +63,9 @@ export function buildDebianPackage(tree: string, architecture: Architecture, out
   for (const dir of ['DEBIAN', 'usr/bin', 'usr/share/doc/skiff']) mkdirSync(join(root, dir), { recursive: true });
   cpSync(tree, join(root, 'usr/lib/skiff'), { recursive: true });
   symlinkSync('../lib/skiff/skiff', join(root, 'usr/bin/skiff'));
-  const licences = ['LICENSE', 'THIRD-PARTY-NOTICES.txt'].map((file) => readFileSync(join(tree, file), 'utf8'));
+  const licences = ['LICENSE', 'NOTICE', 'THIRD-PARTY-NOTICES.txt'].map((file) =>
+    readFileSync(join(tree, file), 'utf8'),
+  );
   writeFileSync(join(root, 'usr/share/doc/skiff/copyright'), licences.join('\n'));
   execFileSync('chmod', ['-R', 'go=u-w', root]);
   const kibibytes = Number.parseInt(execFileSync('du', ['-sk', root], { encoding: 'utf8' }), 10);

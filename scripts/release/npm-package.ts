@@ -8,7 +8,7 @@ import { writeTarball } from './tarball.ts';
 /** Copies the built package below `work`, with all that it needs at run time on Linux, and returns its directory. */
 export async function stagePackage(work: string): Promise<string> {
   const dir = join(work, 'package');
-  for (const name of ['dist', 'LICENSE', 'README.md'])
+  for (const name of ['dist', 'LICENSE', 'NOTICE', 'README.md'])
     cpSync(name, join(dir, name), { recursive: true, filter: (file) => !file.endsWith('.map') });
   const cpus = architectures.map(({ cpu }) => cpu);
   await addNativeModules(join(dir, 'dist/node_modules'), cpus, work);

@@ -49,38 +49,26 @@ First steps:
   skiff up --name b --nodes 3               start a second cluster, with three nodes
   skiff down                                stop it; data is kept for the next "skiff up"`,
     );
-  for (const command of [
-    upCommand(),
-    downCommand(),
-    resetCommand(),
-    statusCommand(),
-    listCommand(),
-    logsCommand(),
-    diagnosticsCommand(),
-    kubectlCommand(),
-    dashboardCommand(),
-    nodeCommand(),
-    serviceCommand(),
-    backupCommand(),
-    restoreCommand(),
-    serverCommand(),
-    agentCommand(),
-    schedulerCommand(),
-    simulateCommand(),
-    imageCommand(),
-    composeCommand(),
-    packageCommand(),
-    addonCommand(),
-    federationCommand(),
-    gridCommand(),
-    kubeconfigCommand(),
-    certsCommand(),
-    tokenCommand(),
-    explainCommand(),
-    envtestCommand(),
-    versionCommand(),
-  ]) {
-    program.addCommand(command);
+  const groups = {
+    'Clusters:': [upCommand(), downCommand(), resetCommand(), listCommand(), nodeCommand(), addonCommand()],
+    'Applications:': [kubectlCommand(), dashboardCommand(), imageCommand(), composeCommand(), packageCommand()],
+    'Troubleshooting:': [statusCommand(), explainCommand(), logsCommand(), diagnosticsCommand()],
+    'Administration:': [
+      serviceCommand(),
+      tokenCommand(),
+      kubeconfigCommand(),
+      certsCommand(),
+      backupCommand(),
+      restoreCommand(),
+    ],
+    'Add-ons:': [federationCommand(), gridCommand()],
+    'Testing:': [envtestCommand(), simulateCommand()],
+    'Components, in the foreground:': [serverCommand(), agentCommand(), schedulerCommand()],
+    'Other:': [versionCommand()],
+  };
+  for (const [heading, commands] of Object.entries(groups)) {
+    program.commandsGroup(heading);
+    for (const command of commands) program.addCommand(command);
   }
   program.addCommand(driverCommand(), { hidden: true });
   addClusterNameFlags(program);

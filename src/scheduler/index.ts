@@ -69,5 +69,15 @@ export interface Plugin
 /**
  * The default export of a plugin module, called at scheduler start for each profile that enables the plugin. `args`
  * come unvalidated from its `pluginConfig`; throw if they are invalid, and the scheduler does not start.
+ *
+ * @example
+ * const skipSpot: PluginFactory = () => ({
+ *   events: ['Node/Add', 'Node/UpdateLabel'],
+ *   filter(_state, _pod, { node }) {
+ *     if (node?.metadata.labels?.['example.com/spot'] === undefined) return undefined;
+ *     return { code: 'UnschedulableAndUnresolvable', reasons: ['node(s) were spot instances'] };
+ *   },
+ * });
+ * export default skipSpot;
  */
 export type PluginFactory<Args = unknown> = (args: Args | undefined, handle: Handle) => Plugin;

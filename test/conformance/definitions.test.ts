@@ -81,14 +81,14 @@ test('CustomResourceDefinition getting/updating/patching custom resource definit
   const condition = (type: string) => ({ type, status: 'True', reason: 'E2E', message: 'set by a test' });
   await vi.waitFor(async () => {
     const current = await server.done('GET', status);
-    const conditions = [...current.status.conditions, condition('StatusUpdated')];
+    const conditions = [...current.status.conditions, condition('Approved')];
     await server.done('PUT', status, { ...current, status: { ...current.status, conditions } });
   });
-  const value = [{ op: 'add', path: '/status/conditions/-', value: condition('StatusPatched') }];
+  const value = [{ op: 'add', path: '/status/conditions/-', value: condition('Inspected') }];
   await server.done('PATCH', status, value, { 'content-type': 'application/json-patch+json' });
   const { conditions } = (await server.done('GET', status)).status;
   const types = conditions.map(({ type }: { type: string }) => type);
-  expect(types).toEqual(expect.arrayContaining(['StatusUpdated', 'StatusPatched']));
+  expect(types).toEqual(expect.arrayContaining(['Approved', 'Inspected']));
 });
 
 test('CustomResourceDefinition listing custom resource definition objects works', async () => {

@@ -65,9 +65,7 @@ test('PersistentVolumes CSI Conformance should apply changes to a pv/pvc status'
   const claims = cluster.client.resource(persistentvolumeclaims);
   await volumes.create('', volume('status', 'nobody-asks-for-it'));
   await claims.create(namespace, claim('status', 'nobody-has-it'));
-  const conditions = [
-    { type: 'StatusPatched', status: 'True', reason: 'E2E patchStatus', message: 'Set from e2e test' },
-  ];
+  const conditions = [{ type: 'Inspected', status: 'True', reason: 'ByPatch', message: 'Checked by the operator' }];
   const subresource = 'status';
   const patched = await claims.patch(
     namespace,
@@ -76,21 +74,21 @@ test('PersistentVolumes CSI Conformance should apply changes to a pv/pvc status'
     { subresource },
   );
   expect(patched.status).toMatchObject({ phase: 'Pending', conditions });
-  const body = { status: { message: 'StatusPatched', reason: 'E2E patchStatus' } };
+  const body = { status: { message: 'Inspected', reason: 'ByPatch' } };
   expect((await volumes.patch('', 'status', { type: 'merge', body }, { subresource })).status).toMatchObject(
     body.status,
   );
-  const updated = [{ type: 'StatusUpdated', status: 'True', reason: 'E2E updateStatus', message: 'Set from e2e test' }];
+  const updated = [{ type: 'Approved', status: 'True', reason: 'ByUpdate', message: 'Checked by the operator' }];
   const fresh = await claims.get(namespace, 'status');
   const written = await claims.updateStatus({ ...fresh, status: { ...fresh.status, conditions: updated } });
   expect(written.status.conditions).toMatchObject(updated);
   await cluster.waitFor(async () => {
     const { status, ...rest } = await volumes.get('', 'status');
     if (status.phase === 'Pending') return undefined;
-    const changed = { ...rest, status: { ...status, message: 'StatusUpdated' } };
+    const changed = { ...rest, status: { ...status, message: 'Approved' } };
     return await volumes.updateStatus(changed).catch(() => undefined);
   });
-  expect((await volumes.get('', 'status')).status).toMatchObject({ message: 'StatusUpdated', phase: 'Available' });
+  expect((await volumes.get('', 'status')).status).toMatchObject({ message: 'Approved', phase: 'Available' });
 });
 
 test('StorageClasses CSI Conformance should run through the lifecycle of a StorageClass', () =>

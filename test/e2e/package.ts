@@ -18,7 +18,16 @@ export async function npm(cwd: string, ...args: string[]): Promise<string> {
 /** Runs `npm pack` and returns the tarball. Works on a copy below `dir`, since other tests run from this dist folder. */
 export async function packTarball(dir: string): Promise<string> {
   const source = join(dir, 'source');
-  const inputs = ['src', 'scripts', 'package.json', 'tsconfig.json', 'tsconfig.types.json', 'LICENSE', 'README.md'];
+  const inputs = [
+    'src',
+    'scripts',
+    'package.json',
+    'tsconfig.json',
+    'tsconfig.types.json',
+    'LICENSE',
+    'NOTICE',
+    'README.md',
+  ];
   for (const name of inputs) cpSync(join(root, name), join(source, name), { recursive: true });
   symlinkSync(join(root, 'node_modules'), join(source, 'node_modules'));
   return join(dir, await npm(source, 'pack', '--silent', '--pack-destination', dir));

@@ -27,7 +27,7 @@ const nameServer = (source: string) => `
   (async () => {
     const load = (path) => import('${source}/' + path);
     const [{ startDns }, { FakeCluster, makeService }, { realClock }, { silent }, { services }] = await Promise.all(
-      ['addons/dns/dns.ts', '../test/support/proxy-fixtures.ts', 'utils/clock.ts', 'utils/log.ts', 'api/core/v1.gen.ts'].map(load));
+      ['addons/dns/dns.ts', '../test/support/proxy-fixtures.ts', 'utils/async/clock.ts', 'utils/log.ts', 'api/core/v1.gen.ts'].map(load));
     const cluster = new FakeCluster(realClock);
     cluster.put(services, makeService('web', { clusterIP: '10.96.0.50' }));
     const starting = startDns({ informers: cluster.informers, clusterDomain: 'cluster.local', upstreams: [],

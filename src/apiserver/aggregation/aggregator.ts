@@ -42,7 +42,7 @@ export interface AggregatorOptions {
 /** State of a non-local APIService. */
 interface Remote {
   readonly server: RemoteServer;
-  /** "apis/wardle.example.com/v1alpha1" */
+  /** "apis/shop.example.com/v1" */
   readonly path: string;
   resources: readonly DiscoveredResource[];
   current: boolean;

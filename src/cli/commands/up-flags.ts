@@ -39,6 +39,34 @@ export const forwardedFlags: Readonly<Record<Component, readonly string[]>> = {
   ],
 };
 
+/** The sections of --help. Other flags come first, under "Options". */
+const helpGroups: Readonly<Record<string, readonly string[]>> = {
+  'Images:': ['registry', 'registry-mirror', 'insecure-registry', 'registry-ca'],
+  'Control plane:': ['secure-port', 'tls-san', 'scheduler-config', 'server-flag'],
+  'Nodes:': [
+    'node-name',
+    'node-labels',
+    'register-with-taints',
+    'max-pods',
+    'kubelet-config',
+    'pod-manifest-path',
+    'allowed-unsafe-sysctls',
+    'agent-flag',
+  ],
+  'Networking:': [
+    'node-ip',
+    'cluster-cidr',
+    'service-cluster-ip-range',
+    'node-cidr',
+    'load-balancer-ip-range',
+    'cluster-domain',
+    'resolv-conf',
+    'pod-routing',
+    'vxlan-port',
+  ],
+  'Backups:': ['backup-interval', 'backup-retention', 'backup-dir'],
+};
+
 /** Adds the flags of `skiff up` and `skiff service install`. Their values stay text until `readUpFlags`. */
 export function addUpFlags(command: Command): Command {
   command
@@ -75,6 +103,9 @@ export function addUpFlags(command: Command): Command {
         `Any flag of "skiff ${component}"; NAME= removes it (repeatable)`,
       ),
     );
+  }
+  for (const [heading, names] of Object.entries(helpGroups)) {
+    for (const option of command.options) if (names.includes(option.name())) option.helpGroup(heading);
   }
   return command.addHelpText('after', '\nFlags are stored with the cluster and apply to later starts.');
 }

@@ -320,7 +320,7 @@ test.each([
   ['text/plain', 'identity', (text: string) => Buffer.from(text), ''],
 ])('the proxy prefixes redirects, and links in HTML only: %s, %s', async (type, encoding, encode, prefix) => {
   addNode();
-  const body = encode('<a href="/rewriteme">test</a>');
+  const body = encode('<a href="/orders">test</a>');
   const headers = { 'content-type': type, 'content-encoding': encoding, 'content-length': `${body.length}` };
   answer = (request) => ({
     status: 302,
@@ -328,7 +328,7 @@ test.each([
     headers: { ...headers, location: `https://${request.headers.host}/login` },
   });
   const got = await server.http1('GET', `${nodeProxy}/`);
-  expect(got.body.toString()).toBe(`<a href="${prefix}/rewriteme">test</a>`);
+  expect(got.body.toString()).toBe(`<a href="${prefix}/orders">test</a>`);
   expect(got.headers.location).toBe(`${nodeProxy}/login`);
   expect(got.headers['content-encoding'] ?? 'identity').toBe('identity');
 });
