@@ -86,6 +86,14 @@ export interface TestCluster {
 /**
  * A whole cluster in this process: API server over a store in memory, all controllers, the scheduler, and simulated
  * nodes on which pods run. Namespaces empty themselves and owned objects go with their owners, as in a real cluster.
+ *
+ * @example
+ * const cluster = await startCluster();
+ * const namespace = await cluster.createNamespace();
+ * const api = cluster.client.resource(pods);
+ * await api.create(namespace, { metadata: { name: 'web' }, spec: { containers: [{ name: 'web', image: 'web:1' }] } });
+ * await cluster.waitFor(async () => (await api.get(namespace, 'web')).status?.phase === 'Running');
+ * await cluster.stop();
  */
 export function startCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
   return ComponentManager.run((manager) => start(options, manager));

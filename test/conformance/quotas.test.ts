@@ -92,17 +92,17 @@ test.each(lives)(
 );
 
 test('ResourceQuota should create a ResourceQuota and capture the life of a pod.', async () => {
-  const device = 'requests.example.com/dongle';
+  const device = 'requests.example.com/fpga';
   await limit({ pods: '5', cpu: '1', memory: '500Mi', 'requests.ephemeral-storage': '50Gi', [device]: '3' });
   const none = { pods: '0', cpu: '0', memory: '0', 'requests.ephemeral-storage': '0', [device]: '0' };
   await uses(none);
-  const requests = { cpu: '500m', memory: '252Mi', 'ephemeral-storage': '30Gi', 'example.com/dongle': '2' };
+  const requests = { cpu: '500m', memory: '252Mi', 'ephemeral-storage': '30Gi', 'example.com/fpga': '2' };
   await createPod('fits', podSpec(requests));
   const used = { pods: '1', cpu: '500m', memory: '252Mi', 'requests.ephemeral-storage': '30Gi', [device]: '2' };
   await uses(used);
   const tooMuch: readonly Record<string, string>[] = [
     { cpu: '600m', memory: '100Mi', 'ephemeral-storage': '1Gi' },
-    { cpu: '1m', memory: '1Mi', 'ephemeral-storage': '1Gi', 'example.com/dongle': '2' },
+    { cpu: '1m', memory: '1Mi', 'ephemeral-storage': '1Gi', 'example.com/fpga': '2' },
   ];
   for (const more of tooMuch) await expect(createPod('too-much', podSpec(more))).rejects.toThrow('exceeded quota: q');
   const live = await cluster.client.resource(pods).get(namespace, 'fits');

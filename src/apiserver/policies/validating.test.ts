@@ -60,20 +60,20 @@ test('variables can reference earlier ones and are evaluated at most once', asyn
   await fixture.validating('vars', {
     matchConstraints: aboutDeployments,
     variables: [
-      { name: 'replicas', expression: 'object.spec.replicas' },
-      { name: 'oddReplicas', expression: 'variables.replicas % 2 == 1' },
+      { name: 'size', expression: 'object.spec.replicas' },
+      { name: 'perZone', expression: 'variables.size / 3' },
       { name: 'unused', expression: "authorizer.path('/x').check('get').allowed()" },
     ],
     validations: [
-      { expression: 'variables.replicas > 1' },
-      { expression: 'variables.oddReplicas', message: 'odd, please' },
+      { expression: 'variables.size != 1' },
+      { expression: 'variables.perZone != 0', message: 'one per zone' },
     ],
   });
   const api = fixture.client.resource(deployments);
   expect((await refusalOf(api.create(NAMESPACE, deployment(1)))).message).toContain(
-    'failed expression: variables.replicas > 1',
+    'failed expression: variables.size != 1',
   );
-  expect((await refusalOf(api.create(NAMESPACE, deployment(2)))).message).toContain('odd, please');
+  expect((await refusalOf(api.create(NAMESPACE, deployment(2)))).message).toContain('one per zone');
   await api.create(NAMESPACE, deployment(3));
   expect(asked).toBe(0);
 });
