@@ -1,5 +1,4 @@
 import { type CronJob, type CronJobStatus, cronjobs, type Job, jobs } from '../../api/batch/v1.gen.ts';
-import { isFederationTemplate } from '../../api/contracts/federation-template.ts';
 import type { ObjectReference } from '../../api/core/v1.gen.ts';
 import { parseSchedule, type Schedule } from '../../api/helpers/cron-schedule.ts';
 import { isAlreadyExists, isNamespaceTerminating, isNotFound } from '../../api/machinery/errors.ts';
@@ -93,7 +92,7 @@ class CronJobController {
   async reconcile(key: string, queue: WorkQueue): Promise<void> {
     const { namespace, name } = splitKey(key);
     const cronJob = this.cronJobs.store.get(namespace, name);
-    if (!cronJob || isFederationTemplate(cronJob)) return;
+    if (!cronJob) return;
     const owned = controlledBy(this.jobs, cronJob);
     const status: Progress = { ...cronJob.status };
     let failure: unknown;

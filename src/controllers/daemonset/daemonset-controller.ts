@@ -1,5 +1,4 @@
 import { type ControllerRevision, controllerrevisions, type DaemonSet, daemonsets } from '../../api/apps/v1.gen.ts';
-import { isFederationTemplate } from '../../api/contracts/federation-template.ts';
 import { type Node, nodes, type Pod, pods } from '../../api/core/v1.gen.ts';
 import { isPodActive, isPodReady, untilNextAvailable } from '../../api/helpers/pod-status.ts';
 import { labelSelector } from '../../api/machinery/labels.ts';
@@ -94,7 +93,7 @@ class DaemonSetController {
   async reconcile(key: string, queue: WorkQueue): Promise<void> {
     const { namespace, name } = splitKey(key);
     const set = this.sets.store.get(namespace, name);
-    if (!set || isFederationTemplate(set)) {
+    if (!set) {
       this.#expectations.forget(key);
       return;
     }

@@ -1,5 +1,4 @@
 import { type Deployment, deployments, type ReplicaSet, replicasets } from '../../api/apps/v1.gen.ts';
-import { isFederationTemplate } from '../../api/contracts/federation-template.ts';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import { isPodTerminal } from '../../api/helpers/pod-status.ts';
 import { isNamespaceTerminating } from '../../api/machinery/errors.ts';
@@ -30,7 +29,7 @@ export function startDeploymentController(context: ControllerContext): Controlle
   async function reconcile(key: string, queue: WorkQueue): Promise<void> {
     const { namespace, name } = splitKey(key);
     const deployment = deploymentInformer.store.get(namespace, name);
-    if (!deployment || isFederationTemplate(deployment)) return;
+    if (!deployment) return;
     const { client, clock } = context;
     const selector = labelSelector(deployment.spec.selector);
     if (selector.everything) {

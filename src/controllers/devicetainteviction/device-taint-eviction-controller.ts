@@ -79,6 +79,7 @@ export function startDeviceTaintEvictionController(context: ControllerContext): 
     name: 'device_taint_eviction',
     workers: WORKERS,
     waitFor: [allPods, claims, slices],
+    includeTemplates: true,
     observe,
     async reconcile(key, queue) {
       const { namespace, name } = splitKey(key);

@@ -18,6 +18,7 @@ export function startStaleDisruptionCleaner(context: ControllerContext): Control
     name: 'stale_pod_disruption',
     workers: 1,
     waitFor: [informer],
+    includeTemplates: true,
     observe: (queue) => {
       const enqueue = (pod: Pod) => {
         const at = staleAt(pod);

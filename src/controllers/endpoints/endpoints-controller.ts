@@ -41,6 +41,7 @@ export function startEndpointsController(context: ControllerContext): Controller
     name: 'endpoint',
     workers: WORKERS,
     waitFor: [controller.services, controller.pods, controller.endpoints],
+    includeTemplates: true,
     observe: (queue) => controller.observe(queue),
     reconcile: (key, queue) => controller.reconcile(key, queue),
   });

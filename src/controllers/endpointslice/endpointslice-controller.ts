@@ -32,6 +32,7 @@ export function startEndpointSliceController(context: ControllerContext): Contro
     name: 'endpoint_slice',
     workers: WORKERS,
     waitFor: [controller.services, controller.pods, controller.nodes, controller.slices],
+    includeTemplates: true,
     observe: (queue) => controller.observe(queue),
     reconcile: (key, queue) => controller.reconcile(key, queue),
   });

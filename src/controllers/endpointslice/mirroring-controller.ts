@@ -28,6 +28,7 @@ export function startEndpointSliceMirroringController(context: ControllerContext
     name: 'endpoint_slice_mirroring',
     workers: WORKERS,
     waitFor: [controller.services, controller.endpoints, controller.slices],
+    includeTemplates: true,
     observe: (queue) => controller.observe(queue),
     reconcile: (key, queue) => controller.reconcile(key, queue),
   });

@@ -60,6 +60,7 @@ export function startEphemeralVolumeController(context: ControllerContext): Cont
     name: 'ephemeral_volume',
     workers: 5,
     waitFor: [allPods, claims],
+    includeTemplates: true,
     observe: (queue) => {
       const enqueue = (pod: Pod) => {
         if (!pod.metadata.deletionTimestamp && pod.spec.volumes?.some(({ ephemeral }) => ephemeral)) {

@@ -1,5 +1,4 @@
 import { type Job, jobs } from '../../api/batch/v1.gen.ts';
-import { isFederationTemplate } from '../../api/contracts/federation-template.ts';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import { labelSelector } from '../../api/machinery/labels.ts';
 import { controllerOf } from '../../api/machinery/owner-references.ts';
@@ -44,6 +43,8 @@ export function startJobController(context: ControllerContext): ControllerHandle
     }),
     startReconciler(context, {
       name: 'job_orphan_pod',
+      // Keys name pods.
+      includeTemplates: true,
       workers: 1,
       waitFor,
       observe: (queue) => controller.observeOrphans(queue),
@@ -129,7 +130,7 @@ class JobController {
       }
       return;
     }
-    if (isManagedElsewhere(job) || isFederationTemplate(job)) return;
+    if (isManagedElsewhere(job)) return;
     // With a stale status, pods counted in the last write would be missed and wrongly replaced.
     if (this.#writes.isStale(key, job)) return;
     const satisfied = this.#expectations.satisfied(key);

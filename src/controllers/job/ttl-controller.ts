@@ -41,6 +41,8 @@ export function startTtlAfterFinishedController(context: ControllerContext): Con
     name: 'ttl_jobs_to_delete',
     workers: 1,
     waitFor: [informer],
+    // A template reports the status of its copy, and expires like any Job.
+    includeTemplates: true,
     observe: (queue) => {
       const enqueue = (job: Job) => {
         if (expiresAt(job) !== undefined) queue.add(keyOf(job));

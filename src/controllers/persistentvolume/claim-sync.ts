@@ -1,4 +1,3 @@
-import { isFederationTemplate } from '../../api/contracts/federation-template.ts';
 import { type PersistentVolume, type PersistentVolumeClaim, persistentvolumes } from '../../api/core/v1.gen.ts';
 import { defaultClass } from '../../api/helpers/default-class.ts';
 import { withMigratedTo } from '../../api/helpers/migrated-provisioners.ts';
@@ -21,7 +20,6 @@ export class ClaimSync {
 
   /** Resolves to whether the claim is still pending. */
   async sync(claim: PersistentVolumeClaim): Promise<boolean> {
-    if (isFederationTemplate(claim)) return false;
     const { bindings, recorder } = this.#context;
     const { annotations } = claim.metadata;
     const { storageProvisioner, betaStorageProvisioner } = volumeAnnotations;

@@ -5,7 +5,6 @@ import {
   horizontalpodautoscalers,
   type MetricStatus,
 } from '../../api/autoscaling/v2.gen.ts';
-import { isFederationTemplate } from '../../api/contracts/federation-template.ts';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import { isConflict } from '../../api/machinery/errors.ts';
 import { parseLabelSelector, type Selector } from '../../api/machinery/labels.ts';
@@ -128,7 +127,7 @@ class HorizontalPodAutoscalerController {
   async reconcile(key: string): Promise<void> {
     const { namespace, name } = splitKey(key);
     const autoscaler = this.autoscalers.store.get(namespace, name);
-    if (!autoscaler || isFederationTemplate(autoscaler)) return;
+    if (!autoscaler) return;
     const started = this.#context.clock.now();
     const draft: StatusDraft = { ...autoscaler.status };
     let outcome: Outcome = { action: 'none', error: 'none' };

@@ -1,5 +1,4 @@
 import type { ReplicaSet, ReplicaSetStatus } from '../../api/apps/v1.gen.ts';
-import { isFederationTemplate } from '../../api/contracts/federation-template.ts';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import { isPodActive, isPodReady, untilNextAvailable } from '../../api/helpers/pod-status.ts';
 import { labelSelector } from '../../api/machinery/labels.ts';
@@ -114,7 +113,7 @@ class ReplicaController<T extends KubeObject> {
   async reconcile(key: string, queue: WorkQueue): Promise<void> {
     const { namespace, name } = splitKey(key);
     const set = this.sets.store.get(namespace, name);
-    if (!set || isFederationTemplate(set)) {
+    if (!set) {
       this.#expectations.forget(key);
       return;
     }

@@ -87,6 +87,7 @@ export function startResourceClaimController(context: ControllerContext): Contro
     name: 'resource_claim',
     workers: WORKERS,
     waitFor: [allPods, claims, templates],
+    includeTemplates: true,
     observe,
     async reconcile(key) {
       const { namespace, name } = splitKey(key.slice(key.indexOf(':') + 1));

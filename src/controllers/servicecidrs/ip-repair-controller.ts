@@ -134,6 +134,8 @@ export function startIpRepairController(context: ControllerContext): ControllerH
     name: 'ipaddressrepair',
     workers: 1,
     waitFor: [known, cidrs, addresses],
+    // Templates have cluster IPs too.
+    includeTemplates: true,
     observe: (queue) => {
       const lookAt = (service: Service): void => {
         if (addressesOf(service).length > 0) queue.add(SERVICE + keyOf(service));

@@ -1,3 +1,4 @@
+import { isFederationTemplate, runnableKinds } from '../../api/contracts/federation-template.ts';
 import type { KubeObject } from '../../api/machinery/resource.ts';
 import { type RunningController, runController } from '../../client/controller.ts';
 import type { Informer } from '../../client/informer.ts';
@@ -13,6 +14,11 @@ export interface ReconcilerOptions {
   readonly workers: number;
   /** Work starts when all of these have synced. A key refers to the object in the first informer that has it. */
   readonly waitFor: readonly Source[];
+  /**
+   * Also reconcile the keys that name a federation template in the first informer. By default they are skipped, because a
+   * template runs in member clusters and not on the hub.
+   */
+  readonly includeTemplates?: boolean;
   /** Registers event handlers that fill the queue, and returns functions that remove them. */
   readonly observe: (queue: WorkQueue) => readonly (() => void)[];
   /** The signal aborts when the controller stops. */
@@ -25,6 +31,7 @@ export function startReconciler(context: ControllerContext, options: ReconcilerO
   const queue = new WorkQueue({ name, clock: context.clock, metrics: context.queueMetrics });
   const { log } = context;
   const remove = options.observe(queue);
+  const skips = options.includeTemplates ? undefined : templateFilter(options.waitFor[0]);
   let stopped = false;
   let controller: RunningController | undefined;
   Promise.all(options.waitFor.map((informer) => informer.hasSynced)).then(
@@ -36,7 +43,7 @@ export function startReconciler(context: ControllerContext, options: ReconcilerO
           workers,
           log,
           objectOf: (key) => findObject(options.waitFor, key),
-          reconcile: (key, signal) => reconcile(key, queue, signal),
+          reconcile: (key, signal) => (skips?.(key) ? Promise.resolve() : reconcile(key, queue, signal)),
         });
     },
     () => {}, // the informers were stopped before they synced
@@ -48,6 +55,16 @@ export function startReconciler(context: ControllerContext, options: ReconcilerO
       queue.shutDown();
       await controller?.stop();
     },
+  };
+}
+
+/** Undefined for other kinds, on which the label means nothing. */
+function templateFilter(source: Source | undefined): ((key: string) => boolean) | undefined {
+  if (!source?.type || !runnableKinds.has(`${source.type.group}/${source.type.kind}`)) return undefined;
+  return (key) => {
+    const { namespace, name } = splitKey(key);
+    const object = source.store?.get(namespace, name);
+    return object !== undefined && isFederationTemplate(object);
   };
 }
 

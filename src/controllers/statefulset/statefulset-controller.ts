@@ -1,5 +1,4 @@
 import { type ControllerRevision, controllerrevisions, type StatefulSet, statefulsets } from '../../api/apps/v1.gen.ts';
-import { isFederationTemplate } from '../../api/contracts/federation-template.ts';
 import { type Pod, persistentvolumeclaims, pods } from '../../api/core/v1.gen.ts';
 import { isPodActive, isPodReady, untilNextAvailable } from '../../api/helpers/pod-status.ts';
 import { isAlreadyExists, isNamespaceTerminating, isNotFound } from '../../api/machinery/errors.ts';
@@ -94,7 +93,7 @@ class StatefulSetController {
   async reconcile(key: string, queue: WorkQueue): Promise<void> {
     const { namespace, name } = splitKey(key);
     const set = this.#sets.store.get(namespace, name);
-    if (!set || isFederationTemplate(set)) {
+    if (!set) {
       this.#writes.forget(key);
       this.#frontiers.forget(key);
       return;

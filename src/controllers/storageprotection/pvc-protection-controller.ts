@@ -21,6 +21,8 @@ export function startPvcProtectionController(context: ControllerContext): Contro
     name: 'pvcprotection',
     workers: 1,
     waitFor: [claims, allPods],
+    // Templates have the finalizer too.
+    includeTemplates: true,
     observe: (queue: WorkQueue) => {
       const enqueue = (claim: PersistentVolumeClaim) => {
         const { deletionTimestamp, finalizers = [] } = claim.metadata;

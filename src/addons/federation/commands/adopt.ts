@@ -1,4 +1,4 @@
-import { isFederationTemplate, TEMPLATE_LABEL } from '../../../api/contracts/federation-template.ts';
+import { isFederationTemplate, runnableKinds, TEMPLATE_LABEL } from '../../../api/contracts/federation-template.ts';
 import { namespaces } from '../../../api/core/v1.gen.ts';
 import { isAlreadyExists, isConflict, isNotFound, unlessNotFound } from '../../../api/machinery/errors.ts';
 import { apiVersionOf, type KubeObject } from '../../../api/machinery/resource.ts';
@@ -20,7 +20,7 @@ import { strategyOf } from '../scheduling/divide.ts';
 import { objectAt } from '../templates/json-path.ts';
 import { portable } from '../templates/portable.ts';
 import { claimOf } from '../templates/select.ts';
-import { replicasOf, runnableKinds, runsOnce } from '../templates/workload.ts';
+import { replicasOf, runsOnce } from '../templates/workload.ts';
 import { type CopySelection, describeCopy, type FoundCopy, withUnmanagedCopies } from './copies.ts';
 
 export interface AdoptOptions extends CopySelection {

@@ -1,3 +1,4 @@
+import { runnableKinds } from '../../../api/contracts/federation-template.ts';
 import { clusterroles } from '../../../api/rbac/v1.gen.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
 import { installCrds } from '../../../component-base/install-crds.ts';
@@ -8,7 +9,6 @@ import { policyCrds } from '../api/policy-crds.ts';
 import { userRoles } from '../api/roles.ts';
 import { serviceCrds } from '../api/services.ts';
 import { installAdmissionPolicies } from '../templates/admission-policy.ts';
-import { runnableKinds } from '../templates/workload.ts';
 import { migratePolicies } from './policy-migration.ts';
 
 /** Creates or upgrades the objects that make a cluster a hub. */

@@ -1,4 +1,4 @@
-import { isFederationTemplate } from '../../../api/contracts/federation-template.ts';
+import { isFederationTemplate, runnableKinds } from '../../../api/contracts/federation-template.ts';
 import { type Namespace, namespaces } from '../../../api/core/v1.gen.ts';
 import { findCondition } from '../../../api/machinery/conditions.ts';
 import { isNamespaceTerminating } from '../../../api/machinery/errors.ts';
@@ -17,7 +17,7 @@ import { valueAt } from '../templates/json-path.ts';
 import { type Rendered, renderer } from '../templates/render.ts';
 import { claimOf, isClusterWide, isLocal, overridesOf } from '../templates/select.ts';
 import { aggregateStatus, readyReplicas } from '../templates/status.ts';
-import { isWorkload, replicasOf, runnableKinds, runsOnce } from '../templates/workload.ts';
+import { isWorkload, replicasOf, runsOnce } from '../templates/workload.ts';
 import type { Deletions } from './deletions.ts';
 import { Demand } from './demand.ts';
 import type { Fleet } from './fleet.ts';

@@ -17,15 +17,6 @@ const podTemplates: ReadonlyMap<string, readonly string[]> = new Map([
   ['batch/CronJob', ['spec', 'jobTemplate', 'spec', 'template']],
 ]);
 
-/** Kinds that the hub's own controllers would act on, and that therefore carry the template label. */
-export const runnableKinds: ReadonlySet<string> = new Set([
-  ...podTemplates.keys(),
-  '/Service',
-  '/PersistentVolumeClaim',
-  'networking.k8s.io/Ingress',
-  'autoscaling/HorizontalPodAutoscaler',
-]);
-
 /** A second copy would repeat the work. */
 export const runsOnce = (kind: string): boolean => kind === 'batch/Job' || kind === '/Pod';
 
