@@ -1,16 +1,16 @@
 /** Serves history.skiff.dev/v1. */
 
-import { historyV1 } from '../api/history/v1.ts';
-import { errors } from '../api/machinery/errors.ts';
-import type { KubeObject } from '../api/machinery/resource.ts';
-import { model } from '../api/model.ts';
 import {
   HISTORY_RETENTION_MS,
   type History,
   type HistorySource,
   type HistorySubject,
   historySubjects,
-} from '../component-base/usage-history.ts';
+} from '../api/contracts/usage-history.ts';
+import { historyV1 } from '../api/history/v1.ts';
+import { errors } from '../api/machinery/errors.ts';
+import type { KubeObject } from '../api/machinery/resource.ts';
+import { model } from '../api/model.ts';
 import { quote } from '../schema/messages/quote.ts';
 import { parseDuration } from '../schema/scalars/duration.ts';
 import { selectComputed } from './cache/select-computed.ts';

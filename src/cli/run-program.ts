@@ -1,7 +1,7 @@
 import { Command, CommanderError, Help } from 'commander';
+import { Handled, UsageError } from '../component-base/cli/usage-error.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
 import { addClusterNameFlags } from './flags/cluster-name.ts';
-import { Handled, UsageError } from './flags/usage-error.ts';
 
 /** A program with only some of skiff's commands. */
 export function programWith(...commands: Command[]): Command {

@@ -1,3 +1,4 @@
+import type { HistorySource } from '../api/contracts/usage-history.ts';
 import type { PolicyRule } from '../api/rbac/v1.gen.ts';
 import type { Client } from '../client/client.ts';
 import type { ClientConfig } from '../client/http/config.ts';
@@ -8,7 +9,6 @@ import type { Registry } from '../utils/metrics.ts';
 import type { AddonEndpoint } from './addon-endpoint.ts';
 import type { Running } from './component.ts';
 import type { Metered } from './resource-usage.ts';
-import type { HistorySource } from './usage-history.ts';
 
 /**
  * Describes an add-on. Every process loads this, so the functions import their implementation dynamically.

@@ -25,14 +25,14 @@ import { processMemory } from '../utils/memory/process-memory.ts';
 import { serveHttps } from './https.ts';
 import { waitFor } from './wait-for.ts';
 
-export { clusterprofiles } from '../addons/federation/api/cluster-profile.ts';
-export { placements } from '../addons/federation/api/placement.ts';
+export { clusterprofiles } from '../api/contracts/federation/cluster-profile.ts';
+export { placements } from '../api/contracts/federation/placement.ts';
 export {
   clusteroverridepolicies,
   clusterpropagationpolicies,
   overridepolicies,
   propagationpolicies,
-} from '../addons/federation/api/policies.ts';
+} from '../api/contracts/federation/policies.ts';
 export { ApiError, isAlreadyExists, isConflict, isNotFound } from '../api/machinery/errors.ts';
 export type { Draft, KubeList, KubeObject, ResourceType } from '../api/machinery/resource.ts';
 export type { Client } from '../client/client.ts';

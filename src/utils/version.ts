@@ -11,5 +11,6 @@ export const skiffCommit: string = typeof SKIFF_COMMIT === 'string' ? SKIFF_COMM
 /** Version and commit in SemVer's form, such as "0.2.0+1a2b3c4d". */
 export const skiffBuild = `${skiffVersion}+${skiffCommit}`;
 
-/** The Kubernetes release whose API and behaviour Skiff has. */
-export const kubernetesVersion = 'v1.36.0';
+/** The Kubernetes release whose API and behaviour Skiff has. Every reported version derives from it. */
+export const kubernetesMinor = 36;
+export const kubernetesVersion = `v1.${kubernetesMinor}.0`;

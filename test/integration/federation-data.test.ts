@@ -1,7 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { TEMPLATE_UID_ANNOTATION } from '../../src/addons/federation/api/names.ts';
-import { placements } from '../../src/addons/federation/api/placement.ts';
-import { propagationpolicies } from '../../src/addons/federation/api/policies.ts';
 import { templatedeletions } from '../../src/addons/federation/api/template-deletion.ts';
 import { adoptCopies } from '../../src/addons/federation/commands/adopt.ts';
 import { unmanagedCopies } from '../../src/addons/federation/commands/copies.ts';
@@ -16,6 +14,8 @@ import {
 import { customresourcedefinitions } from '../../src/api/apiextensions/v1.gen.ts';
 import { deployments, statefulsets } from '../../src/api/apps/v1.gen.ts';
 import { jobs } from '../../src/api/batch/v1.gen.ts';
+import { placements } from '../../src/api/contracts/federation/placement.ts';
+import { propagationpolicies } from '../../src/api/contracts/federation/policies.ts';
 import { namespaces, nodes, persistentvolumeclaims, pods, secrets, services } from '../../src/api/core/v1.gen.ts';
 import type { KubeObject, ResourceType } from '../../src/api/machinery/resource.ts';
 import { realClock } from '../../src/utils/async/clock.ts';

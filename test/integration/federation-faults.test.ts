@@ -1,9 +1,9 @@
 import { describe, test } from 'vitest';
 import { HUB_LABEL } from '../../src/addons/federation/api/names.ts';
-import { placements } from '../../src/addons/federation/api/placement.ts';
 import { federationStatus } from '../../src/addons/federation/commands/status.ts';
 import { startHub } from '../../src/addons/federation/hub/hub.ts';
 import { deployments, statefulsets } from '../../src/api/apps/v1.gen.ts';
+import { placements } from '../../src/api/contracts/federation/placement.ts';
 import { configmaps } from '../../src/api/core/v1.gen.ts';
 import { InformerFactory } from '../../src/client/informer.ts';
 import { realClock, startCluster, type TestCluster } from '../../src/testing/index.ts';

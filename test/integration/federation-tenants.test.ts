@@ -1,17 +1,17 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { setAddon } from '../../src/addon-manager/commands.ts';
-import { placements } from '../../src/addons/federation/api/placement.ts';
-import {
-  clusteroverridepolicies,
-  clusterpropagationpolicies,
-  overridepolicies,
-  propagationpolicies,
-} from '../../src/addons/federation/api/policies.ts';
 import { serviceexports, serviceimports } from '../../src/addons/federation/api/services.ts';
 import { explainPlacement } from '../../src/addons/federation/commands/explain.ts';
 import { applyPolicy } from '../../src/addons/helm/access.ts';
 import { customresourcedefinitions } from '../../src/api/apiextensions/v1.gen.ts';
 import { deployments } from '../../src/api/apps/v1.gen.ts';
+import { placements } from '../../src/api/contracts/federation/placement.ts';
+import {
+  clusteroverridepolicies,
+  clusterpropagationpolicies,
+  overridepolicies,
+  propagationpolicies,
+} from '../../src/api/contracts/federation/policies.ts';
 import type { FederationPolicy } from '../../src/api/contracts/federation-rights.ts';
 import {
   configmaps,

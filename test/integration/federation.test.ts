@@ -1,11 +1,4 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { clusterprofiles } from '../../src/addons/federation/api/cluster-profile.ts';
-import { placements } from '../../src/addons/federation/api/placement.ts';
-import {
-  clusterpropagationpolicies,
-  overridepolicies,
-  propagationpolicies,
-} from '../../src/addons/federation/api/policies.ts';
 import { explainPlacement, findPlacements } from '../../src/addons/federation/commands/explain.ts';
 import { leaveFederation } from '../../src/addons/federation/commands/leave.ts';
 import { federationStatus } from '../../src/addons/federation/commands/status.ts';
@@ -13,6 +6,13 @@ import { taintMember } from '../../src/addons/federation/commands/taint.ts';
 import { customresourcedefinitions } from '../../src/api/apiextensions/v1.gen.ts';
 import { daemonsets, deployments, replicasets, statefulsets } from '../../src/api/apps/v1.gen.ts';
 import { jobs } from '../../src/api/batch/v1.gen.ts';
+import { clusterprofiles } from '../../src/api/contracts/federation/cluster-profile.ts';
+import { placements } from '../../src/api/contracts/federation/placement.ts';
+import {
+  clusterpropagationpolicies,
+  overridepolicies,
+  propagationpolicies,
+} from '../../src/api/contracts/federation/policies.ts';
 import {
   configmaps,
   events,

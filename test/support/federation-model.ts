@@ -1,12 +1,12 @@
-import { clusterprofiles } from '../../src/addons/federation/api/cluster-profile.ts';
 import { MOVE_VOLUMES_ANNOTATION } from '../../src/addons/federation/api/names.ts';
-import { placements } from '../../src/addons/federation/api/placement.ts';
-import { type PlacementRules, propagationpolicies } from '../../src/addons/federation/api/policies.ts';
 import { templatedeletions } from '../../src/addons/federation/api/template-deletion.ts';
 import { leaveFederation } from '../../src/addons/federation/commands/leave.ts';
 import { taintMember } from '../../src/addons/federation/commands/taint.ts';
 import { deployments, statefulsets } from '../../src/api/apps/v1.gen.ts';
 import { jobs } from '../../src/api/batch/v1.gen.ts';
+import { clusterprofiles } from '../../src/api/contracts/federation/cluster-profile.ts';
+import { placements } from '../../src/api/contracts/federation/placement.ts';
+import { type PlacementRules, propagationpolicies } from '../../src/api/contracts/federation/policies.ts';
 import { namespaces, persistentvolumeclaims } from '../../src/api/core/v1.gen.ts';
 import { unlessNotFound } from '../../src/api/machinery/errors.ts';
 import type { KubeObject, ResourceType } from '../../src/api/machinery/resource.ts';

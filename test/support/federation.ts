@@ -1,7 +1,7 @@
-import { placements } from '../../src/addons/federation/api/placement.ts';
 import { placementName } from '../../src/addons/federation/api/placement-name.ts';
-import { type PropagationPolicy, propagationpolicies } from '../../src/addons/federation/api/policies.ts';
 import { deployments } from '../../src/api/apps/v1.gen.ts';
+import { placements } from '../../src/api/contracts/federation/placement.ts';
+import { type PropagationPolicy, propagationpolicies } from '../../src/api/contracts/federation/policies.ts';
 import { unlessNotFound } from '../../src/api/machinery/errors.ts';
 import type { KubeObject, ResourceType } from '../../src/api/machinery/resource.ts';
 import type { Client } from '../../src/client/client.ts';

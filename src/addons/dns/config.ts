@@ -3,7 +3,7 @@ import { isJsonObject } from '../../schema/json/json.ts';
 import { parseYamlFile } from '../../schema/yaml/file.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { canonicalAddress, familyOf } from '../../utils/net/ip.ts';
-import type { Upstream } from './resolv-conf.ts';
+import type { Upstream } from '../../utils/net/resolv-conf.ts';
 
 /** Settings from the ConfigMap kube-system/skiff-dns. */
 export interface DnsConfig {

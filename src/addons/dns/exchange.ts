@@ -1,6 +1,6 @@
 import { createSocket } from 'node:dgram';
 import { connect, isIPv6 } from 'node:net';
-import type { Upstream } from './resolv-conf.ts';
+import type { Upstream } from '../../utils/net/resolv-conf.ts';
 
 /**
  * Sends a message to a server and gives its answers to `accept` until that takes one. Rejects when the signal aborts or

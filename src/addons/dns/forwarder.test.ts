@@ -2,9 +2,9 @@ import { decode, encode } from 'dns-packet';
 import { describe, expect, test } from 'vitest';
 import { FakeClock, settle } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
+import { parseResolvConf, type Upstream } from '../../utils/net/resolv-conf.ts';
 import type { Exchange } from './exchange.ts';
 import { Forwarder } from './forwarder.ts';
-import { parseResolvConf, type Upstream } from './resolv-conf.ts';
 import { makeQuery } from './resolver.ts';
 import { adaptAnswer, type Query, TYPE } from './wire.ts';
 

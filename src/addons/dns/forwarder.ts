@@ -1,8 +1,8 @@
 import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
+import type { Upstream } from '../../utils/net/resolv-conf.ts';
 import { AnswerCache, type CachedAnswer } from './cache.ts';
 import { type Exchange, exchangeTcp, exchangeUdp } from './exchange.ts';
-import type { Upstream } from './resolv-conf.ts';
 import { encodeQuery, type Query, RCODE, readAnswer } from './wire.ts';
 
 export interface ForwarderOptions {

@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { deepEqual } from '../../schema/json/equal.ts';
+import type { Upstream } from '../../utils/net/resolv-conf.ts';
 import { AnswerCache } from './cache.ts';
 import type { DnsConfig } from './config.ts';
 import { type Forwarded, Forwarder, type ForwarderOptions } from './forwarder.ts';
-import type { Upstream } from './resolv-conf.ts';
 import { makeQuery } from './resolver.ts';
 import type { Query } from './wire.ts';
 

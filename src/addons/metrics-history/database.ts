@@ -1,4 +1,4 @@
-import { HISTORY_RETENTION_MS, type HistorySubject } from '../../component-base/usage-history.ts';
+import { HISTORY_RETENTION_MS, type HistorySubject } from '../../api/contracts/usage-history.ts';
 import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import { type Marker, Markers } from './markers.ts';
 import { Series } from './series.ts';

@@ -1,5 +1,5 @@
+import type { History, HistoryQuery, HistorySource } from '../../api/contracts/usage-history.ts';
 import type { HistoryPoint } from '../../api/history/v1.gen.ts';
-import type { History, HistoryQuery, HistorySource } from '../../component-base/usage-history.ts';
 import { formatTime } from '../../schema/scalars/time.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import type { Entry, HistoryDatabase, Scope } from './database.ts';

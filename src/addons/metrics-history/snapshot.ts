@@ -6,7 +6,7 @@
  * Numbers are little-endian uint32. The data of a series are its recent and then its coarse rows, as float32.
  */
 import { crc32 } from 'node:zlib';
-import type { HistorySubject } from '../../component-base/usage-history.ts';
+import type { HistorySubject } from '../../api/contracts/usage-history.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
 import type { HistoryDatabase } from './database.ts';
 import type { Marker } from './markers.ts';

@@ -1,13 +1,13 @@
-import { kubernetesVersion, skiffCommit } from '../../utils/version.ts';
+import { kubernetesMinor, kubernetesVersion, skiffCommit } from '../../utils/version.ts';
 
 /** The response to GET /version (k8s.io/apimachinery version.Info). */
 export const version = {
   major: '1',
-  minor: '36',
+  minor: String(kubernetesMinor),
   emulationMajor: '1',
-  emulationMinor: '36',
+  emulationMinor: String(kubernetesMinor),
   minCompatibilityMajor: '1',
-  minCompatibilityMinor: '35',
+  minCompatibilityMinor: String(kubernetesMinor - 1),
   gitVersion: kubernetesVersion,
   gitCommit: skiffCommit,
   gitTreeState: '',

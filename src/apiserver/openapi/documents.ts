@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { type Docs, loadDocs } from '../../api/docs/docs.ts';
 import { groupVersions } from '../../api/groups.ts';
 import { model } from '../../api/model.ts';
+import { kubernetesMinor } from '../../utils/version.ts';
 import type { ResourceTable, ServedResource } from '../interfaces/core.ts';
 import { Definitions, definitionName } from './definitions.ts';
 import { encodeGnostic } from './gnostic.ts';
@@ -33,7 +34,7 @@ export interface OtherDocuments {
   openApiDocument(path: string): Json | undefined;
 }
 
-const info = { title: 'Kubernetes', version: '1.36' };
+const info = { title: 'Kubernetes', version: `1.${kubernetesMinor}` };
 const securityDefinitions = {
   BearerToken: { type: 'apiKey', description: 'Bearer Token authentication', name: 'authorization', in: 'header' },
 };

@@ -2,9 +2,9 @@ import { Argument, Command, Option } from 'commander';
 import type { AddonSetting } from '../../addon-manager/state.ts';
 import { addons } from '../../addons/catalog.ts';
 import type { Client } from '../../client/client.ts';
+import { table } from '../../component-base/cli/table.ts';
 import { clusterPaths, defaultDataDir } from '../../data-dir/paths.ts';
 import { realClock } from '../../utils/async/clock.ts';
-import { table } from '../output/table.ts';
 
 interface ClusterFlags {
   readonly dataDir: string;

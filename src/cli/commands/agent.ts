@@ -1,12 +1,12 @@
 import { Command, Option } from 'commander';
 import type { AgentFlags } from '../../cluster/agent/options.ts';
+import { UsageError } from '../../component-base/cli/usage-error.ts';
+import { logLevelOption } from '../../component-base/cli/values.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
 import { MAX_ORDINAL } from '../../data-dir/settings.ts';
 import { TOKEN_FILE_HELP, type TokenFlags, takeJoinToken } from '../flags/join-token.ts';
 import { kubeletOptions } from '../flags/kubelet.ts';
 import { registryOptions } from '../flags/registries.ts';
-import { UsageError } from '../flags/usage-error.ts';
-import { logLevelOption } from '../flags/values.ts';
 
 function parseLocalhostPriority(text: string): number {
   if (/^\d+$/.test(text) && Number(text) <= MAX_ORDINAL) return Number(text);

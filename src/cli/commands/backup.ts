@@ -1,14 +1,14 @@
 import { Command, Option } from 'commander';
 import type { CommandOptions } from '../../backup/backup.ts';
 import type { EtcdFlags } from '../../cluster-state/open-etcd.ts';
+import { consoleProgress } from '../../component-base/cli/progress.ts';
+import { UsageError } from '../../component-base/cli/usage-error.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
 import { realClock } from '../../utils/async/clock.ts';
 import { isErrno } from '../../utils/errors/errno.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { addDriverFlags } from '../flags/driver.ts';
 import { addEtcdFlags } from '../flags/etcd.ts';
-import { UsageError } from '../flags/usage-error.ts';
-import { consoleProgress } from '../output/progress.ts';
 
 type Flags = EtcdFlags & { readonly dataDir: string };
 

@@ -1,7 +1,7 @@
 import { Command } from 'commander';
+import { table } from '../../component-base/cli/table.ts';
+import { UsageError } from '../../component-base/cli/usage-error.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
-import { UsageError } from '../flags/usage-error.ts';
-import { table } from '../output/table.ts';
 
 interface RotateOptions {
   readonly dataDir: string;

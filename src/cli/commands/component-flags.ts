@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
 import type { Option } from 'commander';
+import { UsageError } from '../../component-base/cli/usage-error.ts';
 import type { Component } from '../../data-dir/layout.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
-import { UsageError } from '../flags/usage-error.ts';
 import { agentCommand } from './agent.ts';
 import { serverCommand } from './server.ts';
 

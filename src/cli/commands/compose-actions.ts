@@ -1,5 +1,6 @@
 // What the subcommands of "skiff compose" do. Loaded on demand.
 import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
+import { table } from '../../component-base/cli/table.ts';
 import { type Application, convertProject, toYaml } from '../../compose/convert/convert.ts';
 import { realHost } from '../../compose/file/host.ts';
 import { checkProjectName, locateProject } from '../../compose/file/locate.ts';
@@ -21,7 +22,6 @@ import { TransientVolumes } from '../../host/teardown/transient-volumes.ts';
 import { parseImageName } from '../../kubelet/oci/image-name.ts';
 import { realClock } from '../../utils/async/clock.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
-import { table } from '../output/table.ts';
 import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
 import { checkSharedPaths, withDriverHost } from './compose-driver.ts';
 

@@ -1,6 +1,6 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
+import { repeatedOption } from '../../component-base/cli/values.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
-import { repeatedOption } from '../flags/values.ts';
 import type { ComposeFlags } from './compose-actions.ts';
 
 type Actions = typeof import('./compose-actions.ts');

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { Command } from 'commander';
-import { parsePort } from '../flags/usage-error.ts';
+import { parsePort } from '../../component-base/cli/usage-error.ts';
 
 interface DashboardFlags {
   readonly port?: number;

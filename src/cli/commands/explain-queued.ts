@@ -1,9 +1,9 @@
 import { Command } from 'commander';
 import type { Subject } from '../../addons/queues/commands/explain.ts';
 import type { Client } from '../../client/client.ts';
+import { table } from '../../component-base/cli/table.ts';
+import { UsageError } from '../../component-base/cli/usage-error.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
-import { UsageError } from '../flags/usage-error.ts';
-import { table } from '../output/table.ts';
 import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
 
 interface Flags {

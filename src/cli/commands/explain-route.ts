@@ -1,6 +1,6 @@
 import { Command, Option } from 'commander';
+import { UsageError } from '../../component-base/cli/usage-error.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
-import { UsageError } from '../flags/usage-error.ts';
 import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
 
 interface RouteFlags {

@@ -1,7 +1,7 @@
 import { Argument, Command, Option } from 'commander';
+import { parseCount, UsageError } from '../../component-base/cli/usage-error.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
-import { parseCount, UsageError } from '../flags/usage-error.ts';
 import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
 import { printQueued, queuedCommand } from './explain-queued.ts';
 import { routeCommand } from './explain-route.ts';

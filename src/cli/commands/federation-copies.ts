@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import type { UnmanagedCopy } from '../../addons/federation/commands/copies.ts';
-import { UsageError } from '../flags/usage-error.ts';
-import { table } from '../output/table.ts';
+import { table } from '../../component-base/cli/table.ts';
+import { UsageError } from '../../component-base/cli/usage-error.ts';
 import { type HubFlags, onHub, withHubFlags } from './federation-hub.ts';
 
 interface SelectionFlags extends HubFlags {

@@ -1,8 +1,8 @@
 import { Command, Option } from 'commander';
+import { table } from '../../component-base/cli/table.ts';
+import { UsageError } from '../../component-base/cli/usage-error.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
 import { realClock } from '../../utils/async/clock.ts';
-import { UsageError } from '../flags/usage-error.ts';
-import { table } from '../output/table.ts';
 import { addCopyCommands, copiesText } from './federation-copies.ts';
 import { type HubFlags, onHub, withHubFlags } from './federation-hub.ts';
 

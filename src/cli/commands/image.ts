@@ -1,14 +1,14 @@
 import { resolve } from 'node:path';
 import { Command, Option } from 'commander';
+import { table } from '../../component-base/cli/table.ts';
+import { UsageError } from '../../component-base/cli/usage-error.ts';
+import { repeatedOption } from '../../component-base/cli/values.ts';
 import { namedDataDirs } from '../../data-dir/cluster-name.ts';
 import { driverHost } from '../../data-dir/driver-host.ts';
 import { clusterPaths, defaultDataDir } from '../../data-dir/paths.ts';
 import type { ClusterImage, ClusterImages } from '../../host/images/images.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { selectCluster } from '../flags/cluster-name.ts';
-import { UsageError } from '../flags/usage-error.ts';
-import { repeatedOption } from '../flags/values.ts';
-import { table } from '../output/table.ts';
 
 const dataDirOption = ['--data-dir <dir>', 'Data directory of the node', defaultDataDir] as const;
 

@@ -1,7 +1,7 @@
 import { Command, Option } from 'commander';
+import { consoleProgress } from '../../component-base/cli/progress.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
 import { addDriverFlags } from '../flags/driver.ts';
-import { consoleProgress } from '../output/progress.ts';
 import { addUpFlags, readUpFlags } from './up-flags.ts';
 
 export const dataDirOption = ['--data-dir <dir>', 'Data directory', defaultDataDir] as const;

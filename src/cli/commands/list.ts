@@ -1,5 +1,5 @@
 import { Command, Option } from 'commander';
-import { table } from '../output/table.ts';
+import { table } from '../../component-base/cli/table.ts';
 
 export function listCommand(): Command {
   return new Command('list')

@@ -1,9 +1,9 @@
 import { pipeline } from 'node:stream/promises';
 import { Argument, Command } from 'commander';
+import { UsageError } from '../../component-base/cli/usage-error.ts';
 import { type LogSource, logSources } from '../../data-dir/log-files.ts';
 import type { LogsOptions } from '../../host/logs/logs.ts';
 import { ignoreErrno } from '../../utils/errors/errno.ts';
-import { UsageError } from '../flags/usage-error.ts';
 import { dataDirOption } from './lifecycle.ts';
 
 /** As in kubectl, -1 means all. */

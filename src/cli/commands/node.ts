@@ -1,6 +1,6 @@
 import { Command, Option } from 'commander';
-import { consoleProgress } from '../output/progress.ts';
-import { table } from '../output/table.ts';
+import { consoleProgress } from '../../component-base/cli/progress.ts';
+import { table } from '../../component-base/cli/table.ts';
 import { dataDirOption } from './lifecycle.ts';
 
 const load = () => import('../../host/node-commands.ts');

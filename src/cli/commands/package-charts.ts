@@ -1,6 +1,9 @@
 // The subcommands of "skiff package" that need no cluster.
 import { resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { printable } from '../../component-base/cli/printable.ts';
+import { table } from '../../component-base/cli/table.ts';
+import { UsageError } from '../../component-base/cli/usage-error.ts';
 import { type Chart, type ChartRequest, fetchChart } from '../../packages/charts.ts';
 import { Helm, HelmError } from '../../packages/helm.ts';
 import type { Transport } from '../../packages/registries.ts';
@@ -13,9 +16,6 @@ import {
   updateRepositories,
 } from '../../packages/repositories.ts';
 import { matchCharts } from '../../packages/search.ts';
-import { UsageError } from '../flags/usage-error.ts';
-import { printable } from '../output/printable.ts';
-import { table } from '../output/table.ts';
 
 export interface OutputFlags {
   readonly output: 'text' | 'json';

@@ -1,6 +1,10 @@
 // The subcommands of "skiff package" that act on a cluster.
 import { buffer } from 'node:stream/consumers';
 import { loadConfig } from '../../client/http/load-config.ts';
+import { printable } from '../../component-base/cli/printable.ts';
+import { consoleProgress } from '../../component-base/cli/progress.ts';
+import { table } from '../../component-base/cli/table.ts';
+import { UsageError } from '../../component-base/cli/usage-error.ts';
 import type { Chart } from '../../packages/charts.ts';
 import type { Helm } from '../../packages/helm.ts';
 import {
@@ -20,10 +24,6 @@ import { formatTime } from '../../schema/scalars/time.ts';
 import { realClock } from '../../utils/async/clock.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { decodeText, readTextFile } from '../../utils/fs/text-file.ts';
-import { UsageError } from '../flags/usage-error.ts';
-import { printable } from '../output/printable.ts';
-import { consoleProgress } from '../output/progress.ts';
-import { table } from '../output/table.ts';
 import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
 import { type ChartFlags, getChart, type OutputFlags, print, printJson, withHelm } from './package-charts.ts';
 

@@ -1,7 +1,7 @@
 import { Argument, Command, Option } from 'commander';
+import { parseCount, parseMilliseconds } from '../../component-base/cli/usage-error.ts';
+import { repeatedOption } from '../../component-base/cli/values.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
-import { parseCount, parseMilliseconds } from '../flags/usage-error.ts';
-import { repeatedOption } from '../flags/values.ts';
 
 const charts = () => import('./package-charts.ts');
 const releases = () => import('./package-releases.ts');

@@ -1,9 +1,9 @@
 import { Command } from 'commander';
 import type { StandaloneSchedulerOptions } from '../../cluster/scheduler/scheduler.ts';
+import { parsePort } from '../../component-base/cli/usage-error.ts';
+import { booleanOption, logLevelOption } from '../../component-base/cli/values.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
 import { featureGatesOption } from '../flags/features.ts';
-import { parsePort } from '../flags/usage-error.ts';
-import { booleanOption, logLevelOption } from '../flags/values.ts';
 
 /** Flags carry kube-scheduler's names. */
 export function schedulerCommand(): Command {

@@ -1,5 +1,7 @@
 import { Command, Option } from 'commander';
 import type { ServerOptions } from '../../cluster/server/config.ts';
+import { parseMilliseconds, parsePort } from '../../component-base/cli/usage-error.ts';
+import { booleanOption, listOption, logLevelOption } from '../../component-base/cli/values.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
 import { addAdmissionFlags } from '../flags/admission.ts';
 import { addAuditFlags } from '../flags/audit.ts';
@@ -12,8 +14,6 @@ import { addFeatureFlags } from '../flags/features.ts';
 import { addJoinFlags } from '../flags/join.ts';
 import { addLimitFlags } from '../flags/limits.ts';
 import { addServingFlags } from '../flags/serving.ts';
-import { parseMilliseconds, parsePort } from '../flags/usage-error.ts';
-import { booleanOption, listOption, logLevelOption } from '../flags/values.ts';
 
 export const loadBalancerOption = [
   '--load-balancer-ip-range <ranges>',

@@ -1,5 +1,5 @@
 import { Command } from 'commander';
-import { consoleProgress } from '../output/progress.ts';
+import { consoleProgress } from '../../component-base/cli/progress.ts';
 import { dataDirOption } from './lifecycle.ts';
 import { addUpFlags, readUpFlags } from './up-flags.ts';
 

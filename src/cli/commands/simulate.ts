@@ -1,9 +1,9 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
+import { UsageError } from '../../component-base/cli/usage-error.ts';
+import { listOption } from '../../component-base/cli/values.ts';
 import { clusterPaths, defaultDataDir } from '../../data-dir/paths.ts';
 import { DELAY_FORM, parseDelay } from '../../kubelet/simulated/delay.ts';
 import { MAX_NODES, MAX_PODS, type PodStages, type Simulation } from '../../kubelet/simulated/simulation.ts';
-import { UsageError } from '../flags/usage-error.ts';
-import { listOption } from '../flags/values.ts';
 
 interface SimulateFlags extends Pick<PodStages, 'startup' | 'run' | 'failureRate' | 'termination'> {
   readonly config?: string;

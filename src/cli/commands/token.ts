@@ -1,7 +1,7 @@
 import { Command, Option } from 'commander';
+import { table } from '../../component-base/cli/table.ts';
+import { parseWait } from '../../component-base/cli/usage-error.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
-import { parseWait } from '../flags/usage-error.ts';
-import { table } from '../output/table.ts';
 import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
 
 export function tokenCommand(): Command {

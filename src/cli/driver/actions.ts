@@ -1,5 +1,6 @@
 // What commands do for a cluster of the container driver. Each returns its exit code.
 import type { Command } from 'commander';
+import { consoleProgress } from '../../component-base/cli/progress.ts';
 import { readDriverRecord } from '../../data-dir/driver-record.ts';
 import { type DriverCluster, driverCluster } from '../../driver/container.ts';
 import { execInNode, runningTarget } from '../../driver/exec.ts';
@@ -8,7 +9,6 @@ import { copyKubeconfig } from '../../driver/host-dir.ts';
 import { down, reset, status } from '../../driver/lifecycle.ts';
 import { volumeTarget } from '../../driver/volume-target.ts';
 import { formatStatus } from '../../host/checks/checks.ts';
-import { consoleProgress } from '../output/progress.ts';
 import { commandLine, lineage } from './command-line.ts';
 import { buildImage, loadImages, sharedPath, writeArchive } from './files.ts';
 

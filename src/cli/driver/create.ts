@@ -2,6 +2,8 @@
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { Command } from 'commander';
+import { consoleProgress } from '../../component-base/cli/progress.ts';
+import { UsageError } from '../../component-base/cli/usage-error.ts';
 import { readDriverRecord } from '../../data-dir/driver-record.ts';
 import { resolveSymlinks } from '../../data-dir/files.ts';
 import { findOwnership } from '../../data-dir/ownership.ts';
@@ -16,8 +18,6 @@ import { mapFlagPaths } from '../commands/component-flags.ts';
 import { readUpFlags } from '../commands/up-flags.ts';
 import { driverNames } from '../flags/driver.ts';
 import { readFlagFile } from '../flags/flag-file.ts';
-import { UsageError } from '../flags/usage-error.ts';
-import { consoleProgress } from '../output/progress.ts';
 
 function parseDriver(source: string, text: string | undefined): DriverFlags['driver'] {
   const driver = driverNames.find((name) => name === text);

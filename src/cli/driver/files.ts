@@ -3,6 +3,7 @@ import { closeSync, existsSync, fstatSync, fsyncSync, openSync, renameSync, rmSy
 import { basename, dirname, posix, relative, resolve, sep } from 'node:path';
 import type { Command } from 'commander';
 import { checkReplaceable } from '../../backup/replaceable.ts';
+import { consoleProgress } from '../../component-base/cli/progress.ts';
 import { resolveSymlinks } from '../../data-dir/files.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { type DriverCluster, ensureVolume } from '../../driver/container.ts';
@@ -18,7 +19,6 @@ import { makeDirectorySync } from '../../utils/fs/make-directory.ts';
 import { fileProblem } from '../../utils/fs/text-file.ts';
 import { checkBackupFile } from '../commands/backup.ts';
 import { readLoadArguments } from '../commands/image.ts';
-import { consoleProgress } from '../output/progress.ts';
 import { commandLine } from './command-line.ts';
 
 /** The container's path of a file of the host. Throws if it is not shared. */

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
+import { Handled } from '../../component-base/cli/usage-error.ts';
 import { DRIVER_HOST_VARIABLE, type DriverHost, driverHost } from '../../data-dir/driver-host.ts';
 import { driverRecordFile } from '../../data-dir/driver-record.ts';
 import { resolveSymlinks } from '../../data-dir/files.ts';
@@ -7,7 +8,6 @@ import { commandFor } from '../../data-dir/invocation.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { readLoadFlags } from '../commands/image.ts';
 import { readUpFlags } from '../commands/up-flags.ts';
-import { Handled } from '../flags/usage-error.ts';
 import { lineage, recordOptions } from './command-line.ts';
 import { routeOf } from './routes.ts';
 

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import { parseCount } from './usage-error.ts';
-import { listOption } from './values.ts';
+import { parseCount } from '../../component-base/cli/usage-error.ts';
+import { listOption } from '../../component-base/cli/values.ts';
 
 /** kube-apiserver's admission flags. */
 export function addAdmissionFlags(command: Command): Command {

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import { parseMilliseconds, UsageError } from './usage-error.ts';
-import { booleanOption } from './values.ts';
+import { parseMilliseconds, UsageError } from '../../component-base/cli/usage-error.ts';
+import { booleanOption } from '../../component-base/cli/values.ts';
 
 /** kube-apiserver's flags about auditing: AuditFlags of the API server, which checks their values. */
 export function addAuditFlags(command: Command): Command {

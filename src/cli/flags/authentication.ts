@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import { parseMilliseconds, parseWait } from './usage-error.ts';
-import { booleanOption, listOption, repeatedOption } from './values.ts';
+import { parseMilliseconds, parseWait } from '../../component-base/cli/usage-error.ts';
+import { booleanOption, listOption, repeatedOption } from '../../component-base/cli/values.ts';
 
 /** kube-apiserver's authentication flags. */
 export function addAuthenticationFlags(command: Command): Command {

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { parseMilliseconds } from './usage-error.ts';
+import { parseMilliseconds } from '../../component-base/cli/usage-error.ts';
 
 /** kube-apiserver's authorization flags. */
 export function addAuthorizationFlags(command: Command): Command {

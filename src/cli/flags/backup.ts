@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { parseCount, parseWait } from './usage-error.ts';
+import { parseCount, parseWait } from '../../component-base/cli/usage-error.ts';
 
 /** BackupFlags of the server. */
 export function addBackupFlags(command: Command): Command {

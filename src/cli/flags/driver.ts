@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
+import { repeatedOption } from '../../component-base/cli/values.ts';
 import { engineNames } from '../../data-dir/driver-record.ts';
-import { repeatedOption } from './values.ts';
 
 export const driverNames = ['native', ...engineNames] as const;
 

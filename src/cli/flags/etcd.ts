@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import { parseWait } from './usage-error.ts';
-import { listOption } from './values.ts';
+import { parseWait } from '../../component-base/cli/usage-error.ts';
+import { listOption } from '../../component-base/cli/values.ts';
 
 /** kube-apiserver's etcd flags: the server's EtcdFlags. */
 export function addEtcdFlags(command: Command): Command {

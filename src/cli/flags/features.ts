@@ -1,5 +1,5 @@
 import type { Command, Option } from 'commander';
-import { listOption } from './values.ts';
+import { listOption } from '../../component-base/cli/values.ts';
 
 export const featureGatesOption = (): Option =>
   listOption('--feature-gates <list>', 'Feature gates to set, such as GenericWorkload=true');

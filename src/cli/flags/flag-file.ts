@@ -1,7 +1,7 @@
 import type { Option } from 'commander';
+import { UsageError } from '../../component-base/cli/usage-error.ts';
 import { hasSeveralDocuments, readYamlFile } from '../../schema/yaml/file.ts';
 import { readTextFile } from '../../utils/fs/text-file.ts';
-import { UsageError } from './usage-error.ts';
 
 /** Values by flag name, as they would be typed on the command line. */
 export type FlagValues = ReadonlyMap<string, readonly string[]>;

@@ -1,5 +1,5 @@
+import { UsageError } from '../../component-base/cli/usage-error.ts';
 import { readTextFile } from '../../utils/fs/text-file.ts';
-import { UsageError } from './usage-error.ts';
 
 const VARIABLE = 'SKIFF_TOKEN';
 const MAX_FILE_BYTES = 64 * 1024;

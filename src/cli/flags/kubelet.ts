@@ -1,6 +1,6 @@
 import { Option } from 'commander';
+import { listOption } from '../../component-base/cli/values.ts';
 import { allFieldFlags } from '../../kubelet/config/flags.ts';
-import { listOption } from './values.ts';
 
 const list = (usage: string, description: string) => listOption(usage, `${description} (repeatable)`);
 

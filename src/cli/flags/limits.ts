@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import { parseCount, parseMilliseconds, parseWait, UsageError } from './usage-error.ts';
-import { booleanOption } from './values.ts';
+import { parseCount, parseMilliseconds, parseWait, UsageError } from '../../component-base/cli/usage-error.ts';
+import { booleanOption } from '../../component-base/cli/values.ts';
 
 /** kube-apiserver's flags for concurrency, timeouts and shutdown. */
 export function addLimitFlags(command: Command): Command {

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { listOption, repeatedOption } from './values.ts';
+import { listOption, repeatedOption } from '../../component-base/cli/values.ts';
 
 /** kube-apiserver's flags about TLS: ServingFlags of the API server. */
 export function addServingFlags(command: Command): Command {

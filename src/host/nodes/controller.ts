@@ -1,4 +1,3 @@
-import { followResolvConf } from '../../addons/dns/resolv-conf.ts';
 import type { Running } from '../../component-base/component.ts';
 import { findOwnership } from '../../data-dir/ownership.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
@@ -9,6 +8,7 @@ import type { RegistryFlags } from '../../kubelet/containerd/registry-flags.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { poll } from '../../utils/async/poll.ts';
 import type { Logger } from '../../utils/log.ts';
+import { followResolvConf } from '../../utils/net/resolv-conf.ts';
 import { loopbackEndpoints } from './loopback-endpoints.ts';
 import { type LoopbackRelay, startLoopbackRelay } from './loopback-relay.ts';
 import { namespaceId } from './namespaces.ts';

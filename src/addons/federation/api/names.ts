@@ -1,3 +1,4 @@
+import type { TemplateRef } from '../../../api/contracts/federation/placement.ts';
 import { FEDERATION_GROUP, FEDERATION_POLICY_GROUP } from '../../../api/contracts/federation-rights.ts';
 import type { ResourceType } from '../../../api/machinery/resource.ts';
 
@@ -22,15 +23,6 @@ export const RETAIN_REPLICAS_LABEL = 'resourcetemplate.karmada.io/retain-replica
 
 /** The ConfigMap that lists every kind the hub has ever written to a member, so that a restarted hub finds its copies. */
 export const KINDS_CONFIG_MAP = 'skiff-federation-kinds';
-
-/** Identifies a template and its copies. */
-export interface TemplateRef {
-  readonly group: string;
-  readonly kind: string;
-  /** Empty for a cluster-scoped object. */
-  readonly namespace: string;
-  readonly name: string;
-}
 
 /** "apps/Deployment", "/Service". */
 export const kindKey = ({ group, kind }: Pick<ResourceType, 'group' | 'kind'>): string => `${group}/${kind}`;

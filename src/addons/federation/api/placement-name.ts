@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto';
+import type { TemplateRef } from '../../../api/contracts/federation/placement.ts';
 import { dns1123SubdomainProblems } from '../../../api/machinery/names.ts';
-import { HUB_NAMESPACE, type TemplateRef } from './names.ts';
+import { HUB_NAMESPACE } from './names.ts';
 
 /** "deployment-web". Where that could be ambiguous or invalid, a hash is added. */
 export function placementName({ group, kind, namespace, name }: TemplateRef): { namespace: string; name: string } {

@@ -1,11 +1,11 @@
-import { defineCrd, labelSelectorSchema, schema as s } from '../../../component-base/crd-schema.ts';
-import { MOVE_VOLUMES_ANNOTATION } from './names.ts';
 import {
   clusteroverridepolicies,
   clusterpropagationpolicies,
   overridepolicies,
   propagationpolicies,
-} from './policies.ts';
+} from '../../../api/contracts/federation/policies.ts';
+import { defineCrd, labelSelectorSchema, schema as s } from '../../../component-base/crd-schema.ts';
+import { MOVE_VOLUMES_ANNOTATION } from './names.ts';
 
 /** Bounds every list, which also keeps the rules within the API server's CEL cost limit. */
 const bounded = { maxItems: 256 };

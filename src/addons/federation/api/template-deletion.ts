@@ -1,6 +1,6 @@
+import type { Assignment, TemplateRef } from '../../../api/contracts/federation/placement.ts';
 import type { KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
-import { GROUP, type TemplateRef } from './names.ts';
-import type { Assignment } from './placement.ts';
+import { GROUP } from './names.ts';
 
 export type Cascade = 'Orphan' | 'Foreground' | 'Background';
 

@@ -1,3 +1,5 @@
+import { type Assignment, type Claim, placements } from '../../../api/contracts/federation/placement.ts';
+import { clusterpropagationpolicies, propagationpolicies } from '../../../api/contracts/federation/policies.ts';
 import { isFederationTemplate, runnableKinds, TEMPLATE_LABEL } from '../../../api/contracts/federation-template.ts';
 import { namespaces } from '../../../api/core/v1.gen.ts';
 import { isAlreadyExists, isConflict, isNotFound, unlessNotFound } from '../../../api/machinery/errors.ts';
@@ -13,9 +15,7 @@ import {
   TEMPLATE_GENERATION_ANNOTATION,
   TEMPLATE_UID_ANNOTATION,
 } from '../api/names.ts';
-import { type Assignment, type Claim, placements } from '../api/placement.ts';
 import { placementName } from '../api/placement-name.ts';
-import { clusterpropagationpolicies, propagationpolicies } from '../api/policies.ts';
 import { strategyOf } from '../scheduling/divide.ts';
 import { objectAt } from '../templates/json-path.ts';
 import { portable } from '../templates/portable.ts';

@@ -1,3 +1,5 @@
+import { clusterprofiles, MEMBER_SELECTOR } from '../../../api/contracts/federation/cluster-profile.ts';
+import { type Placement, placements } from '../../../api/contracts/federation/placement.ts';
 import { secrets } from '../../../api/core/v1.gen.ts';
 import { unlessNotFound } from '../../../api/machinery/errors.ts';
 import type { ResourceType } from '../../../api/machinery/resource.ts';
@@ -5,9 +7,7 @@ import type { Client } from '../../../client/client.ts';
 import { type Clock, realClock } from '../../../utils/async/clock.ts';
 import { messageOf } from '../../../utils/errors/message-of.ts';
 import { clusterId } from '../api/cluster-id.ts';
-import { clusterprofiles, MEMBER_SELECTOR } from '../api/cluster-profile.ts';
 import { HUB_LABEL, HUB_NAMESPACE, keyOfRef, kindKey, templateKey } from '../api/names.ts';
-import { type Placement, placements } from '../api/placement.ts';
 import { templatedeletions } from '../api/template-deletion.ts';
 import { type Copy, copyOf } from '../members/copies.ts';
 import { secretName } from '../members/credentials.ts';

@@ -1,3 +1,10 @@
+import {
+  CLUSTER_ID_ANNOTATION,
+  clusterprofiles,
+  HEALTHY,
+  MANAGER,
+  MANAGER_LABEL,
+} from '../../../api/contracts/federation/cluster-profile.ts';
 import { namespaces, secrets, serviceaccounts } from '../../../api/core/v1.gen.ts';
 import { findCondition } from '../../../api/machinery/conditions.ts';
 import { unlessNotFound } from '../../../api/machinery/errors.ts';
@@ -12,7 +19,6 @@ import { installCrds } from '../../../component-base/install-crds.ts';
 import { type Clock, realClock } from '../../../utils/async/clock.ts';
 import { messageOf } from '../../../utils/errors/message-of.ts';
 import { clusterId } from '../api/cluster-id.ts';
-import { CLUSTER_ID_ANNOTATION, clusterprofiles, HEALTHY, MANAGER, MANAGER_LABEL } from '../api/cluster-profile.ts';
 import { HUB_NAMESPACE } from '../api/names.ts';
 import { serviceCrds } from '../api/services.ts';
 import { accessName, issueToken, revokeOtherTokens, SERVICE_ACCOUNT } from '../members/credentials.ts';

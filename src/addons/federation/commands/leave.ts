@@ -1,3 +1,4 @@
+import { clusterprofiles } from '../../../api/contracts/federation/cluster-profile.ts';
 import { namespaces, secrets, serviceaccounts } from '../../../api/core/v1.gen.ts';
 import { unlessNotFound } from '../../../api/machinery/errors.ts';
 import type { Client } from '../../../client/client.ts';
@@ -6,7 +7,6 @@ import { ResourceCatalog } from '../../../component-base/resource-catalog.ts';
 import { type Clock, realClock } from '../../../utils/async/clock.ts';
 import { silent } from '../../../utils/log.ts';
 import { clusterId } from '../api/cluster-id.ts';
-import { clusterprofiles } from '../api/cluster-profile.ts';
 import { HUB_LABEL, HUB_NAMESPACE, parseTemplateKey } from '../api/names.ts';
 import { recordedKinds } from '../hub/templates.ts';
 import { copyOf } from '../members/copies.ts';

@@ -1,6 +1,3 @@
-import { findCondition } from '../../../api/machinery/conditions.ts';
-import { unlessNotFound } from '../../../api/machinery/errors.ts';
-import type { Client } from '../../../client/client.ts';
 import {
   type ClusterProfile,
   capacityProperty,
@@ -9,9 +6,12 @@ import {
   MANAGER_LABEL,
   READY,
   taintsOf,
-} from '../api/cluster-profile.ts';
+} from '../../../api/contracts/federation/cluster-profile.ts';
+import { type Placement, placements } from '../../../api/contracts/federation/placement.ts';
+import { findCondition } from '../../../api/machinery/conditions.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
+import type { Client } from '../../../client/client.ts';
 import { HUB_NAMESPACE } from '../api/names.ts';
-import { type Placement, placements } from '../api/placement.ts';
 
 export interface MemberStatus {
   readonly name: string;

@@ -1,5 +1,5 @@
+import type { PlacementRules } from '../../../api/contracts/federation/policies.ts';
 import { kindKey, parseTemplateKey } from '../api/names.ts';
-import type { PlacementRules } from '../api/policies.ts';
 import { strategyOf } from '../scheduling/divide.ts';
 import { type Cluster, isSelected } from '../scheduling/eligibility.ts';
 

@@ -1,3 +1,14 @@
+import {
+  CLUSTER_ID_ANNOTATION,
+  type ClusterProfile,
+  capacityProperty,
+  clusterprofiles,
+  HEALTHY,
+  MEMBER_SELECTOR,
+  READY,
+  TAINTS_ANNOTATION,
+  taintsOf,
+} from '../../../api/contracts/federation/cluster-profile.ts';
 import { type Secret, secrets, type Taint } from '../../../api/core/v1.gen.ts';
 import { setCondition } from '../../../api/machinery/conditions.ts';
 import { unlessNotFound } from '../../../api/machinery/errors.ts';
@@ -9,17 +20,6 @@ import type { AddonContext } from '../../../component-base/addon.ts';
 import type { Running } from '../../../component-base/component.ts';
 import { deepEqual } from '../../../schema/json/equal.ts';
 import { messageOf } from '../../../utils/errors/message-of.ts';
-import {
-  CLUSTER_ID_ANNOTATION,
-  type ClusterProfile,
-  capacityProperty,
-  clusterprofiles,
-  HEALTHY,
-  MEMBER_SELECTOR,
-  READY,
-  TAINTS_ANNOTATION,
-  taintsOf,
-} from '../api/cluster-profile.ts';
 import { HUB_NAMESPACE, kindKey } from '../api/names.ts';
 import type { Wanted } from '../members/applier.ts';
 import { SECRET_TYPE, secretName } from '../members/credentials.ts';

@@ -1,12 +1,12 @@
 import { customresourcedefinitions } from '../../../api/apiextensions/v1.gen.ts';
+import type { Placement, TemplateRef } from '../../../api/contracts/federation/placement.ts';
 import { namespaces } from '../../../api/core/v1.gen.ts';
 import { unlessNotFound } from '../../../api/machinery/errors.ts';
 import type { ResourceType } from '../../../api/machinery/resource.ts';
 import { model } from '../../../api/model.ts';
 import type { Client } from '../../../client/client.ts';
 import type { InformerFactory } from '../../../client/informer.ts';
-import { kindKey, parseTemplateKey, type TemplateRef } from '../api/names.ts';
-import type { Placement } from '../api/placement.ts';
+import { kindKey, parseTemplateKey } from '../api/names.ts';
 import type { Deletions } from './deletions.ts';
 import type { Fleet } from './fleet.ts';
 import type { Placements } from './placements.ts';

@@ -1,3 +1,4 @@
+import { type Placement, placements } from '../../../api/contracts/federation/placement.ts';
 import { isAlreadyExists, isConflict, isNotFound, unlessNotFound } from '../../../api/machinery/errors.ts';
 import { apiVersionOf, type ResourceType } from '../../../api/machinery/resource.ts';
 import type { Client, ResourceClient } from '../../../client/client.ts';
@@ -5,7 +6,6 @@ import type { AddonContext } from '../../../component-base/addon.ts';
 import { deepEqual } from '../../../schema/json/equal.ts';
 import { cloneJson } from '../../../schema/json/json.ts';
 import { keyOfRef, PLACEMENT_FINALIZER, parseTemplateKey } from '../api/names.ts';
-import { type Placement, placements } from '../api/placement.ts';
 import { placementName } from '../api/placement-name.ts';
 
 const isAttached = ({ metadata }: Placement) => metadata.finalizers?.includes(PLACEMENT_FINALIZER) ?? false;

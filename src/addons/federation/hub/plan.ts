@@ -1,6 +1,6 @@
+import type { Assignment, Claim, Placement } from '../../../api/contracts/federation/placement.ts';
 import type { Pod } from '../../../api/core/v1.gen.ts';
 import { kindKey, parseTemplateKey } from '../api/names.ts';
-import type { Assignment, Claim, Placement } from '../api/placement.ts';
 import { strategyOf } from '../scheduling/divide.ts';
 import { withDraining } from '../scheduling/drain.ts';
 import type { Cluster } from '../scheduling/eligibility.ts';

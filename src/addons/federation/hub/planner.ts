@@ -1,3 +1,4 @@
+import type { Claim, Placement } from '../../../api/contracts/federation/placement.ts';
 import { isFederationTemplate, runnableKinds } from '../../../api/contracts/federation-template.ts';
 import { type Namespace, namespaces } from '../../../api/core/v1.gen.ts';
 import { findCondition } from '../../../api/machinery/conditions.ts';
@@ -9,7 +10,6 @@ import type { AddonContext } from '../../../component-base/addon.ts';
 import { within } from '../../../utils/async/hedge.ts';
 import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import { kindKey, parseTemplateKey } from '../api/names.ts';
-import type { Claim, Placement } from '../api/placement.ts';
 import type { Wanted } from '../members/applier.ts';
 import { PROBE_TIMEOUT_MS } from '../members/member.ts';
 import { strategyOf } from '../scheduling/divide.ts';

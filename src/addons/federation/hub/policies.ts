@@ -1,4 +1,12 @@
 import {
+  clusteroverridepolicies,
+  clusterpropagationpolicies,
+  type OverridePolicy,
+  overridepolicies,
+  type PropagationPolicy,
+  propagationpolicies,
+} from '../../../api/contracts/federation/policies.ts';
+import {
   type FederationPolicy,
   isAuthorized,
   type ResourceSelector,
@@ -7,14 +15,6 @@ import { labelSelector } from '../../../api/machinery/labels.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
 import type { CatalogEntry } from '../../../component-base/resource-catalog.ts';
 import { messageOf } from '../../../utils/errors/message-of.ts';
-import {
-  clusteroverridepolicies,
-  clusterpropagationpolicies,
-  type OverridePolicy,
-  overridepolicies,
-  type PropagationPolicy,
-  propagationpolicies,
-} from '../api/policies.ts';
 import { isLocalKind } from '../templates/select.ts';
 
 /** Why a selector of a policy can never match. The schema cannot check these. */

@@ -1,3 +1,4 @@
+import { overridepolicies, propagationpolicies } from '../../../api/contracts/federation/policies.ts';
 import {
   ALL_KINDS,
   DEPENDENCY_KINDS,
@@ -15,7 +16,6 @@ import type { Clock } from '../../../utils/async/clock.ts';
 import { mapInSlices } from '../../../utils/async/time-slices.ts';
 import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import { kindKey, parseTemplateKey } from '../api/names.ts';
-import { overridepolicies, propagationpolicies } from '../api/policies.ts';
 
 type Resource = Pick<ResourceType, 'group' | 'resource'>;
 

@@ -1,9 +1,9 @@
+import { type Placement, placements } from '../../../api/contracts/federation/placement.ts';
 import { resourcequotas } from '../../../api/core/v1.gen.ts';
 import type { KubeObject } from '../../../api/machinery/resource.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
 import { deepEqual } from '../../../schema/json/equal.ts';
 import { templateKey } from '../api/names.ts';
-import { type Placement, placements } from '../api/placement.ts';
 import type { Placements } from './placements.ts';
 
 const clustersOf = (placement: Placement | undefined) => placement?.spec.assignments?.map(({ cluster }) => cluster);

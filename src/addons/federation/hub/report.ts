@@ -1,5 +1,5 @@
+import type { Assignment, ClusterStatus, Placement } from '../../../api/contracts/federation/placement.ts';
 import { setCondition } from '../../../api/machinery/conditions.ts';
-import type { Assignment, ClusterStatus, Placement } from '../api/placement.ts';
 import type { Member } from '../members/member.ts';
 import { numberAt } from '../templates/json-path.ts';
 import type { Rendered } from '../templates/render.ts';

@@ -1,6 +1,6 @@
+import type { Placement } from '../../../api/contracts/federation/placement.ts';
 import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { PLACEMENT_FINALIZER } from '../api/names.ts';
-import type { Placement } from '../api/placement.ts';
 import type { Cascade } from '../api/template-deletion.ts';
 
 /** The propagation policy that an object's finalizers show while it is being deleted. */

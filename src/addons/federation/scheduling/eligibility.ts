@@ -1,7 +1,7 @@
+import type { ClusterAffinity, PlacementRules } from '../../../api/contracts/federation/policies.ts';
 import type { Taint, Toleration } from '../../../api/core/v1.gen.ts';
 import { tolerates } from '../../../api/helpers/tolerations.ts';
 import { type Labels, labelSelector } from '../../../api/machinery/labels.ts';
-import type { ClusterAffinity, PlacementRules } from '../api/policies.ts';
 
 /** Karmada's taint keys, so that its tolerations work unchanged. */
 export const UNREACHABLE = 'cluster.karmada.io/unreachable';

@@ -2,12 +2,12 @@ import {
   mutatingadmissionpolicies,
   mutatingadmissionpolicybindings,
 } from '../../../api/admissionregistration/v1.gen.ts';
+import { clusterpropagationpolicies, propagationpolicies } from '../../../api/contracts/federation/policies.ts';
 import { TEMPLATE_LABEL } from '../../../api/contracts/federation-template.ts';
 import { unlessNotFound } from '../../../api/machinery/errors.ts';
 import { apiVersionOf, type ResourceType } from '../../../api/machinery/resource.ts';
 import type { Client } from '../../../client/client.ts';
 import { ADMISSION_POLICIES, FIELD_MANAGER } from '../api/names.ts';
-import { clusterpropagationpolicies, propagationpolicies } from '../api/policies.ts';
 
 // The hub's controllers react to a new Deployment as fast as the federation does. Labelling it during admission is
 // the only way to be first.

@@ -1,6 +1,11 @@
+import type {
+  ImageOverrider,
+  ListOverrider,
+  MapOverrider,
+  Overriders,
+} from '../../../api/contracts/federation/policies.ts';
 import { cloneJson, isJsonObject, type JsonObject, setOwn } from '../../../schema/json/json.ts';
 import { applyJsonPatch } from '../../../schema/patch/json-patch.ts';
-import type { ImageOverrider, ListOverrider, MapOverrider, Overriders } from '../api/policies.ts';
 import { objectAt, objectsAt } from './json-path.ts';
 import { podTemplateOf } from './workload.ts';
 

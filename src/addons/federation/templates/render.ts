@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import type { OverridePolicy } from '../../../api/contracts/federation/policies.ts';
 import type { Labels } from '../../../api/machinery/labels.ts';
 import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { describeViolations, violations } from '../../../api/pod-security/levels.ts';
@@ -16,7 +17,6 @@ import {
   TEMPLATE_UID_ANNOTATION,
   withoutHubAnnotations,
 } from '../api/names.ts';
-import type { OverridePolicy } from '../api/policies.ts';
 import { affinityMismatch, type Cluster } from '../scheduling/eligibility.ts';
 import { objectAt, valueAt } from './json-path.ts';
 import { override } from './overrides.ts';

@@ -1,3 +1,5 @@
+import type { Claim } from '../../../api/contracts/federation/placement.ts';
+import type { OverridePolicy, PropagationPolicy } from '../../../api/contracts/federation/policies.ts';
 import {
   DEPENDENCY_KINDS,
   type FederationPolicy,
@@ -11,8 +13,6 @@ import type { LabelSelector } from '../../../api/meta/v1.gen.ts';
 import { mapInSlices } from '../../../utils/async/time-slices.ts';
 import { memoized } from '../../../utils/collections/lookup.ts';
 import { FIELD_MANAGER, GROUP, MOVE_VOLUMES_ANNOTATION, POLICY_GROUP } from '../api/names.ts';
-import type { Claim } from '../api/placement.ts';
-import type { OverridePolicy, PropagationPolicy } from '../api/policies.ts';
 import { valueAt } from './json-path.ts';
 
 export const selectorsByKind = memoized((policy: FederationPolicy) =>

@@ -1,10 +1,8 @@
 import type { LevelVersion } from '../../../api/pod-security/levels.ts';
 import type { Mode } from '../../../api/pod-security/policy.ts';
 import { type Cell, labelText, type Registry, type Values } from '../../../utils/metrics.ts';
+import { kubernetesMinor } from '../../../utils/version.ts';
 import type { AdmissionRequest } from '../../interfaces/admission.ts';
-
-/** The server's minor version. Later versions get the label "future". */
-const OWN = 36;
 
 /** Kubernetes' PodSecurity metrics. A no-op without a registry. */
 export class PodSecurityMetrics {
@@ -37,7 +35,12 @@ export class PodSecurityMetrics {
     request: AdmissionRequest,
   ): void {
     if (!this.#evaluations) return;
-    const text = version === 'latest' || level === 'privileged' ? 'latest' : version > OWN ? 'future' : `v1.${version}`;
+    const text =
+      version === 'latest' || level === 'privileged'
+        ? 'latest'
+        : version > kubernetesMinor
+          ? 'future'
+          : `v1.${version}`;
     const key = `${decision} ${level} ${text} ${mode} ${request.operation} ${request.target.resource.data.resource} ${request.target.subresource}`;
     if (key !== this.#commonKey || !this.#common) {
       this.#commonKey = key;

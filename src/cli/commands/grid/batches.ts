@@ -6,8 +6,8 @@ import { deleteWorkers } from '../../../addons/grid/commands/worker-pods.ts';
 import { isReason } from '../../../api/machinery/errors.ts';
 import type { Client } from '../../../client/client.ts';
 import { resourcePath } from '../../../client/http/paths.ts';
+import { consoleProgress } from '../../../component-base/cli/progress.ts';
 import { realClock } from '../../../utils/async/clock.ts';
-import { consoleProgress } from '../../output/progress.ts';
 import { type GridFlags, onGrid } from './connect.ts';
 
 interface ResultsFlags extends GridFlags {

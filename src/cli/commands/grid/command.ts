@@ -1,6 +1,6 @@
 import { Command, Option } from 'commander';
+import { repeatedOption } from '../../../component-base/cli/values.ts';
 import { defaultDataDir } from '../../../data-dir/paths.ts';
-import { repeatedOption } from '../../flags/values.ts';
 
 const withClusterFlags = (command: Command): Command =>
   command

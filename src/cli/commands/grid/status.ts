@@ -2,10 +2,10 @@ import { type AccountScore, type Batch, batches } from '../../../addons/grid/api
 import { type Account, accounts } from '../../../addons/grid/api/endpoints.ts';
 import { batchFacts } from '../../../addons/grid/commands/describe.ts';
 import { isReason } from '../../../api/machinery/errors.ts';
+import { table } from '../../../component-base/cli/table.ts';
+import { UsageError } from '../../../component-base/cli/usage-error.ts';
 import { humanDuration } from '../../../schema/scalars/duration.ts';
 import { realClock } from '../../../utils/async/clock.ts';
-import { UsageError } from '../../flags/usage-error.ts';
-import { table } from '../../output/table.ts';
 import { type GridFlags, onGrid } from './connect.ts';
 
 interface StatusFlags extends GridFlags {

@@ -1,9 +1,9 @@
 import { QUANTITY_PATTERN } from '../../../addons/grid/api/batch.ts';
 import { findInputs, findPrograms, findShared } from '../../../addons/grid/commands/local-files.ts';
 import { type Submission, submitBatch } from '../../../addons/grid/commands/submit.ts';
+import { consoleProgress } from '../../../component-base/cli/progress.ts';
+import { UsageError } from '../../../component-base/cli/usage-error.ts';
 import { parseDuration } from '../../../schema/scalars/duration.ts';
-import { UsageError } from '../../flags/usage-error.ts';
-import { consoleProgress } from '../../output/progress.ts';
 import { type GridFlags, onGrid } from './connect.ts';
 
 type Valued =

@@ -1,9 +1,9 @@
 import { Globe } from 'lucide-preact';
-import { clusterprofiles } from '../../../addons/federation/api/cluster-profile.ts';
 import { HUB_NAMESPACE } from '../../../addons/federation/api/names.ts';
-import { type Placement, placements } from '../../../addons/federation/api/placement.ts';
 import { explainPlacement } from '../../../addons/federation/commands/explain.ts';
 import { describeMembers } from '../../../addons/federation/commands/status.ts';
+import { clusterprofiles } from '../../../api/contracts/federation/cluster-profile.ts';
+import { type Placement, placements } from '../../../api/contracts/federation/placement.ts';
 import type { Tone } from '../../model/table.ts';
 import { SearchBox } from '../components/controls.tsx';
 import { Badge, Card, ObjectLink, PageHeader, SimpleTable } from '../components/layout.tsx';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
-import type { Clock, Timer } from '../../utils/async/clock.ts';
-import { poll } from '../../utils/async/poll.ts';
+import type { Clock, Timer } from '../async/clock.ts';
+import { poll } from '../async/poll.ts';
 
 export interface Upstream {
   readonly address: string;

@@ -1,9 +1,9 @@
-import type { Taint } from '../../../api/core/v1.gen.ts';
-import type { KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
-import type { Condition } from '../../../api/meta/v1.gen.ts';
 import { isJsonObject } from '../../../schema/json/json.ts';
 import { jsonParse } from '../../../utils/json-parse.ts';
-import { GROUP } from './names.ts';
+import type { Taint } from '../../core/v1.gen.ts';
+import type { KubeObject, ResourceType } from '../../machinery/resource.ts';
+import type { Condition } from '../../meta/v1.gen.ts';
+import { FEDERATION_GROUP } from '../federation-rights.ts';
 
 /** https://github.com/kubernetes/enhancements/tree/master/keps/sig-multicluster/4322-cluster-inventory */
 export interface ClusterProfile extends KubeObject {
@@ -28,9 +28,9 @@ export const MANAGER = 'skiff';
 /** Selects the profiles of this federation's members. */
 export const MEMBER_SELECTOR = `${MANAGER_LABEL}=${MANAGER}`;
 /** The UID of the member's kube-system namespace. */
-export const CLUSTER_ID_ANNOTATION = `${GROUP}/cluster-id`;
+export const CLUSTER_ID_ANNOTATION = `${FEDERATION_GROUP}/cluster-id`;
 /** A JSON list of taints, for which ClusterProfile has no field. */
-export const TAINTS_ANNOTATION = `${GROUP}/taints`;
+export const TAINTS_ANNOTATION = `${FEDERATION_GROUP}/taints`;
 
 /** The API server answers and accepts the hub's token. */
 export const HEALTHY = 'ControlPlaneHealthy';
@@ -38,7 +38,8 @@ export const HEALTHY = 'ControlPlaneHealthy';
 export const READY = 'Ready';
 
 /** Property names for a member's Ready nodes. */
-export const capacityProperty = (name: 'nodes' | 'cpu' | 'memory' | 'pods'): string => `${name}.allocatable.${GROUP}`;
+export const capacityProperty = (name: 'nodes' | 'cpu' | 'memory' | 'pods'): string =>
+  `${name}.allocatable.${FEDERATION_GROUP}`;
 
 /** Throws if the annotation is malformed. */
 export function taintsOf({ metadata }: KubeObject): readonly Taint[] {

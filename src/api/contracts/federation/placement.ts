@@ -1,7 +1,16 @@
-import type { KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
-import type { Condition } from '../../../api/meta/v1.gen.ts';
-import { GROUP, type TemplateRef } from './names.ts';
+import type { KubeObject, ResourceType } from '../../machinery/resource.ts';
+import type { Condition } from '../../meta/v1.gen.ts';
+import { FEDERATION_GROUP } from '../federation-rights.ts';
 import type { PlacementRules } from './policies.ts';
+
+/** Identifies a template and its copies. */
+export interface TemplateRef {
+  readonly group: string;
+  readonly kind: string;
+  /** Empty for a cluster-scoped object. */
+  readonly namespace: string;
+  readonly name: string;
+}
 
 /** Replicas by cluster name. An object without replicas counts as one. */
 export type Shares = Readonly<Record<string, number>>;
@@ -85,7 +94,7 @@ export interface Placement extends KubeObject {
 }
 
 export const placements: ResourceType<Placement> = {
-  group: GROUP,
+  group: FEDERATION_GROUP,
   version: 'v1alpha1',
   resource: 'placements',
   kind: 'Placement',

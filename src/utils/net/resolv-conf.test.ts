@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { FakeClock } from '../../utils/async/clock.ts';
+import { FakeClock } from '../async/clock.ts';
 import { followResolvConf } from './resolv-conf.ts';
 
 test('follows name servers behind a symlink that dangles at first', async () => {

@@ -1,4 +1,4 @@
-import type { PodHistory } from '../api/history/v1.gen.ts';
+import type { PodHistory } from '../history/v1.gen.ts';
 
 export const HISTORY_RETENTION_MS = 24 * 3600_000;
 

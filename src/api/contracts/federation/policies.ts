@@ -1,10 +1,10 @@
-import type { FederationPolicy, ResourceSelector } from '../../../api/contracts/federation-rights.ts';
-import type { Toleration } from '../../../api/core/v1.gen.ts';
-import type { ResourceType } from '../../../api/machinery/resource.ts';
-import type { LabelSelector } from '../../../api/meta/v1.gen.ts';
-import { POLICY_GROUP } from './names.ts';
+import type { Toleration } from '../../core/v1.gen.ts';
+import type { ResourceType } from '../../machinery/resource.ts';
+import type { LabelSelector } from '../../meta/v1.gen.ts';
+import type { FederationPolicy, ResourceSelector } from '../federation-rights.ts';
+import { FEDERATION_POLICY_GROUP } from '../federation-rights.ts';
 
-// The subset of Karmada's policy API that Skiff implements. policy-crds.ts describes the fields.
+// The subset of Karmada's policy API that Skiff implements. The add-on's CRDs describe the fields.
 
 export interface ClusterAffinity {
   readonly clusterNames?: readonly string[];
@@ -82,7 +82,7 @@ export interface OverridePolicy extends FederationPolicy {
 }
 
 const policyType = (kind: string, namespaced: boolean) => ({
-  group: POLICY_GROUP,
+  group: FEDERATION_POLICY_GROUP,
   version: 'v1alpha1',
   resource: kind.toLowerCase().replace(/y$/, 'ies'),
   kind,
