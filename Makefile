@@ -1,7 +1,7 @@
 # Two commands are all the set-up there is: `make up` and `make test`.
 NODE := node_modules/.bin/node
 
-.PHONY: up down test test-long test-vm check install install-test build dist bench clean
+.PHONY: up down test test-long test-vm test-release check install install-test build dist bench clean
 
 up: install ## a one-node cluster on this machine, and a kubectl context for it
 	@./skiff up
@@ -18,6 +18,10 @@ test-long: install-test ## the suites that are too slow for CI
 test-vm: ## cgroup v2, systemd and reboots, in a virtual machine under software emulation
 	@sh scripts/install.sh vm
 	@$(NODE) scripts/test.ts --vm
+
+test-release: ## everything outside CI, with a fresh seed; PARTS="long:compose fuzz" selects, SEED repeats
+	@sh scripts/install.sh vm
+	@$(NODE) scripts/test-release.ts $(PARTS)
 
 check: install ## types, lint, floating promises, generated types and import rules
 	@$(NODE) scripts/check.ts

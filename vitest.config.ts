@@ -10,6 +10,7 @@ export default defineConfig({
       'examples/**/*.test.ts',
       'test/{attacks,conformance,durability,etcd-faults,growth,integration,network-policy,scheduler-faults}/**/*.test.ts',
     ],
+    exclude: ['**/*.reference.test.ts', '**/node_modules/**'],
     setupFiles: ['test/support/seed.ts'],
     pool: 'threads',
     // Vitest would leave one core free, which of two is half.

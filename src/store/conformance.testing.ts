@@ -323,31 +323,33 @@ export function storeConformance(
       expect(() => store.watch('/', '0', 0, recorder.sink)).toThrow('closed');
     });
 
-    test.skipIf(remote)('an expired key is deleted in its own revision', async () => {
-      const { store, clock } = await fresh();
-      const recorder = new Recorder();
-      store.watch('/', '0', 0, recorder.sink);
-      const ttl = (key: string, text: string, ttlSeconds: number): Operation => ({
-        type: 'put',
-        key,
-        value: v(text),
-        ttlSeconds,
+    // A remote store has its own clock, and orders concurrent calls as they arrive.
+    if (!remote)
+      test('an expired key is deleted in its own revision', async () => {
+        const { store, clock } = await fresh();
+        const recorder = new Recorder();
+        store.watch('/', '0', 0, recorder.sink);
+        const ttl = (key: string, text: string, ttlSeconds: number): Operation => ({
+          type: 'put',
+          key,
+          value: v(text),
+          ttlSeconds,
+        });
+        const first = ok(await store.txn([ttl('/short', '1', 10), ttl('/renewed', '1', 10), ttl('/kept', '1', 10)]));
+        await clock.advance(5_000);
+        ok(await store.txn([ttl('/renewed', '2', 10)]));
+        ok(await store.txn([put('/kept', '2')]));
+        await clock.advance(4_999);
+        expect(await store.revision()).toBe(first + 2);
+        await clock.advance(1);
+        await recorder.until(() => recorder.seen.length >= 6);
+        expect(recorder.seen.slice(5)).toEqual([`${first + 3} delete /short was 1`]);
+        await clock.advance(5_000);
+        await recorder.until(() => recorder.seen.length >= 7);
+        expect(recorder.seen.slice(6)).toEqual([`${first + 4} delete /renewed was 2`]);
+        await clock.advance(3_600_000);
+        expect((await store.range('/', '0')).items.map((i) => i.key)).toEqual(['/kept']);
       });
-      const first = ok(await store.txn([ttl('/short', '1', 10), ttl('/renewed', '1', 10), ttl('/kept', '1', 10)]));
-      await clock.advance(5_000);
-      ok(await store.txn([ttl('/renewed', '2', 10)]));
-      ok(await store.txn([put('/kept', '2')]));
-      await clock.advance(4_999);
-      expect(await store.revision()).toBe(first + 2);
-      await clock.advance(1);
-      await recorder.until(() => recorder.seen.length >= 6);
-      expect(recorder.seen.slice(5)).toEqual([`${first + 3} delete /short was 1`]);
-      await clock.advance(5_000);
-      await recorder.until(() => recorder.seen.length >= 7);
-      expect(recorder.seen.slice(6)).toEqual([`${first + 4} delete /renewed was 2`]);
-      await clock.advance(3_600_000);
-      expect((await store.range('/', '0')).items.map((i) => i.key)).toEqual(['/kept']);
-    });
 
     test('one of several racing writers wins, and the others get its value', async () => {
       const { store } = await fresh();
@@ -359,22 +361,23 @@ export function storeConformance(
       }
     });
 
-    test.skipIf(remote)('revisions come in the order of the calls', async () => {
-      const { store } = await fresh();
-      const start = await store.revision();
-      const results = await Promise.all(Array.from({ length: 50 }, (_, i) => store.txn([put('/a', `${i}`, 0)])));
-      expect(results.map((r) => r.ok)).toEqual([true, ...new Array(49).fill(false)]);
-      for (const result of results) {
-        if (!result.ok) expect(show(result.failed[0]?.current)).toBe(`/a=0 ${start + 1}/${start + 1}/1`);
-      }
-      const writes = await Promise.all(Array.from({ length: 50 }, (_, i) => store.txn([put(`/b/${i}`, 'x')])));
-      expect(writes.map(ok)).toEqual(writes.map((_, i) => start + 2 + i));
-      const chain = await Promise.all(
-        Array.from({ length: 20 }, (_, i) => store.txn([put('/c', `${i}`, i === 0 ? 0 : start + 51 + i)])),
-      );
-      expect(chain.every((r) => r.ok)).toBe(true);
-      expect((await store.get('/c'))?.version).toBe(20);
-    });
+    if (!remote)
+      test('revisions come in the order of the calls', async () => {
+        const { store } = await fresh();
+        const start = await store.revision();
+        const results = await Promise.all(Array.from({ length: 50 }, (_, i) => store.txn([put('/a', `${i}`, 0)])));
+        expect(results.map((r) => r.ok)).toEqual([true, ...new Array(49).fill(false)]);
+        for (const result of results) {
+          if (!result.ok) expect(show(result.failed[0]?.current)).toBe(`/a=0 ${start + 1}/${start + 1}/1`);
+        }
+        const writes = await Promise.all(Array.from({ length: 50 }, (_, i) => store.txn([put(`/b/${i}`, 'x')])));
+        expect(writes.map(ok)).toEqual(writes.map((_, i) => start + 2 + i));
+        const chain = await Promise.all(
+          Array.from({ length: 20 }, (_, i) => store.txn([put('/c', `${i}`, i === 0 ? 0 : start + 51 + i)])),
+        );
+        expect(chain.every((r) => r.ok)).toBe(true);
+        expect((await store.get('/c'))?.version).toBe(20);
+      });
 
     test('a read sees every acknowledged write', async () => {
       const { store } = await fresh();

@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { busyboxImageName } from './busybox-image.ts';
+import { composeHelpers, server } from './compose-projects.ts';
 import { whyNoContainers, whyNoKubectl } from './requirements.ts';
 import { eventually, SkiffCluster } from './skiff-cluster.ts';
 
@@ -313,6 +314,26 @@ describe.skipIf(reason !== undefined)('a cluster made with skiff up', () => {
       await cluster.kubectl(['get', 'deployment', 'web', '-o', 'jsonpath={.spec.template.spec.containers[0].env}']),
     ).toBe('');
     await cluster.kubectl(['scale', 'deployment/web', '--replicas=3']);
+  });
+
+  it('runs a Compose project: names, a published port, and a volume that outlasts down', async () => {
+    const { skiff, project, exec, podNames } = composeHelpers(() => cluster);
+    const compose = project('shop', {
+      services: {
+        db: { ...server('db'), volumes: ['data:/data'] },
+        web: { ...server('web'), ports: ['8091:80'], depends_on: ['db'] },
+      },
+      volumes: { data: null },
+    });
+    await skiff(...compose, 'up', '--wait');
+    expect(await eventually(() => cluster.fetch('http://127.0.0.1:8091/'))).toBe('web\n');
+    expect(await eventually(() => exec('shop', 'web', 'timeout 5 wget -qO- http://db/'))).toBe('db\n');
+    await exec('shop', 'db', 'echo kept >/data/file');
+    await skiff(...compose, 'down');
+    expect(await podNames('shop')).toBe('');
+    await skiff(...compose, 'up', '--wait', 'db');
+    expect(await exec('shop', 'db', 'cat /data/file')).toBe('kept\n');
+    await skiff(...compose, 'down', '--volumes');
   });
 
   it('completes a Job', async () => {

@@ -3,6 +3,7 @@ import { model } from '../../src/api/model.ts';
 import { generateObject } from '../../src/schema/fixtures/generate.testing.ts';
 import { isJsonObject, type JsonObject } from '../../src/schema/json/json.ts';
 import type { ObjectSchema } from '../../src/schema/model.ts';
+import { referenceDir } from '../support/reference-data.ts';
 import type { Chance } from './chance.ts';
 
 /** A request that makes sense, to begin with. `{ns}` in path and body stands for the namespace of the hour. */
@@ -208,7 +209,7 @@ interface Corpus {
 export function samples(): Sample[] {
   const out = builtIn();
   for (const name of ['scenarios', 'manifests', 'golden']) {
-    const file = `../shared/parity/${name}.json`;
+    const file = `${referenceDir}/parity/${name}.json`;
     if (!existsSync(file)) continue;
     // Our own recordings, in the form that replay.mjs documents.
     const text = readFileSync(file, 'utf8')

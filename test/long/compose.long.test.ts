@@ -4,10 +4,10 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { busyboxImage } from '../e2e/busybox-image.ts';
+import { busybox, composeHelpers, server } from '../e2e/compose-projects.ts';
 import { startRegistry } from '../e2e/registry.ts';
 import { whyNoProgram } from '../e2e/requirements.ts';
 import { eventually, SkiffCluster } from '../e2e/skiff-cluster.ts';
-import { busybox, composeHelpers, server } from './compose-projects.ts';
 import { debianMirror } from './containerd-packages.ts';
 
 const example = join(import.meta.dirname, '..', '..', 'examples', 'compose');

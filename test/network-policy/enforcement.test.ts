@@ -10,9 +10,9 @@ import { idOf, Testbed } from './testbed.ts';
 const reason = await whyNoNamespaces();
 if (reason) console.log(`NetworkPolicy enforcement tests are skipped: ${reason}`);
 
-/** `POLICY_ROUNDS=300 POLICY_SEED=7` runs the all-pairs test for longer. */
+/** `POLICY_ROUNDS=300 SEED=7` runs the all-pairs test for longer. */
 const ROUNDS = Number(process.env.POLICY_ROUNDS ?? 12);
-const SEED = Number(process.env.POLICY_SEED ?? 1);
+const SEED = Number(process.env.SEED ?? 1);
 /** A probe that is repeated until it matches need not wait long. */
 const RETRY_MS = 300;
 

@@ -1,32 +1,13 @@
-import { existsSync, readFileSync } from 'node:fs';
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { Draft, KubeObject, ResourceType } from '../../api/machinery/resource.ts';
-import { apiVersionOf } from '../../api/machinery/resource.ts';
 import { clusterrolebindings, clusterroles, rolebindings } from '../../api/rbac/v1.gen.ts';
 import { controllerRules, events, on } from '../authorization/cluster-role-rules.ts';
 import type { BootstrapClient } from './client.ts';
 import { ensureBootstrap } from './ensure.ts';
 import { bootstrapObjects } from './objects.ts';
 
-const facts = new URL('../../../../shared/facts/bootstrap-objects.json', import.meta.url);
 const key = (o: { metadata?: { namespace?: string; name?: string } }) =>
   `${o.metadata?.namespace ?? ''}/${o.metadata?.name}`;
-const sorted = <T extends { metadata?: { namespace?: string; name?: string } }>(list: readonly T[]) =>
-  [...list].sort((a, b) => (key(a) < key(b) ? -1 : 1));
-
-test.skipIf(!existsSync(facts))('the objects match those of a v1.36 API server (needs ../shared/facts)', () => {
-  const recorded: Record<string, { metadata: object }[]> = JSON.parse(readFileSync(facts, 'utf8'));
-  const { namespaces: _, ...all } = bootstrapObjects();
-  const made = Object.fromEntries(
-    Object.values(all).map(({ type, objects }) => [
-      `${apiVersionOf(type)}/${type.resource}`,
-      sorted(objects.map((o) => JSON.parse(JSON.stringify({ ...o, apiVersion: undefined, kind: undefined })))),
-    ]),
-  );
-  expect(Object.keys(made).sort()).toEqual(Object.keys(recorded).sort());
-  for (const [resource, objects] of Object.entries(recorded)) expect(made[resource], resource).toEqual(sorted(objects));
-});
-
 describe('ensureBootstrap', () => {
   let stored: Map<string, KubeObject>;
   let writes: string[];

@@ -1,26 +1,8 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { compareVersions } from '../../api/machinery/version-priority.ts';
 import { json, TestServer } from './server.testing.ts';
 
-const facts = '../shared/facts/discovery.json';
 const aggregated = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json';
-
-describe.skipIf(!existsSync(facts))('aggregated discovery matches a v1.36 server (needs ../shared)', () => {
-  test.each(['/api', '/apis'])('%s', async (path) => {
-    const expected: Record<string, unknown> = JSON.parse(readFileSync(facts, 'utf8'));
-    const server = await TestServer.start();
-    try {
-      const answer = await server.http2('GET', path, { accept: aggregated });
-      expect(answer.headers['content-type']).toBe(
-        'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList',
-      );
-      expect(json(answer)).toEqual(expected[path]);
-    } finally {
-      await server.stop();
-    }
-  });
-});
 
 test('a matching ETag gives 304', async () => {
   const server = await TestServer.start();

@@ -1,20 +1,7 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { yamlText } from './yaml-text.ts';
-
-const directory = '../shared/api-testdata';
-const present = existsSync(directory);
-
-test.skipIf(!present)("objects of every kind match Kubernetes' YAML byte for byte (skipped without ../shared)", () => {
-  const names = readdirSync(directory).filter((name) => name.endsWith('.json'));
-  expect(names.length).toBeGreaterThan(85);
-  for (const name of names) {
-    const read = (file: string) => readFileSync(`${directory}/${file}`, 'utf8');
-    expect(yamlText(JSON.parse(read(name)))).toBe(read(name.replace(/json$/, 'yaml')));
-  }
-});
 
 /** As a v1.36 API server wrote them, in the data of a ConfigMap. */
 test.each<readonly [string, string]>([

@@ -1,6 +1,7 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
+import { referencePath } from '../../../test/support/reference-data.ts';
 import { parseApiVersion } from '../../api/machinery/resource.ts';
 import { model } from '../../api/model.ts';
 import { decodeProto, encodeProto } from '../fixtures/protobuf.testing.ts';
@@ -8,13 +9,10 @@ import { isJsonObject, type JsonObject } from '../json/json.ts';
 import { openProto } from '../protobuf/protobuf.ts';
 import { decodeKind } from './decode.ts';
 
-const directory = '../shared/api-testdata';
-const present = existsSync(directory);
-const names = present
-  ? readdirSync(directory)
-      .filter((f) => f.endsWith('.json'))
-      .map((f) => f.slice(0, -'.json'.length))
-  : [];
+const directory = referencePath('api-testdata');
+const names = readdirSync(directory)
+  .filter((f) => f.endsWith('.json'))
+  .map((f) => f.slice(0, -'.json'.length));
 
 const read = (name: string) => readFileSync(`${directory}/${name}`);
 
@@ -28,7 +26,7 @@ function schemaOf(value: JsonObject, name: string) {
   return { schema, gvk };
 }
 
-describe.skipIf(!present)('objects of every kind, from Kubernetes (skipped without ../shared)', () => {
+describe('objects of every kind, from Kubernetes', () => {
   it('are present', () => expect(names.length).toBeGreaterThan(85));
 
   it.each(names)('%s', (name) => {

@@ -1,4 +1,3 @@
-import { existsSync, readFileSync } from 'node:fs';
 import { Agent, request } from 'node:https';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { errors } from '../../src/api/machinery/errors.ts';
@@ -10,8 +9,8 @@ import { MemoryStore } from '../../src/store/memory.ts';
 import { realClock } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 import { generateKey, privateKeyPem } from '../../src/utils/x509/x509.ts';
+import { readReference } from '../support/reference-data.ts';
 
-const facts = '../shared/facts/openapi-v2.json';
 const methods = ['get', 'put', 'post', 'delete', 'options', 'head', 'patch'];
 
 let plane: ControlPlane;
@@ -75,24 +74,20 @@ function ask(method: string, path: string): Promise<{ status: number; text: stri
   });
 }
 
-test.skipIf(!existsSync(facts))(
-  'every path and method of v1.36 is answered as itself (needs ../shared)',
-  async () => {
-    const { paths } = JSON.parse(readFileSync(facts, 'utf8')) as { paths: Record<string, Record<string, unknown>> };
-    const missing: string[] = [];
-    let asked = 0;
-    for (const [path, item] of Object.entries(paths)) {
-      for (const method of methods.filter((one) => item[one])) {
-        // Everything of a kind is not deleted: others are asked after it.
-        if (method === 'delete' && !path.includes('{name}')) continue;
-        const { status, text } = await ask(method, path.replace(/\{\w+\}/g, 'nobody'));
-        asked++;
-        const lost = status === 404 && /could not find the requested resource|page not found/.test(text);
-        if (lost || status === 405 || status >= 500) missing.push(`${method} ${path}: ${status} ${text.slice(0, 200)}`);
-      }
+test('every path and method of v1.36 is routed', async () => {
+  const { paths }: { paths: Record<string, Record<string, unknown>> } = readReference('facts/openapi-v2.json');
+  const missing: string[] = [];
+  let asked = 0;
+  for (const [path, item] of Object.entries(paths)) {
+    for (const method of methods.filter((one) => item[one])) {
+      // A collection delete would remove objects that later requests need.
+      if (method === 'delete' && !path.includes('{name}')) continue;
+      const { status, text } = await ask(method, path.replace(/\{\w+\}/g, 'nobody'));
+      asked++;
+      const lost = status === 404 && /could not find the requested resource|page not found/.test(text);
+      if (lost || status === 405 || status >= 500) missing.push(`${method} ${path}: ${status} ${text.slice(0, 200)}`);
     }
-    expect(missing).toEqual([]);
-    expect(asked).toBeGreaterThan(700);
-  },
-  60_000,
-);
+  }
+  expect(missing).toEqual([]);
+  expect(asked).toBeGreaterThan(700);
+}, 60_000);

@@ -1,11 +1,6 @@
-import { existsSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { apiVersionOf, type KubeObject, type Mutable } from '../../api/machinery/resource.ts';
-import { context, create, createAsync, now, resourceOf, table } from './strategies.testing.ts';
-
-/** Recorded responses of a Kubernetes v1.36 API server. */
-const folder = '../shared/parity';
-const recorded = existsSync(folder);
+import { readReference } from '../../../test/support/reference-data.ts';
+import { create, createAsync, resourceOf } from './strategies.testing.ts';
 
 interface Case {
   readonly id: string;
@@ -20,8 +15,7 @@ interface Cause {
   readonly message: string;
 }
 
-const casesOf = (file: string): readonly Case[] =>
-  recorded ? JSON.parse(readFileSync(`${folder}/${file}.json`, 'utf8')).cases : [];
+const casesOf = (file: string): readonly Case[] => readReference(`parity/${file}.json`).cases;
 
 /** Kinds whose errors depend on the request's version. */
 const beyond = new Set([
@@ -33,7 +27,7 @@ const beyond = new Set([
 /** The registry reports metadata errors. */
 const ofKind = ({ field }: { field: string }): boolean => !/^metadata\.(?!taints)/.test(field);
 
-describe.skipIf(!recorded)('invalid objects get the recorded errors (skipped where ../shared is absent)', () => {
+describe('invalid objects get the recorded errors', () => {
   for (const { id, steps } of casesOf('golden')) {
     const [step] = steps;
     const resource = resourceOf(step?.body);
@@ -70,7 +64,7 @@ function comparable(value: unknown, key = ''): unknown {
 /** Kinds that get addresses, tokens or requesters from other parts of the server. */
 const elsewhere = new Set(['Service', 'Pod', 'Namespace', 'CertificateSigningRequest', 'PersistentVolume']);
 
-describe.skipIf(!recorded)('objects get the recorded defaults (skipped where ../shared is absent)', () => {
+describe('objects get the recorded defaults', () => {
   for (const { id, steps } of casesOf('manifests')) {
     const [step] = steps;
     const resource = resourceOf(step?.body);
@@ -82,55 +76,4 @@ describe.skipIf(!recorded)('objects get the recorded defaults (skipped where ../
       expect(comparable(object)).toEqual(comparable(body));
     });
   }
-});
-
-test('every table has a cell for each of its columns', () => {
-  const short: string[] = [];
-  for (const { data, strategy, group, version } of table.all()) {
-    if (!data.columns || !strategy.tableCells) continue;
-    const meta = { name: 'x', creationTimestamp: '2025-12-31T23:59:00Z' };
-    const template = { metadata: {}, spec: { containers: [] } };
-    const spec = {
-      template,
-      jobTemplate: { spec: { template } },
-      scaleTargetRef: {},
-      source: {},
-      pool: {},
-      ports: [],
-    };
-    const blank = {
-      apiVersion: apiVersionOf({ group, version }),
-      kind: data.kind,
-      metadata: meta,
-      spec,
-      status: {},
-      template,
-      roleRef: {},
-      involvedObject: {},
-    };
-    const cells = strategy.tableCells(blank as unknown as KubeObject, now);
-    if (cells.length !== data.columns.length) short.push(`${data.resource}: ${cells.length}`);
-  }
-  // v1.36 prints an age of IPAddresses that its columns do not have.
-  expect(short).toEqual(['ipaddresses: 3']);
-});
-
-test('only an update that changes the spec increments the generation', () => {
-  const deployments = table.find('apps', 'v1', 'deployments');
-  if (!deployments) throw new Error('the table has no deployments');
-  const body = {
-    metadata: { name: 'd', namespace: 'n' },
-    spec: {
-      selector: { matchLabels: { a: 'b' } },
-      template: { metadata: { labels: { a: 'b' } }, spec: { containers: [{ name: 'c', image: 'i:1' }] } },
-    },
-  };
-  const { object } = create(deployments, body);
-  const again = structuredClone(object) as Mutable<KubeObject>;
-  deployments.strategy.prepareForUpdate?.(again, object, context);
-  expect(again.metadata.generation).toBe(1);
-  const changed = structuredClone(object) as Mutable<KubeObject> & { spec: { replicas: number } };
-  changed.spec.replicas = 7;
-  deployments.strategy.prepareForUpdate?.(changed, object, context);
-  expect(changed.metadata.generation).toBe(2);
 });

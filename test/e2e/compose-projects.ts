@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
-import type { SkiffCluster } from '../e2e/skiff-cluster.ts';
+import type { SkiffCluster } from './skiff-cluster.ts';
 
 export const busybox = 'busybox:1.36';
 const BUILD_TIMEOUT_MS = 300_000;

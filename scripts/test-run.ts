@@ -1,0 +1,86 @@
+// Runs test suites and adds up their results.
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { delimiter, join, relative } from 'node:path';
+
+export const root = join(import.meta.dirname, '..');
+
+interface VitestReport {
+  readonly testResults: readonly {
+    readonly name: string;
+    readonly message: string;
+    readonly assertionResults: readonly {
+      readonly fullName: string;
+      readonly status: string;
+      readonly failureMessages: readonly string[];
+    }[];
+  }[];
+}
+
+export class TestRun {
+  readonly scratch = mkdtempSync(join(tmpdir(), 'skiff-test-'));
+  #passed = 0;
+  readonly #failures: string[] = [];
+  readonly #skips: string[] = [];
+
+  constructor() {
+    // Where scripts/install.sh puts kubectl and Helm.
+    process.env.PATH = [join(root, '.tools', 'bin'), process.env.PATH].join(delimiter);
+    process.on('exit', () => rmSync(this.scratch, { recursive: true, force: true }));
+  }
+
+  count(name: string, ok: boolean, output = ''): void {
+    if (ok) this.#passed++;
+    else this.#failures.push(`${name}\n${output.slice(-2000)}`);
+    console.log(`${ok ? 'ok' : 'FAILED'}: ${name}`);
+  }
+
+  skip(name: string): void {
+    this.#skips.push(name);
+  }
+
+  /** Counts a program as one test, by its exit code. */
+  program(name: string, command: string, args: readonly string[]): void {
+    this.count(name, spawnSync(command, args, { cwd: root, stdio: 'inherit' }).status === 0);
+  }
+
+  /** `filters` select files by a part of their path. */
+  vitest(config: string, filters: readonly string[] = []): void {
+    const file = join(this.scratch, 'report.json');
+    rmSync(file, { force: true });
+    const reporters = ['--reporter=dot', '--reporter=json', `--outputFile.json=${file}`];
+    const args = ['node_modules/vitest/vitest.mjs', 'run', '--config', config, ...reporters, ...filters];
+    const { status } = spawnSync(process.execPath, args, { cwd: root, stdio: 'inherit' });
+    const failedBefore = this.#failures.length;
+    try {
+      this.#add(JSON.parse(readFileSync(file, 'utf8')));
+    } catch {
+      console.error(`${config}: vitest left no report`);
+    }
+    if (status !== 0 && this.#failures.length === failedBefore)
+      this.#failures.push(`${config}: an error outside any test`);
+  }
+
+  #add({ testResults }: VitestReport): void {
+    for (const { name, message, assertionResults } of testResults) {
+      if (message) this.#failures.push(`${relative(root, name)}\n${message.slice(0, 600)}`);
+      for (const { fullName, status, failureMessages } of assertionResults) {
+        const title = `${relative(root, name)} > ${fullName}`;
+        if (status === 'passed') this.#passed++;
+        else if (status === 'failed') this.#failures.push(`${title}\n${failureMessages[0]?.slice(0, 600) ?? ''}`);
+        else this.#skips.push(title);
+      }
+    }
+  }
+
+  /** Names failures and skips again, because CI systems show only the end of a long log. Returns the exit code. */
+  finish({ skipsFail }: { readonly skipsFail: boolean }): number {
+    const skips = skipsFail ? [] : this.#skips;
+    const failures = [...(skipsFail ? this.#skips.map((name) => `skipped: ${name}`) : []), ...this.#failures];
+    for (const name of skips) console.log(`skipped: ${name}`);
+    for (const failure of failures) console.log(`FAILED: ${failure}`);
+    console.log(`${this.#passed} passed, ${failures.length} failed, ${skips.length} skipped`);
+    return failures.length > 0 ? 1 : 0;
+  }
+}
