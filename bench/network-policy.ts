@@ -7,11 +7,11 @@ import { networkpolicies } from '../src/api/networking/v1.gen.ts';
 import { InformerFactory } from '../src/client/informer.ts';
 import { createEventRecorder } from '../src/client/recorder.ts';
 import { kernelNames } from '../src/dataplane/names.ts';
-import { type Run, run } from '../src/dataplane/run.ts';
 import { Enforcer } from '../src/network-policy/enforcer.ts';
 import { connect } from '../src/pki/connect.ts';
 import { realClock as clock } from '../src/utils/async/clock.ts';
 import { silent as log } from '../src/utils/log.ts';
+import { type Run, run } from '../src/utils/process/run.ts';
 import { Server } from './server.ts';
 
 if (!process.env.BENCH_NETNS) {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { CommandError } from '../utils/process/run.ts';
 import { listMainRoutes } from './main-routes.ts';
-import { CommandError } from './run.ts';
 
 const failingWith = (message: string) => listMainRoutes(() => Promise.reject(new CommandError(message, 2)), 'IPv4');
 

@@ -1,6 +1,6 @@
 import { jsonParse } from '../utils/json-parse.ts';
 import type { IPFamily } from '../utils/net/ip.ts';
-import { CommandError, type Run } from './run.ts';
+import { CommandError, type Run } from '../utils/process/run.ts';
 
 export interface RouteJson {
   readonly dst: string;

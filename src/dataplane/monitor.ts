@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Clock, Timer } from '../utils/async/clock.ts';
 import type { Logger } from '../utils/log.ts';
-import { systemEnv } from './run.ts';
+import { systemEnv } from '../utils/process/run.ts';
 
 export interface MonitorOptions {
   /** "ip monitor" or "nft monitor", with arguments. */

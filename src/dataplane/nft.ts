@@ -1,4 +1,4 @@
-import { CommandError, type Run, run } from './run.ts';
+import { CommandError, type Run, run } from '../utils/process/run.ts';
 import type { TableListing } from './table.ts';
 
 /** The kernel's packet filter, as far as the proxy needs it. */

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { findProgram } from '../utils/process/find-program.ts';
-import { type Run, run } from './run.ts';
+import { type Run, run } from '../utils/process/run.ts';
 
 /** sd_booted(3). */
 export const isSystemdRunning = (): boolean => existsSync('/run/systemd/system');

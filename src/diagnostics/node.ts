@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { unlessErrno } from '../data-dir/files.ts';
 import { componentLogs, logFile } from '../data-dir/log-files.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
-import type { Run } from '../dataplane/run.ts';
 import { CriClient } from '../kubelet/cri/client.ts';
 import { realClock } from '../utils/async/clock.ts';
 import { within } from '../utils/async/hedge.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
+import type { Run } from '../utils/process/run.ts';
 import { skiffCommit, skiffVersion } from '../utils/version.ts';
 import { redactPatterns, redactSettings } from './redact.ts';
 

@@ -1,14 +1,16 @@
 // Runs the command-line client of Docker or Podman. It knows the user's contexts, sockets and credentials.
-import { type ChildProcess, execFile, type SpawnOptions, spawn } from 'node:child_process';
+import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { type EngineName, engineNames } from '../data-dir/driver-record.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { isErrno } from '../utils/errors/errno.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
 import { jsonParse } from '../utils/json-parse.ts';
+import { runProgram } from '../utils/process/run.ts';
 import { type EngineInfo, parseEngineInfo, unreachableRemedy } from './engine-info.ts';
 
-const MAX_OUTPUT_BYTES = 64 << 20;
+/** Saving an image or copying a volume can take long. */
+const TIMEOUT_MS = 6 * 3_600_000;
 const INFO_TIMEOUT_MS = 30_000;
 
 export class EngineMissingError extends ConfigurationError {}
@@ -21,15 +23,14 @@ export class Engine {
   }
 
   /** Returns standard output. The error has the engine's message. */
-  run(args: readonly string[], { timeout = 0, env = process.env } = {}): Promise<string> {
-    return new Promise((resolve, reject) => {
-      const options = { maxBuffer: MAX_OUTPUT_BYTES, timeout, env, windowsHide: true };
-      execFile(this.name, args, options, (error, stdout, stderr) => {
-        if (!error) return resolve(stdout);
-        const cause = error.killed ? 'no answer' : stderr.trim().replaceAll(/\s*\n\s*/g, ' ') || error.message;
-        reject(this.#missing(error) ?? this.failure(args[0] ?? '', cause));
-      }).stdin?.end();
-    });
+  async run(args: readonly string[], { timeout = TIMEOUT_MS, env = process.env } = {}): Promise<string> {
+    const options = { timeoutMs: timeout, env, maxStderrBytes: 64 << 10, windowsHide: true };
+    const { stdout, stderr, code, signal, stopped } = await runProgram(this.name, args, options).catch(
+      (error: unknown) => Promise.reject(this.#missing(error) ?? this.failure(args[0] ?? '', messageOf(error))),
+    );
+    if (code === 0) return stdout;
+    const cause = stopped === 'timeout' ? 'no answer' : stderr.replaceAll(/\s*\n\s*/g, ' ');
+    throw this.failure(args[0] ?? '', cause || `ended with ${stopped ?? signal ?? code}`);
   }
 
   spawn(args: readonly string[], options: SpawnOptions): ChildProcess {

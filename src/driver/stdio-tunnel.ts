@@ -6,9 +6,9 @@ import { hostname } from 'node:os';
 import { Duplex, type Readable, type Writable } from 'node:stream';
 import { WebSocket, WebSocketServer } from 'ws';
 import { canRewritePackets } from '../dataplane/nft.ts';
-import { run } from '../dataplane/run.ts';
 import { Multiplexer } from '../tunnel/multiplexer.ts';
 import { serveDials } from '../tunnel/serve-dials.ts';
+import { run } from '../utils/process/run.ts';
 import { LOOPBACK } from './ports.ts';
 
 const HANDSHAKE_TIMEOUT_MS = 30_000;

@@ -6,9 +6,9 @@ import type { Client } from '../client/client.ts';
 import { Informer } from '../client/informer.ts';
 import type { EventRecorder } from '../client/recorder.ts';
 import { kernelNames } from '../dataplane/names.ts';
-import { CommandError } from '../dataplane/run.ts';
 import { realClock as clock } from '../utils/async/clock.ts';
 import { silent as log } from '../utils/log.ts';
+import { CommandError } from '../utils/process/run.ts';
 import { Enforcer } from './enforcer.ts';
 
 /** An enforcer with a fake nft, whose policy watch delivers its events late. */

@@ -1,7 +1,7 @@
-import type { Run } from '../dataplane/run.ts';
 import { deepEqual } from '../schema/json/equal.ts';
 import { paced } from '../utils/async/turns.ts';
 import { familyOfRange, type IPFamily } from '../utils/net/ip.ts';
+import type { Run } from '../utils/process/run.ts';
 import type { AddressBook } from './address-book.ts';
 import { FAMILIES } from './base-rules.ts';
 import { clusterDnsParty, DNS_NAMESPACE, podIdentity } from './endpoint.ts';

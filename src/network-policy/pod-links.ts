@@ -1,6 +1,6 @@
 import { listMainRoutes } from '../dataplane/main-routes.ts';
-import type { Run } from '../dataplane/run.ts';
 import type { IPFamily } from '../utils/net/ip.ts';
+import type { Run } from '../utils/process/run.ts';
 
 /** Address to interface, from the host routes that the CNI plugin adds for each pod. */
 export async function readPodLinks(run: Run, families: readonly IPFamily[]): Promise<Map<string, string>> {

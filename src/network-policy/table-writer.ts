@@ -1,11 +1,11 @@
 import type { Fragment } from '../dataplane/fragment.ts';
 import { type KernelNames, policyTableName, TRANSACTION_MARKER } from '../dataplane/names.ts';
 import { bisectRejected, checkScript, createNft, deleteTableScript, type Nft } from '../dataplane/nft.ts';
-import type { Run } from '../dataplane/run.ts';
 import { TableModel } from '../dataplane/table.ts';
 import { paced } from '../utils/async/turns.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
 import type { IPFamily } from '../utils/net/ip.ts';
+import type { Run } from '../utils/process/run.ts';
 import type { Policy } from './policy.ts';
 import { policyRules } from './policy-rules.ts';
 import type { FragmentChanges } from './ruleset.ts';

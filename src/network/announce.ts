@@ -1,5 +1,5 @@
-import type { Run } from '../dataplane/run.ts';
 import { addressInRange, rangeContains } from '../utils/net/ip.ts';
+import type { Run } from '../utils/process/run.ts';
 
 /** Sends an empty datagram to the discard port, for each pair of source and destination. */
 const program = `

@@ -3,9 +3,9 @@ import { FakeCluster } from '../../test/support/proxy-fixtures.ts';
 import { pods } from '../api/core/v1.gen.ts';
 import type { EventRecorder } from '../client/recorder.ts';
 import { kernelNames } from '../dataplane/names.ts';
-import type { Run } from '../dataplane/run.ts';
 import { FakeClock } from '../utils/async/clock.ts';
 import { silent } from '../utils/log.ts';
+import type { Run } from '../utils/process/run.ts';
 import { startBandwidthLimits } from './bandwidth.ts';
 
 test('a limit that the kernel refuses gets an event, and does not block the others', async () => {

@@ -1,5 +1,5 @@
-import type { Run } from '../dataplane/run.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
+import type { Run } from '../utils/process/run.ts';
 import { isPodLinkName } from './host-state.ts';
 
 /** What iproute2 prints for each command of a batch that fails. */

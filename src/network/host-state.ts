@@ -1,6 +1,6 @@
-import type { Run } from '../dataplane/run.ts';
 import { jsonParse } from '../utils/json-parse.ts';
 import { addressInRange, familyOf, familyOfRange, type IPFamily, widthOf } from '../utils/net/ip.ts';
+import type { Run } from '../utils/process/run.ts';
 
 /** Marks routes as Skiff's (`ip route ... proto 153`). */
 export const ROUTE_PROTOCOL = '153';

@@ -3,9 +3,9 @@ import { makeLink } from '../../test/support/pod-network.ts';
 import { FakeCluster, makeService } from '../../test/support/proxy-fixtures.ts';
 import { LOAD_BALANCER_NODE_ANNOTATION } from '../api/contracts/load-balancer.ts';
 import { services } from '../api/core/v1.gen.ts';
-import type { Run } from '../dataplane/run.ts';
 import { FakeClock } from '../utils/async/clock.ts';
 import { silent } from '../utils/log.ts';
+import type { Run } from '../utils/process/run.ts';
 import { planLoadBalancerIPs, startLoadBalancerIPs } from './load-balancer-ips.ts';
 
 const cluster = { device: 'skiff0', clusterCIDRs: ['10.244.0.0/16'] };

@@ -1,8 +1,8 @@
 import { type KernelNames, kernelNames, type VxlanIdentity } from '../dataplane/names.ts';
-import type { Run } from '../dataplane/run.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { ignoreErrno } from '../utils/errors/errno.ts';
 import { familiesOf, familyOf, familyOfRange, type IPFamily, rangesContain } from '../utils/net/ip.ts';
+import type { Run } from '../utils/process/run.ts';
 import { runBatch } from './batch.ts';
 import { removeCniConfig, writeCniConfig } from './cni.ts';
 import { enableForwarding, requireIPv6 } from './forwarding.ts';

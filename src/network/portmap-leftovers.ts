@@ -1,4 +1,4 @@
-import type { Run } from '../dataplane/run.ts';
+import type { Run } from '../utils/process/run.ts';
 import { applyIptables, deletion, listIptables } from './firewall/iptables.ts';
 
 const SHARED_CHAINS = ['CNI-HOSTPORT-DNAT', 'CNI-HOSTPORT-SETMARK', 'CNI-HOSTPORT-MASQ'];

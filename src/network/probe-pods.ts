@@ -3,10 +3,10 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 import { createInterface } from 'node:readline';
-import { run, systemEnv } from '../dataplane/run.ts';
 import { realClock } from '../utils/async/clock.ts';
 import { jsonParse } from '../utils/json-parse.ts';
 import { addressInRange, familyOf } from '../utils/net/ip.ts';
+import { run, systemEnv } from '../utils/process/run.ts';
 import { addressCommand, gatewayOf, hostRange, lastAddress } from './host-state.ts';
 
 export interface ProbeTargets {

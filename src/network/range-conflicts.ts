@@ -1,7 +1,7 @@
 import { kernelNames } from '../dataplane/names.ts';
-import { type Run, run } from '../dataplane/run.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { familiesOf, type IPFamily, rangesContain } from '../utils/net/ip.ts';
+import { type Run, run } from '../utils/process/run.ts';
 import { baseAddress, type HostState, hostRange, isDefaultRoute, isPodLinkName, readHostState } from './host-state.ts';
 
 export interface UsedRange {

@@ -1,12 +1,12 @@
 import { readFile } from 'node:fs/promises';
 import { startMonitor } from '../dataplane/monitor.ts';
 import { nftEventReader } from '../dataplane/nft-events.ts';
-import { run } from '../dataplane/run.ts';
 import { SyncLoop } from '../dataplane/sync-loop.ts';
 import type { Clock } from '../utils/async/clock.ts';
 import { poll } from '../utils/async/poll.ts';
 import type { Logger } from '../utils/log.ts';
 import type { IPFamily } from '../utils/net/ip.ts';
+import { run } from '../utils/process/run.ts';
 import { readFirewall, readLegacyFirewall, syncAcceptRules } from './firewall/host-firewall.ts';
 import { LEGACY_TABLES } from './firewall/iptables.ts';
 

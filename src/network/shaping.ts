@@ -1,6 +1,6 @@
 import type { KernelNames } from '../dataplane/names.ts';
-import type { Run } from '../dataplane/run.ts';
 import { jsonParse } from '../utils/json-parse.ts';
+import type { Run } from '../utils/process/run.ts';
 import type { HostState, Link } from './host-state.ts';
 
 /** Bits per second, as seen from the pod. Absent: unlimited. */

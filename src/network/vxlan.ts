@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import type { VxlanIdentity } from '../dataplane/names.ts';
-import type { Run } from '../dataplane/run.ts';
 import { jsonParse } from '../utils/json-parse.ts';
 import { familyOf, familyOfRange } from '../utils/net/ip.ts';
+import type { Run } from '../utils/process/run.ts';
 import { addressCommand, gatewayOf, type Link } from './host-state.ts';
 
 const IPV6_MIN_MTU = 1280;

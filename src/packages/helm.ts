@@ -1,13 +1,14 @@
-import { execFile } from 'node:child_process';
 import { resolve } from 'node:path';
-import { realClock } from '../utils/async/clock.ts';
 import { getOrCreate } from '../utils/collections/get-or-create.ts';
+import { messageOf } from '../utils/errors/message-of.ts';
 import { jsonParse } from '../utils/json-parse.ts';
 import { findProgram } from '../utils/process/find-program.ts';
+import { runProgram } from '../utils/process/run.ts';
 
 /** The first release with --reset-then-reuse-values. */
 const OLDEST_HELM_3_MINOR = 14;
-const MAX_OUTPUT_BYTES = 64 << 20;
+const TIMEOUT_MS = 3_600_000;
+const RELEASE_TIMEOUT_MS = 7 * 24 * TIMEOUT_MS;
 const KILL_AFTER_MS = 10_000;
 const MAX_MESSAGE_LENGTH = 4000;
 const HOW_TO_INSTALL =
@@ -71,27 +72,23 @@ export class Helm {
    * Returns standard output. `operands` follow "--", so that none is taken for a flag. Give a flag and its value as one
    * argument, for the same reason.
    */
-  run(flags: readonly string[], operands: readonly string[] = [], input = ''): Promise<string> {
-    const { env, cwd, signal, launcher = [], warn, maxOutputBytes: maxBuffer = MAX_OUTPUT_BYTES } = this.#options;
+  async run(flags: readonly string[], operands: readonly string[] = [], input = ''): Promise<string> {
+    const { launcher = [], warn, ...options } = this.#options;
     const [program = this.#path, ...args] = [...launcher, this.#path, ...flags, '--', ...operands];
-    return new Promise((done, fail) => {
-      signal?.throwIfAborted();
-      const child = execFile(program, args, { env, cwd, maxBuffer }, (error, stdout, stderr) => {
-        signal?.removeEventListener('abort', terminate);
-        // Node's own message has the arguments, which may include values.
-        if (error)
-          return fail(new HelmError(failureText(stderr, `helm ${flags[0]} ended with ${error.signal ?? error.code}`)));
-        for (const line of stderr.split('\n').filter(Boolean)) warn?.(line);
-        done(stdout);
-      });
-      const terminate = () => {
-        child.kill();
-        // Helm does not stop while it renders a template.
-        realClock.after(KILL_AFTER_MS, () => child.kill('SIGKILL'));
-      };
-      signal?.addEventListener('abort', terminate, { once: true });
-      child.stdin?.on('error', () => {}).end(input);
-    });
+    options.signal?.throwIfAborted();
+    const { stdout, stderr, code, signal, stopped } = await runProgram(program, args, {
+      ...options,
+      input,
+      // Helm applies the user's --timeout to each hook, so their sum is unknown.
+      timeoutMs: flags.some((flag) => flag.startsWith('--timeout=')) ? RELEASE_TIMEOUT_MS : TIMEOUT_MS,
+      maxStderrBytes: 1 << 20,
+      // Helm ignores SIGTERM while it renders a template.
+      gracePeriodMs: KILL_AFTER_MS,
+    }).catch((error: unknown) => Promise.reject(new HelmError(`cannot run helm: ${messageOf(error)}`)));
+    if (code !== 0)
+      throw new HelmError(failureText(stderr, `helm ${flags[0]} ended with ${stopped ?? signal ?? code}`));
+    for (const line of stderr.split('\n').filter(Boolean)) warn?.(line);
+    return stdout;
   }
 
   /** Helm is trusted to print the type that belongs to the command. */

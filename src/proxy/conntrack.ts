@@ -1,6 +1,6 @@
 import type { HostPort } from '../dataplane/host-ports.ts';
-import { CommandError, type Run } from '../dataplane/run.ts';
 import { familyOf, type IPFamily, rangeContains } from '../utils/net/ip.ts';
+import { CommandError, type Run } from '../utils/process/run.ts';
 import { LOCALHOST } from './localhost.ts';
 import type { ServicePortInfo } from './service-ports.ts';
 

@@ -1,8 +1,8 @@
 import type { Fragment } from '../dataplane/fragment.ts';
 import { kernelNames } from '../dataplane/names.ts';
-import type { Run } from '../dataplane/run.ts';
 import { type Plan, type TableListing, TableModel } from '../dataplane/table.ts';
 import type { IPFamily } from '../utils/net/ip.ts';
+import type { Run } from '../utils/process/run.ts';
 import { baseFragment } from './base-rules.ts';
 import { ConntrackCleaner, hostPortFrontends, serviceFrontends, type UdpFrontends } from './conntrack.ts';
 import { selectorFragment } from './endpoint-maps.ts';

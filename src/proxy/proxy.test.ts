@@ -4,9 +4,9 @@ import { services } from '../api/core/v1.gen.ts';
 import { endpointslices } from '../api/discovery/v1.gen.ts';
 import type { EventRecorder } from '../client/recorder.ts';
 import type { Nft } from '../dataplane/nft.ts';
-import { CommandError, type Run } from '../dataplane/run.ts';
 import { FakeClock, settle } from '../utils/async/clock.ts';
 import { silent } from '../utils/log.ts';
+import { CommandError, type Run } from '../utils/process/run.ts';
 import { type ProxyOptions, type RunningProxy, startProxy } from './proxy.ts';
 
 let clock: FakeClock;

@@ -1,8 +1,8 @@
 import type { Fragment } from '../dataplane/fragment.ts';
 import { bisectRejected, checkScript } from '../dataplane/nft.ts';
-import type { Run } from '../dataplane/run.ts';
 import { TableModel } from '../dataplane/table.ts';
 import type { IPFamily } from '../utils/net/ip.ts';
+import type { Run } from '../utils/process/run.ts';
 import { syntaxOf } from './syntax.ts';
 
 type Entry = readonly [owner: string, fragment: Fragment | undefined];

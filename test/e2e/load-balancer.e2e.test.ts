@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { run } from '../../src/dataplane/run.ts';
+import { run } from '../../src/utils/process/run.ts';
 import { busyboxImage, busyboxImageName } from './busybox-image.ts';
 import { NetworkNamespace } from './network-namespace.ts';
 import { whyNoContainers, whyNoKubectl } from './requirements.ts';

@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { services } from '../../src/api/core/v1.gen.ts';
 import { endpointslices } from '../../src/api/discovery/v1.gen.ts';
-import type { Run } from '../../src/dataplane/run.ts';
 import { PodNetwork } from '../../src/network/pod-network.ts';
 import { tearDownNetwork } from '../../src/network/teardown.ts';
 import { type RunningProxy, startProxy } from '../../src/proxy/proxy.ts';
 import { realClock } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
+import type { Run } from '../../src/utils/process/run.ts';
 import { TestNetwork, whyNoNamespaces } from '../support/netns.ts';
 import { FakeCluster, makeService, makeSlice } from '../support/proxy-fixtures.ts';
 

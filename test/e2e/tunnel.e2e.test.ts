@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { run } from '../../src/dataplane/run.ts';
+import { run } from '../../src/utils/process/run.ts';
 import { testServerCertificate } from '../support/x509-testing.ts';
 import { busyboxImage, busyboxImageName } from './busybox-image.ts';
 import { NetworkNamespace } from './network-namespace.ts';

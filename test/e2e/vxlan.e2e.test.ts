@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { kernelNames } from '../../src/dataplane/names.ts';
-import type { Run } from '../../src/dataplane/run.ts';
 import { PodNetwork } from '../../src/network/pod-network.ts';
 import { tearDownNetwork } from '../../src/network/teardown.ts';
 import { vxlanIdentity } from '../../src/network/vxlan.ts';
 import { type RunningProxy, startProxy } from '../../src/proxy/proxy.ts';
 import { realClock } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
+import type { Run } from '../../src/utils/process/run.ts';
 import { TestNetwork, whyNoNamespaces } from '../support/netns.ts';
 import { FakeCluster } from '../support/proxy-fixtures.ts';
 

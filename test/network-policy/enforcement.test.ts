@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { namespaces, pods } from '../../src/api/core/v1.gen.ts';
 import { networkpolicies } from '../../src/api/networking/v1.gen.ts';
-import { CommandError } from '../../src/dataplane/run.ts';
+import { CommandError } from '../../src/utils/process/run.ts';
 import { whyNoNamespaces } from '../support/netns.ts';
 import { isAllowed } from './plain-model.ts';
 import { NAMESPACES, PODS, PORTS, policyGenerator } from './random-policies.ts';

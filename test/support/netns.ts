@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { type Run, run } from '../../src/dataplane/run.ts';
+import { type Run, run } from '../../src/utils/process/run.ts';
 
 /**
  * Network namespaces for tests: made here, removed by `close`, so that nothing a test does touches the machine's own

@@ -4,7 +4,6 @@ import { agentNodes } from '../../client/agent-nodes.ts';
 import type { ComponentManager } from '../../component-base/component.ts';
 import { dnsServiceIP } from '../../component-base/service-addresses.ts';
 import { cgroupName } from '../../data-dir/cgroups.ts';
-import { run } from '../../dataplane/run.ts';
 import { findCniBinDir } from '../../host/checks/preflight.ts';
 import { startCniPlugins } from '../../host/node-paths/cni-plugins.ts';
 import {
@@ -35,6 +34,7 @@ import { ensurePropagation } from '../../kubelet/volumes/propagation.ts';
 import { systemMounter } from '../../kubelet/volumes/util/mounter.ts';
 import { createVolumeManager } from '../../kubelet/volumes/volume-manager.ts';
 import { standardCniDirs } from '../../network/cni.ts';
+import { run } from '../../utils/process/run.ts';
 import type { AgentContext } from './context.ts';
 import type { NodeNetwork } from './node-network.ts';
 

@@ -2,11 +2,11 @@ import { agentNodes } from '../../client/agent-nodes.ts';
 import { createEventRecorder } from '../../client/recorder.ts';
 import type { ComponentManager } from '../../component-base/component.ts';
 import { kernelNames } from '../../dataplane/names.ts';
-import { run } from '../../dataplane/run.ts';
 import { startConditionReporter } from '../../network-policy/condition.ts';
 import { Enforcer } from '../../network-policy/enforcer.ts';
 import { removePolicyTable } from '../../network-policy/table-writer.ts';
 import { deleteFlows } from '../../proxy/conntrack.ts';
+import { run } from '../../utils/process/run.ts';
 import type { AgentContext } from './context.ts';
 
 /** Starts NetworkPolicy enforcement, with the node's own credentials. If it is disabled, removes an earlier agent's rules. */

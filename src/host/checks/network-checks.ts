@@ -2,7 +2,6 @@ import { dnsServiceIP, kubernetesServiceIP } from '../../component-base/service-
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { kernelNames } from '../../dataplane/names.ts';
 import { createNft } from '../../dataplane/nft.ts';
-import { run } from '../../dataplane/run.ts';
 import { lastNetworkConfig } from '../../membership/join/network-config.ts';
 import { diagnose, type NetworkFacts } from '../../network/diagnosis.ts';
 import { readFirewall } from '../../network/firewall/host-firewall.ts';
@@ -15,6 +14,7 @@ import { Sysctls } from '../../network/sysctl.ts';
 import type { CheckResult } from '../../utils/check-result.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { familyOfRange, joinHostPort } from '../../utils/net/ip.ts';
+import { run } from '../../utils/process/run.ts';
 
 /** Checks the data path of this host's node with real packets. Needs root and no API client; never rejects. */
 export async function checkNetwork(paths: ClusterPaths): Promise<CheckResult[]> {

@@ -3,11 +3,11 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { readIfPresent } from '../../data-dir/files.ts';
 import { skiffCommand } from '../../data-dir/invocation.ts';
-import { run } from '../../dataplane/run.ts';
 import { cniPackage, installHint, programPackages } from '../../supervisor/packages.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { isErrno } from '../../utils/errors/errno.ts';
 import { findProgram } from '../../utils/process/find-program.ts';
+import { run } from '../../utils/process/run.ts';
 import { checkPrograms } from './program-checks.ts';
 
 /** Debian's, the CNI project's, and that of Fedora, RHEL, SUSE and Alpine. */

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
-import type { Run } from '../../dataplane/run.ts';
 import { CNI_VERSION } from '../../network/cni.ts';
 import { cniPackage, installHint, programPackages } from '../../supervisor/packages.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { isOlderThan, minimumVersions } from '../../utils/process/program-versions.ts';
+import type { Run } from '../../utils/process/run.ts';
 
 export interface ProgramHost {
   readonly run: Run;

@@ -1,4 +1,3 @@
-import { execFile } from 'node:child_process';
 import { Fields } from '../../data-dir/files.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
@@ -7,6 +6,7 @@ import { componentState } from '../../supervisor/supervision.ts';
 import type { CheckResult } from '../../utils/check-result.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
 import { findProgram } from '../../utils/process/find-program.ts';
+import { runProgram } from '../../utils/process/run.ts';
 import { nsenterArgs } from '../nodes/namespaces.ts';
 import { isAttached, isPartitioned } from '../nodes/network.ts';
 import type { WorkerNode } from '../nodes/topology.ts';
@@ -51,8 +51,9 @@ async function checkWorker(cluster: ClusterPaths, node: WorkerNode): Promise<Che
 /** The data path can only be probed from inside the node's namespace. The exit code repeats what the report says. */
 function statusOn(node: WorkerNode): Promise<string> {
   const status = skiffCommandLine(['status', '--data-dir', node.paths.dataDir, '--output', 'json']);
-  return new Promise((resolve) => {
-    const args = [...nsenterArgs(node), ...status];
-    execFile(findProgram('nsenter') ?? 'nsenter', args, { timeout: TIMEOUT_MS }, (_, stdout) => resolve(stdout));
-  });
+  const args = [...nsenterArgs(node), ...status];
+  return runProgram(findProgram('nsenter') ?? 'nsenter', args, { timeoutMs: TIMEOUT_MS }).then(
+    ({ stdout }) => stdout,
+    () => '',
+  );
 }

@@ -9,7 +9,7 @@ export interface Account {
 export function sudoUser(env: NodeJS.ProcessEnv): (Account & { readonly home: string }) | undefined {
   const uid = Number(env.SUDO_UID);
   if (process.getuid?.() !== 0 || !(uid > 0)) return undefined;
-  const { stdout } = spawnSync('getent', ['passwd', String(uid)], { encoding: 'utf8' });
+  const { stdout } = spawnSync('getent', ['passwd', String(uid)], { encoding: 'utf8', timeout: 60_000 });
   const [, , , gid, , home] = (stdout ?? '').split(':');
   return home ? { uid, gid: Number(gid), home } : undefined;
 }

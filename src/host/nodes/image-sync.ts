@@ -3,6 +3,7 @@ import { PassThrough, type Readable } from 'node:stream';
 import { pauseImage } from '../../api/contracts/pause-image.ts';
 import { isAtLeast, requireProgram, versionOf } from '../../kubelet/containerd/programs.ts';
 import type { ImportTarget } from '../../kubelet/images/ctr-import.ts';
+import { CTR_TIMEOUT_MS } from '../../kubelet/images/ctr-import.ts';
 import type { ImageSummary } from '../../kubelet/images/inventory.ts';
 import { importArchive } from '../../kubelet/images/load.ts';
 import { STAGING_REPOSITORY } from '../../kubelet/images/loaded.ts';
@@ -45,7 +46,7 @@ export async function exportImages(sourceSocket: string, names: readonly string[
   const local = isAtLeast(await versionOf(ctr), 2, 0) ? ['--local'] : [];
   return () => {
     const args = ['--address', sourceSocket, '--namespace', 'k8s.io', 'images', 'export', ...local, '-', ...names];
-    const child = spawn(ctr, args, { stdio: ['ignore', 'pipe', 'pipe'] });
+    const child = spawn(ctr, args, { stdio: ['ignore', 'pipe', 'pipe'], timeout: CTR_TIMEOUT_MS });
     const archive = new PassThrough();
     let stderr = '';
     child.stderr.on('data', (chunk: Buffer) => {

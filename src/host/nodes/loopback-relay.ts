@@ -2,9 +2,9 @@ import { spawn } from 'node:child_process';
 import { createSocket, Socket as UdpSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect, isIPv6, Server, type Socket } from 'node:net';
-import { systemEnv } from '../../dataplane/run.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
+import { systemEnv } from '../../utils/process/run.ts';
 import { type LoopbackEndpoint, listenAddress } from './loopback-endpoints.ts';
 
 const MAX_CONNECTIONS = 512;

@@ -1,8 +1,8 @@
 import { statfsSync, statSync, writeFileSync } from 'node:fs';
 import { unlessErrno } from '../../data-dir/files.ts';
-import { type Run, run } from '../../dataplane/run.ts';
 import { makeDirectorySync } from '../../utils/fs/make-directory.ts';
 import { unmountBelow } from '../../utils/fs/mount.ts';
+import { type Run, run } from '../../utils/process/run.ts';
 import type { WorkerNode } from './topology.ts';
 
 /** statfs(2) */

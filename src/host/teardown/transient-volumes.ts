@@ -1,13 +1,9 @@
-// Finds and moves the volumes that a node deletes with a pod or a container, for `skiff compose`.
-import { execFile } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import { chmod, chown, readdir, rename, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { promisify } from 'node:util';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { unlessErrno } from '../../data-dir/files.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
-import { CommandError, run, systemEnv } from '../../dataplane/run.ts';
 import { labels } from '../../kubelet/container/labels.ts';
 import { podUid } from '../../kubelet/container/pod.ts';
 import { volumeDir } from '../../kubelet/volumes/pod-mounts.ts';
@@ -16,6 +12,7 @@ import { findInstallation } from '../../supervisor/installation.ts';
 import { isErrno } from '../../utils/errors/errno.ts';
 import { removeTree } from '../../utils/fs/remove-tree.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
+import { CommandError, outputOf, run, systemEnv } from '../../utils/process/run.ts';
 import { workersOf } from '../nodes/topology.ts';
 
 interface Volume {
@@ -182,9 +179,10 @@ async function withCopy(source: string, destination: string, use: (copy: string)
   const copy = `${destination}.copy`;
   await removeTree(copy);
   try {
-    // Not `run`, whose time limit a large volume exceeds.
-    await promisify(execFile)('cp', ['-a', '--', source, copy], { env: systemEnv() });
-    await promisify(execFile)('sync', ['-f', copy], { env: systemEnv() });
+    // A volume may hold terabytes.
+    const options = { env: systemEnv(), timeoutMs: 24 * 3_600_000 };
+    await outputOf('cp', ['-a', '--', source, copy], options);
+    await outputOf('sync', ['-f', copy], options);
     await use(copy);
   } finally {
     await removeTree(copy);

@@ -1,10 +1,10 @@
-import { execFile } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isDeepStrictEqual, promisify } from 'node:util';
+import { isDeepStrictEqual } from 'node:util';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
+import { outputOf } from '../../utils/process/run.ts';
 import { isTable, joinKey, type TomlEntry, tomlEntries, tomlText } from './toml-entries.ts';
 
 export interface DropIn {
@@ -85,14 +85,14 @@ export async function verifyDropIns(
   if (dropIns.length === 0) return;
   const print = async (what: 'dump' | 'default') => {
     const args = ['--config', scratchFile, 'config', what];
-    return tomlEntries((await promisify(execFile)(program, args, { timeout: CHECK_TIMEOUT_MS })).stdout);
+    return tomlEntries(await outputOf(program, args, { timeoutMs: CHECK_TIMEOUT_MS, maxStderrBytes: 1 << 20 }));
   };
   await writeFile(scratchFile, merged, { mode: 0o600 });
   const [loaded, defaults] = await Promise.all([print('dump'), print('default')])
     .catch((error: unknown) => {
       // A position would be one in the merged file.
       const reason = messageOf(error)
-        .trim()
+        .replace(`${program}: `, '')
         .split('\n')
         .at(-1)
         ?.replace(/\(\d+, \d+\): /, '')

@@ -1,7 +1,6 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { findProgram } from '../../utils/process/find-program.ts';
+import { outputOf } from '../../utils/process/run.ts';
 
 export interface Version {
   readonly major: number;
@@ -27,5 +26,5 @@ export const isAtLeast = (version: Version, major: number, minor: number): boole
   version.major > major || (version.major === major && version.minor >= minor);
 
 export async function versionOf(program: string): Promise<Version> {
-  return parseVersion((await promisify(execFile)(program, ['--version'])).stdout);
+  return parseVersion(await outputOf(program, ['--version']));
 }

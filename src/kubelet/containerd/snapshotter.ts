@@ -1,12 +1,10 @@
-import { execFile } from 'node:child_process';
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { ignoreErrno } from '../../utils/errors/errno.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { removeTree } from '../../utils/fs/remove-tree.ts';
 import type { Logger } from '../../utils/log.ts';
-import { searchPath } from '../../utils/process/find-program.ts';
+import { outputOf, systemEnv } from '../../utils/process/run.ts';
 import { requireProgram } from './programs.ts';
 
 export type Snapshotter = 'overlayfs' | 'native';
@@ -38,7 +36,7 @@ async function whyNoOverlay(dir: string): Promise<string | undefined> {
       await mkdir(join(dir, name), { recursive: true, mode: 0o711 });
     // In its own mount namespace the mount disappears with the process.
     const mount = ['mount', '-t', 'overlay', '-o', 'lowerdir=a:b,upperdir=upper,workdir=work', 'overlay', 'merged'];
-    const trial = promisify(execFile)(unshare, ['--mount', ...mount], { cwd: dir, env: { PATH: searchPath() } });
+    const trial = outputOf(unshare, ['--mount', ...mount], { cwd: dir, env: systemEnv() });
     return await trial.then(() => undefined, messageOf);
   } finally {
     await removeTree(dir);

@@ -1,7 +1,6 @@
 import { isJsonObject, type JsonObject } from '../../schema/json/json.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
-import { collectOutput } from '../../utils/process/collect-output.ts';
-import { spawnPiped } from '../../utils/process/spawn-piped.ts';
+import { runProgram } from '../../utils/process/run.ts';
 import { milliseconds } from '../config/setting.ts';
 import type { Provider } from './config.ts';
 
@@ -32,11 +31,14 @@ export async function runPlugin(
 ): Promise<PluginResponse> {
   const { program, args = [], env = [], apiVersion } = provider;
   const variables = { ...process.env, ...Object.fromEntries(env.map(({ name, value }) => [name, value])) };
-  const { stdout, stderr, ...end } = await collectOutput(
-    spawnPiped(program, args, { streams: 'all', env: variables }),
-    JSON.stringify({ apiVersion, kind: 'CredentialProviderRequest', ...request }),
-    { timeoutMs: TIMEOUT_MS, maxOutputBytes: MAX_OUTPUT_BYTES, signal },
-  );
+  const { stdout, stderr, ...end } = await runProgram(program, args, {
+    pipes: 'all',
+    env: variables,
+    input: JSON.stringify({ apiVersion, kind: 'CredentialProviderRequest', ...request }),
+    timeoutMs: TIMEOUT_MS,
+    maxOutputBytes: MAX_OUTPUT_BYTES,
+    signal,
+  });
   if (end.code === 0) return parseResponse(stdout, provider);
   const why =
     end.stopped === 'timeout'

@@ -11,6 +11,8 @@ export interface ImportTarget {
 }
 
 const MAX_STDERR_BYTES = 64 * 1024;
+/** For an import or export, which may stream many gigabytes from a slow source. */
+export const CTR_TIMEOUT_MS = 6 * 3_600_000;
 
 /** Imports and unpacks a plain tar archive. Rejects with the archive stream's error, else with ctr's. */
 export async function ctrImport({ socket, dataDir }: ImportTarget, open: () => Readable): Promise<void> {
@@ -20,6 +22,7 @@ export async function ctrImport({ socket, dataDir }: ImportTarget, open: () => R
   const flags = [...local, '--snapshotter', await configuredSnapshotter(dataDir)];
   const child = spawn(ctr, ['--address', socket, '--namespace', 'k8s.io', 'images', 'import', ...flags, '-'], {
     stdio: ['pipe', 'ignore', 'pipe'],
+    timeout: CTR_TIMEOUT_MS,
   });
   let stderr = '';
   child.stderr.on('data', (chunk: Buffer) => {

@@ -2,9 +2,9 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type MonitorOptions, startMonitor } from '../../dataplane/monitor.ts';
-import { run, systemEnv } from '../../dataplane/run.ts';
 import { isSystemdRunning } from '../../dataplane/systemd.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { run, systemEnv } from '../../utils/process/run.ts';
 import type { ShutdownHost } from './manager.ts';
 
 const MANAGER = ['org.freedesktop.login1', '/org/freedesktop/login1', 'org.freedesktop.login1.Manager'] as const;

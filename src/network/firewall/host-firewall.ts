@@ -1,7 +1,7 @@
 import { CLUSTER_TRAFFIC_MARK } from '../../dataplane/names.ts';
-import type { Run } from '../../dataplane/run.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import type { IPFamily } from '../../utils/net/ip.ts';
+import type { Run } from '../../utils/process/run.ts';
 import {
   type ChainChange,
   FILTER_HOOK,

@@ -1,4 +1,4 @@
-import { CommandError, type Run } from '../../dataplane/run.ts';
+import { CommandError, type Run } from '../../utils/process/run.ts';
 
 export type IptablesProgram = `${'iptables' | 'ip6tables'}-${'nft' | 'legacy'}`;
 
@@ -10,7 +10,7 @@ export async function listIptables(run: Run, program: IptablesProgram, table: st
     if (program.endsWith('-legacy') && !(await run('cat', [loaded])).split('\n').includes(table)) return;
     return (await run(program, ['-w', '5', '-t', table, '-S'])).split('\n').filter((line) => line.startsWith('-'));
   } catch (error) {
-    if (error instanceof CommandError && (error.missing || error.code === 1)) return undefined;
+    if (error instanceof CommandError && (error.reason === 'missing' || error.code === 1)) return undefined;
     throw error;
   }
 }

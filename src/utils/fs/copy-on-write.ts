@@ -1,5 +1,6 @@
 import { statfsSync } from 'node:fs';
-import { runStorageTool, StorageToolError } from '../process/storage-tool.ts';
+import { CommandError } from '../process/run.ts';
+import { runStorageTool } from '../process/storage-tool.ts';
 
 /** statfs(2) */
 const BTRFS_MAGIC = 0x9123683e;
@@ -15,7 +16,7 @@ export async function turnOffCopyOnWrite(directory: string, file: string | undef
     await runStorageTool('chattr', ['+C', directory]);
     return file !== undefined && !/^\S*C/.test(await runStorageTool('lsattr', [file]));
   } catch (error) {
-    if (error instanceof StorageToolError) return false;
+    if (error instanceof CommandError) return false;
     throw error;
   }
 }

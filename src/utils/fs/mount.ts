@@ -1,5 +1,6 @@
 import { messageOf } from '../errors/message-of.ts';
-import { runStorageTool, StorageToolError } from '../process/storage-tool.ts';
+import { CommandError } from '../process/run.ts';
+import { runStorageTool } from '../process/storage-tool.ts';
 import { canonicalPath, isWithin, mountsBelow } from './mount-table.ts';
 
 const UNMOUNT_TIMEOUT_MS = 30_000;
@@ -43,12 +44,13 @@ async function unmount(point: string): Promise<void> {
     // umount.nfs contacts the server, and would outlive the timeout.
     await run('umount', ['--internal-only', point], UNMOUNT_TIMEOUT_MS);
   } catch (error) {
-    if (error instanceof StorageToolError && error.timedOut) return run('umount', ['--internal-only', '--lazy', point]);
+    if (error instanceof CommandError && error.reason === 'timeout')
+      return run('umount', ['--internal-only', '--lazy', point]);
     if (!messageOf(error).includes('is busy')) throw error;
     await detachTree(point);
   }
 }
 
-async function run(program: string, args: readonly string[], timeout?: number): Promise<void> {
-  await runStorageTool(program, ['--no-canonicalize', ...args], { timeout });
+async function run(program: string, args: readonly string[], timeoutMs?: number): Promise<void> {
+  await runStorageTool(program, ['--no-canonicalize', ...args], { timeoutMs });
 }

@@ -58,8 +58,11 @@ function readProc(name: string): string | undefined {
 
 /** Node has no binding for prlimit(2). */
 const setLimit = (pid: number, soft: string, hard: string): boolean =>
-  spawnSync('prlimit', [`--pid=${pid}`, `--core=${soft}:${hard}`], { stdio: 'ignore', env: { PATH: searchPath() } })
-    .status === 0;
+  spawnSync('prlimit', [`--pid=${pid}`, `--core=${soft}:${hard}`], {
+    stdio: 'ignore',
+    timeout: 10_000,
+    env: { PATH: searchPath() },
+  }).status === 0;
 
 function setFilter(pid: number, filter: string): void {
   try {

@@ -1,11 +1,11 @@
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, constants, openSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
-import { promisify } from 'node:util';
+import { outputOf } from './run.ts';
 
 export interface OutputPipe {
   readonly reader: Readable;
@@ -14,7 +14,7 @@ export interface OutputPipe {
 }
 
 /**
- * A real pipe for a child's output: Linux cannot open Node's socket as /dev/stdout. Unlike `spawnPiped`, it leaves the child
+ * A real pipe for a child's output: Linux cannot open Node's socket as /dev/stdout. Unlike `spawnProgram`, it leaves the child
  * its terminal and process group. Undefined on other systems, and without coreutils or a writable temporary directory.
  */
 export async function openOutputPipe(): Promise<OutputPipe | undefined> {
@@ -23,7 +23,7 @@ export async function openOutputPipe(): Promise<OutputPipe | undefined> {
   const opened: number[] = [];
   try {
     const path = join(dir, 'pipe');
-    await promisify(execFile)('mkfifo', ['-m', '600', path]);
+    await outputOf('mkfifo', ['-m', '600', path]);
     // The read end first, so that neither open blocks.
     opened.push(openSync(path, constants.O_RDONLY | constants.O_NONBLOCK));
     const writeFd = openSync(path, constants.O_WRONLY);

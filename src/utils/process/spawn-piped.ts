@@ -9,39 +9,38 @@ const SCRIPTS = {
     exit "$({ { { cat 2>/dev/null | "$@" 2>&4 3>&- 4>&- 5>&-; echo $? >&5; } | cat >&3; } 4>&1 | cat >&2; } 5>&1)"`,
 } as const;
 
-export interface PipedProcess {
-  readonly child: ChildProcessWithoutNullStreams;
-  /** Sends SIGKILL to the program and its helpers. */
-  kill(): void;
+export interface SpawnSettings {
+  /** Default: this process's. */
+  readonly env?: NodeJS.ProcessEnv;
+  readonly cwd?: string;
+  readonly windowsHide?: boolean;
+  /**
+   * Real pipes as standard input, or as all three streams. Node's "pipe" is a socket, which Linux cannot open as
+   * /dev/stdin or /dev/stderr, and which nft 0.9.8 and 1.0.9 refuse. Unlike a file, a pipe needs no free space.
+   */
+  readonly pipes?: keyof typeof SCRIPTS;
 }
 
-/**
- * Starts a program with real pipes as standard input, or as all three streams. Node's "pipe" is a socket, which Linux cannot
- * open as /dev/stdin or /dev/stderr, and which nft 0.9.8 and 1.0.9 refuse. Unlike a file, a pipe needs no free space.
- */
-export function spawnPiped(
+/** `kill` signals the program, and with `pipes` also its children. */
+export function spawnProgram(
   program: string,
   args: readonly string[],
-  { streams, env }: { readonly streams: keyof typeof SCRIPTS; readonly env: NodeJS.ProcessEnv },
-): PipedProcess {
+  { pipes, env = process.env, cwd, windowsHide }: SpawnSettings,
+): { readonly child: ChildProcessWithoutNullStreams; kill(signal: NodeJS.Signals): void } {
   // Without the shell, a missing program is reported as ENOENT, and variables that are not shell names are passed on.
-  const direct = !findProgram(program) || Object.keys(env).some((name) => !/^[A-Za-z_]\w*$/.test(name));
-  if (direct) return spawnDirect(program, args, env);
-  const child = spawn('/bin/sh', ['-c', SCRIPTS[streams], 'sh', program, ...args], { env, detached: true });
-  const kill = () => {
+  if (!pipes || !findProgram(program) || Object.keys(env).some((name) => !/^[A-Za-z_]\w*$/.test(name))) {
+    const child = spawn(program, args, { env, cwd, windowsHide });
+    return { child, kill: (signal) => void child.kill(signal) };
+  }
+  const child = spawn('/bin/sh', ['-c', SCRIPTS[pipes], 'sh', program, ...args], { env, cwd, detached: true });
+  const kill = (signal: NodeJS.Signals) => {
     // Once the shell has been reaped, its process group ID may be reused.
     if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) return;
     try {
-      process.kill(-child.pid, 'SIGKILL');
+      process.kill(-child.pid, signal);
     } catch (error) {
       if (!isErrno(error, 'ESRCH')) throw error;
     }
   };
   return { child, kill };
-}
-
-/** For a program that gets no input and writes to the descriptors that it was given. */
-export function spawnDirect(program: string, args: readonly string[], env: NodeJS.ProcessEnv): PipedProcess {
-  const child = spawn(program, args, { env });
-  return { child, kill: () => void child.kill('SIGKILL') };
 }

@@ -13,9 +13,9 @@ import {
 } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import { systemEnv } from '../../../dataplane/run.ts';
 import type { Clock } from '../../../utils/async/clock.ts';
 import { findProgram } from '../../../utils/process/find-program.ts';
+import { runProgram, systemEnv } from '../../../utils/process/run.ts';
 import { CONFIG_FILE, type ProcessSettings } from './config.ts';
 import { type Dialect, inDialect, readDialect } from './old-versions.ts';
 import { configDirOf, proxyProcesses, signalProxy } from './processes.ts';
@@ -89,10 +89,9 @@ export class HaproxyProcess {
     const cwd = join(this.#options.dir, 'check');
     await this.#writeFiles(cwd, files);
     const env = { ...systemEnv(), ADMIN_SOCKET: 'unused.sock' };
-    const child = spawn(program(), ['-c', '-f', CONFIG_FILE], { cwd, env, stdio: 'ignore', timeout: START_TIMEOUT_MS });
-    return new Promise<boolean>((resolve, reject) => {
-      child.on('error', reject).on('exit', (code) => resolve(code === 0));
-    }).finally(() => rmSync(cwd, { recursive: true, force: true }));
+    return runProgram(program(), ['-c', '-f', CONFIG_FILE], { cwd, env, timeoutMs: START_TIMEOUT_MS })
+      .then(({ code }) => code === 0)
+      .finally(() => rmSync(cwd, { recursive: true, force: true }));
   }
 
   /** The newest admin socket that answers. After a restart of the agent it belongs to a process of the previous one. */

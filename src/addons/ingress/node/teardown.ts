@@ -1,5 +1,5 @@
 import { existsSync, rmSync } from 'node:fs';
-import { run } from '../../../dataplane/run.ts';
+import { run } from '../../../utils/process/run.ts';
 import { killProxy } from '../haproxy/processes.ts';
 import { type NodePlace, proxyDirOf, udpTableOf } from './names.ts';
 

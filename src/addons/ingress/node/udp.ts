@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
-import { CommandError, type Run } from '../../../dataplane/run.ts';
 import { isErrno } from '../../../utils/errors/errno.ts';
+import { CommandError, type Run } from '../../../utils/process/run.ts';
 import type { EndpointLookup } from '../model/endpoints.ts';
 import { listenerProblem, type Socket } from '../model/sockets.ts';
 import type { ProxyReport } from '../state/status.ts';

@@ -1,8 +1,7 @@
-import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { chmod, chown, mkdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { run } from '../../../utils/process/run.ts';
 import type { DeviceNode } from './spec.ts';
 
 /**
@@ -16,7 +15,7 @@ export async function hostNode(node: DeviceNode, dir: string): Promise<string> {
   const created = join(dir, createHash('sha256').update(JSON.stringify(node)).digest('hex').slice(0, 16));
   await mkdir(dir, { recursive: true, mode: 0o700 });
   await rm(created, { force: true });
-  await promisify(execFile)('mknod', [created, number.type, String(number.major), String(number.minor)]);
+  await run('mknod', [created, number.type, String(number.major), String(number.minor)]);
   await chown(created, uid ?? 0, gid ?? 0);
   await chmod(created, (fileMode ?? 0o666) & 0o777);
   return created;

@@ -1,7 +1,8 @@
 import { open, realpath } from 'node:fs/promises';
 import { quote } from '../../../schema/messages/quote.ts';
 import { KeyedLock } from '../../../utils/async/keyed-lock.ts';
-import { runStorageTool, StorageToolError } from '../../../utils/process/storage-tool.ts';
+import { CommandError } from '../../../utils/process/run.ts';
+import { runStorageTool } from '../../../utils/process/storage-tool.ts';
 
 const BLKID_NOT_FOUND = 2;
 const MKFS_TIMEOUT_MS = 1_800_000;
@@ -20,7 +21,7 @@ export async function ensureFileSystem(path: string, fsType: string, readOnly: b
     if (readOnly) throw new Error(`${path} has no file system, and a read-only volume is not formatted`);
     const type = fsType || 'ext4';
     const flags = type.startsWith('ext') ? ['-F', '-m0'] : [];
-    await runStorageTool(`mkfs.${type}`, [...flags, device], { timeout: MKFS_TIMEOUT_MS });
+    await runStorageTool(`mkfs.${type}`, [...flags, device], { timeoutMs: MKFS_TIMEOUT_MS });
     return type;
   });
 }
@@ -32,7 +33,7 @@ async function probe(device: string): Promise<string | undefined> {
   await handle.read(Buffer.alloc(4096), 0, 4096, 0).finally(() => handle.close());
   const args = ['--probe', '--no-part-details', '--output', 'export', device];
   const tags = await runStorageTool('blkid', args).catch((error: unknown) => {
-    if (error instanceof StorageToolError && error.code === BLKID_NOT_FOUND) return '';
+    if (error instanceof CommandError && error.code === BLKID_NOT_FOUND) return '';
     throw error;
   });
   return /^(PT)?TYPE=/m.test(tags) ? tags : undefined;
