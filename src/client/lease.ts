@@ -1,8 +1,9 @@
 import { type LeaseSpec, leases } from '../api/coordination/v1.gen.ts';
-import { isConflict, isNotFound } from '../api/machinery/errors.ts';
+import { isNotFound } from '../api/machinery/errors.ts';
 import { formatMicroTime } from '../schema/scalars/time.ts';
 import type { Clock } from '../utils/async/clock.ts';
 import type { Client } from './client.ts';
+import { retryOnConflict } from './retry.ts';
 
 export interface LeaseLockOptions {
   readonly client: Client;
@@ -12,9 +13,6 @@ export interface LeaseLockOptions {
   readonly leaseDurationMs: number;
   readonly clock: Clock;
 }
-
-/** A release conflicts with a renewal that is still in flight. */
-const RELEASE_ATTEMPTS = 3;
 
 /**
  * A lock stored in a Lease. A holder's claim lasts `leaseDurationSeconds` from when this process first saw that version
@@ -50,17 +48,14 @@ export class LeaseLock {
   }
 
   /** Clears the holder if it is this candidate, so that another one need not wait for the expiry. */
-  async release(attempts = RELEASE_ATTEMPTS): Promise<void> {
+  release(): Promise<void> {
     const { client, identity } = this.#options;
-    const lease = await this.#read();
-    if (lease?.spec.holderIdentity !== identity) return;
-    const { holderIdentity: _, ...spec } = lease.spec;
-    try {
+    return retryOnConflict(async () => {
+      const lease = await this.#read();
+      if (lease?.spec.holderIdentity !== identity) return;
+      const { holderIdentity: _, ...spec } = lease.spec;
       await client.resource(leases).update({ ...lease, spec });
-    } catch (error) {
-      if (!isConflict(error) || attempts === 1) throw error;
-      await this.release(attempts - 1);
-    }
+    });
   }
 
   #read() {

@@ -19,6 +19,7 @@ export { type Informer, InformerFactory, type InformerOptions, type ResourceEven
 export { type LeaderElectionOptions, runWhileLeading } from '../leader-election.ts';
 export type { RateLimiter } from '../rate-limiter.ts';
 export { createEventRecorder, type EventRecorder, type EventRecorderOptions } from '../recorder.ts';
+export { type RetryOptions, retryOnConflict } from '../retry.ts';
 export { keyOf, type Lister, splitKey } from '../store.ts';
 export { WorkQueue, type WorkQueueOptions } from '../work-queue.ts';
 export * from './api.ts';

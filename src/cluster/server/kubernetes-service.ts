@@ -1,11 +1,12 @@
 import { type Endpoints, endpoints, type Service, services } from '../../api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../api/discovery/v1.gen.ts';
-import { isAlreadyExists, isConflict, isNotFound } from '../../api/machinery/errors.ts';
+import { isNotFound, isWriteRace, unlessNotFound } from '../../api/machinery/errors.ts';
 import type { Draft, KubeObject } from '../../api/machinery/resource.ts';
 import type { ServerAddress } from '../../apiserver/server-addresses.ts';
 import type { Client, ResourceClient } from '../../client/client.ts';
 import { runController } from '../../client/controller.ts';
 import type { InformerFactory } from '../../client/informer.ts';
+import { retryOnConflict } from '../../client/retry.ts';
 import { WorkQueue } from '../../client/work-queue.ts';
 import { SERVERS_ANNOTATION, serverUrl } from '../../pki/server-url.ts';
 import { deepEqual } from '../../schema/json/equal.ts';
@@ -125,20 +126,12 @@ async function ensure<T extends KubeObject>(
   draft: Draft<T> & { readonly metadata: { readonly name: string } },
   amend: (current: T) => T | undefined,
 ): Promise<void> {
-  for (;;) {
-    try {
-      const amended = amend(await api.get(namespace, draft.metadata.name));
-      if (amended) await api.update(amended);
-      return;
-    } catch (error) {
-      if (isConflict(error)) continue;
-      if (!isNotFound(error)) throw error;
-    }
-    try {
-      await api.create(namespace, draft);
-      return;
-    } catch (error) {
-      if (!isAlreadyExists(error)) throw error;
-    }
-  }
+  const write = async () => {
+    const current = await api.get(namespace, draft.metadata.name).catch(unlessNotFound);
+    const amended = current && amend(current);
+    if (amended) await api.update(amended);
+    else if (!current) await api.create(namespace, draft);
+  };
+  // Every server of the cluster writes these objects.
+  await retryOnConflict(write, { attempts: 20, retryIf: (error) => isWriteRace(error) || isNotFound(error) });
 }

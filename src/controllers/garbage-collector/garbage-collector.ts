@@ -1,7 +1,8 @@
-import { isConflict, isNotFound } from '../../api/machinery/errors.ts';
+import { isNotFound, unlessNotFound } from '../../api/machinery/errors.ts';
 import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { ObjectMeta } from '../../api/meta/v1.gen.ts';
 import { type RunningController, runController } from '../../client/controller.ts';
+import { retryOnConflict } from '../../client/retry.ts';
 import type { WorkObject } from '../../client/work-guard.ts';
 import { WorkQueue } from '../../client/work-queue.ts';
 import { type CatalogEntry, ResourceCatalog } from '../../component-base/resource-catalog.ts';
@@ -24,7 +25,6 @@ import { Monitors } from './monitors.ts';
 import { type OwnerState, planCollection } from './plan.ts';
 
 const WORKERS = 20;
-const TRIES = 5;
 /** Retry interval for an object that exists but is not in its informer yet. */
 const STALE_CACHE_RETRY_MS = 1000;
 
@@ -241,20 +241,14 @@ class GarbageCollector {
   async #patch(identity: Identity, change: (metadata: ObjectMeta) => Partial<ObjectMeta> | undefined): Promise<void> {
     const type = this.#catalog.byKind(identity.group, identity.kind);
     if (!type) return;
-    for (let attempt = 1; ; attempt++) {
+    await retryOnConflict(async () => {
       const object = await this.#live(type, identity);
       const changes = object && change(object.metadata);
       if (!changes) return;
       const { uid, resourceVersion } = object.metadata;
       const body = { metadata: { ...changes, uid, resourceVersion } };
-      try {
-        await this.#context.client.resource(type).patch(identity.namespace, identity.name, { type: 'merge', body });
-        return;
-      } catch (error) {
-        if (isNotFound(error)) return;
-        if (!isConflict(error) || attempt >= TRIES) throw error;
-      }
-    }
+      await this.#context.client.resource(type).patch(identity.namespace, identity.name, { type: 'merge', body });
+    }).catch(unlessNotFound);
   }
 
   /** The object from the API server; undefined if it is missing or has another UID. */

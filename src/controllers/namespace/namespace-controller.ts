@@ -1,5 +1,6 @@
 import { type Namespace, namespaces, pods } from '../../api/core/v1.gen.ts';
-import { isConflict, isNotFound } from '../../api/machinery/errors.ts';
+import { isNotFound, unlessNotFound } from '../../api/machinery/errors.ts';
+import { retryOnConflict } from '../../client/retry.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { ResourceCatalog } from '../../component-base/resource-catalog.ts';
 import { timeToMs } from '../../schema/scalars/time.ts';
@@ -72,18 +73,14 @@ export function startNamespaceController(context: ControllerContext): Controller
   /** Retries on conflict; the namespace stays empty meanwhile. */
   async function finalize(namespace: Namespace): Promise<void> {
     const { name, uid } = namespace.metadata;
-    for (let fresh: Namespace | undefined = namespace; fresh?.metadata.uid === uid; fresh = await live(name)) {
+    await retryOnConflict(async (attempt) => {
+      const fresh = attempt === 1 ? namespace : await live(name);
+      if (fresh?.metadata.uid !== uid) return;
       const finalizers = fresh.spec.finalizers?.filter((finalizer) => finalizer !== FINALIZER);
-      try {
-        await client
-          .resource(namespaces)
-          .updateSubresource('', name, 'finalize', { ...fresh, spec: { ...fresh.spec, finalizers } });
-        return;
-      } catch (error) {
-        if (isNotFound(error)) return;
-        if (!isConflict(error)) throw error;
-      }
-    }
+      await client
+        .resource(namespaces)
+        .updateSubresource('', name, 'finalize', { ...fresh, spec: { ...fresh.spec, finalizers } });
+    }).catch(unlessNotFound);
   }
 
   const handle = startReconciler(context, {

@@ -6,11 +6,11 @@ import {
   type MetricStatus,
 } from '../../api/autoscaling/v2.gen.ts';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
-import { isConflict } from '../../api/machinery/errors.ts';
 import { parseLabelSelector, type Selector } from '../../api/machinery/labels.ts';
 import { parseApiVersion, type ResourceType } from '../../api/machinery/resource.ts';
 import type { Informer } from '../../client/informer.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
+import { retryOnConflict } from '../../client/retry.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { ResourceCatalog } from '../../component-base/resource-catalog.ts';
@@ -31,8 +31,6 @@ import { SelectedPods } from './selected-pods.ts';
 
 const PERIOD_MS = 15_000;
 const WORKERS = 5;
-/** Attempts to update the scale on conflict. */
-const TRIES = 5;
 
 /**
  * Scales the targets of HorizontalPodAutoscalers according to their metrics.
@@ -343,16 +341,10 @@ class HorizontalPodAutoscalerController {
     const { name } = autoscaler.spec.scaleTargetRef;
     const resource = this.#context.client.resource(type);
     try {
-      let newest = scale;
-      for (let tries = 1; ; tries++) {
-        try {
-          await resource.updateSubresource(namespace, name, 'scale', { ...newest, spec: { replicas } });
-          break;
-        } catch (error) {
-          if (!isConflict(error) || tries === TRIES) throw error;
-          newest = await resource.getSubresource<Scale>(namespace, name, 'scale');
-        }
-      }
+      await retryOnConflict(async (attempt) => {
+        const newest = attempt === 1 ? scale : await resource.getSubresource<Scale>(namespace, name, 'scale');
+        await resource.updateSubresource(namespace, name, 'scale', { ...newest, spec: { replicas } });
+      });
     } catch (error) {
       const message = messageOf(error);
       const told = `New size: ${replicas}; reason: ${why}; error: ${message}`;

@@ -1,6 +1,7 @@
-import { isConflict, isNotFound } from '../../api/machinery/errors.ts';
+import { unlessNotFound } from '../../api/machinery/errors.ts';
 import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
 import type { Client } from '../../client/client.ts';
+import { retryOnConflict } from '../../client/retry.ts';
 
 /**
  * Updates the status, and retries once on the latest version after a conflict. Resolves to the written object, or
@@ -13,13 +14,10 @@ export async function writeStatus<T extends KubeObject>(
   withStatus: (object: T) => T,
 ): Promise<T | undefined> {
   const resource = client.resource(type);
-  try {
-    return await resource.updateStatus(withStatus(object));
-  } catch (error) {
-    if (isNotFound(error)) return undefined;
-    if (!isConflict(error)) throw error;
-    const { namespace = '', name, uid } = object.metadata;
-    const fresh = await resource.get(namespace, name);
-    return fresh.metadata.uid === uid ? resource.updateStatus(withStatus(fresh)) : undefined;
-  }
+  const { namespace = '', name, uid } = object.metadata;
+  const write = async (attempt: number) => {
+    const current = attempt === 1 ? object : await resource.get(namespace, name);
+    return current.metadata.uid === uid ? resource.updateStatus(withStatus(current)) : undefined;
+  };
+  return retryOnConflict(write, { attempts: 2 }).catch(unlessNotFound);
 }

@@ -1,9 +1,10 @@
 import { stringify } from 'yaml';
 import { type ConfigMap, configmaps, endpoints } from '../../api/core/v1.gen.ts';
-import { isAlreadyExists, isConflict, isNotFound } from '../../api/machinery/errors.ts';
+import { isAlreadyExists, unlessNotFound } from '../../api/machinery/errors.ts';
 import type { Draft, KubeObject, ResourceType } from '../../api/machinery/resource.ts';
 import { clusterrolebindings, rolebindings, roles } from '../../api/rbac/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
+import { retryOnConflict } from '../../client/retry.ts';
 
 /** The ConfigMap from which joining nodes discover the API server and its CA. */
 export const clusterInfo = { namespace: 'kube-public', name: 'cluster-info' };
@@ -118,15 +119,9 @@ export async function refreshClusterInfo(client: Client, server: string, certifi
   const { namespace, name } = clusterInfo;
   const resource = client.resource(configmaps);
   const kubeconfig = clusterInfoKubeconfig(server, certificateAuthority);
-  for (let attempt = 0; ; attempt++) {
-    try {
-      const live: ConfigMap = await resource.get(namespace, name);
-      if (live.data?.kubeconfig !== kubeconfig) await resource.update({ ...live, data: { ...live.data, kubeconfig } });
-      return;
-    } catch (error) {
-      if (isNotFound(error)) return;
-      // The bootstrap signer updates it too.
-      if (!isConflict(error) || attempt >= 5) throw error;
-    }
-  }
+  // The bootstrap signer updates it too.
+  await retryOnConflict(async () => {
+    const live: ConfigMap = await resource.get(namespace, name);
+    if (live.data?.kubeconfig !== kubeconfig) await resource.update({ ...live, data: { ...live.data, kubeconfig } });
+  }).catch(unlessNotFound);
 }

@@ -1,15 +1,15 @@
 /** The scheduler's writes to claims, which match kube-scheduler's. */
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import { deleteProtectionFinalizer } from '../../api/helpers/resource-claims.ts';
-import { isConflict, isNotFound } from '../../api/machinery/errors.ts';
+import { isNotFound } from '../../api/machinery/errors.ts';
 import { type AllocationResult, type ResourceClaim, resourceclaims } from '../../api/resource/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
+import { retryOnConflict } from '../../client/retry.ts';
 import { keyOf } from '../../client/store.ts';
 import { formatTime } from '../../schema/scalars/time.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import type { Mappings } from './extended-resources.ts';
 
-const TRIES = 5;
 const REREAD_DELAY_MS = 1000;
 
 /** Retries with the current claim after a conflict. */
@@ -19,15 +19,9 @@ async function write(
   change: (current: ResourceClaim) => Promise<ResourceClaim>,
 ): Promise<ResourceClaim> {
   const { namespace = '', name } = claim.metadata;
-  let current = claim;
-  for (let left = TRIES - 1; ; left--) {
-    try {
-      return await change(current);
-    } catch (error) {
-      if (!isConflict(error) || left === 0) throw error;
-      current = await client.resource(resourceclaims).get(namespace, name);
-    }
-  }
+  return retryOnConflict(async (attempt) =>
+    change(attempt === 1 ? claim : await client.resource(resourceclaims).get(namespace, name)),
+  );
 }
 
 /**

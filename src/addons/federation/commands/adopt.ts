@@ -2,9 +2,10 @@ import { type Assignment, type Claim, placements } from '../../../api/contracts/
 import { clusterpropagationpolicies, propagationpolicies } from '../../../api/contracts/federation/policies.ts';
 import { isFederationTemplate, runnableKinds, TEMPLATE_LABEL } from '../../../api/contracts/federation-template.ts';
 import { namespaces } from '../../../api/core/v1.gen.ts';
-import { isAlreadyExists, isConflict, isNotFound, unlessNotFound } from '../../../api/machinery/errors.ts';
+import { isNotFound, isWriteRace, unlessNotFound } from '../../../api/machinery/errors.ts';
 import { apiVersionOf, type KubeObject } from '../../../api/machinery/resource.ts';
 import type { Client } from '../../../client/client.ts';
+import { retryOnConflict } from '../../../client/retry.ts';
 import { messageOf } from '../../../utils/errors/message-of.ts';
 import {
   HUB_LABEL,
@@ -83,7 +84,7 @@ async function adopt(hub: Client, copies: readonly FoundCopy[]): Promise<void> {
   const ref = { group, kind, namespace, name };
   const location = placementName(ref);
   const api = hub.resource(placements);
-  for (let attempt = 1; ; attempt++) {
+  const assign = async () => {
     const old = await api.get(location.namespace, location.name).catch(unlessNotFound);
     const known = old?.spec.assignments ?? [];
     const added = assignments.filter(({ cluster }) => !known.some((one) => one.cluster === cluster));
@@ -96,13 +97,9 @@ async function adopt(hub: Client, copies: readonly FoundCopy[]): Promise<void> {
       assignments: [...known, ...added],
       formerClusters: old?.spec.formerClusters?.filter(({ cluster }) => !added.some((one) => one.cluster === cluster)),
     };
-    try {
-      await (old ? api.update({ ...old, spec }) : api.create(location.namespace, { metadata: location, spec }));
-      return;
-    } catch (error) {
-      if (attempt === MAX_CONFLICTS || !(isConflict(error) || isAlreadyExists(error))) throw error;
-    }
-  }
+    await (old ? api.update({ ...old, spec }) : api.create(location.namespace, { metadata: location, spec }));
+  };
+  await retryOnConflict(assign, { attempts: MAX_CONFLICTS, retryIf: isWriteRace });
 }
 
 /** Keeps a template that no policy selects where its copies are, with their replicas. */

@@ -1,6 +1,7 @@
 import type { ResourceQuota } from '../../../api/core/v1.gen.ts';
 import { errors, isConflict, isNotFound } from '../../../api/machinery/errors.ts';
 import { isIgnored } from '../../../api/quota/usage.ts';
+import { retryOnConflict } from '../../../client/retry.ts';
 import { KeyedLock } from '../../../utils/async/keyed-lock.ts';
 import { LruMap } from '../../../utils/collections/lru-map.ts';
 import type { AdmissionReaders } from '../../admission/readers.ts';
@@ -48,16 +49,15 @@ export function resourceQuota(
     return charged;
   }
 
-  async function record(request: AdmissionRequest, charged: ResourceQuota, attempt = 1): Promise<void> {
+  async function record(request: AdmissionRequest, charged: ResourceQuota): Promise<void> {
     const { name, uid } = charged.metadata;
-    try {
-      written.set(uid, await writer.updateStatus(charged));
-    } catch (error) {
-      if (!isConflict(error)) throw error;
-      if (attempt === MAX_ATTEMPTS) throw errors.serverTimeout({ group: '', resource: 'resourcequotas' }, 'update', 1);
-      const again = charge(request, await writer.get(request.target.namespace, name));
-      if (again) await record(request, again, attempt + 1);
-    }
+    const write = async (attempt: number) => {
+      const quota = attempt === 1 ? charged : charge(request, await writer.get(request.target.namespace, name));
+      if (quota) written.set(uid, await writer.updateStatus(quota));
+    };
+    await retryOnConflict(write, { attempts: MAX_ATTEMPTS }).catch((error: unknown) => {
+      throw isConflict(error) ? errors.serverTimeout({ group: '', resource: 'resourcequotas' }, 'update', 1) : error;
+    });
   }
 
   return {

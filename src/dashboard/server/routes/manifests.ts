@@ -3,6 +3,7 @@ import { isManifest } from '../../../api/machinery/manifests.ts';
 import { apiVersionOf, groupResourceName, type KubeObject } from '../../../api/machinery/resource.ts';
 import { yamlText } from '../../../apiserver/http/encoding/yaml-text.ts';
 import { query, resourcePath, writeQuery } from '../../../client/http/paths.ts';
+import { retryOnConflict } from '../../../client/retry.ts';
 import { textAt } from '../../model/fields.ts';
 import { type Conflict, mergeEdit } from '../../model/merge.ts';
 import type { Resource, WriteResult } from '../../model/protocol.ts';
@@ -15,7 +16,6 @@ import { discover } from '../kube/discovery.ts';
 import { diffOf, parseManifests, withoutBookkeeping } from './documents.ts';
 import type { RouteCall } from './route.ts';
 
-const UPDATE_ATTEMPTS = 5;
 /** A CRD in the same text takes a moment to be served. */
 const DISCOVERY_ATTEMPTS = 10;
 
@@ -61,36 +61,32 @@ export async function editManifest({ cluster, body }: RouteCall): Promise<WriteR
   if (!base || !mine || extra.length > 0 || refKey(refOf(mine)) !== refKey(refOf(base))) {
     throw new HttpError(400, 'An edit cannot change the kind, name or namespace, or add objects. Use Create for that.');
   }
-  for (let attempt = 1; ; attempt++) {
-    try {
-      const live = await cluster.json<KubeObject>(path);
-      if (live.metadata.uid !== base.metadata.uid) {
-        throw new HttpError(409, 'The object was deleted and created again. Copy your changes, and edit the new one.');
-      }
-      const { merged, conflicts } = mergeEdit(
-        withoutBookkeeping(base),
-        withoutBookkeeping(mine),
-        withoutManagedFields(live),
-      );
-      // The user overwrites the conflicts that were shown, and no later ones.
-      const notes = conflicts.map((conflict) => describeConflict(conflict, live));
-      const accepted = Array.isArray(body.overwrite) ? body.overwrite : [];
-      if (!isManifest(merged) || notes.some((note) => !accepted.includes(note))) {
-        return [{ ...resultFor(live), outcome: 'conflict', notes }];
-      }
-      const object = { ...merged, metadata: { ...merged.metadata, resourceVersion: live.metadata.resourceVersion } };
-      const result = await write(cluster, { method: 'PUT', path, object, live, dryRun: body.dryRun !== false });
-      if (result.outcome !== 'unchanged' || yamlText(base) === yamlText(mine)) return [result];
-      return [
-        {
-          ...result,
-          notes: [...result.notes, 'The edit has no effect. Status cannot be edited, and removed defaults return.'],
-        },
-      ];
-    } catch (error) {
-      if (!isConflict(error) || attempt === UPDATE_ATTEMPTS) return [{ ...resultFor(mine), failure: failureOf(error) }];
+  return retryOnConflict<string>(async () => {
+    const live = await cluster.json<KubeObject>(path);
+    if (live.metadata.uid !== base.metadata.uid) {
+      throw new HttpError(409, 'The object was deleted and created again. Copy your changes, and edit the new one.');
     }
-  }
+    const { merged, conflicts } = mergeEdit(
+      withoutBookkeeping(base),
+      withoutBookkeeping(mine),
+      withoutManagedFields(live),
+    );
+    // The user overwrites the conflicts that were shown, and no later ones.
+    const notes = conflicts.map((conflict) => describeConflict(conflict, live));
+    const accepted = Array.isArray(body.overwrite) ? body.overwrite : [];
+    if (!isManifest(merged) || notes.some((note) => !accepted.includes(note))) {
+      return [{ ...resultFor(live), outcome: 'conflict', notes }];
+    }
+    const object = { ...merged, metadata: { ...merged.metadata, resourceVersion: live.metadata.resourceVersion } };
+    const result = await write(cluster, { method: 'PUT', path, object, live, dryRun: body.dryRun !== false });
+    if (result.outcome !== 'unchanged' || yamlText(base) === yamlText(mine)) return [result];
+    return [
+      {
+        ...result,
+        notes: [...result.notes, 'The edit has no effect. Status cannot be edited, and removed defaults return.'],
+      },
+    ];
+  }).catch((error: unknown) => [{ ...resultFor(mine), failure: failureOf(error) }]);
 }
 
 function describeConflict({ path, mine, theirs }: Conflict, { kind }: KubeObject): string {
