@@ -6,6 +6,7 @@ import { request } from 'node:http';
 import { join, parse } from 'node:path';
 import { Fields, readStateFile } from '../data-dir/files.ts';
 import { skiffCommandLine } from '../supervisor/launch-record.ts';
+import { readBody } from '../utils/async/read-body.ts';
 import { jsonParse } from '../utils/json-parse.ts';
 import type { ForwarderStatus } from './port-listeners.ts';
 import { LOOPBACK } from './ports.ts';
@@ -30,12 +31,7 @@ async function ask(dataDir: string, method: 'GET' | 'DELETE'): Promise<Forwarder
   try {
     const call = request({ host: LOOPBACK, port: found.port, path: `/${found.token}`, method, signal, agent: false });
     const [response] = await once(call.on('error', () => {}).end(), 'response');
-    let text = '';
-    for await (const chunk of response) {
-      text += chunk;
-      if (text.length > MAX_ANSWER_BYTES) return undefined;
-    }
-    const fields = new Fields(jsonParse(text));
+    const fields = new Fields(jsonParse(String(await readBody(response, MAX_ANSWER_BYTES))));
     return { ports: fields.strings('ports').map(Number), problems: fields.strings('problems') };
   } catch {
     return undefined;

@@ -5,6 +5,7 @@ import { get as httpsGet } from 'node:https';
 import { join } from 'node:path';
 import { isJsonObject } from '../schema/json/json.ts';
 import { parseYaml } from '../schema/yaml/parse.ts';
+import { readBody } from '../utils/async/read-body.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
 import { replaceFile } from '../utils/fs/replace-file.ts';
 import { jsonParse } from '../utils/json-parse.ts';
@@ -109,12 +110,7 @@ async function readCatalog(helm: Helm, registry: Repository & Transport): Promis
       (registry.plainHttp ? httpGet : httpsGet)(url, options, resolve).on('error', reject),
     );
     if (response.statusCode !== 200) return `HTTP status ${response.destroy().statusCode}`;
-    let text = '';
-    for await (const chunk of response.setEncoding('latin1')) {
-      text += chunk;
-      if (text.length > MAX_CATALOG_BYTES) throw new Error(`the response exceeds ${MAX_CATALOG_BYTES} bytes`);
-    }
-    const catalog: unknown = jsonParse(text);
+    const catalog: unknown = jsonParse(String(await readBody(response, MAX_CATALOG_BYTES)));
     return isJsonObject(catalog) && Array.isArray(catalog.repositories) ? catalog.repositories.map(String) : [];
   } catch (error) {
     const remedy = 'Check the URL. A private CA needs --ca-file, and a registry without TLS needs --plain-http.';

@@ -1,7 +1,7 @@
 /** Fetches discovery from extension API servers. */
 import { createHash } from 'node:crypto';
-import type { IncomingMessage } from 'node:http';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
+import { readBody } from '../../utils/async/read-body.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
 import { aggregatorUser, RemoteError, type RemoteServer } from './remote-server.ts';
@@ -52,7 +52,7 @@ export async function fetchJson(server: RemoteServer, path: string, accept: stri
     throw new RemoteError(`bad status from ${path}: ${answer.statusCode}`, answer.statusCode);
   }
   try {
-    const text = await textOf(answer);
+    const text = String(await readBody(answer, MAX_BYTES));
     const tag = answer.headers.etag ?? createHash('sha256').update(text).digest('hex');
     return { value: tag === known ? undefined : jsonParse(text), tag };
   } catch (error) {
@@ -87,19 +87,6 @@ export async function requestJson(
   } catch {
     return { status, value: text };
   }
-}
-
-async function textOf(answer: IncomingMessage): Promise<string> {
-  const chunks: Buffer[] = [];
-  let size = 0;
-  for await (const chunk of answer) {
-    // A stream without an encoding yields Buffers.
-    const bytes = chunk as Buffer;
-    size += bytes.length;
-    if (size > MAX_BYTES) throw new RemoteError(`the response exceeds ${MAX_BYTES} bytes`);
-    chunks.push(bytes);
-  }
-  return Buffer.concat(chunks).toString('utf8');
 }
 
 /** Converts an APIResourceList to aggregated discovery, nesting subresources. */

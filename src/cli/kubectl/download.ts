@@ -3,6 +3,7 @@ import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import * as http from 'node:http';
 import * as https from 'node:https';
 import { dirname } from 'node:path';
+import { readBody } from '../../utils/async/read-body.ts';
 import { makeDirectorySync } from '../../utils/fs/make-directory.ts';
 
 const MAX_PROGRAM_BYTES = 256 << 20;
@@ -39,14 +40,7 @@ async function get(url: URL, env: NodeJS.ProcessEnv, maxBytes: number, redirects
       return await get(new URL(headers.location, url), env, maxBytes, redirects + 1);
     }
     if (statusCode !== 200) throw new Error(`${url.host} answered ${statusCode} for ${url.pathname}`);
-    const chunks: Buffer[] = [];
-    let size = 0;
-    for await (const chunk of response) {
-      size += chunk.length;
-      if (size > maxBytes) throw new Error(`${url.pathname} is larger than ${maxBytes} bytes`);
-      chunks.push(chunk);
-    }
-    return Buffer.concat(chunks);
+    return await readBody(response, maxBytes, () => new Error(`${url.pathname} is larger than ${maxBytes} bytes`));
   } finally {
     response.destroy();
   }

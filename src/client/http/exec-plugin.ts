@@ -1,9 +1,10 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync } from 'node:fs';
-import { addAbortSignal, type Readable } from 'node:stream';
+import { addAbortSignal } from 'node:stream';
 import { isJsonObject } from '../../schema/json/json.ts';
 import type { Clock } from '../../utils/async/clock.ts';
+import { readBody } from '../../utils/async/read-body.ts';
 import { isErrno } from '../../utils/errors/errno.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
 import { openOutputPipe } from '../../utils/process/output-pipe.ts';
@@ -82,23 +83,14 @@ async function outputOf(program: string, args: readonly string[], env: NodeJS.Pr
     const stdout = pipe?.reader ?? child.stdout;
     const [[code], output] = await Promise.all([
       once(child, 'exit', { signal }),
-      stdout ? readOutput(addAbortSignal(signal, stdout)) : '',
+      stdout ? readBody(addAbortSignal(signal, stdout), MAX_OUTPUT_BYTES) : '',
     ]);
     if (code !== 0) throw new Error(`exit code ${code}`);
-    return output;
+    return String(output);
   } finally {
     if (child?.pid) child.kill();
     (pipe?.reader ?? child?.stdout)?.destroy();
   }
-}
-
-async function readOutput(stream: Readable): Promise<string> {
-  let output = '';
-  for await (const text of stream.setEncoding('utf8')) {
-    output += text;
-    if (Buffer.byteLength(output) > MAX_OUTPUT_BYTES) throw new Error('over its output limit');
-  }
-  return output;
 }
 
 function readCredential({ document, title }: KubeconfigSection, output: string, now: number): Credential {

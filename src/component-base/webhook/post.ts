@@ -1,5 +1,6 @@
 import { type IncomingMessage, request as plainRequest } from 'node:http';
 import { type RequestOptions, request } from 'node:https';
+import { readBody } from '../../utils/async/read-body.ts';
 import { TunnelAgent } from '../node-tunnel.ts';
 import { type HttpResponse, WebhookCallError } from './response.ts';
 
@@ -41,14 +42,6 @@ function post(options: RequestOptions, body: Buffer, maxBytes: number): Promise<
 }
 
 async function collect(answer: IncomingMessage, maxBytes: number): Promise<HttpResponse> {
-  const chunks: Buffer[] = [];
-  let size = 0;
-  for await (const chunk of answer) {
-    // A stream without an encoding yields Buffers.
-    const bytes = chunk as Buffer;
-    size += bytes.length;
-    if (size > maxBytes) throw new WebhookCallError(`the response exceeds ${maxBytes} bytes`);
-    chunks.push(bytes);
-  }
-  return { status: answer.statusCode ?? 0, headers: answer.headers, body: Buffer.concat(chunks) };
+  const body = await readBody(answer, maxBytes, (message) => new WebhookCallError(message));
+  return { status: answer.statusCode ?? 0, headers: answer.headers, body };
 }

@@ -1,6 +1,7 @@
 import { type FSWatcher, type Stats, statSync, watch } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { readBody } from '../../utils/async/read-body.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { decodeText, MAX_FILE_BYTES, readBounded } from '../../utils/fs/text-file.ts';
 import { milliseconds } from '../config/setting.ts';
@@ -94,13 +95,7 @@ async function download(url: string, headers: [string, string][]): Promise<strin
       throw new Error(`staticPodURL: ${why}`);
     },
   );
-  const chunks: Uint8Array[] = [];
-  let size = 0;
-  for await (const chunk of response.body ?? []) {
-    size += chunk.length;
-    if (size > MAX_FILE_BYTES) throw new Error(`staticPodURL: the response exceeds ${MAX_FILE_BYTES} bytes`);
-    chunks.push(chunk);
-  }
+  const body = await readBody(response.body ?? [], MAX_FILE_BYTES, (message) => new Error(`staticPodURL: ${message}`));
   if (response.status !== 200) throw new Error(`staticPodURL: HTTP status ${response.status}`);
-  return decodeText(Buffer.concat(chunks));
+  return decodeText(body);
 }

@@ -1,4 +1,5 @@
 import { connect } from 'node:net';
+import { readBody } from '../../../utils/async/read-body.ts';
 
 export type Command =
   /** `expect` matches the answer that means success; by default that is an empty one. */
@@ -25,18 +26,10 @@ export function payloadCommands(line: string, lines: readonly string[]): Command
 }
 
 /** Sends one command to the admin socket and returns the answer. */
-export function ask(socketPath: string, text: string): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const socket = connect(socketPath).setEncoding('utf8').setTimeout(TIMEOUT_MS);
-    let answer = '';
-    socket.on('data', (chunk: string) => {
-      answer += chunk;
-      if (answer.length > ANSWER_BYTES) socket.destroy(new Error(`HAProxy's answer exceeds ${ANSWER_BYTES} bytes`));
-    });
-    socket.on('timeout', () => socket.destroy(new Error('HAProxy does not answer')));
-    socket.on('error', reject).on('end', () => resolve(answer));
-    socket.write(`${text}\n`);
-  });
+export async function ask(socketPath: string, text: string): Promise<string> {
+  const socket = connect(socketPath).setTimeout(TIMEOUT_MS);
+  socket.on('timeout', () => socket.destroy(new Error('HAProxy does not answer'))).write(`${text}\n`);
+  return String(await readBody(socket, ANSWER_BYTES, (message) => new Error(`HAProxy: ${message}`)));
 }
 
 /** Rejects if HAProxy refuses the command. Errors never quote the payload, which may be a private key. */

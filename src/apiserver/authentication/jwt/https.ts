@@ -1,6 +1,8 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { Agent, get } from 'node:https';
 import { transportProblem } from '../../../component-base/webhook/transport-problem.ts';
+import { readBody } from '../../../utils/async/read-body.ts';
+import { messageOf } from '../../../utils/errors/message-of.ts';
 
 export interface Fetched {
   readonly status: number;
@@ -44,18 +46,10 @@ export class HttpsClient {
       const { hostname, port } = new URL(url);
       const headers = { 'user-agent': 'kube-apiserver', ...(token && { authorization: `Bearer ${token}` }) };
       const sent = get(url, { agent: this.#agent, headers, signal: AbortSignal.timeout(TIMEOUT_MS) }, (answer) => {
-        const chunks: Buffer[] = [];
-        let size = 0;
-        answer.on('data', (chunk: Buffer) => {
-          size += chunk.length;
-          if (size > MAX_BYTES) sent.destroy(new Error(`the response exceeds ${MAX_BYTES} bytes`));
-          else chunks.push(chunk);
-        });
-        answer.on('error', (error) => failed(error.message));
-        answer.on('end', () => {
-          const body = Buffer.concat(chunks).toString('utf8');
-          resolve({ status: answer.statusCode ?? 0, headers: answer.headers, body });
-        });
+        readBody(answer, MAX_BYTES).then(
+          (body) => resolve({ status: answer.statusCode ?? 0, headers: answer.headers, body: String(body) }),
+          (error: unknown) => failed(messageOf(error)),
+        );
       });
       sent.on('error', (error) => {
         const late = error.name === 'TimeoutError' || error.name === 'AbortError';

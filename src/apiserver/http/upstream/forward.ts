@@ -3,6 +3,7 @@ import { request as httpsRequest } from 'node:https';
 import type { Readable } from 'node:stream';
 import { ApiError, errors } from '../../../api/machinery/errors.ts';
 import { TunnelAgent } from '../../../component-base/node-tunnel.ts';
+import { readPrefix } from '../../../utils/async/read-body.ts';
 import { readBody } from '../encoding/bodies.ts';
 import { type Exchange, hopByHop, type ResponseHeaders, type ResponseStream } from '../transport/exchange.ts';
 import { forwardedHeaders, type Upstream } from './upstream.ts';
@@ -81,12 +82,7 @@ const ERROR_BYTES = 2048;
 
 /** Converts a backend's error response to a Status, worded like client-go's unexpected-response errors. */
 export async function upstreamError(response: IncomingMessage, resource: string, name: string): Promise<ApiError> {
-  let text = '';
-  for await (const chunk of response) {
-    text += String(chunk);
-    if (text.length >= ERROR_BYTES) break;
-  }
-  text = text.slice(0, ERROR_BYTES).trim();
+  const text = String(await readPrefix(response, ERROR_BYTES)).trim();
   response.destroy();
   const code = response.statusCode ?? 500;
   switch (code) {

@@ -3,6 +3,7 @@ import type { Readable } from 'node:stream';
 import { ApiError } from '../../../api/machinery/errors.ts';
 import { NoResponseError } from '../../../client/no-response-error.ts';
 import { isJsonObject, type JsonObject } from '../../../schema/json/json.ts';
+import { readBody as readBounded } from '../../../utils/async/read-body.ts';
 import { messageOf } from '../../../utils/errors/message-of.ts';
 import { jsonParse } from '../../../utils/json-parse.ts';
 import type { Failure } from '../../model/protocol.ts';
@@ -25,16 +26,8 @@ export function failureOf(error: unknown): Failure {
   return { code: known ? error.code : error instanceof NoResponseError ? 0 : 500, message: messageOf(error) };
 }
 
-export async function readBody(stream: Readable, maxBytes: number): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let length = 0;
-  for await (const chunk of stream) {
-    length += chunk.length;
-    if (length > maxBytes) throw new HttpError(413, `The body exceeds the limit of ${maxBytes} bytes.`);
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks, length);
-}
+export const readBody = (stream: Readable, maxBytes: number): Promise<Buffer> =>
+  readBounded(stream, maxBytes, () => new HttpError(413, `The body exceeds the limit of ${maxBytes} bytes.`));
 
 export function parseObject(bytes: Buffer): JsonObject {
   try {

@@ -1,5 +1,6 @@
 import { type IncomingMessage, request } from 'node:http';
 import type { Socket } from 'node:net';
+import { readPrefix } from '../../../utils/async/read-body.ts';
 import { RuntimeSocket } from './runtime-socket.ts';
 
 const CONNECT_TIMEOUT = 30_000;
@@ -58,11 +59,7 @@ export function dialSpdy(
 }
 
 async function refusal(response: IncomingMessage): Promise<string> {
-  let text = '';
-  for await (const chunk of response) {
-    text += String(chunk);
-    if (text.length >= MAX_ERROR_BYTES) break;
-  }
+  const text = await readPrefix(response, MAX_ERROR_BYTES);
   response.destroy();
-  return text.slice(0, MAX_ERROR_BYTES).trim();
+  return String(text).trim();
 }

@@ -1,5 +1,6 @@
 import * as http from 'node:http';
 import * as https from 'node:https';
+import { readBody } from '../../../../utils/async/read-body.ts';
 
 const MAX_BYTES = 2 * 1024 * 1024;
 const TIMEOUT_MS = 60_000;
@@ -13,14 +14,7 @@ export async function download(url: string, proxyEnv: NodeJS.ProcessEnv): Promis
   });
   try {
     if (response.statusCode !== 200) throw new Error(`status ${response.statusCode}`);
-    const chunks: Buffer[] = [];
-    let size = 0;
-    for await (const chunk of response) {
-      size += chunk.length;
-      if (size > MAX_BYTES) throw new Error(`more than ${MAX_BYTES / 1024 / 1024} MiB`);
-      chunks.push(chunk);
-    }
-    return Buffer.concat(chunks).toString();
+    return String(await readBody(response, MAX_BYTES, () => new Error(`more than ${MAX_BYTES / 1024 / 1024} MiB`)));
   } finally {
     response.destroy();
   }
