@@ -3,6 +3,7 @@ import { connect, createServer, isIP } from 'node:net';
 import { defaultSettings, MAX_ORDINAL } from '../data-dir/settings.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { isErrno } from '../utils/errors/errno.ts';
+import { joinHostPort } from '../utils/net/ip.ts';
 
 export const LOOPBACK = '127.0.0.1';
 
@@ -14,7 +15,7 @@ export interface PublishedPort {
 }
 
 export const formatPort = ({ address, hostPort, nodePort, protocol }: PublishedPort): string =>
-  `${address.includes(':') ? `[${address}]` : address}:${hostPort}:${nodePort}/${protocol}`;
+  `${joinHostPort(address, hostPort)}:${nodePort}/${protocol}`;
 
 export const loopbackPort = (hostPort: number, nodePort = hostPort): PublishedPort => ({
   address: LOOPBACK,

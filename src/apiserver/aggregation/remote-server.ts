@@ -7,6 +7,7 @@ import { type Destination, TunnelAgent } from '../../component-base/node-tunnel.
 import type { ResolveService } from '../../component-base/webhook/client.ts';
 import { plainHttp, transportProblem } from '../../component-base/webhook/transport-problem.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
+import { joinHostPort } from '../../utils/net/ip.ts';
 import type { KeyPair } from '../../utils/x509/x509.ts';
 import type { UpgradeAnswer } from '../http/upstream/upgrade.ts';
 
@@ -135,7 +136,7 @@ export class RemoteServer {
 
 /** Adds the user headers, and the host headers for the destination. */
 function headersFor({ headers, user }: Question, { host, port }: Destination): OutgoingHttpHeaders {
-  const authority = `${host.includes(':') ? `[${host}]` : host}:${port}`;
+  const authority = joinHostPort(host, port);
   const forwarded = 'x-forwarded-uri' in headers ? { 'x-forwarded-host': authority } : {};
   return { ...headers, ...forwarded, ...userHeaders(user), host: authority };
 }

@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
-import { isIPv6 } from 'node:net';
 import { homedir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { isJsonObject } from '../../schema/json/json.ts';
 import { realClock } from '../../utils/async/clock.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { readBounded, readTextFile } from '../../utils/fs/text-file.ts';
+import { joinHostPort } from '../../utils/net/ip.ts';
 import type { ClientConfig } from './config.ts';
 import { execPluginTokens } from './exec-plugin.ts';
 import { clientConfigOf, MAX_KUBECONFIG_BYTES, refuseFields, selectContext } from './kubeconfig.ts';
@@ -78,7 +78,7 @@ export function inClusterConfig(env: LoadConfigOptions['env'] = process.env, dir
   }
   const read = (name: string) => readTextFile(join(dir, name), 'service account (see automountServiceAccountToken)');
   return {
-    server: `https://${isIPv6(host) ? `[${host}]` : host}:${port}`,
+    server: `https://${joinHostPort(host, port)}`,
     ca: read('ca.crt'),
     namespace: read('namespace').trim(),
     token: rereadToken(() => read('token')),

@@ -3,6 +3,7 @@ import { getServers } from 'node:dns';
 import type { RequestOptions } from 'node:https';
 import { isIP } from 'node:net';
 import type { PeerCertificate } from 'node:tls';
+import { joinHostPort } from '../../utils/net/ip.ts';
 
 interface TransportError extends Error {
   readonly code?: string;
@@ -37,7 +38,7 @@ const endings = new Set([
 /** The " on ADDRESS:53" part of a DNS lookup error. */
 function nameServer(): string {
   const [first] = getServers();
-  return first ? ` on ${isIP(first) === 0 ? first : `${isIP(first) === 6 ? `[${first}]` : first}:53`}` : '';
+  return first ? ` on ${isIP(first) === 0 ? first : joinHostPort(first, 53)}` : '';
 }
 
 const verify = (why: string): string => `tls: failed to verify certificate: x509: ${why}`;

@@ -1,4 +1,5 @@
 import type { Service } from '../../api/core/v1.gen.ts';
+import { joinHostPort } from '../../utils/net/ip.ts';
 
 /**
  * The Services in a pod's environment: those of its namespace with enableServiceLinks, and always default/kubernetes,
@@ -33,7 +34,7 @@ export function serviceVariables(services: readonly Service[]): Map<string, stri
     }
     for (const [i, { port, protocol = 'TCP' }] of ports.entries()) {
       const proto = protocol.toLowerCase();
-      const url = `${proto}://${ip.includes(':') ? `[${ip}]` : ip}:${port}`;
+      const url = `${proto}://${joinHostPort(ip, port)}`;
       if (i === 0) out.set(`${prefix}_PORT`, url);
       const one = `${prefix}_PORT_${port}_${protocol.toUpperCase()}`;
       out.set(one, url);

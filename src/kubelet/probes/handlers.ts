@@ -9,6 +9,7 @@ import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
 import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import { isErrno } from '../../utils/errors/errno.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
+import { joinHostPort } from '../../utils/net/ip.ts';
 import { loadProto } from '../../utils/proto.ts';
 import { kubernetesVersion } from '../../utils/version.ts';
 
@@ -46,7 +47,6 @@ export function resolvePort(port: number | string, container: AnyContainer): num
 }
 
 /** "host:port", with brackets around IPv6. */
-const hostPort = (host: string, port: number) => (host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`);
 
 /**
  * Runs one HTTP probe. 200 to 399 is success. A redirect is followed on the same host, and is a warning otherwise.
@@ -90,7 +90,7 @@ export function httpGet(
   if (!host) return Promise.resolve(NO_ADDRESS);
   const scheme = (action.scheme ?? 'HTTP').toLowerCase();
   const path = action.path ?? '/';
-  const url = `${scheme}://${hostPort(host, port)}${path.startsWith('/') ? '' : '/'}${path}`;
+  const url = `${scheme}://${joinHostPort(host, port)}${path.startsWith('/') ? '' : '/'}${path}`;
   return fetchOnce(url, requestHeaders(action, userAgent), signal, 10);
 }
 
@@ -178,7 +178,7 @@ async function fetchOnce(
 
 /** Go's network error messages, which users search for. */
 function goNetworkError(error: NodeJS.ErrnoException, url: URL): string {
-  const address = hostPort(
+  const address = joinHostPort(
     url.hostname.replace(/^\[|\]$/g, ''),
     Number(url.port || (url.protocol === 'https:' ? 443 : 80)),
   );
@@ -212,7 +212,7 @@ export function probeTcp(
     };
     socket.once('connect', () => finish({ result: 'success', message: '' }));
     socket.once('timeout', () =>
-      finish({ result: 'failure', message: `dial tcp ${hostPort(host, port)}: i/o timeout` }),
+      finish({ result: 'failure', message: `dial tcp ${joinHostPort(host, port)}: i/o timeout` }),
     );
     socket.once('error', (error: NodeJS.ErrnoException) => {
       const why =
@@ -221,7 +221,7 @@ export function probeTcp(
           : error.code === 'EHOSTUNREACH'
             ? 'connect: no route to host'
             : error.message;
-      finish(agentFault(error) ?? { result: 'failure', message: `dial tcp ${hostPort(host, port)}: ${why}` });
+      finish(agentFault(error) ?? { result: 'failure', message: `dial tcp ${joinHostPort(host, port)}: ${why}` });
     });
   });
 }
@@ -243,7 +243,7 @@ export function probeGrpc(action: GRPCAction, podIP: string, timeoutMs: number):
     healthCheck = (service as unknown as { Check: MethodDefinition<object, object> }).Check;
   }
   const method = healthCheck;
-  const address = hostPort(podIP, action.port);
+  const address = joinHostPort(podIP, action.port);
   const client = new Client(address, credentials.createInsecure(), {
     'grpc.enable_retries': 0,
     // The agent's proxy variables are for image pulls, and a proxy cannot reach pods.

@@ -5,6 +5,7 @@ import type { Draft, KubeObject, ResourceType } from '../../api/machinery/resour
 import { clusterrolebindings, rolebindings, roles } from '../../api/rbac/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
 import { retryOnConflict } from '../../client/retry.ts';
+import { joinHostPort } from '../../utils/net/ip.ts';
 
 /** The ConfigMap from which joining nodes discover the API server and its CA. */
 export const clusterInfo = { namespace: 'kube-public', name: 'cluster-info' };
@@ -35,7 +36,7 @@ export async function advertisedServer(client: Client): Promise<string> {
   const address = subsets[0]?.addresses?.[0]?.ip;
   const port = subsets[0]?.ports?.[0]?.port;
   if (!address || !port) throw new Error('the kubernetes Service has no endpoints yet');
-  return `https://${address.includes(':') ? `[${address}]` : address}:${port}`;
+  return `https://${joinHostPort(address, port)}`;
 }
 
 const rbac = 'rbac.authorization.k8s.io';

@@ -78,7 +78,7 @@ export function looseAddress(text: string): string | undefined {
 }
 
 /** "10.0.0.1:80" or "[fd00::1]:80". */
-export const joinHostPort = (host: string, port: number): string =>
+export const joinHostPort = (host: string, port: number | string): string =>
   host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 
 export const widthOf = (family: IPFamily): number => (family === 'IPv4' ? 32 : 128);

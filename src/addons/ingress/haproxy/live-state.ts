@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
 import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
+import { joinHostPort } from '../../../utils/net/ip.ts';
 import type { Endpoint, EndpointLookup } from '../model/endpoints.ts';
 import type { CertificatePlan } from './certificates.ts';
 import { type BackendGroup, type ProcessSettings, renderFiles } from './config.ts';
@@ -28,7 +29,7 @@ const endpointsFor = ({ service }: BackendPlan, lookup: EndpointLookup) =>
 const addressesOf = (endpoints: readonly Endpoint[]): string[] =>
   endpoints.flatMap(({ address, port }) => {
     const family = /^[\da-f.:]+$/i.test(address) && isIP(address);
-    return family ? [family === 6 ? `[${address}]:${port}` : `${address}:${port}`] : [];
+    return family ? [joinHostPort(address, port)] : [];
   });
 
 const serverName = (address: string): string => address.replace(/[[\]]/g, '');

@@ -1,5 +1,6 @@
 import type { KubeletAddress } from '../../../component-base/node-connector.ts';
 import type { Destination } from '../../../component-base/node-tunnel.ts';
+import { joinHostPort } from '../../../utils/net/ip.ts';
 import type { Exchange } from '../transport/exchange.ts';
 import { forwardableHeaders } from './forwardable.ts';
 
@@ -8,7 +9,7 @@ export interface Upstream extends Destination {
   readonly tls?: KubeletAddress['tls'];
 }
 
-export const authorityOf = ({ host, port }: Upstream): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;
+export const authorityOf = ({ host, port }: Upstream): string => joinHostPort(host, port);
 
 export function forwardedHeaders(exchange: Exchange, upstream: Upstream): Record<string, string | string[]> {
   const headers = forwardableHeaders(exchange);

@@ -1,5 +1,6 @@
 import type { Endpoints } from '../../../api/core/v1.gen.ts';
 import { Path } from '../../../schema/errors/field-error.ts';
+import { joinHostPort } from '../../../utils/net/ip.ts';
 import { validateEndpoints } from '../../validation/networking/endpoints.ts';
 import { age, NONE } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
@@ -18,7 +19,7 @@ function endpointsCell({ subsets }: Endpoints): string {
     if (first.length >= SHOWN) continue;
     if (ports.length === 0) first.push(...ips);
     for (const { port } of ports.slice(0, SHOWN)) {
-      for (const ip of ips) first.push(ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`);
+      for (const ip of ips) first.push(joinHostPort(ip, port));
     }
   }
   const shown = first.slice(0, SHOWN).join(',');
