@@ -3,7 +3,7 @@ import { ConfigError } from '../../component-base/config-file/read.ts';
 import { readWebhookKubeconfig, type WebhookKubeconfig } from '../../component-base/webhook/kubeconfig.ts';
 import { isJsonObject } from '../../schema/json/json.ts';
 import type { Clock } from '../../utils/async/clock.ts';
-import { LruMap } from '../../utils/collections/lru-map.ts';
+import { ExpiringMap } from '../../utils/collections/expiring-map.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import type { PluginConfigurations } from '../admission/plugin-configuration.ts';
 import { admissionForbidden, mutableOf, objectOf } from '../admission/readers.ts';
@@ -94,16 +94,16 @@ export interface ImagePolicyOptions {
  */
 export function imagePolicyWebhook({ settings, clock, ask }: ImagePolicyOptions): AdmissionPlugin {
   /** By review spec. */
-  const answers = new LruMap<string, { readonly answer: Answer; readonly until: number }>(MAX_RESPONSES);
+  const answers = new ExpiringMap<Answer>(clock, MAX_RESPONSES);
 
   const answered = async (spec: object): Promise<Answer> => {
     const key = JSON.stringify(spec);
     const known = answers.get(key);
-    if (known && clock.now() < known.until) return known.answer;
+    if (known) return known.value;
     const review = { kind: 'ImageReview', apiVersion: 'imagepolicy.k8s.io/v1alpha1', metadata: {}, spec };
     const answer = readAnswer(await ask({ ...review, status: { allowed: false } }));
     const ttl = answer.allowed ? settings.allowTtlMs : settings.denyTtlMs;
-    if (ttl > 0) answers.set(key, { answer, until: clock.now() + ttl });
+    answers.set(key, answer, ttl);
     return answer;
   };
 

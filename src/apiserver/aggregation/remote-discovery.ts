@@ -52,7 +52,7 @@ export async function fetchJson(server: RemoteServer, path: string, accept: stri
     throw new RemoteError(`bad status from ${path}: ${answer.statusCode}`, answer.statusCode);
   }
   try {
-    const text = String(await readBody(answer, MAX_BYTES));
+    const text = String(await readBody(answer, MAX_BYTES, (message) => new RemoteError(message)));
     const tag = answer.headers.etag ?? createHash('sha256').update(text).digest('hex');
     return { value: tag === known ? undefined : jsonParse(text), tag };
   } catch (error) {
@@ -77,7 +77,7 @@ export async function requestJson(
   const answer = await server.ask({ method, path, headers: { accept: 'application/json' }, user, signal });
   let text: string;
   try {
-    text = await textOf(answer);
+    text = String(await readBody(answer, MAX_BYTES));
   } catch (error) {
     throw new RemoteError(`${path}: ${messageOf(error)}`);
   }

@@ -1,5 +1,6 @@
 import { hash, randomBytes } from 'node:crypto';
 import type { Clock } from '../../utils/async/clock.ts';
+import { ExpiringMap } from '../../utils/collections/expiring-map.ts';
 import { defaultBounds, labelText, type Registry } from '../../utils/metrics.ts';
 import type { TokenAuthenticator, TokenOwner } from '../interfaces/token-authenticator.ts';
 
@@ -8,11 +9,6 @@ export interface TokenCacheOptions {
   /** TTL of positive and negative results. 0 disables caching. */
   readonly ttlMs: number;
   readonly registry?: Registry;
-}
-
-interface Entry {
-  readonly answer: TokenOwner | undefined;
-  readonly until: number;
 }
 
 /** As in kube-apiserver. */
@@ -27,14 +23,14 @@ export class TokenCache implements TokenAuthenticator {
   readonly #inner: TokenAuthenticator;
   readonly #options: TokenCacheOptions;
   readonly #salt = randomBytes(32).toString('base64');
-  /** Oldest first. */
-  readonly #entries = new Map<string, Entry>();
+  readonly #entries: ExpiringMap<TokenOwner | undefined>;
   readonly #underWay = new Map<string, Promise<TokenOwner | undefined>>();
   readonly #metrics;
 
   constructor(inner: TokenAuthenticator, options: TokenCacheOptions) {
     this.#inner = inner;
     this.#options = options;
+    this.#entries = new ExpiringMap(options.clock, MAX_ENTRIES);
     this.#metrics = options.registry && metricsOf(options.registry);
   }
 
@@ -42,15 +38,12 @@ export class TokenCache implements TokenAuthenticator {
     token: string,
     audiences: readonly string[],
   ): TokenOwner | undefined | Promise<TokenOwner | undefined> {
-    const { clock, ttlMs } = this.#options;
     const key = hash('sha256', `${this.#salt}${JSON.stringify(audiences)}${token}`, 'base64');
     const known = this.#entries.get(key);
-    const now = clock.now();
-    if (known && now < known.until) {
+    if (known) {
       this.#metrics?.request('hit', 0);
-      return known.answer;
+      return known.value;
     }
-    this.#entries.delete(key);
     const waiting = this.#underWay.get(key);
     if (waiting) return waiting;
     const began = performance.now();
@@ -63,7 +56,7 @@ export class TokenCache implements TokenAuthenticator {
       try {
         const answer = await this.#inner.authenticateToken(token, audiences);
         settled('ok');
-        if (ttlMs > 0) this.#keep(key, { answer, until: clock.now() + ttlMs });
+        this.#entries.set(key, answer, this.#options.ttlMs);
         return answer;
       } catch (error) {
         settled('error');
@@ -72,16 +65,6 @@ export class TokenCache implements TokenAuthenticator {
     })();
     if (this.#underWay.size < MAX_WAITING) this.#underWay.set(key, asked);
     return asked;
-  }
-
-  #keep(key: string, entry: Entry): void {
-    if (this.#entries.size >= MAX_ENTRIES) {
-      for (const oldest of this.#entries.keys()) {
-        this.#entries.delete(oldest);
-        break;
-      }
-    }
-    this.#entries.set(key, entry);
   }
 }
 

@@ -5,8 +5,8 @@ import type { RemoteWebhook } from '../../component-base/webhook/remote-webhook.
 import { WebhookCallError } from '../../component-base/webhook/response.ts';
 import { isJsonObject } from '../../schema/json/json.ts';
 import type { Clock } from '../../utils/async/clock.ts';
+import { ExpiringMap } from '../../utils/collections/expiring-map.ts';
 import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../interfaces/authorizer.ts';
-import { DecisionCache, type WebhookStatus } from './decision-cache.ts';
 import { type Condition, conditionsMatch } from './match-conditions.ts';
 import type { AuthorizationMetrics } from './metrics.ts';
 import type { ResolvedRules, RuleResolver } from './rule-resolver.ts';
@@ -30,6 +30,14 @@ export interface WebhookAuthorizerOptions {
 const skipped: AuthorizerDecision = { allowed: false, reason: '' };
 /** Requests with more client-controlled characters than this are not cached. */
 const MAX_CONTROLLED = 10_000;
+/** Per webhook, as in Kubernetes. */
+const MAX_DECISIONS = 8192;
+
+interface WebhookStatus {
+  readonly allowed: boolean;
+  readonly denied: boolean;
+  readonly reason: string;
+}
 
 /**
  * Sends a SubjectAccessReview to a webhook and caches the decision. Cache hits are synchronous.
@@ -37,11 +45,11 @@ const MAX_CONTROLLED = 10_000;
  */
 export class WebhookAuthorizer implements Authorizer, RuleResolver {
   readonly #options: WebhookAuthorizerOptions;
-  readonly #cache: DecisionCache;
+  readonly #cache: ExpiringMap<WebhookStatus>;
 
   constructor(options: WebhookAuthorizerOptions) {
     this.#options = options;
-    this.#cache = new DecisionCache(options.clock);
+    this.#cache = new ExpiringMap(options.clock, MAX_DECISIONS);
   }
 
   authorize(attributes: AuthorizerAttributes): AuthorizerDecision | Promise<AuthorizerDecision> {
@@ -55,7 +63,7 @@ export class WebhookAuthorizer implements Authorizer, RuleResolver {
       if (hold !== true) return this.#failed(hold.error);
     }
     const key = JSON.stringify(spec);
-    const known = this.#cache.get(key);
+    const known = this.#cache.get(key)?.value;
     return known ? decisionOf(known) : this.#ask(spec, key, sizeOf(attributes) < MAX_CONTROLLED);
   }
 

@@ -9,6 +9,7 @@ import type { ClientCertificates } from '../../component-base/authentication/cli
 import { Connection } from '../../component-base/http/connection.ts';
 import { quote } from '../../schema/messages/quote.ts';
 import type { Clock } from '../../utils/async/clock.ts';
+import { ExpiringMap } from '../../utils/collections/expiring-map.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { HttpError } from './http-error.ts';
 
@@ -54,12 +55,12 @@ export class ServerAuth {
   readonly #options: ServerAuthOptions;
   readonly #tokens: ExpiringMap<UserInfo | undefined>;
   readonly #decisions: ExpiringMap<boolean>;
-  #asking = 0;
+  #reviewsInFlight = 0;
 
   constructor(options: ServerAuthOptions) {
     this.#options = options;
-    this.#tokens = new ExpiringMap(options.clock);
-    this.#decisions = new ExpiringMap(options.clock);
+    this.#tokens = new ExpiringMap(options.clock, MAX_CACHE_ENTRIES);
+    this.#decisions = new ExpiringMap(options.clock, MAX_CACHE_ENTRIES);
   }
 
   /** Rejects with HttpError. `verb` overrides the one derived from the method. */
@@ -93,8 +94,8 @@ export class ServerAuth {
     const key = createHash('sha256').update(token).digest('base64');
     const known = this.#tokens.get(key);
     if (known) return known.value;
-    if (this.#asking >= MAX_CONCURRENT_REVIEWS) throw new HttpError(429, 'Too Many Requests');
-    this.#asking++;
+    if (this.#reviewsInFlight >= MAX_CONCURRENT_REVIEWS) throw new HttpError(429, 'Too Many Requests');
+    this.#reviewsInFlight++;
     try {
       const { status } = await this.#options.client.resource(tokenreviews).create('', { spec: { token } });
       const user = status.authenticated ? status.user : undefined;
@@ -103,7 +104,7 @@ export class ServerAuth {
     } catch (error) {
       throw new HttpError(500, `Internal Error: ${error instanceof Error ? error.message : error}`);
     } finally {
-      this.#asking--;
+      this.#reviewsInFlight--;
     }
   }
 
@@ -160,27 +161,4 @@ function subresourcesOf(path: string): string[] {
   if (under('/configz')) return ['configz', 'proxy'];
   if (under('/healthz')) return ['healthz', 'proxy'];
   return ['proxy'];
-}
-
-/** A TTL cache of at most `MAX_CACHE_ENTRIES`. The oldest entry is evicted first. */
-class ExpiringMap<T> {
-  readonly #clock: Clock;
-  readonly #entries = new Map<string, { readonly value: T; readonly until: number }>();
-
-  constructor(clock: Clock) {
-    this.#clock = clock;
-  }
-
-  get(key: string): { readonly value: T } | undefined {
-    const entry = this.#entries.get(key);
-    if (entry && entry.until > this.#clock.now()) return entry;
-    this.#entries.delete(key);
-    return undefined;
-  }
-
-  set(key: string, value: T, ttl: number): void {
-    const [oldest] = this.#entries.keys();
-    if (this.#entries.size >= MAX_CACHE_ENTRIES && oldest !== undefined) this.#entries.delete(oldest);
-    this.#entries.set(key, { value, until: this.#clock.now() + ttl });
-  }
 }

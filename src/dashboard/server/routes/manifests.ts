@@ -61,7 +61,7 @@ export async function editManifest({ cluster, body }: RouteCall): Promise<WriteR
   if (!base || !mine || extra.length > 0 || refKey(refOf(mine)) !== refKey(refOf(base))) {
     throw new HttpError(400, 'An edit cannot change the kind, name or namespace, or add objects. Use Create for that.');
   }
-  return retryOnConflict<string>(async () => {
+  return retryOnConflict<WriteResult[]>(async () => {
     const live = await cluster.json<KubeObject>(path);
     if (live.metadata.uid !== base.metadata.uid) {
       throw new HttpError(409, 'The object was deleted and created again. Copy your changes, and edit the new one.');
