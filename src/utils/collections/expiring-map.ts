@@ -3,10 +3,10 @@ import { LruMap } from './lru-map.ts';
 
 /** An LRU cache with a TTL per entry. */
 export class ExpiringMap<V> {
-  readonly #clock: Clock;
+  readonly #clock: Pick<Clock, 'now'>;
   readonly #entries: LruMap<string, { readonly value: V; readonly expires: number }>;
 
-  constructor(clock: Clock, capacity: number) {
+  constructor(clock: Pick<Clock, 'now'>, capacity: number) {
     this.#clock = clock;
     this.#entries = new LruMap(capacity);
   }
