@@ -1,4 +1,5 @@
 import { type CustomResourceDefinition, customresourcedefinitions } from '../api/apiextensions/v1.gen.ts';
+import { isConditionTrue } from '../api/machinery/conditions.ts';
 import type { ResourceType } from '../api/machinery/resource.ts';
 import { model } from '../api/model.ts';
 import type { Informer, InformerFactory } from '../client/informer.ts';
@@ -107,7 +108,7 @@ function builtIn({ serves }: Features): ReadonlyMap<string, CatalogEntry> {
 const VERBS = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch'];
 
 function servedBy({ spec, status }: CustomResourceDefinition): CatalogEntry | undefined {
-  const established = status?.conditions?.some(({ type, status }) => type === 'Established' && status === 'True');
+  const established = isConditionTrue(status?.conditions, 'Established');
   const served = spec.versions?.filter((version) => version.served) ?? [];
   // The stored version needs no conversion.
   const version = served.find(({ storage }) => storage) ?? served[0];

@@ -1,5 +1,6 @@
 import type { ObjectReference, Pod } from '../api/core/v1.gen.ts';
 import { isPodTerminal } from '../api/helpers/pod-status.ts';
+import { findCondition } from '../api/machinery/conditions.ts';
 import { canonicalAddress, familyOf } from '../utils/net/ip.ts';
 
 export interface HostPort {
@@ -20,7 +21,7 @@ const PROTOCOLS = { TCP: 'tcp', UDP: 'udp', SCTP: 'sctp' } as const;
 export function hostPortsOf(pod: Pod): HostPort[] {
   if (pod.spec.hostNetwork || isPodTerminal(pod)) return [];
   // Without a sandbox podIP is left over from the last one, and may be another pod's by now.
-  const sandbox = pod.status.conditions?.find(({ type }) => type === 'PodReadyToStartContainers');
+  const sandbox = findCondition(pod.status.conditions, 'PodReadyToStartContainers');
   if (sandbox?.status === 'False') return [];
   const podIPs = (pod.status.podIPs?.map(({ ip }) => ip) ?? [pod.status.podIP ?? '']).filter(familyOf);
   const { namespace, name, uid } = pod.metadata;

@@ -1,5 +1,6 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { nodes } from '../api/core/v1.gen.ts';
+import { findCondition } from '../api/machinery/conditions.ts';
 import { isNotFound } from '../api/machinery/errors.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import { withLock } from '../data-dir/lock.ts';
@@ -103,7 +104,7 @@ export async function listNodes(dataDir: string): Promise<NodeSummary[]> {
   const summarize = async (name: string, own: ClusterPaths, worker?: WorkerNode): Promise<NodeSummary> => {
     const { conditions = [], addresses = [] } =
       list?.items.find(({ metadata }) => metadata.name === name)?.status ?? {};
-    const ready = conditions.find(({ type }) => type === 'Ready');
+    const ready = findCondition(conditions, 'Ready');
     const reported = addresses.filter(({ type }) => type === 'InternalIP').map(({ address }) => address);
     const stopped = (await componentState(own, 'agent')).mode === 'stopped';
     return {

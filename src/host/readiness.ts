@@ -1,5 +1,6 @@
 import { leases } from '../api/coordination/v1.gen.ts';
 import { nodes } from '../api/core/v1.gen.ts';
+import { findCondition } from '../api/machinery/conditions.ts';
 import { isNotFound } from '../api/machinery/errors.ts';
 import type { Client } from '../client/client.ts';
 import { commandFor } from '../data-dir/invocation.ts';
@@ -111,7 +112,7 @@ async function whyNodeNotReady(
   const lease = await client.resource(leases).get('kube-node-lease', name);
   if (Date.parse(lease.spec.renewTime ?? '') < since) return 'the node has not renewed its lease yet';
   const node = await client.resource(nodes).get('', name);
-  const ready = node.status.conditions?.find((c) => c.type === 'Ready');
+  const ready = findCondition(node.status.conditions, 'Ready');
   // The user installs a third-party plugin once the API server is up.
   const lacksOnlyNetwork = ready?.message?.startsWith('container runtime network not ready');
   if (lacksOnlyNetwork && (await hasExternalPodNetwork(paths.cniStateDir))) return undefined;

@@ -1,4 +1,5 @@
 import { type Pod, pods } from '../api/core/v1.gen.ts';
+import { findCondition } from '../api/machinery/conditions.ts';
 import { isNamespaceTerminating, isNotFound } from '../api/machinery/errors.ts';
 import type { Client } from '../client/client.ts';
 import { formatTime } from '../schema/scalars/time.ts';
@@ -79,7 +80,7 @@ export class FailureHandler {
   /** Also writes the cache's nomination. */
   async #writeCondition(pod: Pod, reason: string, message: string): Promise<void> {
     const nominatedNodeName = this.#options.cache.nominatedNode(pod.metadata.uid)?.name;
-    const old = pod.status.conditions?.find((c) => c.type === 'PodScheduled');
+    const old = findCondition(pod.status.conditions, 'PodScheduled');
     const isKnown =
       old?.status === 'False' &&
       old.reason === reason &&

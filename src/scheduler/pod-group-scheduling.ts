@@ -1,9 +1,9 @@
 import type { Pod } from '../api/core/v1.gen.ts';
+import { findCondition, withTransitionTime } from '../api/machinery/conditions.ts';
 import type { Condition } from '../api/meta/v1.gen.ts';
 import { type PodGroup, podgroups } from '../api/scheduling/v1alpha2.gen.ts';
 import type { Client } from '../client/client.ts';
 import { quote } from '../schema/messages/quote.ts';
-import { formatTime } from '../schema/scalars/time.ts';
 import type { Clock } from '../utils/async/clock.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
 import type { Logger } from '../utils/log.ts';
@@ -177,17 +177,13 @@ export class PodGroupScheduling {
 
   async #writeCondition({ metadata, status }: PodGroup, now: Outcome): Promise<void> {
     const { client, clock, log } = this.#options;
-    const old = status.conditions?.find(({ type }) => type === 'PodGroupScheduled');
+    const old = findCondition(status.conditions, 'PodGroupScheduled');
     // Once the group is scheduled, later pods do not reset the condition.
     if (old?.status === 'True' && now.status !== 'True') return;
     if (old?.status === now.status && old.reason === now.reason && old.message === now.message) return;
     const { namespace = '', name, generation } = metadata;
-    const condition: Condition = {
-      type: 'PodGroupScheduled',
-      ...now,
-      ...(generation && { observedGeneration: generation }),
-      lastTransitionTime: old?.status === now.status ? old.lastTransitionTime : formatTime(clock.now()),
-    };
+    const wanted = { type: 'PodGroupScheduled', ...now, ...(generation && { observedGeneration: generation }) };
+    const condition = withTransitionTime(wanted, old, clock.now());
     try {
       const body = { status: { conditions: [condition] } };
       await client.resource(podgroups).patch(namespace, name, { type: 'strategic', body }, { subresource: 'status' });

@@ -1,5 +1,6 @@
 import { formatTime } from '../../schema/scalars/time.ts';
 import type { Node, NodeCondition, Taint } from '../core/v1.gen.ts';
+import { findCondition } from '../machinery/conditions.ts';
 
 const NOT_READY = 'node.kubernetes.io/not-ready';
 const UNREACHABLE = 'node.kubernetes.io/unreachable';
@@ -20,7 +21,7 @@ const NO_EXECUTE_KEYS = new Set([NOT_READY, UNREACHABLE]);
 const FROM_KUBELET = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'];
 
 export function readyCondition(node: Node): NodeCondition | undefined {
-  return node.status.conditions?.find(({ type }) => type === 'Ready');
+  return findCondition(node.status.conditions, 'Ready');
 }
 
 export function isNodeReady(node: Node): boolean {

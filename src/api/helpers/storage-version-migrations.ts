@@ -1,4 +1,5 @@
+import { isConditionTrue } from '../machinery/conditions.ts';
 import type { StorageVersionMigration } from '../storagemigration/v1beta1.gen.ts';
 
 export const migrationIs = ({ status }: StorageVersionMigration, type: 'Succeeded' | 'Failed'): boolean =>
-  status.conditions?.some((condition) => condition.type === type && condition.status === 'True') ?? false;
+  isConditionTrue(status.conditions, type);

@@ -1,6 +1,7 @@
 import { type APIService, type APIServiceCondition, apiservices } from '../../api/apiregistration/v1.gen.ts';
 import { type Service, services } from '../../api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../api/discovery/v1.gen.ts';
+import { findCondition, isConditionTrue, withTransitionTime } from '../../api/machinery/conditions.ts';
 import { isConflict, isNotFound } from '../../api/machinery/errors.ts';
 import { loopbackUser, type UserInfo } from '../../component-base/authentication/user.ts';
 import type { ResolveService } from '../../component-base/webhook/client.ts';
@@ -324,14 +325,13 @@ export class Aggregator {
   async #writeStatus(service: APIService, found: Availability): Promise<void> {
     const { core, clock } = this.#options;
     const resource = core.resources.find(apiservices.group, apiservices.version, apiservices.resource);
-    const before = service.status?.conditions?.find(({ type }) => type === AVAILABLE);
+    const before = findCondition(service.status?.conditions, AVAILABLE);
     if (!resource || (before && same(before, found))) return;
-    const lastTransitionTime =
-      before?.status === found.status && before.lastTransitionTime
-        ? before.lastTransitionTime
-        : `${new Date(clock.now()).toISOString().slice(0, 19)}Z`;
     const others = service.status?.conditions?.filter(({ type }) => type !== AVAILABLE) ?? [];
-    const conditions: APIServiceCondition[] = [...others, { type: AVAILABLE, ...found, lastTransitionTime }];
+    const conditions: APIServiceCondition[] = [
+      ...others,
+      withTransitionTime({ type: AVAILABLE, ...found }, before, clock.now()),
+    ];
     const target = { resource, namespace: '', name: service.metadata.name, subresource: 'status' };
     try {
       await core.update(internal, target, { object: { ...service, status: { conditions } } }, {});
@@ -346,7 +346,7 @@ const AVAILABLE = 'Available';
 const LOCAL: Availability = { status: 'True', reason: 'Local', message: 'Local APIServices are always available' };
 
 const isAvailable = (service: APIService | undefined): boolean =>
-  service?.status?.conditions?.some(({ type, status }) => type === AVAILABLE && status === 'True') ?? false;
+  isConditionTrue(service?.status?.conditions, AVAILABLE);
 
 const localCondition = ({ status }: APIService): boolean =>
   status?.conditions?.some(({ type, reason }) => type === AVAILABLE && reason === LOCAL.reason) ?? false;

@@ -1,3 +1,4 @@
+import { findCondition } from '../../api/machinery/conditions.ts';
 import { isAlreadyExists, isNotFound } from '../../api/machinery/errors.ts';
 import { type ServiceCIDR, servicecidrs } from '../../api/networking/v1.gen.ts';
 import { deepEqual } from '../../schema/json/equal.ts';
@@ -61,7 +62,7 @@ export async function ensureDefaultServiceCidr(
     );
     return;
   }
-  const ready = live.status?.conditions?.find(({ type }) => type === 'Ready');
+  const ready = findCondition(live.status?.conditions, 'Ready');
   if (ready && ready.status !== 'Unknown') return;
   const condition = {
     type: 'Ready',

@@ -3,13 +3,8 @@ import {
   type CustomResourceDefinitionNames,
   customresourcedefinitions,
 } from '../../api/apiextensions/v1.gen.ts';
-import {
-  CLEANUP_FINALIZER,
-  type Condition,
-  conditionOf,
-  hasCondition,
-  withCondition,
-} from '../../api/crd/conditions.ts';
+import { CLEANUP_FINALIZER, type Condition } from '../../api/crd/conditions.ts';
+import { findCondition, hasCondition, setCondition } from '../../api/machinery/conditions.ts';
 import { isConflict, isNotFound } from '../../api/machinery/errors.ts';
 import { loopbackUser } from '../../component-base/authentication/user.ts';
 import { deepEqual } from '../../schema/json/equal.ts';
@@ -217,7 +212,7 @@ export class CrdController {
     let { status } = definition;
     const say = (condition: Condition) => {
       if (hasCondition(status.conditions, condition)) return;
-      status = { ...status, conditions: withCondition(status.conditions, condition, now) };
+      status = { ...status, conditions: setCondition(status.conditions, condition, now) };
     };
     if (!deepEqual(spec.names, status.acceptedNames)) {
       const others = [...(this.#byGroup.get(spec.group) ?? [])]
@@ -229,7 +224,7 @@ export class CrdController {
       say(condition);
       this.#claim(metadata.name, names);
     }
-    const established = conditionOf(definition, 'Established');
+    const established = findCondition(definition.status.conditions, 'Established');
     const accepted = status.conditions?.some(({ type, status: is }) => type === 'NamesAccepted' && is === 'True');
     if (established?.status !== 'True') {
       if (!accepted) {
@@ -301,7 +296,7 @@ export class CrdController {
       condition: Condition,
       finalizers = from.metadata.finalizers,
     ) => {
-      const conditions = withCondition(from.status.conditions, condition, this.#clock.now());
+      const conditions = setCondition(from.status.conditions, condition, this.#clock.now());
       return this.#write({
         ...from,
         metadata: { ...from.metadata, finalizers },

@@ -3,6 +3,7 @@ import type {
   CustomResourceDefinitionVersion,
   CustomResourceSubresources,
 } from '../../api/apiextensions/v1.gen.ts';
+import { isConditionTrue } from '../../api/machinery/conditions.ts';
 import type { SubresourceData, Verb } from '../../schema/model.ts';
 import type { CustomKind, ServedResource } from '../interfaces/core.ts';
 import { ageColumn, columnsOf } from './columns.ts';
@@ -11,7 +12,7 @@ import { customStrategy, type SelectFields } from './strategy.ts';
 import { CrdVersionSchema } from './version-schema.ts';
 
 export const isTrue = ({ status }: CustomResourceDefinition, type: string): boolean =>
-  (status.conditions ?? []).some((condition) => condition.type === type && condition.status === 'True');
+  isConditionTrue(status.conditions, type);
 
 const verbs: readonly Verb[] = ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch'];
 /** The verbs in discovery while the CRD is terminating. */

@@ -1,5 +1,6 @@
 import type { CustomResourceDefinition } from '../../api/apiextensions/v1.gen.ts';
-import { CLEANUP_FINALIZER, withCondition } from '../../api/crd/conditions.ts';
+import { CLEANUP_FINALIZER } from '../../api/crd/conditions.ts';
+import { setCondition } from '../../api/machinery/conditions.ts';
 import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
 import { formatTime } from '../../schema/scalars/time.ts';
 import type { ServedResource } from '../interfaces/core.ts';
@@ -26,7 +27,7 @@ export function markCrdTerminating(object: KubeObject, now: number): Mutable<Kub
       deletionTimestamp: formatTime(now),
       finalizers: finalizers.includes(CLEANUP_FINALIZER) ? finalizers : [...finalizers, CLEANUP_FINALIZER],
     },
-    status: { ...status, conditions: withCondition(status.conditions, pending, now) },
+    status: { ...status, conditions: setCondition(status.conditions, pending, now) },
   };
   // Shares unchanged parts with the frozen original, and is never mutated.
   return marked as unknown as Mutable<KubeObject>;

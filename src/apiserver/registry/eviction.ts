@@ -1,4 +1,5 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
+import { isConditionTrue, setCondition } from '../../api/machinery/conditions.ts';
 import { ApiError, errors, isConflict } from '../../api/machinery/errors.ts';
 import { labelSelector } from '../../api/machinery/labels.ts';
 import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
@@ -76,15 +77,10 @@ async function mark(registry: Registry, write: Write, entry: Entry, pod: Pod): P
     ...(generation !== undefined && { observedGeneration: generation }),
     status: 'True',
     lastProbeTime: null,
-    lastTransitionTime: formatTime(registry.clock.now()),
     reason: 'EvictionByEvictionAPI',
     message: 'Eviction API: evicting',
   };
-  const known = pod.status?.conditions ?? [];
-  const before = known.find(({ type }) => type === condition.type);
-  if (before?.status === 'True')
-    condition.lastTransitionTime = before.lastTransitionTime ?? condition.lastTransitionTime;
-  const conditions = before ? known.map((other) => (other === before ? condition : other)) : [...known, condition];
+  const conditions = setCondition(pod.status?.conditions, condition, registry.clock.now());
   // Shares unchanged parts with the frozen original, and is never mutated.
   const changed = { ...pod, status: { ...pod.status, conditions } } as unknown as Mutable<KubeObject>;
   const stored = await registry.overwrite(write, entry, changed);
@@ -103,8 +99,7 @@ function optionsOf(given: DeleteOptions | undefined, write: Write): DeleteParame
 const isEnded = (pod: Pod): boolean =>
   pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed' || pod.metadata.deletionTimestamp !== undefined;
 
-const isReady = (pod: Pod): boolean =>
-  pod.status?.conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True') ?? false;
+const isReady = (pod: Pod): boolean => isConditionTrue(pod.status?.conditions, 'Ready');
 
 /**
  * Charges the eviction to the pod's PodDisruptionBudget. Returns true if the pod is not ready and was not charged, so

@@ -4,6 +4,7 @@ import { REQUIRE_MOUNTS_ANNOTATION } from '../../api/contracts/declared-volumes.
 import { events, type Pod, pods } from '../../api/core/v1.gen.ts';
 import { isPodActive, isPodTerminating, podCondition } from '../../api/helpers/pod-status.ts';
 import { runSecondsAnnotation } from '../../api/machinery/annotations.ts';
+import { findCondition } from '../../api/machinery/conditions.ts';
 import { unlessNotFound } from '../../api/machinery/errors.ts';
 import { digest, objectName, unlessEmpty } from '../convert/manifest.ts';
 import { mayBeServer } from '../convert/replicas.ts';
@@ -200,7 +201,7 @@ export class Rollout {
     if (kind !== 'Job' || progress.state !== 'waiting') return progress;
     // A Job that runs out of attempts deletes its pods.
     const { status } = await client.resource(jobs).get(namespace, name);
-    const failure = status.conditions?.find(({ type }) => type === 'Failed');
+    const failure = findCondition(status.conditions, 'Failed');
     return failure && current.length === 0 ? { state: 'failed', reason: failure.message ?? 'failed' } : progress;
   }
 

@@ -6,6 +6,7 @@ import {
   replicasets,
 } from '../../api/apps/v1.gen.ts';
 import { templateHash } from '../../api/helpers/template-hash.ts';
+import { findCondition } from '../../api/machinery/conditions.ts';
 import { isAlreadyExists, isNamespaceTerminating, isNotFound } from '../../api/machinery/errors.ts';
 import { controllerOf, newControllerRef } from '../../api/machinery/owner-references.ts';
 import type { Draft } from '../../api/machinery/resource.ts';
@@ -28,14 +29,7 @@ import {
 } from './revisions.ts';
 import { rollBack } from './rollback.ts';
 import { allReplicaSets, currentSize, replicasOf, type Scaling, sizeAnnotations } from './scaling.ts';
-import {
-  calculateStatus,
-  conditionOf,
-  hasDeadline,
-  type NewCondition,
-  untilDeadline,
-  withCondition,
-} from './status.ts';
+import { calculateStatus, hasDeadline, type NewCondition, untilDeadline, withCondition } from './status.ts';
 
 const MAX_NAME_LENGTH = 253;
 
@@ -231,7 +225,8 @@ export class DeploymentSync {
   /** Sets the condition only if there is no Progressing condition yet, unless `always`. */
   async #writeRevision(revision: string, condition: NewCondition | undefined, always = false): Promise<void> {
     const { metadata, status } = this.#deployment;
-    const isDue = condition && hasDeadline(this.#deployment) && (always || !conditionOf(status, 'Progressing'));
+    const isDue =
+      condition && hasDeadline(this.#deployment) && (always || !findCondition(status.conditions, 'Progressing'));
     const next = isDue ? withCondition(status, condition, this.#now()) : status;
     if (metadata.annotations?.[REVISION] === revision && next === status) return;
     const annotations = { ...metadata.annotations, [REVISION]: revision };

@@ -1,8 +1,9 @@
 import type { Deployment, DeploymentStatus, ReplicaSet } from '../../api/apps/v1.gen.ts';
+import { findCondition } from '../../api/machinery/conditions.ts';
 import type { ReplicaSets } from './revisions.ts';
 import { requestedRevision } from './rollback.ts';
 import { isActive, isScalingEvent, type Scaling, scaleCurrent, scaleOld, scaleProportionally } from './scaling.ts';
-import { calculateStatus, conditionOf, hasDeadline, isComplete, type NewCondition, rolloutStatus } from './status.ts';
+import { calculateStatus, hasDeadline, isComplete, type NewCondition, rolloutStatus } from './status.ts';
 
 /** What differs between reconciles. All of them make the same writes in the same order: create, scale, prune, status. */
 export interface Phase {
@@ -63,7 +64,7 @@ export const dueRollback = (deployment: Deployment): bigint | undefined =>
 
 /** The condition that records a pause or resume, so that paused time does not count against the progress deadline. */
 export function pauseTransition(deployment: Deployment): NewCondition | undefined {
-  const recorded = conditionOf(deployment.status, 'Progressing')?.reason;
+  const recorded = findCondition(deployment.status.conditions, 'Progressing')?.reason;
   const paused = deployment.spec.paused === true;
   const isRecorded = paused === (recorded === 'DeploymentPaused');
   if (isRecorded || recorded === 'ProgressDeadlineExceeded' || !hasDeadline(deployment)) return undefined;

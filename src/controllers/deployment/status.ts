@@ -1,4 +1,5 @@
 import type { Deployment, DeploymentCondition, DeploymentStatus, ReplicaSet } from '../../api/apps/v1.gen.ts';
+import { findCondition, withTransitionTime } from '../../api/machinery/conditions.ts';
 import { quote } from '../../schema/messages/quote.ts';
 import { formatTime, timeToMs } from '../../schema/scalars/time.ts';
 import type { ReplicaSets } from './revisions.ts';
@@ -14,10 +15,6 @@ export function hasDeadline(deployment: Deployment): boolean {
   return progressDeadlineSeconds !== undefined && progressDeadlineSeconds !== NO_DEADLINE;
 }
 
-export function conditionOf(status: Status, type: string): DeploymentCondition | undefined {
-  return status.conditions?.find((condition) => condition.type === type);
-}
-
 export interface NewCondition {
   readonly type: 'Available' | 'Progressing' | 'ReplicaFailure';
   readonly status: 'True' | 'False' | 'Unknown';
@@ -31,21 +28,22 @@ export function withCondition(status: Status, condition: NewCondition, now: numb
 }
 
 function stamped(status: Status, condition: NewCondition, now: number): DeploymentCondition {
-  const before = conditionOf(status, condition.type);
-  const lastUpdateTime = formatTime(now);
-  const lastTransitionTime = before?.status === condition.status ? before.lastTransitionTime : lastUpdateTime;
-  return { ...condition, lastUpdateTime, lastTransitionTime };
+  return withTransitionTime(
+    { ...condition, lastUpdateTime: formatTime(now) },
+    findCondition(status.conditions, condition.type),
+    now,
+  );
 }
 
 /** The existing condition if it has the same status and reason, otherwise the new one. */
 function keepIfSame(status: Status, condition: DeploymentCondition): DeploymentCondition {
-  const before = conditionOf(status, condition.type);
+  const before = findCondition(status.conditions, condition.type);
   return before?.status === condition.status && before.reason === condition.reason ? before : condition;
 }
 
 /** Undefined removes the condition. Returns `status` itself if nothing changes. */
 function replaceCondition(status: Status, type: string, condition: DeploymentCondition | undefined): Status {
-  if (conditionOf(status, type) === condition) return status;
+  if (findCondition(status.conditions, type) === condition) return status;
   const { conditions: before = [], ...counts } = status;
   const conditions = before.filter((other) => other.type !== type).concat(condition ?? []);
   return conditions.length > 0 ? { ...counts, conditions } : counts;
@@ -118,7 +116,7 @@ const ROLLOUT_STATES = {
 
 /** The state that the new counts show. Undefined if they show nothing new. */
 function rolloutState(deployment: Deployment, status: Status, now: number): keyof typeof ROLLOUT_STATES | undefined {
-  const before = conditionOf(status, 'Progressing');
+  const before = findCondition(status.conditions, 'Progressing');
   const wasFinished = before?.reason === 'NewReplicaSetAvailable';
   if (wasFinished && status.replicas === status.updatedReplicas) return undefined;
   if (isComplete(deployment, status)) return 'NewReplicaSetAvailable';
@@ -145,7 +143,7 @@ function progressing(
   now: number,
 ): DeploymentCondition | undefined {
   const reason = rolloutState(deployment, counts, now);
-  if (!reason) return conditionOf(counts, 'Progressing');
+  if (!reason) return findCondition(counts.conditions, 'Progressing');
   const [status, text] = ROLLOUT_STATES[reason];
   const subject = `${current ? 'ReplicaSet' : 'Deployment'} ${quote((current ?? deployment).metadata.name)}`;
   const condition = stamped(counts, { type: 'Progressing', status, reason, message: `${subject} ${text}.` }, now);
@@ -170,7 +168,7 @@ function deadline(deployment: Deployment, condition: DeploymentCondition): numbe
 
 /** Milliseconds until the progress deadline must be checked; undefined if there is none. */
 export function untilDeadline(deployment: Deployment, status: Status, now: number): number | undefined {
-  const condition = conditionOf(status, 'Progressing');
+  const condition = findCondition(status.conditions, 'Progressing');
   if (!condition || !hasDeadline(deployment)) return undefined;
   if (isComplete(deployment, status) || condition.reason === 'ProgressDeadlineExceeded') return undefined;
   // Add a second, because timestamps are truncated to seconds.
@@ -179,7 +177,7 @@ export function untilDeadline(deployment: Deployment, status: Status, now: numbe
 
 function replicaFailure({ current, old }: ReplicaSets): DeploymentCondition | undefined {
   for (const set of current ? [current, ...old] : old) {
-    const failure = set.status.conditions?.find((condition) => condition.type === 'ReplicaFailure');
+    const failure = findCondition(set.status.conditions, 'ReplicaFailure');
     if (failure) return failure;
   }
   return undefined;

@@ -1,9 +1,9 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { isPodReady } from '../../api/helpers/pod-status.ts';
-import type { Condition } from '../../api/meta/v1.gen.ts';
+import { setCondition } from '../../api/machinery/conditions.ts';
 import type { PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../api/policy/v1.gen.ts';
 import { deepEqual } from '../../schema/json/equal.ts';
-import { formatTime, timeToMs } from '../../schema/scalars/time.ts';
+import { timeToMs } from '../../schema/scalars/time.ts';
 
 /** An eviction is considered failed if the pod is not terminating after this long. */
 const DELETION_TIMEOUT_MS = 2 * 60_000;
@@ -85,13 +85,17 @@ export function budgetStatus(
     currentHealthy,
     desiredHealthy,
     expectedPods,
-    conditions: withCondition(budget.status.conditions, now, {
-      type: 'DisruptionAllowed',
-      status: allowed ? 'True' : 'False',
-      observedGeneration,
-      reason: allowed ? 'SufficientPods' : 'InsufficientPods',
-      message: '',
-    }),
+    conditions: setCondition(
+      budget.status.conditions,
+      {
+        type: 'DisruptionAllowed',
+        status: allowed ? 'True' : 'False',
+        observedGeneration,
+        reason: allowed ? 'SufficientPods' : 'InsufficientPods',
+        message: '',
+      },
+      now,
+    ),
   };
 }
 
@@ -100,25 +104,18 @@ export function failedStatus(budget: PodDisruptionBudget, message: string, now: 
   return {
     ...budget.status,
     disruptionsAllowed: 0,
-    conditions: withCondition(budget.status.conditions, now, {
-      type: 'DisruptionAllowed',
-      status: 'False',
-      observedGeneration: budget.status.observedGeneration ?? 0,
-      reason: 'SyncFailed',
-      message,
-    }),
+    conditions: setCondition(
+      budget.status.conditions,
+      {
+        type: 'DisruptionAllowed',
+        status: 'False',
+        observedGeneration: budget.status.observedGeneration ?? 0,
+        reason: 'SyncFailed',
+        message,
+      },
+      now,
+    ),
   };
-}
-
-function withCondition(
-  conditions: readonly Condition[] = [],
-  now: number,
-  wanted: Omit<Condition, 'lastTransitionTime'>,
-): readonly Condition[] {
-  const old = conditions.find(({ type }) => type === wanted.type);
-  const lastTransitionTime = old?.status === wanted.status ? old.lastTransitionTime : formatTime(now);
-  const condition = { ...wanted, lastTransitionTime };
-  return old ? conditions.map((one) => (one === old ? condition : one)) : [...conditions, condition];
 }
 
 /** Zero counts and empty maps may be absent on the wire. */

@@ -1,5 +1,7 @@
 import { type FlowSchema, flowschemas, prioritylevelconfigurations } from '../../api/flowcontrol/v1.gen.ts';
+import { hasCondition } from '../../api/machinery/conditions.ts';
 import { quote } from '../../schema/messages/quote.ts';
+import { formatTime } from '../../schema/scalars/time.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 
@@ -41,9 +43,8 @@ export function startFlowSchemaStatusController(context: ControllerContext): Con
       const level = levelOf(schema);
       const found = mandatory.has(level) || levels.store.get('', level) !== undefined;
       const wanted = condition(level, found);
-      const had = schema.status?.conditions?.find(({ type }) => type === 'Dangling');
-      if (had?.status === wanted.status && had.reason === wanted.reason && had.message === wanted.message) return;
-      const conditions = [{ ...wanted, lastTransitionTime: new Date(clock.now()).toISOString().replace(/\.\d+/, '') }];
+      if (hasCondition(schema.status?.conditions, wanted)) return;
+      const conditions = [{ ...wanted, lastTransitionTime: formatTime(clock.now()) }];
       const { apiVersion, kind } = schema;
       await client
         .resource(flowschemas)

@@ -1,4 +1,5 @@
 import type { Job, JobCondition, JobStatus } from '../../api/batch/v1.gen.ts';
+import { findCondition } from '../../api/machinery/conditions.ts';
 import { formatTime } from '../../schema/scalars/time.ts';
 
 export type JobConditionType = 'Complete' | 'Failed' | 'FailureTarget' | 'SuccessCriteriaMet' | 'Suspended';
@@ -10,12 +11,8 @@ export interface JobOutcome {
   readonly message: string;
 }
 
-export function conditionOf(status: JobStatus, type: JobConditionType): JobCondition | undefined {
-  return status.conditions?.find((condition) => condition.type === type);
-}
-
 export function isTrue(status: JobStatus, type: JobConditionType): boolean {
-  return conditionOf(status, type)?.status === 'True';
+  return findCondition(status.conditions, type)?.status === 'True';
 }
 
 /** The Complete or Failed condition, if it is true. */
@@ -27,7 +24,7 @@ export function finishedCondition(job: Job): JobCondition | undefined {
 
 /** Returns `status` itself if nothing changes. A missing condition is not added as "False". */
 export function withCondition(status: JobStatus, outcome: JobOutcome, value: 'True' | 'False', now: number): JobStatus {
-  const before = conditionOf(status, outcome.type);
+  const before = findCondition(status.conditions, outcome.type);
   if (!before && value === 'False') return status;
   if (before?.status === value && before.reason === outcome.reason && before.message === outcome.message) return status;
   const time = formatTime(now);

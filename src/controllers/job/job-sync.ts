@@ -1,6 +1,7 @@
 import { type Job, type JobStatus, jobs } from '../../api/batch/v1.gen.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { isPodReady, isPodTerminating } from '../../api/helpers/pod-status.ts';
+import { findCondition } from '../../api/machinery/conditions.ts';
 import { isNamespaceTerminating } from '../../api/machinery/errors.ts';
 import type { Client } from '../../client/client.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
@@ -16,7 +17,7 @@ import type { PodControl } from '../shared/pod-control.ts';
 import { creatablePods } from '../shared/unready-limit.ts';
 import { accountFinishedPods, countReleasedPods, podsWithFinalizer, uidsOf } from './accounting.ts';
 import { type BackoffRecord, finishedAt, remainingBackoff } from './backoff.ts';
-import { conditionOf, isTrue, type JobOutcome, withCondition } from './conditions.ts';
+import { isTrue, type JobOutcome, withCondition } from './conditions.ts';
 import { IndexSet } from './indexes.ts';
 import {
   completionIndex,
@@ -298,7 +299,7 @@ export class JobSync {
     if (failure === undefined && !more && final && this.#mayFinish()) {
       this.#setStatus(withCondition(this.#job.status, final, 'True', now));
       if (final.type === 'Complete') {
-        const completionTime = conditionOf(this.#job.status, 'Complete')?.lastTransitionTime;
+        const completionTime = findCondition(this.#job.status.conditions, 'Complete')?.lastTransitionTime;
         this.#setStatus({ ...this.#job.status, completionTime });
       }
       await this.#flush();

@@ -1,6 +1,7 @@
 import type { Job } from '../../api/batch/v1.gen.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { conditionOf, type JobOutcome } from './conditions.ts';
+import { findCondition } from '../../api/machinery/conditions.ts';
+import type { JobOutcome } from './conditions.ts';
 import { isIndexed, isPodFailed } from './job-pods.ts';
 import { matchFailurePolicy, matchSuccessPolicy } from './policies.ts';
 import { type Progress, untilDeadline } from './progress.ts';
@@ -68,7 +69,7 @@ export function evaluateJobOutcome(
   now: number,
 ): JobOutcome | undefined {
   for (const [interim, type] of decided) {
-    const condition = conditionOf(job.status, interim);
+    const condition = findCondition(job.status.conditions, interim);
     if (condition?.status === 'True') return { type, reason: condition.reason ?? '', message: condition.message ?? '' };
   }
   const state = { job, pods, progress, now };

@@ -1,6 +1,6 @@
 import type { NamespaceCondition } from '../../api/core/v1.gen.ts';
+import { hasCondition, setCondition } from '../../api/machinery/conditions.ts';
 import type { GroupResource } from '../../api/machinery/resource.ts';
-import { formatTime } from '../../schema/scalars/time.ts';
 
 /** What remains after a pass over a namespace's content. */
 export interface RemainingContent {
@@ -42,22 +42,13 @@ export function deletionConditions(
   now: number,
 ): readonly NamespaceCondition[] {
   const findings = failures(remains);
-  const result = [...conditions];
-  let changed = false;
+  let result = conditions;
   for (const [type, [reason, message]] of Object.entries(types)) {
     const failure = findings[type];
-    const status = failure ? 'True' : 'False';
-    const wanted = failure ?? { reason, message };
-    const at = result.findIndex((condition) => condition.type === type);
-    const old = result[at];
-    if (old && old.status === status && old.reason === wanted.reason && old.message === wanted.message) continue;
-    const lastTransitionTime = old?.status === status ? old.lastTransitionTime : formatTime(now);
-    const condition = { type, status, lastTransitionTime, ...wanted };
-    if (old) result[at] = condition;
-    else result.push(condition);
-    changed = true;
+    const condition = { type, status: failure ? 'True' : 'False', ...(failure ?? { reason, message }) };
+    if (!hasCondition(result, condition)) result = setCondition(result, condition, now);
   }
-  return changed ? result : conditions;
+  return result;
 }
 
 function failures({

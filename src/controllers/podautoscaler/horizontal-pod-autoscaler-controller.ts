@@ -23,7 +23,7 @@ import { startReconciler } from '../shared/start.ts';
 import { writeStatus } from '../shared/write-status.ts';
 import { AutoscalerMetrics, actionOf, type Outcome } from './autoscaler-metrics.ts';
 import { applyBehavior, type History, newHistory, recordRecommendation, recordScaling } from './behavior.ts';
-import { type ConditionText, type StatusDraft, setCondition } from './conditions.ts';
+import { type ConditionText, type StatusDraft, setDraftCondition } from './conditions.ts';
 import { evaluate, MetricError, type MetricProposal, type Target, tolerancesOf } from './metrics.ts';
 import { MetricsClient, noMatch } from './metrics-client.ts';
 import { ResyncQueue } from './resync-queue.ts';
@@ -150,8 +150,8 @@ class HorizontalPodAutoscalerController {
     const { clock } = this.#context;
     const { spec, metadata } = autoscaler;
     const { minReplicas: min = 1, maxReplicas: max, behavior } = spec;
-    const setStatus = (...[type, status, text]: [Parameters<typeof setCondition>[1], boolean, ConditionText]) =>
-      setCondition(draft, type, status, text, clock.now());
+    const setStatus = (...[type, status, text]: [Parameters<typeof setDraftCondition>[1], boolean, ConditionText]) =>
+      setDraftCondition(draft, type, status, text, clock.now());
 
     const found = await this.#find(autoscaler, setStatus);
     const current = found.scale.spec?.replicas ?? 0;
@@ -373,7 +373,7 @@ class HorizontalPodAutoscalerController {
   }
 }
 
-type SetCondition = (type: Parameters<typeof setCondition>[1], status: boolean, text: ConditionText) => void;
+type SetCondition = (type: Parameters<typeof setDraftCondition>[1], status: boolean, text: ConditionText) => void;
 
 /** Zeros and empty lists may be absent on the wire. */
 const full = (status: HorizontalPodAutoscalerStatus) => ({

@@ -1,6 +1,7 @@
 import type { ReplicaSet, ReplicaSetCondition, ReplicaSetStatus } from '../../api/apps/v1.gen.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { isPodActive, isPodAvailable, isPodReady, isPodTerminating } from '../../api/helpers/pod-status.ts';
+import { findCondition } from '../../api/machinery/conditions.ts';
 import { labelSet } from '../../api/machinery/labels.ts';
 import type { TallyEntry } from '../../client/tally.ts';
 import { formatTime } from '../../schema/scalars/time.ts';
@@ -43,7 +44,7 @@ export function calculateStatus(
 ): ReplicaSetStatus {
   const { replicas = 1 } = set.spec;
   let conditions: readonly ReplicaSetCondition[] = set.status.conditions ?? [];
-  const failure = conditions.find((condition) => condition.type === 'ReplicaFailure');
+  const failure = findCondition(conditions, 'ReplicaFailure');
   if (error !== undefined && !failure) {
     const reason = active < replicas ? 'FailedCreate' : active > replicas ? 'FailedDelete' : '';
     const time = formatTime(now);

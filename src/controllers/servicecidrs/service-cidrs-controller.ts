@@ -1,3 +1,4 @@
+import { findCondition } from '../../api/machinery/conditions.ts';
 import { isNotFound } from '../../api/machinery/errors.ts';
 import type { Condition } from '../../api/meta/v1.gen.ts';
 import { ipaddresses, type ServiceCIDR, servicecidrs } from '../../api/networking/v1.gen.ts';
@@ -29,7 +30,7 @@ export function startServiceCidrsController(context: ControllerContext): Control
   const addresses = context.informers.informer(ipaddresses);
 
   const setReady = async (cidr: ServiceCIDR, wanted: typeof READY): Promise<void> => {
-    const current = cidr.status?.conditions?.find(({ type }) => type === 'Ready');
+    const current = findCondition(cidr.status?.conditions, 'Ready');
     if (current && same(current, wanted)) return;
     const condition = { type: 'Ready', ...wanted, lastTransitionTime: formatTime(clock.now()) };
     const { name } = cidr.metadata;

@@ -1,11 +1,12 @@
 /** A CustomResourceDefinition's status during a storage migration (KEP-4192). Times are in milliseconds. */
 import type { CustomResourceDefinition } from '../../api/apiextensions/v1.gen.ts';
-import { type Condition, conditionOf, withCondition } from '../../api/crd/conditions.ts';
+import type { Condition } from '../../api/crd/conditions.ts';
+import { findCondition, setCondition } from '../../api/machinery/conditions.ts';
 
 const MIGRATING = 'StorageMigrating';
 
 export const isMigrating = (definition: CustomResourceDefinition): boolean =>
-  conditionOf(definition, MIGRATING)?.status === 'True';
+  findCondition(definition.status.conditions, MIGRATING)?.status === 'True';
 
 export const withMigrationStarted = (
   definition: CustomResourceDefinition,
@@ -28,7 +29,7 @@ export function withMigrationFinished(
   const ended = (reason: string, message: string) =>
     withMigrating(definition, { status: 'False', reason, message }, now);
   if (!succeeded) return ended('MigrationFailed', 'The migration has failed');
-  if (conditionOf(definition, MIGRATING)?.observedGeneration !== definition.metadata.generation) {
+  if (findCondition(definition.status.conditions, MIGRATING)?.observedGeneration !== definition.metadata.generation) {
     return ended(
       'MigrationSucceeded',
       'The migration has succeeded but the stored versions have not been updated due to a generation mismatch',
@@ -47,7 +48,7 @@ function withMigrating(
   condition: Omit<Condition, 'type'>,
   now: number,
 ): CustomResourceDefinition {
-  const conditions = withCondition(definition.status.conditions, { type: MIGRATING, ...condition }, now).map((one) =>
+  const conditions = setCondition(definition.status.conditions, { type: MIGRATING, ...condition }, now).map((one) =>
     one.type === MIGRATING ? { ...one, observedGeneration: definition.metadata.generation } : one,
   );
   return { ...definition, status: { ...definition.status, conditions } };

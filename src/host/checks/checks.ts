@@ -1,6 +1,7 @@
 // The verdicts of `skiff status`, from facts that status.ts gathers.
 import type { StatsFs } from 'node:fs';
 import type { Node } from '../../api/core/v1.gen.ts';
+import { findCondition } from '../../api/machinery/conditions.ts';
 import { policyFailureOf } from '../../network-policy/condition.ts';
 import type { ComponentState } from '../../supervisor/supervision.ts';
 import type { CheckResult } from '../../utils/check-result.ts';
@@ -65,7 +66,7 @@ export function checkNodeStatus(
   const { name } = node.metadata;
   const title = `node ${name}`;
   const conditions = node.status.conditions ?? [];
-  const ready = conditions.find(({ type }) => type === 'Ready');
+  const ready = findCondition(conditions, 'Ready');
   const remedy = `See "skiff logs agent" on that node. If it is gone for good: kubectl delete node ${name}`;
   if (ready?.status !== 'True') return failed(title, `not ready: ${ready?.message ?? 'no status posted'}`, remedy);
   if (leaseAgeMs > MAX_LEASE_AGE_MS)

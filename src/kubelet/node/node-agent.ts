@@ -1,4 +1,5 @@
 import { type Node, type NodeSpec, type NodeStatus, nodes } from '../../api/core/v1.gen.ts';
+import { isConditionTrue } from '../../api/machinery/conditions.ts';
 import { isNotFound, isReason } from '../../api/machinery/errors.ts';
 import type { Client } from '../../client/client.ts';
 import type { Informer } from '../../client/informer.ts';
@@ -106,7 +107,7 @@ export class NodeAgent {
     const uid = this.#node?.metadata.uid;
     this.#node = isCurrent ? cached : await this.#reconcile(input, seen);
     if (this.#node.metadata.uid !== uid) this.#lease.wake();
-    const isReady = status.conditions?.some((c) => c.type === 'Ready' && c.status === 'True');
+    const isReady = isConditionTrue(status.conditions, 'Ready');
     this.#unreadyChecks = isReady ? 0 : this.#unreadyChecks + 1;
     if (!isReady && this.#unreadyChecks <= FAST_CHECKS) return UNREADY_STATUS_INTERVAL_MS;
     return milliseconds(this.#options.config.nodeStatusUpdateFrequency);

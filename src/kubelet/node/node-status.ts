@@ -1,5 +1,6 @@
 import { AGENT_VERSION_ANNOTATION } from '../../api/contracts/node-agent.ts';
 import type { Node, NodeCondition, NodeStatus } from '../../api/core/v1.gen.ts';
+import { findCondition } from '../../api/machinery/conditions.ts';
 import type { Draft } from '../../api/machinery/resource.ts';
 import { deepEqual } from '../../schema/json/equal.ts';
 import { compareQuantities } from '../../schema/scalars/quantity.ts';
@@ -201,11 +202,7 @@ export function nodeStatusChanged(wanted: NodeStatus, stored: NodeStatus): boole
     status.runtimeHandlers ?? [],
     status.features,
     (status.images ?? []).map((i) => [i.names ?? [], i.sizeBytes ?? 0]),
-    OWN_CONDITIONS.map((type) => status.conditions?.find((c) => c.type === type)).map((c) => [
-      c?.status,
-      c?.reason,
-      c?.message,
-    ]),
+    OWN_CONDITIONS.map((type) => findCondition(status.conditions, type)).map((c) => [c?.status, c?.reason, c?.message]),
   ];
   const sameAmount = (a: string, b: string) => compareQuantities(a, b) === 0;
   return !(

@@ -1,4 +1,5 @@
 import type { APIService } from '../../../api/apiregistration/v1.gen.ts';
+import { findCondition } from '../../../api/machinery/conditions.ts';
 import { validateApiService, validateApiServiceStatus } from '../../validation/cluster/api-machinery.ts';
 import { age } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
@@ -14,7 +15,7 @@ const localAvailable = (now: number) => ({
 });
 
 function availableCell({ status }: APIService): string {
-  const available = status.conditions?.find(({ type }) => type === 'Available');
+  const available = findCondition(status.conditions, 'Available');
   if (!available) return 'Unknown';
   const { status: holds, reason } = available;
   return holds === 'True' || !reason ? holds : `${holds} (${reason})`;

@@ -1,4 +1,5 @@
 import type { Job, JobSpec } from '../../../api/batch/v1.gen.ts';
+import { isConditionTrue } from '../../../api/machinery/conditions.ts';
 import { labelValueProblems } from '../../../api/machinery/names.ts';
 import type { KubeObject, Mutable } from '../../../api/machinery/resource.ts';
 import { Path } from '../../../schema/errors/field-error.ts';
@@ -84,8 +85,7 @@ export function jobWarnings(object: KubeObject, old: KubeObject | undefined, spe
   return [...found, ...podTemplateWarnings(spec.template, path.child('template'))];
 }
 
-const has = ({ status }: Job, type: string): boolean =>
-  status.conditions?.some((condition) => condition.type === type && condition.status === 'True') ?? false;
+const has = ({ status }: Job, type: string): boolean => isConditionTrue(status.conditions, type);
 
 function statusCell(job: Job): string {
   if (has(job, 'Complete')) return 'Complete';

@@ -1,10 +1,11 @@
 import type { ComponentStatus } from '../../../api/core/v1.gen.ts';
+import { findCondition } from '../../../api/machinery/conditions.ts';
 import { define } from '../shared/define.ts';
 
 /** Read-only, and computed on request (../../component-statuses.ts). */
 export const componentStatus = define<ComponentStatus>({
   tableCells: ({ metadata, conditions }) => {
-    const healthy = conditions?.find(({ type }) => type === 'Healthy');
+    const healthy = findCondition(conditions, 'Healthy');
     const status = healthy ? (healthy.status === 'True' ? 'Healthy' : 'Unhealthy') : 'Unknown';
     return [metadata.name, status, healthy?.message ?? '', healthy?.error ?? ''];
   },

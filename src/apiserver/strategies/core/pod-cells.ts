@@ -1,4 +1,5 @@
 import type { Container, ContainerStatus, Pod } from '../../../api/core/v1.gen.ts';
+import { isConditionTrue } from '../../../api/machinery/conditions.ts';
 import { humanDuration } from '../../../schema/scalars/duration.ts';
 import { timeToMs } from '../../../schema/scalars/time.ts';
 import { age, NONE, orNone } from '../shared/cells.ts';
@@ -106,8 +107,7 @@ function initialization({ spec, status }: Pod) {
   return { restarts, sidecarRestarts, ready, reason };
 }
 
-const holds = ({ status }: Pod, type: string): boolean =>
-  status.conditions?.some((condition) => condition.type === type && condition.status === 'True') ?? false;
+const holds = ({ status }: Pod, type: string): boolean => isConditionTrue(status.conditions, type);
 
 function readinessGates(pod: Pod): string {
   const gates = pod.spec.readinessGates ?? [];

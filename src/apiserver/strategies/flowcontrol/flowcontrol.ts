@@ -1,4 +1,5 @@
 import type { FlowSchema, PriorityLevelConfiguration } from '../../../api/flowcontrol/v1.gen.ts';
+import { findCondition } from '../../../api/machinery/conditions.ts';
 import {
   validateFlowSchema,
   validateFlowSchemaStatusUpdate,
@@ -32,7 +33,7 @@ export const flowSchema = define<FlowSchema>({
     schema.spec.matchingPrecedence ?? 0,
     schema.spec.distinguisherMethod?.type ?? NONE,
     age(schema, now),
-    schema.status.conditions?.find(({ type }) => type === 'Dangling')?.status ?? '?',
+    findCondition(schema.status.conditions, 'Dangling')?.status ?? '?',
   ],
 });
 

@@ -2,6 +2,7 @@
 
 import type { CustomResourceDefinition, CustomResourceDefinitionVersion } from '../../../api/apiextensions/v1.gen.ts';
 import { type JsonSchema, structuralOf, toJsonSchema } from '../../../api/crd/structural.ts';
+import { isConditionTrue } from '../../../api/machinery/conditions.ts';
 import { isEmpty, type Rule, validate, type Write } from '../../../api/validation/rules.ts';
 import { memoized } from '../../../utils/collections/lookup.ts';
 import { anySchema } from '../../custom/schema/any-schema.ts';
@@ -43,7 +44,7 @@ const needsStructure = (definition: CustomResourceDefinition): boolean =>
   !definition.spec.preserveUnknownFields || hasDefaults(definition) || anywhere(schemasOf(definition), hasExtensions);
 
 export const isEstablished = ({ status }: CustomResourceDefinition): boolean =>
-  status?.conditions?.some(({ type, status: is }) => type === 'Established' && is === 'True') ?? false;
+  isConditionTrue(status?.conditions, 'Established');
 
 export const exemptionsOf = memoized(({ object, old }: Write<CustomResourceDefinition>): Exemptions => {
   const stored = schemasOf(old);

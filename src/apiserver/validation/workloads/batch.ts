@@ -1,5 +1,6 @@
 import type { Job, JobSpec } from '../../../api/batch/v1.gen.ts';
 import type { Container, PodSpec } from '../../../api/core/v1.gen.ts';
+import { isConditionTrue } from '../../../api/machinery/conditions.ts';
 import { dns1123LabelProblems } from '../../../api/machinery/names.ts';
 import { IMMUTABLE, immutable, invalidIf, missingIf, required } from '../../../api/validation/constraints.ts';
 import { labelSelector } from '../../../api/validation/label-selector.ts';
@@ -93,7 +94,7 @@ export const validateJob = validator<Job>(() => job);
 
 /** Suspended, with no pod running. */
 function isIdle({ spec, status }: Job): boolean {
-  const suspended = status.conditions?.some(({ type, status: is }) => type === 'Suspended' && is === 'True');
+  const suspended = isConditionTrue(status.conditions, 'Suspended');
   return spec.suspend === true && (suspended === true || status.startTime === undefined) && !status.active;
 }
 

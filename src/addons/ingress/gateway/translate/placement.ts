@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Service } from '../../../../api/core/v1.gen.ts';
+import { findCondition } from '../../../../api/machinery/conditions.ts';
 import { dns1035LabelProblems } from '../../../../api/machinery/names.ts';
 import { controllerOf } from '../../../../api/machinery/owner-references.ts';
 import type { Listener } from '../../model/model.ts';
@@ -79,7 +80,7 @@ function isOnNodes({ status }: Gateway, service: Service | undefined): boolean {
 
 /** A Gateway whose listeners changed after they were programmed yields to those that did not change. */
 function settledRank({ object: { metadata, status } }: ResolvedGateway): number {
-  const programmed = status?.conditions?.find(({ type }) => type === 'Programmed');
+  const programmed = findCondition(status?.conditions, 'Programmed');
   return programmed?.status === 'True' && programmed.observedGeneration === metadata.generation ? 0 : 1;
 }
 
