@@ -1,5 +1,4 @@
-import { runController } from '../client/controller.ts';
-import { WorkQueue } from '../client/work-queue.ts';
+import { SyncLoop } from '../client/sync-loop.ts';
 import type { Running } from '../component-base/component.ts';
 import type { AddonHost } from './runner.ts';
 
@@ -8,9 +7,9 @@ export interface AddonLoop extends Running {
   readonly ready: Promise<void>;
 }
 
-/** A controller with a single key. `subscribe` registers its triggers and returns functions that remove them. */
+/** A `SyncLoop`. `subscribe` registers its triggers and returns functions that remove them. */
 export function startAddonLoop(
-  { clock, log }: AddonHost,
+  host: AddonHost,
   loop: {
     readonly name: string;
     subscribe(trigger: () => void): readonly (() => void)[];
@@ -19,16 +18,10 @@ export function startAddonLoop(
   },
 ): AddonLoop {
   const { name } = loop;
-  const queue = new WorkQueue({ name, clock });
   const { promise: ready, resolve } = Promise.withResolvers<void>();
-  const removers = loop.subscribe(() => queue.add(name));
-  const controller = runController({
-    name,
-    queue,
-    workers: 1,
-    log,
-    reconcile: () => loop.reconcile().finally(resolve),
-  });
+  const options = { failure: `${name}: reconcile failed, retrying`, backoffMs: [5, 1_000_000] } as const;
+  const controller = new SyncLoop(name, host, () => loop.reconcile().finally(resolve), options);
+  const removers = loop.subscribe(() => controller.trigger());
   return {
     ready,
     async stop() {

@@ -7,7 +7,7 @@ import { GuardedWork, type WorkObject, type WorkRecord } from './work-guard.ts';
 import type { WorkQueue } from './work-queue.ts';
 
 /** Retry delay while the API server is unreachable. */
-const UNREACHABLE_RETRY_MS = 1000;
+export const UNREACHABLE_RETRY_MS = 1000;
 
 export interface ControllerOptions {
   readonly name: string;

@@ -1,7 +1,7 @@
 import { type Node, nodes } from '../api/core/v1.gen.ts';
 import type { Client } from '../client/client.ts';
 import type { Informer } from '../client/informer.ts';
-import { SyncLoop } from '../dataplane/sync-loop.ts';
+import { SyncLoop } from '../client/sync-loop.ts';
 import { formatTime } from '../schema/scalars/time.ts';
 import type { Clock } from '../utils/async/clock.ts';
 import type { Logger } from '../utils/log.ts';

@@ -1,7 +1,7 @@
+import { SyncLoop } from '../client/sync-loop.ts';
 import { startMonitor } from '../dataplane/monitor.ts';
 import { type KernelNames, policyTableName } from '../dataplane/names.ts';
 import { nftEventReader } from '../dataplane/nft-events.ts';
-import { SyncLoop } from '../dataplane/sync-loop.ts';
 import type { Clock } from '../utils/async/clock.ts';
 import { poll } from '../utils/async/poll.ts';
 import type { Logger } from '../utils/log.ts';

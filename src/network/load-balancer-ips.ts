@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { LOAD_BALANCER_NODE_ANNOTATION } from '../api/contracts/load-balancer.ts';
 import { type Service, services } from '../api/core/v1.gen.ts';
 import type { Informer, InformerFactory } from '../client/informer.ts';
-import { SyncLoop } from '../dataplane/sync-loop.ts';
+import { SyncLoop } from '../client/sync-loop.ts';
 import type { Clock } from '../utils/async/clock.ts';
 import type { Logger } from '../utils/log.ts';
 import { canonicalAddress, familyOf, rangeContains, rangesContain } from '../utils/net/ip.ts';

@@ -1,11 +1,11 @@
 import { chmodSync, readdirSync, readlinkSync, renameSync, rmSync, symlinkSync, watch } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { SyncLoop } from '../../client/sync-loop.ts';
 import type { Running } from '../../component-base/component.ts';
 import { readIfPresent, unlessErrno } from '../../data-dir/files.ts';
 import { shellQuote } from '../../data-dir/invocation.ts';
 import { claimMountPoint } from '../../data-dir/mount-points.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
-import { SyncLoop } from '../../dataplane/sync-loop.ts';
 import type { PathAliases } from '../../kubelet/volumes/host-path.ts';
 import { standardCniDirs } from '../../network/cni.ts';
 import type { Clock } from '../../utils/async/clock.ts';

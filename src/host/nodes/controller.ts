@@ -1,9 +1,9 @@
+import { SyncLoop } from '../../client/sync-loop.ts';
 import type { Running } from '../../component-base/component.ts';
 import { findOwnership } from '../../data-dir/ownership.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { readSettings, registryPort } from '../../data-dir/settings.ts';
 import { startMonitor } from '../../dataplane/monitor.ts';
-import { SyncLoop } from '../../dataplane/sync-loop.ts';
 import type { RegistryFlags } from '../../kubelet/containerd/registry-flags.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { poll } from '../../utils/async/poll.ts';

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
+import type { SyncLoop } from '../../client/sync-loop.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
@@ -13,7 +14,7 @@ import { podUid } from '../container/pod.ts';
 import type { LinuxContainerResources } from '../cri/types.ts';
 import { totalReservation } from '../node/allocatable.ts';
 import type { ReportCorruption } from '../util/corrupted-checkpoint.ts';
-import { SyncLoop } from '../util/sync-loop.ts';
+import { periodicLoop } from '../util/sync-loop.ts';
 import { type Assignment, assignCpus, exclusiveCounts } from './assignment.ts';
 import type { Assignments, CpuCheckpoint } from './checkpoint.ts';
 import { type Cpu, takeCpus } from './topology.ts';
@@ -55,16 +56,16 @@ export class CpuManager {
     this.#options = options;
     this.#isStatic = options.config.cpuManagerPolicy === 'static';
     this.#reserved = new Set(reservedCpus(options));
-    this.#loop = new SyncLoop(options, 'cannot update the CPUs of containers', () => this.#reconcile());
+    this.#loop = periodicLoop(options, 'cannot update the CPUs of containers', () => this.#reconcile());
     this.#restore();
   }
 
   start(): void {
-    if (this.#isStatic || this.#mustRelease) this.#loop.wake();
+    if (this.#isStatic || this.#mustRelease) this.#loop.trigger();
   }
 
   stop(): void {
-    this.#loop.stop();
+    void this.#loop.stop();
   }
 
   /** The CPUs that can be given to containers exclusively. */
@@ -90,7 +91,7 @@ export class CpuManager {
       else if (isRunning) recorder.event(pod, 'Warning', 'ExclusiveCPUsUnavailable', result.message);
       else return result;
       this.#admitted.add(uid);
-      this.#loop.wake();
+      this.#loop.trigger();
     }
     this.#admitted.add(uid);
     return undefined;
@@ -183,7 +184,7 @@ export class CpuManager {
     if (failures.length > 0) throw failures[0];
     if (this.#mustRelease) {
       checkpoint.remove();
-      this.#loop.stop();
+      void this.#loop.stop();
     }
     return milliseconds(config.cpuManagerReconcilePeriod);
   }

@@ -1,4 +1,5 @@
 import type { EventRecorder } from '../../client/recorder.ts';
+import type { SyncLoop } from '../../client/sync-loop.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
@@ -7,7 +8,7 @@ import type { CgroupFs } from '../cgroups/cgroup-fs.ts';
 import { cpuShares } from '../cgroups/resources.ts';
 import type { CgroupValues } from '../cgroups/values.ts';
 import type { KubeletConfig } from '../config/settings.ts';
-import { SyncLoop } from '../util/sync-loop.ts';
+import { periodicLoop } from '../util/sync-loop.ts';
 import { reservationOf, totalReservation } from './allocatable.ts';
 import { nodeReference } from './node-status.ts';
 
@@ -42,17 +43,17 @@ export class AllocatableEnforcer {
       throw new ConfigurationError(
         `enforceNodeAllocatable: the cgroup ${missing} does not exist. Create it, or correct systemReservedCgroup or kubeReservedCgroup.`,
       );
-    this.#loop = new SyncLoop(options, 'cannot enforce node allocatable', () => this.#sync());
+    this.#loop = periodicLoop(options, 'cannot enforce node allocatable', () => this.#sync());
   }
 
   /** Call whenever the cgroup above the pods has been set up. */
   apply(): void {
     this.#applied = '';
-    this.#loop.wake();
+    this.#loop.trigger();
   }
 
   stop(): void {
-    this.#loop.stop();
+    void this.#loop.stop();
   }
 
   /** What all pods share. Without a reservation there is no limit. */

@@ -4,11 +4,12 @@ import { isNotFound, isReason } from '../../api/machinery/errors.ts';
 import type { Client } from '../../client/client.ts';
 import type { Informer } from '../../client/informer.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
+import type { SyncLoop } from '../../client/sync-loop.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import { milliseconds } from '../config/setting.ts';
 import type { KubeletConfig } from '../config/settings.ts';
-import { SyncLoop } from '../util/sync-loop.ts';
+import { periodicLoop } from '../util/sync-loop.ts';
 import { conditionEvents } from './condition-events.ts';
 import { renewLease } from './node-lease.ts';
 import {
@@ -56,8 +57,8 @@ export class NodeAgent {
 
   constructor(options: NodeAgentOptions) {
     this.#options = options;
-    this.#status = new SyncLoop(options, 'cannot update the node status', () => this.#syncStatus());
-    this.#lease = new SyncLoop(options, 'cannot renew the node lease', async () => {
+    this.#status = periodicLoop(options, 'cannot update the node status', () => this.#syncStatus());
+    this.#lease = periodicLoop(options, 'cannot renew the node lease', async () => {
       const seconds = options.config.nodeLeaseDurationSeconds;
       if (this.#node) await renewLease(options.client, this.#node, options.clock.now(), seconds);
       return (1000 * seconds) / RENEWALS_PER_LEASE;
@@ -67,20 +68,20 @@ export class NodeAgent {
   start(): void {
     const { informer, node, recorder } = this.#options;
     informer.addHandler({
-      onUpdate: () => this.#status.wake(),
+      onUpdate: () => this.#status.trigger(),
       onDelete: (last) => {
         this.#node = last;
-        this.#status.wake();
+        this.#status.trigger();
       },
     });
     recorder.event(nodeReference(node().nodeName), 'Normal', 'Starting', 'Starting kubelet.');
-    this.#status.wake();
+    this.#status.trigger();
   }
 
   /** Checks the status and renews the Lease now. */
   wake(): void {
-    this.#status.wake();
-    this.#lease.wake();
+    this.#status.trigger();
+    this.#lease.trigger();
   }
 
   /** The Node as it would be registered, to admit static pods without an API server. */
@@ -93,8 +94,8 @@ export class NodeAgent {
   }
 
   stop(): void {
-    this.#status.stop();
-    this.#lease.stop();
+    void this.#status.stop();
+    void this.#lease.stop();
   }
 
   async #syncStatus(): Promise<number> {
@@ -106,7 +107,7 @@ export class NodeAgent {
     const isCurrent = cached && !missingMetadata(input, cached) && !this.#isStale(cached, status);
     const uid = this.#node?.metadata.uid;
     this.#node = isCurrent ? cached : await this.#reconcile(input, seen);
-    if (this.#node.metadata.uid !== uid) this.#lease.wake();
+    if (this.#node.metadata.uid !== uid) this.#lease.trigger();
     const isReady = isConditionTrue(status.conditions, 'Ready');
     this.#unreadyChecks = isReady ? 0 : this.#unreadyChecks + 1;
     if (!isReady && this.#unreadyChecks <= FAST_CHECKS) return UNREADY_STATUS_INTERVAL_MS;

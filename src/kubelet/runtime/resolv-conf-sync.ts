@@ -1,12 +1,13 @@
 import { mkdir, readFile, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Pod } from '../../api/core/v1.gen.ts';
+import type { SyncLoop } from '../../client/sync-loop.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { ignoreErrno } from '../../utils/errors/errno.ts';
 import type { Logger } from '../../utils/log.ts';
 import { podUid } from '../container/pod.ts';
 import { sandboxDir } from '../container/pod-files.ts';
-import { SyncLoop } from '../util/sync-loop.ts';
+import { periodicLoop } from '../util/sync-loop.ts';
 import { type DnsSettings, podDnsConfig } from './dns.ts';
 import { hasContent } from './has-content.ts';
 import { type DnsConfig, hostResolvers } from './host-resolvers.ts';
@@ -41,7 +42,7 @@ export async function recordResolvConf(podDir: string, config: Partial<DnsConfig
 export function startResolvConfSync(options: ResolvConfSyncOptions): SyncLoop {
   const { containerdRoot, pods, podsDir, sandbox, settings } = options;
   let checked = new Map<string, string>();
-  const loop = new SyncLoop(options, "cannot update pods' resolv.conf", async () => {
+  const loop = periodicLoop(options, "cannot update pods' resolv.conf", async () => {
     const resolvers = await hostResolvers(settings);
     const next = new Map<string, string>();
     for (const pod of pods()) {
@@ -56,7 +57,7 @@ export function startResolvConfSync(options: ResolvConfSyncOptions): SyncLoop {
     checked = next;
     return CHECK_INTERVAL_MS;
   });
-  loop.wake();
+  loop.trigger();
   return loop;
 }
 

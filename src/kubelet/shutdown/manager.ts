@@ -1,10 +1,11 @@
 import type { ObjectReference, Pod } from '../../api/core/v1.gen.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
+import type { SyncLoop } from '../../client/sync-loop.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { AdmissionFailure } from '../allocation/admission.ts';
 import type { Termination } from '../container/termination.ts';
-import { SyncLoop } from '../util/sync-loop.ts';
+import { periodicLoop } from '../util/sync-loop.ts';
 import { type Stage, stageOf } from './stages.ts';
 
 /** The host's side of a shutdown. */
@@ -50,7 +51,7 @@ export class ShutdownManager {
 
   constructor(options: ShutdownOptions) {
     this.#options = options;
-    this.#loop = new SyncLoop(options, 'graceful node shutdown is unavailable', () => this.#sync());
+    this.#loop = periodicLoop(options, 'graceful node shutdown is unavailable', () => this.#sync());
   }
 
   get isShuttingDown(): boolean {
@@ -64,12 +65,12 @@ export class ShutdownManager {
 
   start(): void {
     if (this.#options.stages.length === 0) return;
-    this.#options.host.watch(() => this.#loop.wake());
-    this.#loop.wake();
+    this.#options.host.watch(() => this.#loop.trigger());
+    this.#loop.trigger();
   }
 
   stop(): Promise<void> {
-    this.#loop.stop();
+    void this.#loop.stop();
     this.#shutdown?.abort();
     return this.#options.host.close();
   }

@@ -6,13 +6,14 @@ import type { Draft } from '../../api/machinery/resource.ts';
 import type { Backoff } from '../../client/backoff.ts';
 import type { Client } from '../../client/client.ts';
 import type { Informer } from '../../client/informer.ts';
+import type { SyncLoop } from '../../client/sync-loop.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
 import { podUid } from '../container/pod.ts';
 import { mirroredUid, mirrorOf } from '../container/static-pod.ts';
 import { retryDelays } from '../util/backoff.ts';
-import { SyncLoop } from '../util/sync-loop.ts';
+import { periodicLoop } from '../util/sync-loop.ts';
 
 export interface MirrorPodsOptions {
   readonly client: Client;
@@ -45,7 +46,7 @@ export class MirrorPods {
   constructor(options: MirrorPodsOptions) {
     this.#options = options;
     this.#delays = retryDelays(options.clock, INITIAL_RETRY_MS, MAX_RETRY_MS);
-    this.#loop = new SyncLoop(options, 'cannot delete a mirror pod', () => this.#sync());
+    this.#loop = periodicLoop(options, 'cannot delete a mirror pod', () => this.#sync());
   }
 
   start(): void {
@@ -68,11 +69,11 @@ export class MirrorPods {
   }
 
   wake(): void {
-    if (this.#isSynced) this.#loop.wake();
+    if (this.#isSynced) this.#loop.trigger();
   }
 
   stop(): void {
-    this.#loop.stop();
+    void this.#loop.stop();
   }
 
   async #sync(): Promise<number> {

@@ -1,11 +1,12 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
+import type { SyncLoop } from '../../client/sync-loop.ts';
 import type { Clock, Timer } from '../../utils/async/clock.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
 import { podUid } from '../container/pod.ts';
 import type { RuntimePod } from '../container/state.ts';
 import { isStaticPod, staticSourceOf } from '../container/static-pod.ts';
-import { SyncLoop } from '../util/sync-loop.ts';
+import { periodicLoop } from '../util/sync-loop.ts';
 import { type ManifestSource, MissingSourceError } from './sources.ts';
 
 type IsOrphan = (pod: Pick<RuntimePod, 'uid' | 'namespace' | 'name'>) => boolean;
@@ -55,16 +56,16 @@ export class StaticPods {
 
   constructor(options: StaticPodsOptions) {
     this.#options = options;
-    this.#loop = new SyncLoop(options, 'cannot read static pods; those that run are kept', () => this.#sync());
+    this.#loop = periodicLoop(options, 'cannot read static pods; those that run are kept', () => this.#sync());
   }
 
   start(): void {
-    this.#loop.wake();
+    this.#loop.trigger();
   }
 
   stop(): void {
     this.#isStopped = true;
-    this.#loop.stop();
+    void this.#loop.stop();
     this.#settle?.stop();
     this.#recheck?.stop();
     this.#options.source.close?.();
@@ -84,7 +85,7 @@ export class StaticPods {
     const readers = await source
       .read(() => {
         this.#settle?.stop();
-        this.#settle = clock.after(SETTLE_MS, () => this.#loop.wake());
+        this.#settle = clock.after(SETTLE_MS, () => this.#loop.trigger());
       })
       .catch((error: unknown) => this.#withoutSource(error));
     if (!readers) return source.intervalMs ?? 0;
@@ -103,7 +104,7 @@ export class StaticPods {
       this.#isRead = isComplete;
     }
     this.#reconcile();
-    if (source.intervalMs === undefined) this.#loop.stop();
+    if (source.intervalMs === undefined) void this.#loop.stop();
     return source.intervalMs ?? 0;
   }
 
