@@ -84,6 +84,11 @@ export class PrivateHost {
     this.#init = readFileSync(`/proc/${holder.pid}/task/${holder.pid}/children`, 'utf8').trim();
   }
 
+  /** The ID of its process 1, by which `ip` can name its network namespace. */
+  get initPid(): string {
+    return this.#init;
+  }
+
   /** Starts a bash script in `dir`. */
   spawn(script: string): ChildProcessWithoutNullStreams {
     const args = ['--target', this.#init, '--net', '--uts', '--mount', '--pid', 'bash', '-ec', `cd "$T"; ${script}`];

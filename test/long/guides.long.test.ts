@@ -1,0 +1,143 @@
+// Runs the task guides' commands as written, with the installed package, and compares their output.
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { busyboxImage } from '../e2e/busybox-image.ts';
+import { installTarball, packTarball } from '../e2e/package.ts';
+import { PrivateHost } from '../e2e/private-host.ts';
+import { whyNoContainers, whyNoKubectl, whyNoProgram } from '../e2e/requirements.ts';
+import { eventually } from '../e2e/skiff-cluster.ts';
+import { type CommandStep, outputMatches, stepsOf } from './guide-steps.ts';
+
+const root = join(import.meta.dirname, '../..');
+const guide = (name: string) => readFileSync(join(root, 'docs/guides', name), 'utf8');
+const EXIT_LINE = /exit code (\d+) of the step\n$/;
+
+/** One bash process, so that variables and background jobs last between commands. */
+function openShell(host: PrivateHost, cwd: string): (step: CommandStep) => Promise<string> {
+  const bash = host.spawn(`cd ${cwd}; export NO_COLOR=1; exec bash 2>&1`);
+  let buffer = '';
+  bash.stdout.setEncoding('utf8').on('data', (chunk: string) => {
+    buffer += chunk;
+  });
+  const printed = () => buffer.replace(EXIT_LINE, '').replaceAll(join(host.dir, 'home'), '/root').replaceAll(cwd, '.');
+  return async ({ command, output, interrupted }) => {
+    const waitFor = (condition: () => boolean) =>
+      eventually(async () => expect(condition(), `$ ${command}\n${printed()}`).toBe(true), { withinMs: 90_000 });
+    buffer = '';
+    if (interrupted) {
+      bash.stdin.write(`${command} &\n`);
+      await waitFor(() => outputMatches(output, printed()));
+    }
+    const beforeInterrupt = printed();
+    bash.stdin.write(
+      `{ ${interrupted ? 'kill -INT $!; wait $!' : command}\n} </dev/null; echo "exit code $? of the step"\n`,
+    );
+    await waitFor(() => EXIT_LINE.test(buffer));
+    expect(EXIT_LINE.exec(buffer)?.[1], `$ ${command}\n${printed()}`).toBe('0');
+    return interrupted ? beforeInterrupt : printed();
+  };
+}
+
+test('compares output except for volatile values and "..."', () => {
+  const shown = '✓ Node a (1.4 s)\n...\nweb-7d4b96c5f8-x2kfp   Running   2s\nPod ... is ready\n';
+  const actual = '✓ Node a (12.0 s)\nother\nweb-5c9f7b6d4-qq7zt Running 1m3s\nPod b is ready\n';
+  expect(outputMatches(shown, actual)).toBe(true);
+  expect(outputMatches(shown, actual.replace('Running', 'Pending'))).toBe(false);
+  expect(outputMatches(shown, `${actual}Warning\n`)).toBe(false);
+  expect(outputMatches('', 'Warning\n')).toBe(false);
+});
+
+describe.skipIf(whyNoContainers() ?? whyNoKubectl())('guides', () => {
+  let dir: string;
+  let project: string;
+  let skiff: string;
+  let busybox: string;
+
+  beforeAll(async () => {
+    dir = mkdtempSync(join(tmpdir(), 'skiff-guides-'));
+    project = join(dir, 'project');
+    busybox = await busyboxImage();
+    skiff = await installTarball(await packTarball(dir), project);
+    // The user's own development dependencies, without a download.
+    for (const name of ['vitest', '.bin/vitest', '@types/node']) {
+      const link = join(project, 'node_modules', name);
+      rmSync(link, { recursive: true, force: true });
+      mkdirSync(dirname(link), { recursive: true });
+      symlinkSync(join(root, 'node_modules', name), link);
+    }
+  });
+  afterAll(() => {
+    for (const path of [dir, dirname(busybox)]) rmSync(path, { recursive: true, force: true });
+  });
+
+  async function machine(name: string): Promise<PrivateHost> {
+    const host = await PrivateHost.create();
+    onTestFinished(() => host.remove());
+    await host.sh(`echo ${name} >/proc/sys/kernel/hostname; ln -sf ${skiff} bin/skiff; mkdir app`);
+    return host;
+  }
+
+  /** `hosts` has a machine for each prompt name. Files are written to `cwd`. */
+  async function follow(page: string, hosts: Readonly<Record<string, PrivateHost>>, cwd: string): Promise<void> {
+    const terminals = new Map(Object.entries(hosts).map(([name, host]) => [name, { host, run: openShell(host, cwd) }]));
+    const steps = stepsOf(guide(page));
+    expect(steps.filter((step) => 'command' in step)).not.toEqual([]);
+    /** A command that the guide copies from an earlier output runs as it was really printed. */
+    const copied = new Map<string, string>();
+    for (const step of steps) {
+      if ('path' in step) {
+        mkdirSync(dirname(join(cwd, step.path)), { recursive: true });
+        writeFileSync(join(cwd, step.path), step.content);
+        continue;
+      }
+      const terminal = terminals.get(step.machine);
+      if (!terminal) throw new Error(`${page} names the unknown machine "${step.machine}"`);
+      const actual = await terminal.run({ ...step, command: copied.get(step.command) ?? step.command });
+      expect.soft(outputMatches(step.output, actual), `$ ${step.command}\n${actual}`).toBe(true);
+      copied.set(step.output.trim(), actual.trim());
+      // The machines reach no registry.
+      if (step.command.startsWith('skiff up')) await terminal.host.sh(`skiff image load ${busybox}`);
+    }
+  }
+
+  test('first application', async () => {
+    const host = await machine('laptop');
+    await follow('getting-started.md', { '': host }, join(host.dir, 'app'));
+  });
+
+  test('second machine', async () => {
+    const hosts = { server: await machine('server'), worker: await machine('worker') };
+    const end = (host: PrivateHost) => ['name', 'lan', 'netns', host.initPid];
+    execFileSync('ip', ['link', 'add', ...end(hosts.server), 'type', 'veth', 'peer', ...end(hosts.worker)]);
+    for (const [index, host] of Object.values(hosts).entries()) {
+      await host.sh(`ip link delete uplink; ip address add 192.168.1.${10 + index}/24 dev lan
+        ip link set lan up; ip route add default via 192.168.1.1`);
+    }
+    await follow('second-machine.md', hosts, dir);
+  });
+
+  test.skipIf(whyNoProgram('buildah'))('CI', async () => {
+    const host = await machine('runner');
+    await follow('ci.md', { '': host }, join(host.dir, 'app'));
+  });
+
+  test('operator, whose files also type-check', async () => {
+    await follow('operator.md', { '': await machine('laptop') }, project);
+    const options = [
+      '--ignoreConfig',
+      '--module',
+      'nodenext',
+      '--strict',
+      '--noEmit',
+      '--skipLibCheck',
+      '--types',
+      'node',
+    ];
+    const files = ['--allowImportingTsExtensions', 'main.ts', 'operator.test.ts'];
+    const tsc = join(root, 'node_modules/.bin/tsc');
+    expect(execFileSync(tsc, [...options, ...files], { cwd: project, encoding: 'utf8' })).toBe('');
+  });
+});
