@@ -2,13 +2,18 @@ import { defineConfig } from 'vitest/config';
 
 export default defineConfig({
   // The examples import the package by name.
-  resolve: { alias: { 'skiff/testing': `${import.meta.dirname}/src/testing/index.ts` } },
+  resolve: {
+    alias: {
+      'skiff/client': `${import.meta.dirname}/src/client/public/index.ts`,
+      'skiff/testing': `${import.meta.dirname}/src/testing/index.ts`,
+    },
+  },
   test: {
     include: [
       'src/**/*.test.ts',
       'scripts/**/*.test.ts',
       'examples/**/*.test.ts',
-      'test/{attacks,conformance,durability,etcd-faults,growth,integration,network-policy,scheduler-faults}/**/*.test.ts',
+      'test/{attacks,conformance,durability,etcd-faults,growth,integration,network-policy,scheduler-faults,simulation}/**/*.test.ts',
     ],
     exclude: ['**/*.reference.test.ts', '**/node_modules/**'],
     setupFiles: ['test/support/seed.ts'],

@@ -42,7 +42,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   cluster: [...wiring, ...features],
   driver: [...libraries, ...machine, 'host', 'kubelet', 'tunnel'],
   envtest: [...wiring, 'cluster'],
-  testing: [...wiring, 'cluster'],
+  simulation: [...wiring, 'cluster'],
+  testing: [...wiring, 'cluster', 'simulation'],
   dashboard: [...wiring, ...features, 'packages'],
   cli: [
     ...libraries,

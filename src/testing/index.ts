@@ -42,6 +42,7 @@ export type { Simulation } from '../kubelet/simulated/simulation.ts';
 export { int64, toBigInt } from '../schema/json/int64.ts';
 export { type Clock, FakeClock, realClock } from '../utils/async/clock.ts';
 export { federate } from './federate.ts';
+export * from './simulate-faults.ts';
 
 export interface TestClusterOptions extends Pick<NodeGroup, 'capacity' | 'labels'> {
   /** How many simulated nodes; default 1. */

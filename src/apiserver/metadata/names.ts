@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto';
 import { isIP } from 'node:net';
 import { dns1123LabelProblems, dns1123SubdomainProblems, pathSegmentProblems } from '../../api/machinery/names.ts';
 import type { ServedResource } from '../interfaces/core.ts';
@@ -64,6 +63,3 @@ export function generateName(base: string, random: () => number): string {
   for (let i = 0; i < SUFFIX; i++) parts.push(ALPHABET.charAt(Math.floor(random() * ALPHABET.length)));
   return parts.join('');
 }
-
-/** `toLowerCase` flattens the string. V8 keeps Node's UUIDs as ropes, which are larger and slow as Map keys. */
-export const newUid = (): string => randomUUID().toLowerCase();

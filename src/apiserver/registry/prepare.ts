@@ -6,6 +6,7 @@ import type { FieldError } from '../../schema/errors/field-error.ts';
 import { deepEqual } from '../../schema/json/equal.ts';
 import { formatTime } from '../../schema/scalars/time.ts';
 import { paced } from '../../utils/async/turns.ts';
+import { newUid } from '../../utils/uid.ts';
 import type { StrategyContext, Warnings } from '../interfaces/strategy.ts';
 import {
   createdMetadataProblems,
@@ -13,7 +14,6 @@ import {
   orderedOnUpdate,
   updatedMetadataProblems,
 } from '../metadata/metadata-rules.ts';
-import { newUid } from '../metadata/names.ts';
 import { canonicalMetadata } from '../metadata/object-meta.ts';
 import { defaultPrepareForCreate, defaultPrepareForUpdate, subresourceStrategy } from './defaults.ts';
 import type { Write } from './write.ts';

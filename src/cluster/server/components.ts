@@ -34,6 +34,10 @@ export interface ComponentConfig {
   readonly log: Logger;
   readonly random?: () => number;
   readonly registry?: Registry;
+  /** Paces batches of events. Default: real time, so that events also appear while a test's clock stands still. */
+  readonly eventClock?: Clock;
+  /** Default: this machine's. */
+  readonly hostname?: string;
   /** Unique per start of a server. */
   readonly instance?: string;
   /** Other servers share the store, so singletons need leader election. */
@@ -80,11 +84,10 @@ export async function startComponents(
   manager: ComponentManager,
   config: ComponentConfig,
 ): Promise<{ readonly informers: InformerFactory; readonly synced: Promise<unknown> }> {
-  const { clock, log, random } = config;
+  const { clock, log, random, eventClock = realClock } = config;
   const component = 'kube-controller-manager';
   const client = config.plane.client(component);
-  // In real time, so that events also appear while a test's clock stands still.
-  const betweenBatches = (signal: AbortSignal) => realClock.sleep(EVENT_BATCH_INTERVAL_MS, signal);
+  const betweenBatches = (signal: AbortSignal) => eventClock.sleep(EVENT_BATCH_INTERVAL_MS, signal);
   const recorder = createEventRecorder({ client, clock, log, component, random, betweenBatches });
   manager.add('event-recorder', recorder);
   const informers = new InformerFactory(client, { clock, log, random });
@@ -120,7 +123,7 @@ function singleton(
 ): Running {
   if (!context.shared) return start();
   const { plane, clock, instance } = context;
-  const identity = `${hostname()}_${instance}`;
+  const identity = `${context.hostname ?? hostname()}_${instance}`;
   const log = context.log.child({ component: name });
   return runWhileLeading({ client: plane.client(name), name, identity, clock, log, ...lease }, () => {
     const running = start();
@@ -245,12 +248,13 @@ function controlPlaneRole({ nodeName, plane, informers, clock, log }: Context): 
   return keepControlPlaneRole({ nodeName, client: plane.client('kube-apiserver'), informers, clock, log });
 }
 
-function identityLease({ instance, plane, clock, log }: Context): Running | undefined {
+function identityLease(context: Context): Running | undefined {
+  const { instance, plane, clock, log } = context;
   if (instance === undefined) return undefined;
   const client = plane.client('kube-apiserver');
   return keepIdentityLease({
     client,
-    hostname: hostname(),
+    hostname: context.hostname ?? hostname(),
     instance,
     clock,
     log: log.child({ component: 'apiserver' }),

@@ -1,8 +1,8 @@
-import { randomUUID } from 'node:crypto';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { isForExtendedResources, isReservedForPod } from '../../api/helpers/resource-claims.ts';
 import type { AllocationResult, DeviceClass, ResourceClaim } from '../../api/resource/v1.gen.ts';
 import { keyOf } from '../../client/store.ts';
+import { newUid } from '../../utils/uid.ts';
 import { DeviceAllocator } from '../dynamic-resources/allocator.ts';
 import { Attempt } from '../dynamic-resources/attempt.ts';
 import { hasBindingConditions, readiness } from '../dynamic-resources/binding-conditions.ts';
@@ -114,7 +114,7 @@ export function dynamicResources(
           classes: (name) => devices.classNamed(name),
           now: () => performance.now(),
           timeouts,
-          newShareId: randomUUID,
+          newShareId: newUid,
         }),
         overdue: clock.now() - bindingTimeoutMs,
       });

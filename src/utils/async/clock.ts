@@ -18,7 +18,7 @@ export interface Clock {
   sleep(ms: number, signal?: AbortSignal): Promise<void>;
 }
 
-abstract class BaseClock implements Clock {
+export abstract class BaseClock implements Clock {
   abstract now(): number;
   abstract after(ms: number, run: () => void): Timer;
 

@@ -39,6 +39,8 @@ export interface JoinOptions {
   /** Gets notes for the user. */
   report?(line: string): void;
   readonly clock?: Clock;
+  /** Opens the connection to the member. Default: HTTPS. */
+  readonly connect?: typeof createHttpClient;
 }
 
 const CONNECT_TIMEOUT_MS = 20_000;
@@ -62,7 +64,7 @@ const apply = <T extends KubeObject>(
 
 /** Makes a cluster a member of the hub's federation, or renews its credentials. Resolves when the hub has reached it. */
 export async function joinFederation(hub: Client, options: JoinOptions): Promise<void> {
-  const { name, config, clock = realClock } = options;
+  const { name, config, clock = realClock, connect = createHttpClient } = options;
   const [nameProblem] = dns1123LabelProblems(name);
   if (nameProblem)
     throw new Error(`"${name}" is not a valid member name (${nameProblem}); choose one with --member-name`);
@@ -71,7 +73,7 @@ export async function joinFederation(hub: Client, options: JoinOptions): Promise
     throw new Error(
       `the hub sends its token only to a verified https:// server; use a context with a certificate authority for ${server}`,
     );
-  const member = createHttpClient({ config, userAgent: 'skiff', clock });
+  const member = connect({ config, userAgent: 'skiff', clock });
   try {
     const hubId = await clusterId(hub);
     const memberId = await clusterId(member).catch((cause: unknown) => {

@@ -16,13 +16,13 @@ import type { KubeObject, ResourceType } from '../../../api/machinery/resource.t
 import { runController } from '../../../client/controller.ts';
 import type { Informer } from '../../../client/informer.ts';
 import { WorkQueue } from '../../../client/work-queue.ts';
-import type { AddonContext } from '../../../component-base/addon.ts';
 import type { Running } from '../../../component-base/component.ts';
 import { deepEqual } from '../../../schema/json/equal.ts';
 import { messageOf } from '../../../utils/errors/message-of.ts';
 import { HUB_NAMESPACE, kindKey } from '../api/names.ts';
 import type { Wanted } from '../members/applier.ts';
 import { SECRET_TYPE, secretName } from '../members/credentials.ts';
+import type { HubContext } from '../members/member.ts';
 import { Member, type Probe } from '../members/member.ts';
 import { type Cluster, NOT_READY, UNREACHABLE } from '../scheduling/eligibility.ts';
 import { Outages } from './outages.ts';
@@ -42,7 +42,7 @@ export class Fleet implements Running {
   readonly members = new Map<string, Member>();
   /** What the scheduler sees, by name. */
   clusters: readonly Cluster[] = [];
-  readonly #context: AddonContext;
+  readonly #context: HubContext;
   readonly #hubId: string;
   readonly #listener: FleetListener;
   readonly #profiles: Informer<ClusterProfile>;
@@ -54,7 +54,7 @@ export class Fleet implements Running {
   readonly #queue: WorkQueue;
   #controller: Running | undefined;
 
-  constructor(context: AddonContext, hubId: string, listener: FleetListener) {
+  constructor(context: HubContext, hubId: string, listener: FleetListener) {
     const { informers, clock } = context;
     this.#context = context;
     this.#hubId = hubId;
@@ -120,12 +120,13 @@ export class Fleet implements Running {
     this.#outages.forget(name);
     if (old) await this.#disconnect(old);
     if (!secret) return;
-    const { client: hub, clock, log } = this.#context;
+    const { client: hub, clock, log, connect } = this.#context;
     const member: Member = new Member({
       name,
       hubId: this.#hubId,
       hub,
       secret,
+      connect,
       clock,
       log,
       wanted: (key) => this.#listener.wanted(key, name),

@@ -7,11 +7,11 @@ import { ExponentialLimiter } from '../../../client/rate-limiter.ts';
 import { createEventRecorder } from '../../../client/recorder.ts';
 import { keyOf } from '../../../client/store.ts';
 import { WorkQueue } from '../../../client/work-queue.ts';
-import type { AddonContext } from '../../../component-base/addon.ts';
 import { ComponentManager, type Running } from '../../../component-base/component.ts';
 import { deepEqual } from '../../../schema/json/equal.ts';
 import { clusterId } from '../api/cluster-id.ts';
 import { kindKey, parseTemplateKey } from '../api/names.ts';
+import type { HubContext } from '../members/member.ts';
 import { ServicesController } from '../services/controller.ts';
 import { isLocalKind, selectorsByKind } from '../templates/select.ts';
 import { Deletions } from './deletions.ts';
@@ -27,14 +27,14 @@ import { Templates } from './templates.ts';
 /** A queue key that stands for the set of selected kinds. */
 const KINDS = 'kinds';
 
-export function startHub(context: AddonContext): Promise<Running> {
+export function startHub(context: HubContext): Promise<Running> {
   return ComponentManager.run(async (manager) => {
     await start(context, manager);
     return manager;
   });
 }
 
-async function start(context: AddonContext, manager: ComponentManager): Promise<void> {
+async function start(context: HubContext, manager: ComponentManager): Promise<void> {
   const { client, informers, clock, log } = context;
   const hubId = await clusterId(client);
   const queue = new WorkQueue({ name: 'federation', clock, rateLimiter: new ExponentialLimiter(20, 10_000) });

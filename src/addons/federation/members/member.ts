@@ -24,7 +24,12 @@ export interface Probe {
   readonly problem?: string;
 }
 
-export interface MemberOptions extends Pick<AddonContext, 'clock' | 'log'> {
+export interface HubContext extends AddonContext {
+  /** Opens a connection to a member. Default: HTTPS. */
+  readonly connect?: typeof createHttpClient;
+}
+
+export interface MemberOptions extends Pick<HubContext, 'clock' | 'log' | 'connect'> {
   readonly name: string;
   readonly hubId: string;
   readonly hub: Client;
@@ -55,13 +60,13 @@ export class Member implements Running {
   #rotateAfter = 0;
 
   constructor(options: MemberOptions) {
-    const { name, hubId, clock, wanted, onProgress } = options;
+    const { name, hubId, clock, wanted, onProgress, connect = createHttpClient } = options;
     const log = options.log.child({ member: name });
     this.name = name;
     this.#options = { ...options, log };
     this.#secret = options.secret;
     const config = { ...endpointOf(options.secret), token: () => tokenOf(this.#secret) };
-    const client = createHttpClient({ config, userAgent: 'skiff-federation', clock });
+    const client = connect({ config, userAgent: 'skiff-federation', clock });
     this.client = client;
     this.capacity = new Capacity(client, { clock, log });
     const namespaces = new MemberNamespaces(client, hubId, { clock, log });

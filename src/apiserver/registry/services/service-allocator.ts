@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto';
 import type { Service, ServiceSpec } from '../../../api/core/v1.gen.ts';
 import { type ApiError, errors } from '../../../api/machinery/errors.ts';
 import type { KubeObject, Mutable } from '../../../api/machinery/resource.ts';
@@ -8,6 +7,7 @@ import { formatTime } from '../../../schema/scalars/time.ts';
 import type { Operation, PutOperation, Store } from '../../../store/store.ts';
 import type { Clock } from '../../../utils/async/clock.ts';
 import { canonicalAddress } from '../../../utils/net/ip.ts';
+import { newUid } from '../../../utils/uid.ts';
 import type { WatchCache } from '../../cache/watch-cache.ts';
 import { needsHealthCheck } from '../../validation/networking/service.ts';
 import type { RegistryHooks, Reservation } from '../hooks.ts';
@@ -318,7 +318,7 @@ export class ServiceAllocator implements RegistryHooks {
       apiVersion: 'networking.k8s.io/v1',
       metadata: {
         name: ip,
-        uid: randomUUID(),
+        uid: newUid(),
         creationTimestamp: formatTime(this.#options.clock.now()),
         labels: {
           'ipaddress.kubernetes.io/ip-family': ip.includes(':') ? 'IPv6' : 'IPv4',

@@ -1,0 +1,80 @@
+import type { KubeObject, ResourceType } from '../../src/api/machinery/resource.ts';
+import type { Client } from '../../src/client/client.ts';
+import type { SimulatedCluster } from '../../src/simulation/cluster.ts';
+import type { Random } from '../../src/simulation/random.ts';
+import type { Step } from '../../src/simulation/scenario.ts';
+
+export type StepGenerator = (random: Random) => Step;
+
+/** One area of a seed's workload. Its invariants are observers that it adds to the cluster. */
+export interface Feature {
+  /** The first steps of a seed, so that later ones find something to act on. */
+  readonly first: readonly StepGenerator[];
+  readonly actions: readonly StepGenerator[];
+  /** Resources whose writes and watches are worth a fault. */
+  readonly resources: readonly string[];
+  /** Removes what a user has put in the way of convergence. */
+  finish?(): Promise<unknown>;
+  /** What is not in its end state. */
+  pending?(): Iterable<string>;
+}
+
+export type StartFeature = (cluster: SimulatedCluster, random: Random) => Feature | Promise<Feature>;
+
+export const NAMESPACE = 'shop';
+/** A user's finalizer. */
+export const HOLD = 'example.com/hold';
+
+export const step = (description: string, run: () => unknown): Step => ({ description, run });
+
+export const isLive = ({ metadata }: KubeObject): boolean => !metadata.deletionTimestamp;
+
+export const podTemplate = (app: string, image = 'v1', spec: object = {}) => ({
+  metadata: { labels: { app } },
+  spec: { containers: [{ name: 'main', image: `app:${image}`, resources: { requests: { cpu: '1' } } }], ...spec },
+});
+
+export const claimSpec = { accessModes: ['ReadWriteOnce' as const], resources: { requests: { storage: '1Gi' } } };
+
+export function apply<T extends KubeObject>(
+  client: Client,
+  type: ResourceType<T>,
+  namespace: string,
+  body: { readonly metadata: { readonly name: string } & Record<string, unknown> } & Record<string, unknown>,
+): Promise<T> {
+  const options = { fieldManager: 'user', force: true };
+  return client.resource(type).patch(namespace, body.metadata.name, { type: 'apply', body }, options);
+}
+
+export const merge = <T extends KubeObject>(
+  client: Client,
+  type: ResourceType<T>,
+  namespace: string,
+  name: string,
+  body: object,
+) => client.resource(type).patch(namespace, name, { type: 'merge', body });
+
+export function deleteStep(
+  client: Client,
+  type: ResourceType,
+  name: string,
+  random: Random,
+  namespace = NAMESPACE,
+): Step {
+  const propagationPolicy = random.pick(['Background', 'Foreground', 'Orphan'] as const);
+  return step(`delete ${type.kind} ${namespace}/${name} (${propagationPolicy})`, () =>
+    client.resource(type).delete(namespace, name, { propagationPolicy }),
+  );
+}
+
+export function scaleStep(
+  client: Client,
+  type: ResourceType,
+  name: string,
+  replicas: number,
+  namespace = NAMESPACE,
+): Step {
+  return step(`scale ${type.kind} ${namespace}/${name} to ${replicas}`, () =>
+    merge(client, type, namespace, name, { spec: { replicas } }),
+  );
+}

@@ -1,0 +1,53 @@
+import { nodes, type Pod, pods, services } from '../../../src/api/core/v1.gen.ts';
+import { isPodTerminal } from '../../../src/api/helpers/pod-status.ts';
+import type { KubeObject, ResourceType } from '../../../src/api/machinery/resource.ts';
+import type { SimulatedCluster } from '../../../src/simulation/cluster.ts';
+import { isOfType } from '../../../src/simulation/cluster-state.ts';
+import { nameOf } from '../../../src/simulation/trace.ts';
+
+/** No two objects hold the same cluster IP, node port, pod IP or pod CIDR. */
+export function addressInvariant({ observers, state, world }: SimulatedCluster): void {
+  function unique<T extends KubeObject>(type: ResourceType<T>, addressesOf: (object: T) => readonly unknown[]): void {
+    observers.push({
+      onWrite({ before, after }) {
+        if (!isOfType(type, after)) return;
+        const old = isOfType(type, before) ? addressesOf(before) : [];
+        for (const address of addressesOf(after).filter((one) => one && !old.includes(one))) {
+          const other = state.list(type).find((one) => one !== after && addressesOf(one).includes(address));
+          if (other)
+            world.fail('no address is given out twice', `${nameOf(after)} and ${nameOf(other)} have ${address}`);
+        }
+      },
+    });
+  }
+  unique(services, ({ spec }) => [spec.clusterIP, ...(spec.ports ?? []).map(({ nodePort }) => nodePort)]);
+  unique(pods, (pod) => (isPodTerminal(pod) ? [] : [pod.status.podIP]));
+  unique(nodes, ({ spec }) => [spec.podCIDR]);
+}
+
+/**
+ * A node's pods fit its CPUs, and a pod stays on its node. A new leader may bind too many from a stale cache, as in
+ * Kubernetes, and the kubelet rejects them. So with several schedulers only running pods count.
+ */
+export function capacityInvariant({ observers, state, world, controllers }: SimulatedCluster): void {
+  const takesRoom = (pod: KubeObject | undefined): pod is Pod =>
+    isOfType(pods, pod) &&
+    pod.metadata.deletionGracePeriodSeconds !== 0 &&
+    (controllers.length > 1 ? pod.status.phase === 'Running' : !!pod.spec.nodeName && !isPodTerminal(pod));
+  observers.push({
+    onWrite({ before, after }) {
+      if (!isOfType(pods, after)) return;
+      const { nodeName = '' } = after.spec;
+      if (isOfType(pods, before) && before.spec.nodeName && before.spec.nodeName !== nodeName)
+        world.fail('node capacity holds', `${nameOf(after)} was bound twice`);
+      if (takesRoom(before) || !takesRoom(after)) return;
+      const used = state
+        .list(pods)
+        .filter((pod) => takesRoom(pod) && pod.spec.nodeName === nodeName)
+        .reduce((sum, { spec }) => sum + Number(spec.containers[0]?.resources.requests?.cpu ?? 0), 0);
+      const capacity = Number(state.get(nodes, '', nodeName)?.status.allocatable?.cpu);
+      if (used > capacity)
+        world.fail('node capacity holds', `${nodeName} has ${capacity} CPUs, and its pods request ${used}`);
+    },
+  });
+}

@@ -1,0 +1,109 @@
+import { statefulsets } from '../../../src/api/apps/v1.gen.ts';
+import {
+  configmaps,
+  namespaces,
+  persistentvolumeclaims,
+  persistentvolumes,
+  pods,
+} from '../../../src/api/core/v1.gen.ts';
+import { claimNamesOf } from '../../../src/api/helpers/persistent-volumes.ts';
+import { isPodTerminal } from '../../../src/api/helpers/pod-status.ts';
+import type { KubeObject } from '../../../src/api/machinery/resource.ts';
+import type { SimulatedCluster } from '../../../src/simulation/cluster.ts';
+import { isOfType } from '../../../src/simulation/cluster-state.ts';
+import { nameOf, type Write } from '../../../src/simulation/trace.ts';
+import { HOLD, isLive, NAMESPACE } from '../feature.ts';
+
+export const NO_DATA_LOSS = 'no data is deleted without a request';
+
+export const beginsDeletion = ({ before, after }: Write): boolean =>
+  !!before && isLive(before) && !(after && isLive(after));
+export const isOrphaning = (object: KubeObject | undefined): boolean =>
+  !!object?.metadata.finalizers?.includes('orphan');
+
+/** Claims, volumes, ConfigMaps and users' finalizers go only when a user's request covers them. */
+export function dataInvariants({ observers, state, world }: SimulatedCluster): void {
+  /** UIDs of objects whose deletion may take their dependents along. */
+  const cascading = new Set<string>();
+  /** "OWNER DEPENDENT": the dependent existed when its owner was deleted with the Orphan policy. */
+  const orphans = new Set<string>();
+  /** UIDs of claims that a StatefulSet's retention policy has given up. */
+  const surplus = new Set<string>();
+  /** By claim UID: the pods that were using it when it was deleted. */
+  const users = new Map<string, readonly string[]>();
+
+  function noteRetention(set: KubeObject | undefined, isDeleted: boolean): void {
+    if (!isOfType(statefulsets, set)) return;
+    const { whenDeleted, whenScaled } = set.spec.persistentVolumeClaimRetentionPolicy ?? {};
+    for (const { metadata } of state.list(persistentvolumeclaims, NAMESPACE)) {
+      const ordinal = Number(new RegExp(`^data-${set.metadata.name}-(\\d+)$`).exec(metadata.name)?.[1]);
+      const isScaledAway = whenScaled === 'Delete' && ordinal >= (set.spec.replicas ?? 1);
+      if (isScaledAway || (isDeleted && whenDeleted === 'Delete' && ordinal >= 0)) surplus.add(metadata.uid);
+    }
+  }
+
+  function isCovered(object: KubeObject): boolean {
+    const namespace = state.get(namespaces, '', NAMESPACE);
+    if (namespace && !isLive(namespace)) return true;
+    const { uid, ownerReferences = [] } = object.metadata;
+    const isGivenUp = (owner: string) => {
+      const stored = state.byUid(owner);
+      return !(stored && isLive(stored)) && (cascading.has(owner) || !orphans.has(`${owner} ${uid}`));
+    };
+    if (object.metadata.name.startsWith('data-') && surplus.has(uid)) return true;
+    // A claim that a stale controller created for a StatefulSet that was being deleted never held data.
+    if (object.metadata.name.startsWith('data-') && isOfType(persistentvolumeclaims, object) && object.spec.volumeName)
+      return false;
+    return ownerReferences.length > 0 && ownerReferences.every((owner) => isGivenUp(owner.uid));
+  }
+
+  function onDeletion({ object, after, actor }: Write): void {
+    const { uid, name } = object.metadata;
+    const isData = isOfType(persistentvolumeclaims, object) || isOfType(configmaps, object);
+    if (isData && actor !== 'user' && !isCovered(object)) world.fail(NO_DATA_LOSS, `${nameOf(object)} was deleted`);
+    if (isOrphaning(after))
+      for (const { metadata } of state.all())
+        if (metadata.ownerReferences?.some((owner) => owner.uid === uid)) orphans.add(`${uid} ${metadata.uid}`);
+    if (object.kind !== 'PersistentVolumeClaim') return;
+    const using = state
+      .list(pods, NAMESPACE)
+      .filter((pod) => pod.status.phase === 'Running' && claimNamesOf(pod).includes(name));
+    users.set(
+      uid,
+      using.map(({ metadata }) => metadata.uid),
+    );
+  }
+
+  observers.push({
+    onWrite(write) {
+      const { before, after, object, actor } = write;
+      const { uid, namespace } = object.metadata;
+      if (isOfType(persistentvolumes, object) && beginsDeletion(write) && state.byUid(object.spec.claimRef?.uid ?? ''))
+        world.fail(NO_DATA_LOSS, `${nameOf(object)} was deleted, but its claim exists`);
+      if (namespace !== NAMESPACE) return;
+      const isDeletionRequest = beginsDeletion(write) || (actor === 'user' && !isLive(object));
+      const cascades = isDeletionRequest && !isOrphaning(after) && (beginsDeletion(write) || isOrphaning(before));
+      if (cascades) cascading.add(uid);
+      noteRetention(object, cascades);
+      if (object.kind === 'PersistentVolumeClaim') {
+        const set = state.get(statefulsets, NAMESPACE, 'db');
+        noteRetention(set, cascading.has(set?.metadata.uid ?? ''));
+      }
+      if (beginsDeletion(write)) onDeletion(write);
+      if (
+        before?.metadata.finalizers?.includes(HOLD) &&
+        !after?.metadata.finalizers?.includes(HOLD) &&
+        actor !== 'user'
+      )
+        world.fail(NO_DATA_LOSS, `${nameOf(object)} lost a user's finalizer`);
+      for (const pod of after ? [] : (users.get(uid) ?? []).map((one) => state.byUid(one)))
+        if (isOfType(pods, pod) && !isPodTerminal(pod) && pod.metadata.deletionGracePeriodSeconds !== 0)
+          world.fail(NO_DATA_LOSS, `${nameOf(object)} is gone, but ${nameOf(pod)} uses it`);
+    },
+    onRestore() {
+      users.clear();
+      orphans.clear();
+      noteRetention(state.get(statefulsets, NAMESPACE, 'db'), false);
+    },
+  });
+}

@@ -1,0 +1,78 @@
+import { statefulsets } from '../../../src/api/apps/v1.gen.ts';
+import type { KubeObject } from '../../../src/api/machinery/resource.ts';
+import type { SimulatedCluster } from '../../../src/simulation/cluster.ts';
+import { isOfType } from '../../../src/simulation/cluster-state.ts';
+import { nameOf } from '../../../src/simulation/trace.ts';
+import { getOrCreate } from '../../../src/utils/collections/get-or-create.ts';
+import { beginsDeletion, isOrphaning, NO_DATA_LOSS } from './data.ts';
+
+/** The namespace of the federated workloads. */
+export const FLEET = 'fleet';
+const PINNED = 'federated volumes and Jobs stay where they are';
+
+/** "data-db-0" belongs to "db". Other claims stand for themselves. */
+const ownerOf = (claim: string) => /^data-(.+)-\d+$/.exec(claim)?.[1] ?? claim;
+const isWorkload = ({ kind }: KubeObject) => kind === 'StatefulSet' || kind === 'Deployment' || kind === 'Job';
+
+/** Compares what happens in the members with what users have asked of the hub. */
+export function federationInvariants(hub: SimulatedCluster, members: readonly SimulatedCluster[]): void {
+  const { world } = hub;
+  /** By template name: how many of its claims may still be deleted. */
+  const deletable = new Map<string, number>();
+  const deleted = new Set<string>();
+  const cascaded = new Set<string>();
+  /** By template name: the member of each creation of a copy. */
+  const starts = new Map<string, string[]>();
+  /** Templates that may have copies in several members. */
+  const free = new Set(['mobile']);
+  const permit = (name: string, count: number) => deletable.set(name, (deletable.get(name) ?? 0) + count);
+  const replicas = new Map<string, number>();
+  const observeReplicas = (set: KubeObject) => {
+    if (!isOfType(statefulsets, set)) return;
+    const [name, count] = [set.metadata.name, set.spec.replicas ?? 1];
+    permit(name, Math.max(0, (replicas.get(name) ?? 0) - count));
+    replicas.set(name, count);
+    // Replicas that have not started may be divided among members.
+    if (count > 1 && !starts.has(name)) free.add(name);
+  };
+
+  hub.observers.push({
+    onWrite(write) {
+      const { object, actor } = write;
+      const { name, namespace } = object.metadata;
+      if (namespace !== FLEET || actor !== 'user') return;
+      observeReplicas(object);
+      if (!write.before && deleted.has(name)) free.add(name);
+      if (!beginsDeletion(write) && !write.before?.metadata.deletionTimestamp) return;
+      deleted.add(name);
+      if (isOrphaning(write.after) && object.kind !== 'PersistentVolumeClaim') return;
+      cascaded.add(name);
+      permit(name, Number.POSITIVE_INFINITY);
+    },
+    onRestore() {
+      for (const set of hub.state.list(statefulsets, FLEET)) observeReplicas(set);
+      for (const name of deleted) free.add(name);
+    },
+  });
+
+  for (const member of members)
+    member.observers.push({
+      onWrite(write) {
+        const { object } = write;
+        const { name, namespace } = object.metadata;
+        if (namespace !== FLEET) return;
+        const lost = () => world.fail(NO_DATA_LOSS, `${member.name} lost ${nameOf(object)}`);
+        if (object.kind === 'PersistentVolumeClaim' && beginsDeletion(write)) {
+          if ((deletable.get(ownerOf(name)) ?? 0) < 1) lost();
+          permit(ownerOf(name), -1);
+        }
+        if (!isWorkload(object) || free.has(name)) return;
+        if (beginsDeletion(write) && !cascaded.has(name) && !(deleted.has(name) && isOrphaning(write.after))) lost();
+        if (write.before) return;
+        const places = getOrCreate(starts, name, (): string[] => []);
+        places.push(member.name);
+        if ((object.kind === 'Job' ? places.length : new Set(places).size) > 1)
+          world.fail(PINNED, `${nameOf(object)} started in ${places.join(', then in ')}`);
+      },
+    });
+}

@@ -1,0 +1,128 @@
+import { namespaces, nodes } from '../../src/api/core/v1.gen.ts';
+import { ApiError } from '../../src/api/machinery/errors.ts';
+import { NoResponseError } from '../../src/client/no-response-error.ts';
+import { type ClusterOptions, SimulatedCluster } from '../../src/simulation/cluster.ts';
+import { backups } from '../../src/simulation/faults.ts';
+import type { Random } from '../../src/simulation/random.ts';
+import { type Plan, type Scenario, withPause } from '../../src/simulation/scenario.ts';
+import type { World } from '../../src/simulation/world.ts';
+import { clusterFaults } from './cluster-faults.ts';
+import { type Feature, NAMESPACE, type StartFeature } from './feature.ts';
+import { addressInvariant, capacityInvariant } from './invariants/allocation.ts';
+import { identityInvariant, jobInvariant } from './invariants/at-most-once.ts';
+import { dataInvariants } from './invariants/data.ts';
+import { leftovers } from './invariants/leftovers.ts';
+import { drains } from './workloads/drains.ts';
+import { federation, federationAddon, Site } from './workloads/federation.ts';
+import { batch } from './workloads/jobs.ts';
+import { owners } from './workloads/owners.ts';
+import { queues, queuesAddon } from './workloads/queues.ts';
+import { quotas } from './workloads/quotas.ts';
+import { rollouts } from './workloads/rollouts.ts';
+import { serviceWorkload } from './workloads/services.ts';
+import { volumes } from './workloads/volumes.ts';
+
+const ACTIONS = 12;
+const common: readonly StartFeature[] = [rollouts, volumes, volumes, batch, owners, serviceWorkload, quotas, drains];
+
+function simulationOf(count: number, cpu: number, random: Random): ClusterOptions['simulation'] {
+  const around = { startup: '10ms..1s', termination: '10ms..2s' };
+  return {
+    seed: random.int(0, 2 ** 30),
+    nodeGroups: [{ name: 'node', count, capacity: { cpu: String(cpu) } }],
+    podStages: [
+      { selector: 'app=batch', ...around, run: '100ms..3s', failureRate: 0.15 },
+      { selector: 'app=task', ...around, run: '1s..1m' },
+      around,
+    ],
+  };
+}
+
+/** Each seed uses a few features and a few kinds of fault, so that its steps collide. */
+export const skiffScenario: Scenario = async (world) => {
+  const random = world.random.fork('shape');
+  const [hasFederation, hasQueues] = [random.chance(0.12), random.chance(0.12)];
+  const sites = hasFederation ? await startSites(world, random) : [];
+  const cluster = await SimulatedCluster.start(world, {
+    name: 'main',
+    simulation: simulationOf(random.int(2, 3), random.pick([2, 4, 8]), random),
+    highAvailability: random.chance(0.2),
+    serviceRange: '10.96.0.0/29',
+    nodePorts: [30000, 30003],
+    ...((hasFederation || hasQueues) && {
+      addons: (hub) => [...(hasFederation ? [federationAddon(sites, hub)] : []), ...(hasQueues ? [queuesAddon] : [])],
+    }),
+  });
+  const clusters = [cluster, ...sites.map((site) => site.cluster)];
+  for (const one of clusters)
+    for (const add of [dataInvariants, identityInvariant, jobInvariant, addressInvariant, capacityInvariant]) add(one);
+  await cluster.client.resource(namespaces).create('', { metadata: { name: NAMESPACE } });
+  await world.time.sleep(100);
+
+  const features: Feature[] = hasFederation ? [await federation(cluster, sites, random.fork('federation'))] : [];
+  const count = hasFederation || hasQueues ? random.int(0, 1) : random.int(1, 3);
+  const chosen = new Set([...(hasQueues ? [queues] : []), ...Array.from({ length: count }, () => random.pick(common))]);
+  for (const start of chosen) features.push(await start(cluster, random.fork(features.length)));
+
+  return {
+    steps: stepsOf(cluster, features, random.chance(hasFederation ? 0.5 : 0.1), world.random.fork('steps')),
+    async pending() {
+      try {
+        await addCapacity(cluster);
+        for (const feature of features) await feature.finish?.();
+      } catch (error) {
+        if (error instanceof ApiError || error instanceof NoResponseError) return `a request fails: ${error.message}`;
+        throw error;
+      }
+      const all = [
+        ...clusters.flatMap((one) => [...leftovers(one)]),
+        ...features.flatMap((one) => [...(one.pending?.() ?? [])]),
+      ];
+      return all.length > 0 ? all.slice(0, 4).join('; ') : undefined;
+    },
+  };
+};
+
+async function startSites(world: World, random: Random): Promise<Site[]> {
+  const start = (name: string) => SimulatedCluster.start(world, { name, simulation: simulationOf(1, 32, random) });
+  return (await Promise.all(['east', 'west'].map(start))).map((cluster) => new Site(cluster));
+}
+
+function stepsOf(
+  cluster: SimulatedCluster,
+  features: readonly Feature[],
+  restores: boolean,
+  random: Random,
+): Plan['steps'] {
+  const all = clusterFaults(
+    cluster,
+    features.flatMap(({ resources }) => resources),
+  );
+  const faults = Array.from({ length: 4 }, () => random.pick(all));
+  const generators = [
+    ...features.flatMap(({ first }) => first),
+    ...Array.from({ length: ACTIONS }, () => random.pick(random.pick(features).actions)),
+  ];
+  const steps = generators.flatMap((action, i) => {
+    const own = random.fork(i);
+    const before = own.chance(0.35)
+      ? [withPause(own.pick(faults)(own.fork('fault')), own.pick([0, 0, 0, 10_000]))]
+      : [];
+    return [...before, withPause(action(own.fork('action')), own.pick([0, 10, 30, 100, 1000, 3000, 3000, 10_000]))];
+  });
+  if (!restores) return steps;
+  const { backUp, restore } = backups(cluster);
+  const at = random.int(0, steps.length / 2);
+  return steps
+    .toSpliced(random.int(at + 1, steps.length), 0, withPause(restore, 3000))
+    .toSpliced(at, 0, withPause(backUp, 0));
+}
+
+/** Lets every pod run, so that the end state does not depend on which pods won. */
+async function addCapacity({ client, state }: SimulatedCluster): Promise<void> {
+  const cpu = '64';
+  const patch = { type: 'merge', body: { status: { capacity: { cpu }, allocatable: { cpu } } } } as const;
+  for (const { metadata, status } of state.list(nodes))
+    if (status.allocatable?.cpu !== cpu)
+      await client.resource(nodes).patch('', metadata.name, patch, { subresource: 'status' });
+}

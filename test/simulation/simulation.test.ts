@@ -1,0 +1,29 @@
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { expect, test } from 'vitest';
+import { runSeed } from '../../src/simulation/run.ts';
+import { skiffScenario } from './scenario.ts';
+
+const run = promisify(execFile);
+
+test.for([1, 2, 3, 4, 5, 6])('seed %i violates no invariant', async (seed) => {
+  const { violation, writes } = await runSeed(skiffScenario, { seed });
+  expect(violation, `npm run simulator -- --first ${seed} --seeds 1`).toBeUndefined();
+  expect(writes).toBeGreaterThan(200);
+});
+
+test('a seed gives the same trace in a fresh process as after other seeds', async () => {
+  const seed = Number(process.env.SEED ?? 7);
+  let trace = '';
+  const other = run(process.execPath, [`${import.meta.dirname}/run.ts`, '--replay', String(seed)], {
+    maxBuffer: 2 ** 26,
+  });
+  await runSeed(skiffScenario, {
+    seed,
+    trace(line) {
+      trace += `${line}\n`;
+    },
+  });
+  expect(trace).toContain('creates Pod');
+  expect((await other).stdout.split('\n')).toEqual(trace.split('\n'));
+});

@@ -1,0 +1,220 @@
+import { setAddon } from '../../../src/addon-manager/commands.ts';
+import { federation as addon } from '../../../src/addons/federation/addon.ts';
+import { HUB_NAMESPACE, MOVE_VOLUMES_ANNOTATION } from '../../../src/addons/federation/api/names.ts';
+import { templatedeletions } from '../../../src/addons/federation/api/template-deletion.ts';
+import { joinFederation } from '../../../src/addons/federation/commands/join.ts';
+import { leaveFederation } from '../../../src/addons/federation/commands/leave.ts';
+import { taintMember } from '../../../src/addons/federation/commands/taint.ts';
+import { startHub } from '../../../src/addons/federation/hub/hub.ts';
+import { detachPlacements } from '../../../src/addons/federation/hub/placements.ts';
+import { removeAdmissionPolicies } from '../../../src/addons/federation/templates/admission-policy.ts';
+import { deployments, statefulsets } from '../../../src/api/apps/v1.gen.ts';
+import { jobs } from '../../../src/api/batch/v1.gen.ts';
+import { clusterprofiles } from '../../../src/api/contracts/federation/cluster-profile.ts';
+import { propagationpolicies } from '../../../src/api/contracts/federation/policies.ts';
+import { namespaces, persistentvolumeclaims } from '../../../src/api/core/v1.gen.ts';
+import type { ResourceType } from '../../../src/api/machinery/resource.ts';
+import { NoResponseError } from '../../../src/client/no-response-error.ts';
+import type { Addon } from '../../../src/component-base/addon.ts';
+import type { SimulatedCluster } from '../../../src/simulation/cluster.ts';
+import { Connection, type Route } from '../../../src/simulation/connection.ts';
+import { seconds } from '../../../src/simulation/faults.ts';
+import type { Incarnation } from '../../../src/simulation/process.ts';
+import type { Random } from '../../../src/simulation/random.ts';
+import { messageOf } from '../../../src/utils/errors/message-of.ts';
+import {
+  apply,
+  claimSpec,
+  deleteStep,
+  type Feature,
+  merge,
+  podTemplate,
+  type StepGenerator,
+  scaleStep,
+  step,
+} from '../feature.ts';
+import { FLEET, federationInvariants } from '../invariants/federation.ts';
+
+/** A member, and the network between it and the hub. */
+export class Site {
+  readonly cluster: SimulatedCluster;
+  readonly server: string;
+  readonly route: Route;
+  outages = 0;
+
+  constructor(cluster: SimulatedCluster) {
+    const route = cluster.route();
+    this.cluster = cluster;
+    this.server = `https://${cluster.name}.test`;
+    this.route = (userAgent) => (this.outages > 0 ? undefined : route(userAgent));
+  }
+}
+
+export function federationAddon(sites: readonly Site[], hub: Incarnation): Addon {
+  const routeTo = (server: string): Route => sites.find((site) => site.server === server)?.route ?? (() => undefined);
+  const controlPlane: Addon['controlPlane'] = addon.controlPlane && {
+    ...addon.controlPlane,
+    startOnLeader: (context) =>
+      startHub({ ...context, connect: ({ config }) => new Connection(hub, routeTo(config.server), 'hub') }),
+    cleanUp: ({ client }) => removeAdmissionPolicies(client).then(() => detachPlacements(client)),
+  };
+  return { ...addon, enabledByDefault: true, controlPlane };
+}
+
+const workload = (name: string, replicas: number, podSpec?: object) => ({
+  replicas,
+  selector: { matchLabels: { app: name } },
+  template: podTemplate(name, 'v1', podSpec),
+});
+
+/** It loses a claim with every replica that goes. Only "mobile" may move, by its policy. */
+const database = (name: string) => ({
+  metadata: { name, labels: name === 'mobile' ? { mobile: '' } : {} },
+  spec: {
+    ...workload(name, 1),
+    podManagementPolicy: 'Parallel',
+    persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete', whenScaled: 'Delete' },
+    volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claimSpec }],
+  },
+});
+
+const types: Readonly<Record<string, ResourceType>> = {
+  db: statefulsets,
+  mobile: statefulsets,
+  app: deployments,
+  task: jobs,
+};
+
+/** Commands report every failure as an Error, and a user would run them again. */
+const command = (work: Promise<unknown>) =>
+  work.catch((error: unknown) => {
+    throw error instanceof TypeError ? error : new NoResponseError(messageOf(error));
+  });
+
+export async function federation(hub: SimulatedCluster, sites: readonly Site[], choices: Random): Promise<Feature> {
+  const { client, state, world } = hub;
+  const clock = world.time;
+  const join = ({ cluster, server }: Site) =>
+    joinFederation(client, {
+      name: cluster.name,
+      labels: { tier: 'a' },
+      config: { server },
+      clock,
+      connect: () => cluster.client.as('join'),
+    });
+  const applyPolicy = (name: string, rules: object = {}) => {
+    const labelSelector = {
+      matchExpressions: [{ key: 'mobile', operator: name === 'mobile' ? 'Exists' : 'DoesNotExist' }],
+    };
+    const spec = {
+      resourceSelectors: [statefulsets, deployments, jobs].map(({ group, kind }) => ({
+        apiVersion: `${group}/v1`,
+        kind,
+        labelSelector,
+      })),
+      ...(name === 'urgent' && { priority: 9, preemption: 'Always' }),
+      placement: {
+        clusterAffinity: { labelSelector: { matchLabels: { tier: 'a' } } },
+        clusterTolerations: [{ key: 'cluster.karmada.io/unreachable', operator: 'Exists', tolerationSeconds: 0 }],
+        replicaScheduling: { replicaSchedulingType: 'Divided' },
+        ...rules,
+      },
+    };
+    const annotations = name === 'mobile' ? { [MOVE_VOLUMES_ANNOTATION]: 'true' } : {};
+    return apply(client, propagationpolicies, FLEET, { metadata: { name, annotations }, spec });
+  };
+  await clock.sleep(3000);
+  await client.resource(namespaces).create('', { metadata: { name: FLEET } });
+  await Promise.all(sites.map(join));
+  for (const name of ['all', 'mobile']) await applyPolicy(name);
+  await clock.sleep(3000);
+  federationInvariants(
+    hub,
+    sites.map(({ cluster }) => cluster),
+  );
+
+  const create = (name: string) =>
+    step(`apply ${types[name]?.kind} ${FLEET}/${name}`, async () => {
+      const metadata = { name };
+      if (name === 'task') {
+        const template = podTemplate(name, 'v1', { restartPolicy: 'Never' });
+        return apply(client, jobs, FLEET, { metadata, spec: { template } });
+      }
+      if (name !== 'app') return apply(client, statefulsets, FLEET, database(name));
+      await apply(client, persistentvolumeclaims, FLEET, { metadata: { name: 'files' }, spec: claimSpec });
+      const volumes = [{ name: 'files', persistentVolumeClaim: { claimName: 'files' } }];
+      return apply(client, deployments, FLEET, { metadata, spec: workload(name, 1, { volumes }) });
+    });
+  const names = ['db', choices.pick(['mobile', 'app', 'task', 'task'])];
+  const onSite =
+    (make: (site: Site, name: string, random: Random) => ReturnType<StepGenerator>): StepGenerator =>
+    (random) => {
+      const site = random.pick(sites);
+      return make(site, site.cluster.name, random);
+    };
+  const enable = () => setAddon(client, addon.name, 'enabled', clock);
+  let wasDisabled = false;
+  return {
+    first: names.map((name) => () => create(name)),
+    actions: [
+      (random) => create(random.pick(Object.keys(types))),
+      (random) => scaleStep(client, statefulsets, random.pick(['db', 'db', 'mobile']), random.int(0, 3), FLEET),
+      (random) => {
+        const name = random.pick([...names, ...names, 'files']);
+        return deleteStep(client, types[name] ?? persistentvolumeclaims, name, random, FLEET);
+      },
+      onSite((_, member, random) => {
+        const name = random.pick(['all', 'mobile', 'urgent']);
+        if (random.chance(0.3))
+          return step(`delete PropagationPolicy ${name}`, () =>
+            client.resource(propagationpolicies).delete(FLEET, name),
+          );
+        const rules = random.chance(0.7) ? { clusterAffinity: { clusterNames: [member] } } : undefined;
+        return step(`apply PropagationPolicy ${name} for ${rules ? member : 'tier a'}`, () => applyPolicy(name, rules));
+      }),
+      onSite((_, member, random) => {
+        const tier = random.pick(['a', 'b', 'b']);
+        return step(`label member ${member} tier=${tier}`, () =>
+          merge(client, clusterprofiles, HUB_NAMESPACE, member, { metadata: { labels: { tier } } }),
+        );
+      }),
+      onSite((_, member, random) => {
+        const change = random.pick(['x:NoExecute', 'x:NoSchedule', 'x-']);
+        return step(`taint member ${member} ${change}`, () =>
+          command(taintMember(client, member, [change], clock.now())),
+        );
+      }),
+      onSite((site, name, random) =>
+        random.chance(0.5)
+          ? step(`join ${name}`, () => command(join(site)))
+          : step(`leave ${name} --force`, () => command(leaveFederation(client, { name, force: true, clock }))),
+      ),
+      onSite((site, name, random) => {
+        if (random.chance(0.15))
+          return step('disable the federation add-on for 5 s', async () => {
+            wasDisabled = true;
+            await command(setAddon(client, addon.name, 'disabled', clock));
+            clock.after(5000, () => void enable().catch(() => {}));
+          });
+        const ms = random.pick([5000, 60_000]);
+        return step(`the hub cannot reach ${name} for ${seconds(ms)}`, () => {
+          site.outages++;
+          for (const watch of hub.controllers.flatMap(({ watches }) => [...watches]))
+            if (watch.route === site.route) watch.abort(new NoResponseError('the network is partitioned'));
+          world.repairAfter(ms, () => site.outages--);
+        });
+      }),
+    ],
+    resources: ['placements', 'statefulsets', 'jobs', 'templatedeletions', 'clusterprofiles'],
+    async finish() {
+      if (wasDisabled) await command(enable());
+      wasDisabled = false;
+      for (const site of sites)
+        if (!state.get(clusterprofiles, HUB_NAMESPACE, site.cluster.name)) await command(join(site));
+    },
+    *pending() {
+      for (const { metadata, spec } of state.list(templatedeletions))
+        if (spec.pending.length > 0) yield `TemplateDeletion ${metadata.name} has not been carried out`;
+    },
+  };
+}

@@ -1,0 +1,78 @@
+import { cronjobs, type Job, jobs } from '../../../src/api/batch/v1.gen.ts';
+import { pods } from '../../../src/api/core/v1.gen.ts';
+import {
+  apply,
+  deleteStep,
+  isLive,
+  merge,
+  NAMESPACE,
+  podTemplate,
+  type StartFeature,
+  type StepGenerator,
+  step,
+} from '../feature.ts';
+import { deleteSomePod } from './rollouts.ts';
+
+const names = ['batch-1', 'batch-2'];
+
+export const isJobFinished = ({ status }: Job): boolean =>
+  status.conditions?.some(({ type, status }) => status === 'True' && (type === 'Complete' || type === 'Failed')) ??
+  false;
+
+export const batch: StartFeature = (cluster) => {
+  const { client, state } = cluster;
+  const template = podTemplate('batch', 'v1', { restartPolicy: 'Never' });
+  const create: StepGenerator = (random) => {
+    const name = random.pick(names);
+    const spec = {
+      completionMode: random.pick(['Indexed', 'Indexed', 'NonIndexed'] as const),
+      completions: random.int(1, 4),
+      parallelism: random.int(1, 3),
+      ...(random.chance(0.2) && { ttlSecondsAfterFinished: 5 }),
+      ...(random.chance(0.3) && { podReplacementPolicy: 'Failed' as const }),
+    };
+    return step(`create Job ${name} ${JSON.stringify(spec)}`, () =>
+      client.resource(jobs).create(NAMESPACE, { metadata: { name }, spec: { ...spec, backoffLimit: 2, template } }),
+    );
+  };
+  const suspend = (name: string, value: boolean) => merge(client, jobs, NAMESPACE, name, { spec: { suspend: value } });
+  const applyCronJob: StepGenerator = (random) => {
+    const concurrencyPolicy = random.pick(['Allow', 'Forbid', 'Replace']);
+    const spec = {
+      schedule: '*/2 * * * *',
+      timeZone: 'UTC',
+      concurrencyPolicy,
+      jobTemplate: { spec: { backoffLimit: 0, template } },
+    };
+    return step(`apply CronJob report (${concurrencyPolicy})`, () =>
+      apply(client, cronjobs, NAMESPACE, { metadata: { name: 'report' }, spec }),
+    );
+  };
+  return {
+    first: [create],
+    actions: [
+      create,
+      create,
+      (random) => (random.chance(0.5) ? applyCronJob(random) : deleteSomePod(cluster)(random)),
+      (random) => deleteStep(client, jobs, random.pick(names), random),
+      (random) => {
+        const [name, value] = [random.pick(names), random.chance(0.5)];
+        return step(`${value ? 'suspend' : 'resume'} Job ${name}`, () => suspend(name, value));
+      },
+    ],
+    resources: ['pods', 'jobs'],
+    async finish() {
+      for (const { metadata, spec } of state.list(jobs, NAMESPACE))
+        if (spec.suspend) await suspend(metadata.name, false);
+      for (const { metadata, spec } of state.list(cronjobs, NAMESPACE))
+        if (!spec.suspend) await merge(client, cronjobs, NAMESPACE, metadata.name, { spec: { suspend: true } });
+    },
+    *pending() {
+      for (const job of state.list(jobs, NAMESPACE).filter(isLive))
+        if (!isJobFinished(job)) yield `Job ${job.metadata.name} has not finished`;
+      for (const { metadata } of state.list(pods, NAMESPACE))
+        if (metadata.finalizers?.includes('batch.kubernetes.io/job-tracking'))
+          yield `Pod ${metadata.name} keeps its Job's finalizer`;
+    },
+  };
+};

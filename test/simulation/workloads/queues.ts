@@ -1,0 +1,84 @@
+import { queues as addon } from '../../../src/addons/queues/addon.ts';
+import { PRIORITY_LABEL } from '../../../src/addons/queues/api/names.ts';
+import { type Workload, workloadpriorityclasses, workloads } from '../../../src/addons/queues/api/resources.ts';
+import { isFinished } from '../../../src/addons/queues/api/workload-status.ts';
+import { startQueues } from '../../../src/addons/queues/controllers/start.ts';
+import { jobs } from '../../../src/api/batch/v1.gen.ts';
+import { namespaces, pods } from '../../../src/api/core/v1.gen.ts';
+import { isPodTerminal } from '../../../src/api/helpers/pod-status.ts';
+import type { Addon } from '../../../src/component-base/addon.ts';
+import { deepEqual } from '../../../src/schema/json/equal.ts';
+import { isOfType } from '../../../src/simulation/cluster-state.ts';
+import { Team } from '../../support/queues.ts';
+import { deleteStep, isLive, type StartFeature, type StepGenerator, step } from '../feature.ts';
+import { isJobFinished } from './jobs.ts';
+
+/** In CPUs, of which each pod requests one. Two teams have half each, and lend what they do not use. */
+const QUOTA = 4;
+const names = ['train-1', 'train-2', 'train-3'];
+
+export const queuesAddon: Addon = {
+  ...addon,
+  enabledByDefault: true,
+  controlPlane: addon.controlPlane && { ...addon.controlPlane, startOnLeader: startQueues },
+};
+
+function granted(workload: Workload): number {
+  const { spec, status } = workload;
+  const count = isFinished(workload) ? 0 : (status?.admission?.podSetAssignments[0]?.count ?? 0);
+  return Math.min(count, (spec.podSets[0]?.count ?? 0) - (status?.reclaimablePods?.[0]?.count ?? 0));
+}
+
+export const queues: StartFeature = async (cluster) => {
+  const { client, state, world } = cluster;
+  await world.time.sleep(3000);
+  await client.resource(workloadpriorityclasses).create('', { metadata: { name: 'high' }, value: 1 });
+  const preemption = { reclaimWithinCohort: 'Any', withinClusterQueue: 'LowerPriority' } as const;
+  const teams: Team[] = [];
+  for (const name of ['red', 'blue']) {
+    await client.resource(namespaces).create('', { metadata: { name } });
+    teams.push(await new Team(client, name).setUp({ cpu: String(QUOTA / 2) }, { cohortName: 'all', preemption }));
+  }
+  const queuedPods = () => teams.flatMap(({ name }) => state.list(pods, name));
+  cluster.observers.push({
+    onWrite({ before, after }) {
+      if (!isOfType(workloads, after)) return;
+      const total = state.list(workloads).reduce((sum, one) => sum + granted(one), 0);
+      if (total > QUOTA) world.fail('queue quotas hold', `${total} of ${QUOTA} CPUs are granted`);
+      const old = isOfType(workloads, before) && before.status?.admission;
+      if (old && after.status?.admission && !deepEqual(old, after.status.admission))
+        world.fail('queue quotas hold', `Workload ${after.metadata.name} was admitted twice`);
+    },
+  });
+  const submit: StepGenerator = (random) => {
+    const [team, name, count] = [random.pick(teams), random.pick(names), random.int(1, 3)];
+    const labels = random.chance(0.4) ? { [PRIORITY_LABEL]: 'high' } : undefined;
+    const options = { pods: count, seconds: random.pick([2, 20]), labels };
+    return step(`queue Job ${team.name}/${name} with ${count} pods${labels ? ' and high priority' : ''}`, () =>
+      team.submit(name, { cpu: '1' }, options),
+    );
+  };
+  const createPod: StepGenerator = (random) => {
+    const [team, name] = [random.pick(teams), `pod-${random.int(1, 2)}`];
+    return step(`queue Pod ${team.name}/${name}`, () => team.createPod(name, { cpu: '1' }, { seconds: 5 }));
+  };
+  return {
+    first: [submit, submit],
+    actions: [
+      submit,
+      submit,
+      submit,
+      createPod,
+      (random) => deleteStep(client, jobs, random.pick(names), random, random.pick(teams).name),
+    ],
+    resources: ['workloads', 'jobs', 'pods', 'clusterqueues'],
+    *pending() {
+      for (const job of teams.flatMap(({ name }) => state.list(jobs, name)).filter(isLive))
+        if (!isJobFinished(job)) yield `the queued Job ${job.metadata.name} has not finished`;
+      for (const pod of queuedPods())
+        if (!isPodTerminal(pod)) yield `the queued Pod ${pod.metadata.name} has not finished`;
+      for (const one of state.list(workloads))
+        if (granted(one) > 0) yield `Workload ${one.metadata.name} still holds quota`;
+    },
+  };
+};

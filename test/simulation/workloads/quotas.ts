@@ -1,0 +1,41 @@
+import { pods, resourcequotas } from '../../../src/api/core/v1.gen.ts';
+import { isPodTerminal } from '../../../src/api/helpers/pod-status.ts';
+import { priorityclasses } from '../../../src/api/scheduling/v1.gen.ts';
+import { isOfType } from '../../../src/simulation/cluster-state.ts';
+import { isLive, NAMESPACE, podTemplate, type StartFeature, type StepGenerator, step } from '../feature.ts';
+import { applyWeb, deleteSomePod } from './rollouts.ts';
+
+/** A quota on pods, and bursts of pods that compete for it and, with preemption, for the nodes. */
+export const quotas: StartFeature = async (cluster, choices) => {
+  const { client, state, world } = cluster;
+  const hard = choices.int(3, 8);
+  await client.resource(priorityclasses).create('', { metadata: { name: 'high' }, value: 10 });
+  await client
+    .resource(resourcequotas)
+    .create(NAMESPACE, { metadata: { name: 'quota' }, spec: { hard: { pods: String(hard) } } });
+  await world.time.sleep(100);
+  cluster.observers.push({
+    onWrite({ before, after }) {
+      if (before || !isOfType(pods, after) || after.metadata.namespace !== NAMESPACE) return;
+      if (!state.get(resourcequotas, NAMESPACE, 'quota')) return;
+      const count = state.list(pods, NAMESPACE).filter((pod) => isLive(pod) && !isPodTerminal(pod)).length;
+      if (count > hard) world.fail('quotas hold', `${after.metadata.name} is pod ${count} under a quota of ${hard}`);
+    },
+  });
+  const burst: StepGenerator = (random) => {
+    const [count, priorityClassName] = [random.int(1, 4), random.pick(['', 'high'])];
+    const pod = { metadata: { generateName: 'burst-' }, spec: podTemplate('burst', 'v1', { priorityClassName }).spec };
+    return step(`create ${count} pods at once${priorityClassName && ', with high priority'}`, () =>
+      Promise.all(Array.from({ length: count }, () => client.resource(pods).create(NAMESPACE, pod))),
+    );
+  };
+  return {
+    first: [burst],
+    actions: [burst, burst, applyWeb(cluster), deleteSomePod(cluster)],
+    resources: ['pods', 'resourcequotas'],
+    async finish() {
+      if (state.get(resourcequotas, NAMESPACE, 'quota'))
+        await client.resource(resourcequotas).delete(NAMESPACE, 'quota');
+    },
+  };
+};

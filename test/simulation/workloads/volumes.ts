@@ -1,0 +1,85 @@
+import { statefulsets } from '../../../src/api/apps/v1.gen.ts';
+import { persistentvolumeclaims, persistentvolumes, pods } from '../../../src/api/core/v1.gen.ts';
+import { isPodReady } from '../../../src/api/helpers/pod-status.ts';
+import { controllerOf } from '../../../src/api/machinery/owner-references.ts';
+import {
+  apply,
+  claimSpec,
+  deleteStep,
+  isLive,
+  NAMESPACE,
+  podTemplate,
+  type StartFeature,
+  type StepGenerator,
+  scaleStep,
+  step,
+} from '../feature.ts';
+import { deleteSomePod } from './rollouts.ts';
+
+/** StatefulSet "db" has claims and "cache" has none, so its pods can move. Pod "scratch" has an ephemeral volume. */
+export const volumes: StartFeature = (cluster, choices) => {
+  const { client, state } = cluster;
+  const podManagementPolicy = choices.pick(['OrderedReady', 'Parallel']);
+  const retention = { whenDeleted: choices.pick(['Retain', 'Delete']), whenScaled: choices.pick(['Retain', 'Delete']) };
+  const applySet =
+    (name: 'db' | 'cache'): StepGenerator =>
+    (random) => {
+      const [replicas, image] = [random.int(1, 3), random.pick(['v1', 'v2'])];
+      const storage = {
+        persistentVolumeClaimRetentionPolicy: retention,
+        volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claimSpec }],
+      };
+      const spec = {
+        replicas,
+        podManagementPolicy,
+        selector: { matchLabels: { app: name } },
+        template: podTemplate(name, image),
+        ...(name === 'db' && storage),
+      };
+      const claims = name === 'db' ? `, whenDeleted ${retention.whenDeleted}, whenScaled ${retention.whenScaled}` : '';
+      return step(
+        `apply StatefulSet ${name} with ${replicas} replicas of ${image} (${podManagementPolicy}${claims})`,
+        () => apply(client, statefulsets, NAMESPACE, { metadata: { name }, spec }),
+      );
+    };
+  const scratch = podTemplate('scratch', 'v1', {
+    volumes: [{ name: 'tmp', ephemeral: { volumeClaimTemplate: { spec: claimSpec } } }],
+  });
+  const createScratch = () =>
+    step('create Pod scratch with an ephemeral volume', () =>
+      client.resource(pods).create(NAMESPACE, { ...scratch, metadata: { name: 'scratch' } }),
+    );
+  const someSet = ['db', 'db', 'cache'] as const;
+  return {
+    first: [applySet('db'), choices.pick([createScratch, applySet('cache')])],
+    actions: [
+      (random) => applySet(random.pick(someSet))(random),
+      (random) => scaleStep(client, statefulsets, random.pick(someSet), random.int(0, 3)),
+      (random) => scaleStep(client, statefulsets, 'db', random.int(0, 3)),
+      (random) => deleteStep(client, statefulsets, random.pick(someSet), random),
+      (random) => deleteStep(client, persistentvolumeclaims, `data-db-${random.int(0, 1)}`, random),
+      (random) => (random.chance(0.3) ? createScratch() : deleteStep(client, pods, 'scratch', random)),
+      deleteSomePod(cluster),
+    ],
+    resources: ['pods', 'statefulsets', 'persistentvolumeclaims', 'persistentvolumes'],
+    /** A deleted claim stays until its pod goes. */
+    async finish() {
+      for (const { metadata } of state.list(persistentvolumeclaims, NAMESPACE).filter((claim) => !isLive(claim))) {
+        const pod =
+          metadata.name.startsWith('data-') && state.get(pods, NAMESPACE, metadata.name.slice('data-'.length));
+        if (pod && isLive(pod)) await client.resource(pods).delete(NAMESPACE, pod.metadata.name);
+      }
+    },
+    *pending() {
+      for (const { metadata, spec } of state.list(statefulsets, NAMESPACE).filter(isLive)) {
+        const own = state.list(pods, NAMESPACE).filter((pod) => controllerOf(pod)?.uid === metadata.uid);
+        const image = spec.template.spec.containers[0]?.image;
+        const current = own.filter((pod) => isPodReady(pod) && pod.spec.containers[0]?.image === image);
+        if (own.length !== spec.replicas || current.length !== spec.replicas)
+          yield `StatefulSet ${metadata.name} wants ${spec.replicas} pods, and has ${own.length}, of which ${current.length} are ready and current`;
+      }
+      for (const { metadata, spec } of state.list(persistentvolumes))
+        if (!state.byUid(spec.claimRef?.uid ?? '')) yield `PersistentVolume ${metadata.name} has outlived its claim`;
+    },
+  };
+};
