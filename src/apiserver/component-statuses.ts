@@ -1,4 +1,5 @@
 import { errors } from '../api/machinery/errors.ts';
+import { selectComputed } from './cache/select-computed.ts';
 import type { VirtualHandler } from './interfaces/core.ts';
 
 /** Returns why the component is unhealthy, or undefined. */
@@ -15,8 +16,12 @@ export function componentStatuses(checks: Readonly<Record<string, ComponentCheck
       if (!check) throw errors.notFound({ group: '', resource: 'componentstatus' }, name);
       return status(name, check);
     },
-    list() {
-      return Promise.all(Object.entries(checks).map(([name, check]) => status(name, check)));
+    list(_, { resource }, parameters) {
+      const all = Object.entries(checks).map(([name, check]) => ({ metadata: { name }, check }));
+      const selected = new Set(selectComputed(resource, '', parameters, all));
+      return Promise.all(
+        all.filter((one) => selected.has(one)).map(({ metadata, check }) => status(metadata.name, check)),
+      );
     },
   };
 }

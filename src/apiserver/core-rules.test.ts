@@ -36,7 +36,6 @@ test.each<[string, Body, readonly string[]]>([
       'spec.podCIDRs[1]: Invalid value: "x": must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)',
       'spec.podCIDRs: Internal error: invalid PodCIDRs. failed to check with dual stack with error:invalid CIDR[1]: x (invalid CIDR address: x)',
       'spec.podCIDRs: Invalid value: ["10.0.0.0/24","x","10.0.0.0/24"]: may specify no more than one CIDR for each IP family',
-      'spec.podCIDRs[2]: Duplicate value: "10.0.0.0/24"',
     ],
   ],
   [

@@ -478,7 +478,6 @@ describe('subresources of pods', () => {
     expect(evicted.status.conditions).toEqual([
       {
         type: 'DisruptionTarget',
-        observedGeneration: 1,
         status: 'True',
         lastProbeTime: null,
         lastTransitionTime: '2026-01-01T00:00:00Z',

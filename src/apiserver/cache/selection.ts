@@ -134,7 +134,8 @@ function fieldNames(resource: ServedResource): ReadonlySet<string> {
     );
     found.add(NAME);
     // Cluster-scoped kinds with their own field list do not support metadata.namespace.
-    if (resource.data.namespaced || !saysPlainly(resource)) found.add(NAMESPACE);
+    if (resource.data.namespaced || !(saysPlainly(resource) || resource.data.kind === 'ResourceSlice'))
+      found.add(NAMESPACE);
     // Kubernetes has this field internally, but does not accept it in selectors.
     found.delete('name');
     names = found;

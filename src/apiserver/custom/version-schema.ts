@@ -64,14 +64,14 @@ export class CrdVersionSchema implements VersionSchema {
    * Decodes a request's value: coerces metadata, prunes unknown fields into `unknown`, and applies defaults. Throws
    * DecodeError.
    */
-  *decoding(value: unknown, unknown: string[] | undefined): Steps<Mutable<KubeObject>> {
+  *decoding(value: unknown, unknown: string[] | undefined, applied = false): Steps<Mutable<KubeObject>> {
     if (!isJsonObject(value)) throw new DecodeError('the body is not a JSON object');
     try {
       // `read` makes its own copy of the metadata, in which managedFields stay text.
       const own = cloneJson({ ...value, metadata: undefined }) as JsonObject; // the clone of an object is an object
       if (value.metadata !== undefined) own.metadata = value.metadata;
       yield;
-      return this.#put(this.compiled.read(own, { stored: false, ...(unknown && { unknown }) }));
+      return this.#put(this.compiled.read(own, { stored: false, applied, ...(unknown && { unknown }) }));
     } catch (error) {
       if (error instanceof ExcessError) throw errors.entityTooLarge(`${error.message}; split it into several objects`);
       if (error instanceof DepthError || error instanceof CoerceError) throw new DecodeError(error.message);

@@ -9,7 +9,7 @@ export interface VersionSchema {
   /** Whether `status` has a default. */
   readonly defaultsStatus: boolean;
   /** Prunes and defaults a request body. Adds the pruned paths to `unknown`. Throws DecodeError. */
-  decoding(value: unknown, unknown: string[] | undefined): Steps<Mutable<KubeObject>>;
+  decoding(value: unknown, unknown: string[] | undefined, applied?: boolean): Steps<Mutable<KubeObject>>;
   /** Applies the current schema to a stored object. */
   fit(object: KubeObject): KubeObject;
   /** Prunes an object converted from another version, without defaulting it. */

@@ -45,7 +45,7 @@ export async function appliedObject(
   try {
     const applied = await applyOwned(expected, live, config, { ...options, apiVersion: apiVersionOf(expected) });
     if (pace.over) await pace.rest();
-    const { object } = await paced(decodingExpected(expected, applied.object));
+    const { object } = await paced(decodingExpected(expected, applied.object, true));
     if (pace.over) await pace.rest();
     // Safe cast: the entries are new and owned by the object.
     object.metadata.managedFields = applied.managedFields as Mutable<typeof applied.managedFields>;

@@ -158,10 +158,10 @@ export interface DecodedValue {
 }
 
 /** Decodes and defaults a value. Throws DecodeError. */
-export function* decodingExpected(expected: ExpectedKind, value: unknown): Steps<DecodedValue> {
+export function* decodingExpected(expected: ExpectedKind, value: unknown, applied = false): Steps<DecodedValue> {
   if (expected.shape) {
     const unknown: string[] = [];
-    return { object: yield* expected.shape.decoding(value, unknown), unknown };
+    return { object: yield* expected.shape.decoding(value, unknown, applied), unknown };
   }
   const gvk = { apiVersion: apiVersionOf(expected), kind: expected.kind };
   const decoded = decodeKind<Mutable<KubeObject>>(expected.schema, gvk, value, { defaults: true });

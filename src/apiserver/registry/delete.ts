@@ -188,10 +188,10 @@ function finalizersFor(
   meta: ObjectMeta,
   options: DeleteParameters,
 ): readonly string[] | undefined {
-  // Events have no dependents, so their propagation policy is ignored.
-  if (data.resource === 'events') return meta.finalizers;
   const present = meta.finalizers ?? [];
-  const wanted = propagation(present, options) ?? strategy.defaultPropagation ?? 'background';
+  // Events have no dependents, so nothing would ever remove the garbage collector's finalizers.
+  const asked = data.resource === 'events' ? undefined : propagation(present, options);
+  const wanted = asked ?? strategy.defaultPropagation ?? 'background';
   const finalizer = wanted === 'orphan' ? ORPHAN_FINALIZER : wanted === 'foreground' ? FOREGROUND_FINALIZER : undefined;
   const marks = present.filter((name) => name === ORPHAN_FINALIZER || name === FOREGROUND_FINALIZER);
   if (marks.length === (finalizer ? 1 : 0) && (!finalizer || marks[0] === finalizer)) return meta.finalizers;

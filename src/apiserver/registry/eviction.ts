@@ -5,6 +5,7 @@ import { labelSelector } from '../../api/machinery/labels.ts';
 import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
 import type { DeleteOptions, Status } from '../../api/meta/v1.gen.ts';
 import type { Eviction, PodDisruptionBudget } from '../../api/policy/v1.gen.ts';
+import { fieldErrors, Path } from '../../schema/errors/field-error.ts';
 import { formatTime } from '../../schema/scalars/time.ts';
 import type { Entry } from '../cache/entry.ts';
 import type { DeleteParameters } from '../interfaces/core.ts';
@@ -31,7 +32,13 @@ export async function evictPod(
   body: KubeObject,
 ): Promise<Status & KubeObject> {
   // Safe cast: decoded as an Eviction.
-  const options = optionsOf((body as unknown as Eviction).deleteOptions, write);
+  const { deleteOptions } = body as unknown as Eviction;
+  if (deleteOptions?.ignoreStoreReadErrorWithClusterBreakingPotential) {
+    const path = Path.of('deleteOptions', 'ignoreStoreReadErrorWithClusterBreakingPotential');
+    const problem = fieldErrors.invalid(path, true, 'can not be set for pod eviction, try after removing the option');
+    throw errors.invalid({ group: 'policy', kind: 'Eviction' }, write.target.name, [problem]);
+  }
+  const options = optionsOf(deleteOptions, write);
   validateDeleteOptions(options);
   // Admission already ran for the eviction.
   const deletion: Write = { ...write, dryRun: (options.dryRun?.length ?? 0) > 0, admission: false };
@@ -47,10 +54,9 @@ export async function evictPod(
     // If a precondition fails, skip the condition and let the delete report the error.
     const marked = isMeant(entry, options) ? await mark(registry, deletion, entry, pod) : entry;
     const version = { resourceVersion: String((marked ?? entry).revision) };
-    const careful =
-      guarded || (asked && marked !== entry)
-        ? { ...options, preconditions: { ...options.preconditions, ...version } }
-        : options;
+    // The client's own resourceVersion is replaced only if it matched, and the condition was added since.
+    const replaces = asked ? marked !== entry : guarded;
+    const careful = replaces ? { ...options, preconditions: { ...options.preconditions, ...version } } : options;
     try {
       if (!marked) throw errors.conflict(groupResourceOf(target.resource), target.name, MODIFIED);
       await deleteObject(registry, { ...deletion, target: { ...target, subresource: '' } }, careful);
@@ -71,10 +77,8 @@ function isMeant({ revision, object }: Entry, { preconditions }: DeleteParameter
  * https://kubernetes.io/docs/concepts/workloads/pods/disruptions/#pod-disruption-conditions
  */
 async function mark(registry: Registry, write: Write, entry: Entry, pod: Pod): Promise<Entry | undefined> {
-  const { generation } = pod.metadata;
   const condition = {
     type: 'DisruptionTarget',
-    ...(generation !== undefined && { observedGeneration: generation }),
     status: 'True',
     lastProbeTime: null,
     reason: 'EvictionByEvictionAPI',

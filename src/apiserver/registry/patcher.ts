@@ -36,6 +36,11 @@ export function patcher(
       checkManagedFields(target, original);
       const object = await appliedObject(expected, original, patch.value, { ...applying, now: clock.now() });
       reportDuplicateFields(patch.repeated, options.fieldValidation, (message) => context.warn(message));
+      const { uid } = object.metadata;
+      if (uid && !original) {
+        const why = `uid mismatch: the provided object specified uid ${uid}, and no existing object was found`;
+        throw errors.conflict(groupResourceOf(target.resource), target.name, why);
+      }
       checkIdentity(object, target);
       return object;
     };

@@ -272,10 +272,6 @@ export class Registry {
         await write.authorizeCreate?.();
         const object = await make(undefined);
         const { uid } = object.metadata;
-        if (uid && write.patches) {
-          const why = `uid mismatch: the provided object specified uid ${uid}, and no existing object was found`;
-          throw errors.conflict(gr, target.name, why);
-        }
         if (uid) throw this.#uidConflict(write, uid, '');
         const { resourceVersion, ...metadata } = object.metadata;
         revisionOf(resourceVersion);

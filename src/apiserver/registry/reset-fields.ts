@@ -18,12 +18,13 @@ const metadataAndSpec = fields(['metadata', 'spec']);
 
 /** Kinds whose status subresource also resets metadata. */
 const keepingMetadata: ReadonlySet<string> = new Set([
-  'customresourcedefinitions.apiextensions.k8s.io',
   'apiservices.apiregistration.k8s.io',
   'flowschemas.flowcontrol.apiserver.k8s.io',
+  'podgroups.scheduling.k8s.io',
   'prioritylevelconfigurations.flowcontrol.apiserver.k8s.io',
   'resourceclaims.resource.k8s.io',
   'servicecidrs.networking.k8s.io',
+  'storageversionmigrations.storagemigration.k8s.io',
   'validatingadmissionpolicies.admissionregistration.k8s.io',
   'volumeattachments.storage.k8s.io',
 ]);

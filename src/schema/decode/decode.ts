@@ -458,6 +458,9 @@ function decodeSpecial(node: Node, value: unknown, context: Context, owner: Plan
       if (typeof value === 'number' && Number.isInteger(value) && Math.abs(value) <= 2 ** 31) return value | 0 || 0;
       throw refuse('int32');
     case BYTES: {
+      // Go also reads bytes from an array of numbers.
+      if (Array.isArray(value) && value.every(isByte))
+        return btoa(value.map((byte) => String.fromCharCode(byte ?? 0)).join(''));
       if (typeof value !== 'string') {
         context.mismatch(owner, name, value, '[]uint8');
         return undefined;
@@ -475,6 +478,8 @@ function decodeSpecial(node: Node, value: unknown, context: Context, owner: Plan
       return cloneJson(value, context.depth);
   }
 }
+
+const isByte = (value: unknown): boolean => value === null || (typeof value === 'number' && (value & 255) === value);
 
 function hard<T>(read: () => T): T {
   try {

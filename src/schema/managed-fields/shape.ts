@@ -72,7 +72,7 @@ const fieldShape = (field: Field): Shape =>
 function nodeShape(node: Schema, field?: Field): Shape {
   switch (node.node) {
     case 'scalar':
-      return leaf;
+      return node.type === 'JSON' ? deduced : leaf;
     case 'object':
       return node.atomic && !field?.granular ? leaf : shapeOf(node);
     case 'map':

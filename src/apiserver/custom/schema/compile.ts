@@ -25,6 +25,8 @@ import { type Check, compileCheck } from './validator.ts';
 export interface ReadOptions {
   /** Invalid metadata is dropped from stored objects, and is an error in requests. */
   readonly stored: boolean;
+  /** The object is the result of server-side apply, where a null is not dropped. */
+  readonly applied?: boolean;
   /** Collects the paths of pruned fields. */
   readonly unknown?: string[];
 }
@@ -65,7 +67,7 @@ export class CompiledSchema {
     let out = object;
     if (!this.#preserves) {
       const pruned: string[] = [];
-      out = dropNulls(pruneObject(out, this.root, unknown && pruned), this.root);
+      out = dropNulls(pruneObject(out, this.root, unknown && pruned), this.root, options.applied);
       unknown?.push(...pruned.sort());
     }
     out = coerceEmbedded(out, this.root, coercion);

@@ -11,16 +11,21 @@ import { mapList, mapMembers } from './pruning.ts';
 const isWrongNull = (value: unknown, node: Structural | undefined): node is Structural =>
   value === null && node !== undefined && !node.nullable;
 
-/** Drops non-nullable nulls, except those that a default will replace. */
-export function dropNulls<T>(value: T, node: Structural | undefined): T;
-export function dropNulls(value: unknown, node: Structural | undefined): unknown {
+/**
+ * Drops non-nullable nulls, except those that a default will replace. `keepTyped` leaves those that validation will
+ * reject, as Kubernetes does for server-side apply.
+ */
+export function dropNulls<T>(value: T, node: Structural | undefined, keepTyped?: boolean): T;
+export function dropNulls(value: unknown, node: Structural | undefined, keepTyped = false): unknown {
   if (!node) return value;
-  if (Array.isArray(value)) return node.items ? mapList(value, (item) => dropNulls(item, node.items)) : value;
+  if (Array.isArray(value))
+    return node.items ? mapList(value, (item) => dropNulls(item, node.items, keepTyped)) : value;
   if (!isJsonObject(value)) return value;
   return mapMembers(value, (member, name) => {
     if (typeof member !== 'object') return member;
     const schema = memberOf(node, name);
-    return isWrongNull(member, schema) && schema.default === undefined ? undefined : dropNulls(member, schema);
+    if (!isWrongNull(member, schema)) return dropNulls(member, schema, keepTyped);
+    return schema.default !== undefined || (keepTyped && schema.type) ? member : undefined;
   });
 }
 

@@ -79,6 +79,7 @@ const isListType = (text: string): text is ListType => listTypes.has(text);
 function fieldOf(name: string, schema: Schema, node: Structural | undefined, parent?: Structural): Field {
   const { listType = '', listMapKeys = [], mapType = '' } = node ?? {};
   const description = node?.schema.description;
+  const fallback = node?.default;
   return {
     name,
     schema,
@@ -86,6 +87,10 @@ function fieldOf(name: string, schema: Schema, node: Structural | undefined, par
     pointer: true,
     always: false,
     atomic: mapType === 'atomic',
+    // Server-side apply identifies a list item that omits a key by the key's default.
+    ...((typeof fallback === 'string' || typeof fallback === 'number' || typeof fallback === 'boolean') && {
+      default: fallback,
+    }),
     ...(isListType(listType) && { listType }),
     ...(listMapKeys.length > 0 && { keys: listMapKeys }),
     ...(description !== undefined && { doc: description }),

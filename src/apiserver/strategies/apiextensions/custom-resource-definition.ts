@@ -51,7 +51,9 @@ function validate(definition: CustomResourceDefinition, old?: CustomResourceDefi
 /** https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/ */
 export const customResourceDefinition = define<CustomResourceDefinition>({
   allowUnconditionalUpdate: false,
-  setDefaults: ({ spec }) => {
+  setDefaults: (definition) => {
+    const { spec, status } = definition;
+    if (!status.storedVersions?.length) markStored(definition);
     const { names } = spec;
     if (names.kind) {
       if (!names.singular) names.singular = names.kind.toLowerCase();

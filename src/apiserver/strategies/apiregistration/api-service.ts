@@ -3,7 +3,7 @@ import { findCondition } from '../../../api/machinery/conditions.ts';
 import { validateApiService, validateApiServiceStatus } from '../../validation/cluster/api-machinery.ts';
 import { age } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
-import { keepStatus, updateOnlyStatus } from '../shared/spec-and-status.ts';
+import { keepStatus, updateStatusKeepingLabels } from '../shared/spec-and-status.ts';
 
 /** Local APIServices are always available. */
 const localAvailable = (now: number) => ({
@@ -33,7 +33,7 @@ export const apiService = define<APIService>({
   },
   prepareForUpdate: keepStatus<APIService>,
   subresources: {
-    status: { prepareForUpdate: updateOnlyStatus<APIService>, validateUpdate: validateApiServiceStatus },
+    status: { prepareForUpdate: updateStatusKeepingLabels<APIService>, validateUpdate: validateApiServiceStatus },
   },
   allowUnconditionalUpdate: false,
   tableCells: (service, now) => {

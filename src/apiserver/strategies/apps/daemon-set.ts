@@ -35,6 +35,10 @@ export const daemonSet = define<DaemonSet>({
     if (updateStrategy.type === 'RollingUpdate') {
       updateStrategy.rollingUpdate ??= {};
       updateStrategy.rollingUpdate.maxUnavailable ??= 1;
+    }
+    // With OnDelete, both default to 0.
+    if (updateStrategy.rollingUpdate) {
+      updateStrategy.rollingUpdate.maxUnavailable ??= 0;
       updateStrategy.rollingUpdate.maxSurge ??= 0;
     }
     spec.revisionHistoryLimit ??= 10;

@@ -22,6 +22,8 @@ import { keepStatus, updateStatus } from '../shared/spec-and-status.ts';
 const CPU_UTILIZATION = 80;
 /** Maximum number of metrics in the table cell. */
 const SHOWN = 2;
+/** Absent metrics are written as null. */
+const NO_METRICS = null as unknown as undefined;
 
 function setRules(given: Mutable<HPAScalingRules> | undefined, defaults: HPAScalingRules): Mutable<HPAScalingRules> {
   const rules: Mutable<HPAScalingRules> = given ?? {};
@@ -106,12 +108,19 @@ export const horizontalPodAutoscaler = define<HorizontalPodAutoscaler>({
   validateUpdate: validateAutoscalerUpdate,
   setDefaults,
   prepareForCreate: (scaler) => {
-    // Absent metrics are written as null.
-    scaler.status = { desiredReplicas: 0, currentMetrics: null as unknown as undefined };
+    scaler.status = { desiredReplicas: 0, currentMetrics: NO_METRICS };
   },
   prepareForUpdate: keepStatus<HorizontalPodAutoscaler>,
   subresources: {
-    status: { prepareForUpdate: updateStatus<HorizontalPodAutoscaler>, validateUpdate: validateAutoscalerStatusUpdate },
+    status: {
+      prepareForUpdate: (scaler, old) => {
+        updateStatus<HorizontalPodAutoscaler>(scaler, old);
+        // v1 writes other empty fields than v2, which would make a no-op look like a change.
+        scaler.status.currentReplicas ||= undefined;
+        scaler.status.currentMetrics ??= NO_METRICS;
+      },
+      validateUpdate: validateAutoscalerStatusUpdate,
+    },
   },
   tableCells: (scaler, now) => {
     const { spec, status } = scaler;

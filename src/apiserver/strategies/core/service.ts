@@ -122,6 +122,12 @@ function dropTypeDependent(service: Mutable<Service>, { spec: old }: Service): v
   if (spec.type !== 'LoadBalancer') service.status = { ...service.status, loadBalancer: {} };
 }
 
+/** An ExternalName Service is never proxied. An invalid policy stays, so that validation reports it. */
+function dropInternalPolicy({ spec }: Mutable<Service>): void {
+  const isValid = spec.internalTrafficPolicy === 'Cluster' || spec.internalTrafficPolicy === 'Local';
+  if (spec.type === 'ExternalName' && isValid) delete spec.internalTrafficPolicy;
+}
+
 export const service = define<Service>({
   validateCreate: (service) => validateService(service),
   validateUpdate: validateServiceUpdate,
@@ -129,10 +135,12 @@ export const service = define<Service>({
   setDefaults,
   prepareForCreate: (service) => {
     service.status = { loadBalancer: {} };
+    dropInternalPolicy(service);
   },
   prepareForUpdate: (service, old) => {
     service.status = old.status as Mutable<Service>['status'];
     dropTypeDependent(service, old);
+    dropInternalPolicy(service);
   },
   subresources: {
     status: {

@@ -8,7 +8,7 @@ import {
 } from '../../validation/cluster/flowcontrol.ts';
 import { age, NONE } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
-import { updateOnlyStatus, updateSpec } from '../shared/spec-and-status.ts';
+import { updateSpec, updateStatusKeepingMetadata } from '../shared/spec-and-status.ts';
 
 /** https://kubernetes.io/docs/concepts/cluster-administration/flow-control/ */
 export const flowSchema = define<FlowSchema>({
@@ -23,7 +23,10 @@ export const flowSchema = define<FlowSchema>({
   },
   prepareForUpdate: updateSpec<FlowSchema>,
   subresources: {
-    status: { prepareForUpdate: updateOnlyStatus<FlowSchema>, validateUpdate: validateFlowSchemaStatusUpdate },
+    status: {
+      prepareForUpdate: updateStatusKeepingMetadata<FlowSchema>,
+      validateUpdate: validateFlowSchemaStatusUpdate,
+    },
   },
   // By matching precedence. Lists are already sorted by name.
   tableOrder: (a, b) => (a.spec.matchingPrecedence ?? 0) - (b.spec.matchingPrecedence ?? 0),
@@ -62,7 +65,7 @@ export const priorityLevel = define<PriorityLevelConfiguration>({
   prepareForUpdate: updateSpec<PriorityLevelConfiguration>,
   subresources: {
     status: {
-      prepareForUpdate: updateOnlyStatus<PriorityLevelConfiguration>,
+      prepareForUpdate: updateStatusKeepingMetadata<PriorityLevelConfiguration>,
       validateUpdate: validatePriorityLevelStatusUpdate,
     },
   },

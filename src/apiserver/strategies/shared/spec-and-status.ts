@@ -24,12 +24,24 @@ export function updateStatus<T extends WithSpec>(object: Mutable<T>, old: T): vo
   (object as Mutable<WithSpec>).spec = old.spec;
 }
 
-/** Like `updateStatus`, for kinds whose status updates cannot change metadata either. */
-export function updateOnlyStatus<T extends WithSpec>(object: Mutable<T>, old: T): void {
+/** Like `updateStatus`, and also keeps the labels, annotations, finalizers and owners. */
+export function updateStatusKeepingLabels<T extends WithSpec>(object: Mutable<T>, old: T): void {
   updateStatus(object, old);
-  const meta = (object as Mutable<WithSpec>).metadata;
-  const { labels, annotations, finalizers, ownerReferences } = old.metadata as Mutable<WithSpec>['metadata'];
-  Object.assign(meta, { labels, annotations, finalizers, ownerReferences });
+  const { labels, annotations, finalizers, ownerReferences } = old.metadata;
+  Object.assign((object as Mutable<WithSpec>).metadata, { labels, annotations, finalizers, ownerReferences });
+}
+
+/** Like `updateStatusKeepingLabels`, and a deletionTimestamp is ignored instead of rejected. */
+export function updateOnlyStatus<T extends WithSpec>(object: Mutable<T>, old: T): void {
+  updateStatusKeepingLabels(object, old);
+  (object as Mutable<WithSpec>).metadata.deletionTimestamp = old.metadata.deletionTimestamp;
+}
+
+/** Like `updateStatus`, and keeps all metadata except managedFields. */
+export function updateStatusKeepingMetadata<T extends WithSpec>(object: Mutable<T>, old: T): void {
+  updateStatus(object, old);
+  const { managedFields } = (object as Mutable<WithSpec>).metadata;
+  Object.assign(object, { metadata: { ...old.metadata, managedFields } });
 }
 
 export function incrementGeneration<T extends KubeObject>(object: Mutable<T>, old: T): void {

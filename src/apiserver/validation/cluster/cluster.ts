@@ -97,7 +97,6 @@ const dualStack = define<readonly string[]>(() => [
     (all) => all.length > 2 || !all.every(isCidr) || all.filter((range) => range.includes(':')).length !== 1,
     'may specify no more than one CIDR for each IP family',
   ),
-  each(unique()),
 ]);
 
 const badFeature = (test: (name: string) => boolean, detail: string): Rule<string> =>
