@@ -40,10 +40,17 @@ export class Kubernetes implements ControlPlane {
   /** `binaries` is a directory with the four programs. */
   static async start(binaries: string, options: KubernetesOptions = {}): Promise<Kubernetes> {
     peerVersions(binaries);
+    const peer = await Kubernetes.startApiServer(binaries, options);
+    peer.#startClients();
+    return peer;
+  }
+
+  /** Only etcd and kube-apiserver. */
+  static async startApiServer(binaries: string, options: KubernetesOptions = {}): Promise<Kubernetes> {
+    requirePrograms(binaries, ['etcd', 'kube-apiserver']);
     const peer = new Kubernetes(binaries, options);
     try {
       await peer.#startApiServer();
-      peer.#startClients();
       return peer;
     } catch (error) {
       await peer.stop();
@@ -136,10 +143,14 @@ export class Kubernetes implements ControlPlane {
   }
 }
 
+function requirePrograms(binaries: string, needed: readonly Program[]): void {
+  const missing = needed.filter((program) => !existsSync(join(binaries, program)));
+  if (missing.length > 0) throw new Error(`${binaries} lacks ${missing.join(', ')}; see bench/README.md`);
+}
+
 /** Such as "Kubernetes v1.34.3 with etcd 3.6.8". Throws if the directory does not hold a fair peer. */
 export function peerVersions(binaries: string): string {
-  const missing = programs.filter((program) => !existsSync(join(binaries, program)));
-  if (missing.length > 0) throw new Error(`${binaries} lacks ${missing.join(', ')}; see bench/README.md`);
+  requirePrograms(binaries, programs);
   const version = (program: Program): string =>
     /\d+\.\d+\.\d+/.exec(execFileSync(join(binaries, program), ['--version'], { encoding: 'utf8' }))?.[0] ?? '';
   const etcd = version('etcd');

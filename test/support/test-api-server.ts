@@ -6,7 +6,11 @@ import { TokenFile } from '../../src/apiserver/authentication/token-file.ts';
 import { createConnector } from '../../src/apiserver/http/connect/connector.ts';
 import { testCertificate } from '../../src/apiserver/http/server.testing.ts';
 import { createHttpServer } from '../../src/apiserver/http/server.ts';
-import { type ControlPlaneOptions, createControlPlane } from '../../src/cluster/server/control-plane.ts';
+import {
+  type ControlPlane,
+  type ControlPlaneOptions,
+  createControlPlane,
+} from '../../src/cluster/server/control-plane.ts';
 import { tokenIssuerHandlers } from '../../src/cluster/server/token-issuer.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
 import { realClock } from '../../src/utils/async/clock.ts';
@@ -26,6 +30,7 @@ export interface Reply {
 
 export interface TestApiServer extends AsyncDisposable {
   readonly port: number;
+  readonly plane: ControlPlane;
   ask(method: string, path: string, body?: unknown, headers?: Readonly<Record<string, string>>): Promise<Reply>;
   /** The same, of what has to succeed. */
   done(method: string, path: string, body?: unknown, headers?: Readonly<Record<string, string>>): Promise<Json>;
@@ -37,7 +42,7 @@ export interface TestApiServerOptions {
   /** Lines of a token file: who they name is authenticated, and authorized by Node and RBAC. Absent: all may do all. */
   readonly tokens?: string;
   /** What flags say beside that. */
-  readonly settings?: Partial<Pick<ControlPlaneOptions, 'admission' | 'authentication' | 'authorization'>>;
+  readonly settings?: Partial<Pick<ControlPlaneOptions, 'admission' | 'authentication' | 'authorization' | 'features'>>;
   readonly auditor?: Auditor;
   readonly store?: MemoryStore;
 }
@@ -106,6 +111,7 @@ export async function startApiServer({
 
   return {
     port,
+    plane,
     ask,
     async done(method, path, body, headers) {
       const reply = await ask(method, path, body, headers);

@@ -1,0 +1,72 @@
+/** Differences that are deliberate, or that no server could match. docs/differences.md lists those that users can see. */
+
+import { compare, type Difference, type Facts } from './facts.ts';
+import type { Request } from './session.ts';
+
+interface Known {
+  readonly reason: string;
+  /** Matched against four lines: the request's method, path and body, the signature, the peer's facts and Skiff's. */
+  readonly pattern: RegExp;
+  /** Only these facts are explained, and the others are still compared. Default: all. */
+  readonly facts?: RegExp;
+}
+
+const known: readonly Known[] = [
+  {
+    reason:
+      'A dry run of kube-apiserver echoes the selfLink and resourceVersion of a new object, which it never stores.',
+    pattern: /dryRun=All.*\n.*\n.*\n.*"object metadata\.(selfLink|resourceVersion)":null/,
+    facts: /^object metadata\.(selfLink|resourceVersion)$/,
+  },
+  {
+    reason: 'The rules of a SelfSubjectRulesReview have no defined order.',
+    pattern: /selfsubjectrulesreviews.*\nobject status\.\w+Rules/,
+    facts: /^object status\.\w+Rules/,
+  },
+  {
+    reason: 'kube-apiserver writes a new resourceVersion for some updates that change nothing visible.',
+    pattern: /resourceVersion":"\\"new.*\n.*resourceVersion":"\\"9+/,
+    facts: /^object metadata\.resourceVersion$/,
+  },
+  {
+    reason: 'A resize may not add resource claims to a container. Kubernetes overlooks them.',
+    pattern: /\/resize.*"claims".*\n.*\n.*\n.*only cpu and memory resources/,
+  },
+  {
+    reason: 'The time 0001-01-01T00:00:00Z counts as unset everywhere. In Go, that depends on the field.',
+    pattern: /^.*"0001-01-01T00:00:00/,
+  },
+  {
+    reason: 'Applying an int32 that overflows is an error. Kubernetes keeps its lowest 32 bits.',
+    pattern: /apply-patch.*\n.*\n.*\n.*cannot convert int64 to int32/,
+  },
+  {
+    reason: 'Server-side apply works on the scale of a custom resource. kube-apiserver answers 500.',
+    pattern: /\/scale.*\n.*\n.*request to convert CR to an invalid group\/version/,
+  },
+];
+
+export interface Verdict {
+  /** The reasons for the known differences in the responses. */
+  readonly reasons: readonly string[];
+  readonly difference: Difference | undefined;
+}
+
+export function judge(request: Request, peer: Facts, skiff: Facts, candidates = known): Verdict {
+  const difference = compare(peer, skiff);
+  if (!difference || difference.isWording) return { reasons: [], difference };
+  const sent = `${request.method} ${request.path} ${request.contentType ?? ''} ${JSON.stringify(request.body)}`;
+  const text = [sent, difference.signature, JSON.stringify(difference.peer), JSON.stringify(difference.skiff)].join(
+    '\n',
+  );
+  const match = candidates.find(({ pattern }) => pattern.test(text));
+  if (!match) return { reasons: [], difference };
+  const rest = (facts: Facts) => new Map([...facts].filter(([key]) => match.facts?.test(key) === false));
+  const further = judge(
+    request,
+    rest(peer),
+    rest(skiff),
+    candidates.filter((other) => other !== match),
+  );
+  return { ...further, reasons: [match.reason, ...further.reasons] };
+}

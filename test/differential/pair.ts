@@ -1,0 +1,82 @@
+/** Sends the same requests to both servers, and shrinks those whose responses differ. */
+
+import { deepEqual } from '../../src/schema/json/equal.ts';
+import { factsOf } from './facts.ts';
+import { childKeys, type JsonPath, valueAt, withValue } from './json-paths.ts';
+import { type Kind, removeObject } from './kinds.ts';
+import { judge, type Verdict } from './known.ts';
+import { type Connection, isStoredWrite, type Request, type Response, Session } from './session.ts';
+
+export interface Exchange extends Verdict {
+  readonly peer: Response;
+  readonly skiff: Response;
+}
+
+/** One kind on both servers. */
+export class Pair {
+  readonly #connections: readonly [peer: Connection, skiff: Connection];
+  readonly #kind: Kind;
+  #sessions: readonly [peer: Session, skiff: Session];
+  #hasObject = false;
+
+  constructor(peer: Connection, skiff: Connection, kind: Kind) {
+    this.#connections = [peer, skiff];
+    this.#kind = kind;
+    this.#sessions = [new Session(peer), new Session(skiff)];
+  }
+
+  async send(request: Request): Promise<Exchange> {
+    this.#hasObject ||= isStoredWrite(request);
+    const [peer, skiff] = await Promise.all([this.#sessions[0].send(request), this.#sessions[1].send(request)]);
+    if (deepEqual(peer, skiff)) return { peer, skiff, reasons: [], difference: undefined };
+    return { peer, skiff, ...judge(request, factsOf(request, peer), factsOf(request, skiff)) };
+  }
+
+  async reset(): Promise<void> {
+    if (this.#hasObject) await Promise.all(this.#connections.map((connection) => removeObject(connection, this.#kind)));
+    this.#hasObject = false;
+    this.#sessions = [new Session(this.#connections[0]), new Session(this.#connections[1])];
+  }
+
+  /** Sends the requests to servers without the object, and returns the last exchange. */
+  async replay(requests: readonly Request[]): Promise<Exchange> {
+    await this.reset();
+    let last: Exchange | undefined;
+    for (const request of requests) last = await this.send(request);
+    if (!last) throw new Error('there is no request to replay');
+    return last;
+  }
+
+  /** Removes requests, and then parts of bodies, while the last response differs in the same way. */
+  async shrink(found: readonly Request[], signature: string, budget: number): Promise<readonly Request[]> {
+    let requests = found;
+    let left = budget;
+    const accept = async (candidate: readonly Request[]): Promise<boolean> => {
+      left -= candidate.length;
+      const holds = left >= 0 && (await this.replay(candidate)).difference?.signature === signature;
+      if (holds) requests = candidate;
+      return holds;
+    };
+    const steps = requests.length > 2 ? [requests.length - 2, 1] : [];
+    for (const size of steps) {
+      for (let at = requests.length - 1 - size; at >= 1; at -= size) await accept(requests.toSpliced(at, size));
+    }
+    const prune = async (indexes: readonly number[], path: JsonPath): Promise<void> => {
+      const keys = new Set(indexes.flatMap((index) => childKeys(valueAt(requests[index]?.body, path))));
+      for (const key of [...keys].reverse()) {
+        const child = [...path, key];
+        if (left < 0 || /^(apiVersion|kind|metadata.name)$/.test(child.join('.'))) continue;
+        const without = requests.map((request, index) =>
+          indexes.includes(index) && valueAt(request.body, child) !== undefined
+            ? { ...request, body: withValue(request.body, child, undefined) }
+            : request,
+        );
+        if (child.join() === 'metadata' || !(await accept(without))) await prune(indexes, child);
+      }
+    };
+    // An immutable field can only go from all requests at once.
+    await prune([...requests.keys()], []);
+    if (requests.length > 1) for (const index of [...requests.keys()].reverse()) await prune([index], []);
+    return requests;
+  }
+}

@@ -1,0 +1,82 @@
+/** The two API servers, on loopback and without controllers. */
+
+import { Kubernetes } from '../../bench/kubernetes.ts';
+import { TOKEN } from '../../bench/server.ts';
+import { allGates } from '../../src/api/feature-gates.ts';
+import { defaultOnPlugins, selectPlugins } from '../../src/apiserver/admission-plugins/names.ts';
+import { startComponents } from '../../src/cluster/server/components.ts';
+import { ComponentManager } from '../../src/component-base/component.ts';
+import { defaultFeatures, featuresOf } from '../../src/component-base/features.ts';
+import { startFlowSchemaStatusController } from '../../src/controllers/flowschemastatus/flow-schema-status-controller.ts';
+import { realClock } from '../../src/utils/async/clock.ts';
+import { silent } from '../../src/utils/log.ts';
+import { startApiServer } from '../support/test-api-server.ts';
+import { installDefinitions, type Kind, kindOf } from './kinds.ts';
+import { Connection } from './session.ts';
+
+/** Stored webhooks and policies must not run. */
+const disabledPlugins = [
+  'MutatingAdmissionWebhook',
+  'ValidatingAdmissionWebhook',
+  'MutatingAdmissionPolicy',
+  'ValidatingAdmissionPolicy',
+];
+
+export interface Server extends AsyncDisposable {
+  readonly connection: Connection;
+}
+
+/** `allFeatures` turns on the feature gates that Skiff implements, and their API versions. */
+export async function startSkiff(allFeatures: boolean): Promise<Server & { readonly kinds: readonly Kind[] }> {
+  const features = allFeatures ? featuresOf(allGates) : defaultFeatures;
+  const server = await startApiServer({
+    tokens: `${TOKEN},bench,bench,"system:masters"\n`,
+    settings: { admission: { plugins: selectPlugins([], disabledPlugins, defaultOnPlugins) }, features },
+  });
+  const manager = await ComponentManager.run(async (manager) => {
+    // kube-apiserver runs this controller itself.
+    const only = [{ name: 'flow-schema-status-controller', start: startFlowSchemaStatusController }];
+    await startComponents(manager, {
+      plane: server.plane,
+      features,
+      clock: realClock,
+      log: silent,
+      controllers: { only },
+    });
+    return manager;
+  });
+  const connection = new Connection(server.port);
+  await installDefinitions(connection);
+  return {
+    connection,
+    kinds: [...server.plane.core.resources.all()].filter(({ virtual }) => !virtual).map(kindOf),
+    async [Symbol.asyncDispose]() {
+      connection.close();
+      await manager.stop();
+      await server[Symbol.asyncDispose]();
+    },
+  };
+}
+
+export async function startPeer(directory: string, allFeatures: boolean): Promise<Server> {
+  const features = [
+    `--feature-gates=${[...allGates].map((gate) => `${gate}=true`)}`,
+    '--runtime-config=scheduling.k8s.io/v1alpha2=true,storagemigration.k8s.io/v1beta1=true',
+  ];
+  const flags = [
+    `--disable-admission-plugins=${disabledPlugins}`,
+    '--allow-privileged',
+    '--api-audiences=https://kubernetes.default.svc.cluster.local',
+    ...(allFeatures ? features : []),
+  ];
+  const peer = await Kubernetes.startApiServer(directory, { flags: { 'kube-apiserver': flags } });
+  const connection = new Connection(Number(new URL(peer.url).port));
+  await installDefinitions(connection);
+  return {
+    connection,
+    async [Symbol.asyncDispose]() {
+      connection.close();
+      await peer.stop();
+    },
+  };
+}
