@@ -1,8 +1,24 @@
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { build, type Metafile } from 'esbuild';
+import { fileURLToPath } from 'node:url';
+import { build, type Metafile, type Plugin } from 'esbuild';
+import { addons } from '../src/addons/catalog.ts';
 
 const ui = join(import.meta.dirname, '../src/dashboard/ui');
+
+/** Provides the module "skiff:addon-uis". The catalogue itself is Node code, which the browser cannot load. */
+const addonUis: Plugin = {
+  name: 'addon-uis',
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: /^skiff:addon-uis$/ }, ({ path }) => ({ path, namespace: 'addon-uis' }));
+    onLoad({ filter: /.*/, namespace: 'addon-uis' }, () => {
+      const files = addons.flatMap(({ cli }) => (cli?.dashboard ? fileURLToPath(cli.dashboard.ui) : []));
+      const imports = files.map((file, i) => `import { ui as ui${i} } from ${JSON.stringify(file)};`);
+      const list = `export const addonUis = [${files.map((_, i) => `ui${i}`).join()}];`;
+      return { contents: [...imports, list].join('\n'), resolveDir: ui };
+    });
+  },
+};
 
 /** Bundles the dashboard's UI into `outdir`. Each dynamic import becomes a chunk that the browser loads on demand. */
 export async function buildDashboard(outdir: string): Promise<Metafile> {
@@ -10,6 +26,9 @@ export async function buildDashboard(outdir: string): Promise<Metafile> {
     entryPoints: { main: join(ui, 'main.tsx'), styles: join(ui, 'styles/styles.css'), icon: join(ui, 'icon.svg') },
     outdir,
     bundle: true,
+    // Also for the add-ons' files, which lie outside that project's folder.
+    tsconfig: join(ui, 'tsconfig.json'),
+    plugins: [addonUis],
     splitting: true,
     format: 'esm',
     chunkNames: 'chunk-[hash]',

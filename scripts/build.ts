@@ -33,6 +33,16 @@ const lazyBuiltins: Plugin = {
   },
 };
 
+/** Replaces each add-on's cli.ts with an empty one. Only the `skiff` command uses `Addon.cli`. */
+const withoutAddonCli: Plugin = {
+  name: 'without-addon-cli',
+  setup({ onLoad }) {
+    onLoad({ filter: /[\\/]src[\\/]addons[\\/][^\\/]+[\\/]cli\.ts$/ }, () => ({
+      contents: 'export const cli = undefined;',
+    }));
+  },
+};
+
 const common = {
   bundle: true,
   platform: 'node',
@@ -71,10 +81,11 @@ const programs = await Promise.all([
     // The launcher runs the commands that import these from the other two bundles.
     external: [...common.external, ...['cluster/server', 'cluster/agent', 'envtest'].map((f) => `./src/${f}/run.ts`)],
   }),
-  build({ ...script, entryPoints: { agent: 'src/cli/agent-program.ts' } }),
+  build({ ...script, entryPoints: { agent: 'src/cli/agent-program.ts' }, plugins: [withoutAddonCli] }),
   build({
     ...script,
     entryPoints: { server: 'src/cli/server-program.ts' },
+    plugins: [withoutAddonCli],
     external: [...common.external, ...onDemand],
   }),
   build({
@@ -92,7 +103,7 @@ const modules = {
   format: 'esm',
   minifyWhitespace: true,
   lineLimit: 200,
-  plugins: [lazyBuiltins],
+  plugins: [lazyBuiltins, withoutAddonCli],
 } satisfies BuildOptions;
 const launcher = await build({
   ...modules,

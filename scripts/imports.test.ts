@@ -24,7 +24,8 @@ test.each([
   ['addons/dns/zone', 'addons/dns'],
   ['apiserver', 'store'],
   ['cluster', 'apiserver'],
-  ['testing', 'addons/dns'],
+  ['addons/grid/ui', 'addons/grid'],
+  ['addons/grid/ui', 'dashboard'],
 ])('%s may import %s', (from, to) => {
   expect(importing(from, to)).toEqual([]);
 });
@@ -39,6 +40,10 @@ test.each([
   ['controllers', 'store'],
   ['addons/dns', 'addons/metrics-server'],
   ['addons/dns', 'apiserver'],
+  ['addons/grid', 'addons'],
+  ['addons/grid', 'addons/grid/ui'],
+  ['addons/grid', 'dashboard'],
+  ['addons/grid/ui', 'addons/queues'],
   ['api', 'client'],
 ])('%s may not import %s', (from, to) => {
   expect(importing(from, to)).toEqual([`src/${from}/a.ts: src/${from} may not import src/${to} (src/${to}/b.ts)`]);
@@ -52,6 +57,20 @@ test.each([
 ])('recognizes %j', (source) => {
   expect(check({ 'kubelet/a.ts': source })).toEqual([expect.stringContaining('may not import src/proxy')]);
 });
+
+test.each(['backup', 'cli', 'cluster', 'dashboard', 'data-dir', 'diagnostics', 'host', 'testing'])(
+  '%s may import the catalogue and nothing else of src/addons',
+  (folder) => {
+    const others = ['grid/addon.ts', 'grid/api/names.ts', 'grid/ui/index.ts', 'shared.ts'];
+    const source = ['catalog.ts', ...others].map((file) => `import '../addons/${file}';`).join('\n');
+    expect(check({ [`${folder}/a.ts`]: source, [`${folder}/a.test.ts`]: source })).toEqual(
+      others.map(
+        (file) =>
+          `src/${folder}/a.ts: only src/addons/catalog.ts may be imported from outside src/addons (src/addons/${file})`,
+      ),
+    );
+  },
+);
 
 test('only test files may import from test/', () => {
   const source = "import { b } from '../../test/support/b.ts';";

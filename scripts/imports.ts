@@ -5,13 +5,13 @@ import { dirname, join, normalize, relative } from 'node:path';
 const apiLibraries = ['utils', 'schema', 'api', 'cel'];
 const libraries = [...apiLibraries, 'client', 'component-base', 'dataplane'];
 /** Ordinary API clients. Each may import the libraries, and none imports another. */
-const components = ['controllers', 'scheduler', 'kubelet', 'proxy', 'network', 'network-policy', 'tunnel', 'addons/*'];
+const components = ['controllers', 'scheduler', 'kubelet', 'proxy', 'network', 'network-policy', 'tunnel'];
 /** What a cluster keeps on one machine. */
 const machine = ['addressing', 'data-dir', 'pki', 'cluster-state', 'supervisor'];
 const wiring = [...libraries, ...components, ...machine, 'addons', 'addon-manager', 'store', 'apiserver'];
 const features = ['membership', 'manifests', 'backup', 'host', 'diagnostics', 'explain'];
 
-/** What each folder of src may import besides itself. "addons/*" stands for each add-on's folder. */
+/** What each folder of src may import besides itself. "addons" is the catalogue, the only way to an add-on from outside. */
 const allowed: Readonly<Record<string, readonly string[]>> = {
   utils: [],
   schema: ['utils'],
@@ -24,12 +24,14 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   packages: [...apiLibraries, 'client'],
   apiserver: [...apiLibraries, 'client', 'component-base', 'store'],
   ...Object.fromEntries(components.map((component) => [component, libraries])),
-  'addons/*': [...libraries, 'packages', 'addons'],
-  addons: [...libraries, 'addons/*'],
+  addons: ['component-base', 'addons/*'],
+  // Each add-on's folder, and the browser code in it.
+  'addons/*': [...libraries, 'packages'],
+  'addons/*/ui': ['utils', 'schema', 'api', 'dashboard'],
   compose: [...apiLibraries, 'client'],
-  'addon-manager': [...libraries, 'addons', 'addons/*'],
+  'addon-manager': libraries,
   addressing: [...libraries, 'controllers', 'network'],
-  'data-dir': [...libraries, 'addressing', 'network', 'addons/*'],
+  'data-dir': [...libraries, 'addons', 'addressing', 'network'],
   pki: [...libraries, 'data-dir', 'apiserver'],
   'cluster-state': [...libraries, 'data-dir', 'pki', 'store'],
   supervisor: [...libraries, 'data-dir'],
@@ -61,6 +63,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
+const CATALOG = 'src/addons/catalog.ts';
+
 /** Paths are relative to the project's root. */
 interface Import {
   readonly file: string;
@@ -90,13 +94,14 @@ function importsOf(root: string, file: string): Import[] {
   return [...specifiers].map(([, path = '']) => ({ file, target: normalize(join(dirname(file), path)) }));
 }
 
-/** The library or component of a file in src: "kubelet", "addons/dns". */
+/** The library or component of a file in src: "kubelet", "addons/dns", "addons/grid/ui". */
 function unitOf(file: string): string {
   const [, top = '', next, ...rest] = file.split('/');
-  return top === 'addons' && rest.length > 0 ? `addons/${next}` : top;
+  if (top !== 'addons' || rest.length === 0) return top;
+  return rest[0] === 'ui' ? `addons/${next}/ui` : `addons/${next}`;
 }
 
-const ruleOf = (unit: string): string => (unit.startsWith('addons/') ? 'addons/*' : unit);
+const ruleOf = (unit: string): string => unit.replace(/^addons\/[^/]+/, 'addons/*');
 
 function forbidden({ file, target }: Import): string | undefined {
   if (target === 'package.json') return undefined;
@@ -106,7 +111,10 @@ function forbidden({ file, target }: Import): string | undefined {
     return `${file}: only tests may import a test helper (${target})`;
   }
   const [from, to] = [unitOf(file), unitOf(target)];
-  if (from === to || (allowed[ruleOf(from)]?.includes(ruleOf(to)) ?? true)) return undefined;
+  if (target.startsWith('src/addons/') && !file.startsWith('src/addons/') && target !== CATALOG) {
+    return `${file}: only ${CATALOG} may be imported from outside src/addons (${target})`;
+  }
+  if (from === to || from === `${to}/ui` || (allowed[ruleOf(from)]?.includes(ruleOf(to)) ?? true)) return undefined;
   return `${file}: src/${from} may not import src/${to} (${target})`;
 }
 

@@ -22,7 +22,7 @@ const POLL_MS = 100;
 const FIRST_STATUS_MS = 3_000;
 const TIMEOUT_MS = 30_000;
 
-async function readStatuses(client: Client): Promise<Map<string, AddonStatus>> {
+export async function readStatuses(client: Client): Promise<Map<string, AddonStatus>> {
   return decodeStatuses((await findConfigMap(client, ADDON_STATUS))?.data);
 }
 

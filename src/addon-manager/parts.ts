@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import type { Addon, NodeServices, ServerServices } from '../component-base/addon.ts';
 import { controlPlaneUser, nodeUser } from './rbac.ts';
 import type { AddonPart } from './runner.ts';
@@ -5,16 +6,17 @@ import type { AddonPart } from './runner.ts';
 export function controlPlaneParts(
   addons: readonly Addon[],
   where: 'startOnServer' | 'startOnLeader',
-  { issueClientConfig, ...services }: ServerServices,
+  { issueClientConfig, dataDir, ...services }: ServerServices,
 ): AddonPart[] {
   return addons.flatMap((addon): AddonPart[] => {
-    const { name, controlPlane } = addon;
+    const { name, controlPlane, data } = addon;
     const start = controlPlane?.[where];
     if (!controlPlane || !start) return [];
     const { permissions } = controlPlane;
     const user = controlPlaneUser(addon);
     const ownClientConfig = issueClientConfig?.bind(undefined, user);
-    return [{ name, user, permissions, start: (context) => start({ ...services, ownClientConfig, ...context }) }];
+    const own = { ...services, ownClientConfig, directory: dataDir && data && join(dataDir, data.directory) };
+    return [{ name, user, permissions, start: (context) => start({ ...own, ...context }) }];
   });
 }
 
@@ -22,7 +24,12 @@ export function nodeParts(addons: readonly Addon[], services: NodeServices): Add
   return addons.flatMap((addon): AddonPart[] => {
     const { name, node } = addon;
     if (!node) return [];
-    const start: AddonPart['start'] = (context) => node.start({ ...services, ...context });
+    const logFile = () => {
+      // An undeclared log would be unknown to "skiff logs" and "skiff reset".
+      if (!node.log) throw new Error(`the add-on ${name} writes a log but does not declare node.log`);
+      return services.logFile(name);
+    };
+    const start: AddonPart['start'] = (context) => node.start({ ...services, logFile, ...context });
     const cleanUp = () => node.cleanUp?.(services);
     return [{ name, user: nodeUser(addon), permissions: node.permissions, start, cleanUp }];
   });

@@ -9,7 +9,9 @@ import { metricsHistory } from './metrics-history/addon.ts';
 import { metricsServer } from './metrics-server/addon.ts';
 import { queues } from './queues/addon.ts';
 
-/** Every add-on of the package. */
+export { joinFederation } from './federation/addon.ts';
+
+/** Every add-on of the package. Code outside this folder imports no other file of it. */
 export const addons: readonly Addon[] = [
   dns,
   federation,

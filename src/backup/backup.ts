@@ -48,7 +48,7 @@ export async function backup(options: CommandOptions & { readonly volumes?: bool
     writeBackup(file, {
       snapshot: () => (usesEtcd(flags) ? etcdSnapshot(flags, clock) : openSnapshot(paths.database)),
       files,
-      gridDir: paths.grid,
+      dataDir: paths.dataDir,
       ...(options.volumes && { volumes: { dir: paths.localVolumes, warn } }),
       now: clock.now(),
       signal,

@@ -44,7 +44,7 @@ export async function startScheduledBackups(
     intervalMs: flags.backupInterval,
     retention: flags.backupRetention ?? DEFAULT_RETENTION,
     write: (file, signal) =>
-      writeBackup(file, { snapshot, files: readClusterFiles(paths), gridDir: paths.grid, now: clock.now(), signal }),
+      writeBackup(file, { snapshot, files: readClusterFiles(paths), dataDir: paths.dataDir, now: clock.now(), signal }),
     clock,
     log,
   });

@@ -1,12 +1,14 @@
-// The entries of a backup, in order: manifest.json, settings, pki/*, store/NNNNNN, grid/*, volumes/**.
+// The entries of a backup, in order: manifest.json, settings, pki/*, store/NNNNNN, the files of add-ons, volumes/**.
 
 import { Fields } from '../data-dir/files.ts';
 import type { SnapshotRecord } from '../store/snapshot.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { jsonParse } from '../utils/json-parse.ts';
+import { type AddonArea, addonAreas } from './addon-files.ts';
 
-/** Format 2 adds grid/*. A backup without such entries is written as format 1, which every release reads. */
-export const BACKUP_FORMAT = 2;
+/** The lowest format that has the files of these add-ons. Without any it is 1, which every release reads. */
+export const formatFor = (areas: readonly AddonArea[]): number => Math.max(1, ...areas.map(({ format }) => format));
+const BACKUP_FORMAT = formatFor(addonAreas);
 export const MANIFEST_ENTRY = 'manifest.json';
 /** The options of `skiff up`, and the flags of a server that was started by hand. */
 export const SETTINGS_ENTRIES = ['cluster.json', 'skiff-server.json'];
@@ -25,7 +27,7 @@ export interface Manifest {
 export function decodeManifest(text: string): Manifest {
   const fields = new Fields(jsonParse(text));
   const skiffBackupFormat = fields.number('skiffBackupFormat');
-  if (skiffBackupFormat !== 1 && skiffBackupFormat !== BACKUP_FORMAT) {
+  if (!Number.isInteger(skiffBackupFormat) || skiffBackupFormat < 1 || skiffBackupFormat > BACKUP_FORMAT) {
     throw new ConfigurationError(
       `the backup has format ${skiffBackupFormat} and this version of Skiff reads up to format ${BACKUP_FORMAT}: upgrade Skiff`,
     );

@@ -20,7 +20,12 @@ export async function backUpBeforeMigration(paths: ClusterPaths, snapshot: Snaps
   const dir = join(paths.dataDir, ROLLBACK_DIR, `pre-migration-${snapshot.revision}`);
   try {
     makeDirectorySync(dir, 0o700);
-    await writeBackup(join(dir, 'backup.tar.gz'), { snapshot: async () => snapshot, files, gridDir: paths.grid, now });
+    await writeBackup(join(dir, 'backup.tar.gz'), {
+      snapshot: async () => snapshot,
+      files,
+      dataDir: paths.dataDir,
+      now,
+    });
     copyFileSync(dataFile(paths.database), dataFile(dir));
     for (const path of [dataFile(dir), dir, join(paths.dataDir, ROLLBACK_DIR), paths.dataDir]) fsyncPath(path);
     return dir;

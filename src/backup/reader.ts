@@ -6,6 +6,7 @@ import type { SnapshotRecord } from '../store/snapshot.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { ignoreErrno } from '../utils/errors/errno.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
+import { type AddonArea, addonAreas, areaOf, filesIn } from './addon-files.ts';
 import { type Entry, readArchive, readBody } from './archive.ts';
 import {
   decodeManifest,
@@ -16,7 +17,6 @@ import {
   SETTINGS_ENTRIES,
   STORE_ENTRY,
 } from './format.ts';
-import { GRID_ENTRY } from './grid-files.ts';
 import { VolumeTree } from './volume-tree.ts';
 
 const MAX_FILE_BYTES = 2 ** 20;
@@ -31,7 +31,8 @@ export interface BackupContents {
   readonly largestRecord: { readonly key: string; readonly bytes: number };
   readonly clusterUid: string | undefined;
   readonly encryptionKeys: readonly string[];
-  readonly gridFiles: readonly string[];
+  /** Entry names. */
+  readonly addonFiles: readonly string[];
   readonly volumes: readonly string[];
 }
 
@@ -78,13 +79,13 @@ export class BackupReader implements AsyncDisposable {
 
   async *records(): AsyncIterable<SnapshotRecord> {
     for await (const entry of this.#entries()) {
-      if (entry.name.startsWith('volumes/') || GRID_ENTRY.test(entry.name)) return;
+      if (entry.name.startsWith('volumes/') || areaOf(entry.name)) return;
       if (STORE_ENTRY.test(entry.name)) yield* decodeRecords(await readBody(entry, MAX_RECORDS_BYTES));
     }
   }
 
-  async *gridEntries(): AsyncIterable<Entry> {
-    for await (const entry of this.#entries()) if (GRID_ENTRY.test(entry.name)) yield entry;
+  async *addonEntries(area: AddonArea): AsyncIterable<Entry> {
+    for await (const entry of this.#entries()) if (area.entry.test(entry.name)) yield entry;
   }
 
   async *volumeEntries(): AsyncIterable<Entry> {
@@ -108,16 +109,16 @@ export class BackupReader implements AsyncDisposable {
   async #verify(): Promise<BackupContents> {
     const manifest = await this.manifest();
     const files = new Map<string, string>();
-    const gridFiles = new Set<string>();
+    const addonFiles = new Set<string>();
     const tree = new VolumeTree();
     const store = new StoreSummary();
     for await (const entry of this.#entries()) {
       if (SETTINGS_ENTRIES.includes(entry.name) || PKI_ENTRY.test(entry.name)) {
         files.set(entry.name, (await readBody(entry, MAX_FILE_BYTES)).toString());
-      } else if (STORE_ENTRY.test(entry.name) && tree.volumes.length + gridFiles.size === 0) {
+      } else if (STORE_ENTRY.test(entry.name) && tree.volumes.length + addonFiles.size === 0) {
         for (const record of decodeRecords(await readBody(entry, MAX_RECORDS_BYTES))) store.add(record);
-      } else if (GRID_ENTRY.test(entry.name) && entry.type === 'file' && !gridFiles.has(entry.name)) {
-        gridFiles.add(entry.name);
+      } else if (areaOf(entry.name) && entry.type === 'file' && !addonFiles.has(entry.name)) {
+        addonFiles.add(entry.name);
       } else if (entry.name !== MANIFEST_ENTRY) tree.enter(entry);
     }
     const missing = SIGNING_FILES.find((name) => !files.has(`pki/${name}`));
@@ -127,7 +128,7 @@ export class BackupReader implements AsyncDisposable {
       files,
       ...store,
       encryptionKeys: [...store.encryptionKeys],
-      gridFiles: [...gridFiles],
+      addonFiles: [...addonFiles],
       volumes: tree.volumes,
     };
   }
@@ -154,10 +155,12 @@ class StoreSummary {
 }
 
 /** For the output of backup and restore. */
-export function describeContents({ manifest, records, volumes, gridFiles, encryptionKeys }: BackupContents): string {
-  const batches = gridFiles.filter((name) => name.endsWith('.journal')).length;
-  const grid = gridFiles.length > 0 ? `, the grid's accounts and ${batches} batch${batches === 1 ? '' : 'es'}` : '';
-  const summary = `${records} records at revision ${manifest.revision}, ${volumes.length} local volume${volumes.length === 1 ? '' : 's'}${grid}, taken ${manifest.createdAt}.`;
+export function describeContents({ manifest, records, volumes, addonFiles, encryptionKeys }: BackupContents): string {
+  const addons = addonAreas.map((area) => {
+    const files = filesIn(area, addonFiles);
+    return files.length > 0 ? `, ${area.describe(files)}` : '';
+  });
+  const summary = `${records} records at revision ${manifest.revision}, ${volumes.length} local volume${volumes.length === 1 ? '' : 's'}${addons.join('')}, taken ${manifest.createdAt}.`;
   if (encryptionKeys.length === 0) return summary;
   return `${summary}\nEncryption keys are not in the backup. The restored cluster needs an --encryption-provider-config with: ${encryptionKeys.join(', ')}.`;
 }

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { usesEtcd } from '../cluster-state/open-etcd.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import { withLock } from '../data-dir/lock.ts';
@@ -9,8 +9,8 @@ import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { importFile } from '../store/lmdb/build.ts';
 import type { RestoredRecord } from '../store/snapshot.ts';
 import { findInstallation, startCommand } from '../supervisor/installation.ts';
+import { addonAreas, filesIn, listAddonFiles, unpackAddonFiles } from './addon-files.ts';
 import type { CommandOptions } from './backup.ts';
-import { listGridFiles, unpackGridFiles } from './grid-files.ts';
 import { type BackupContents, BackupReader, describeContents } from './reader.ts';
 import { restoreIntoEtcd } from './restore-etcd.ts';
 import { stageFiles } from './restore-files.ts';
@@ -79,18 +79,20 @@ async function replaceState(restore: Restore, ownership: OwnershipRecord): Promi
       unpackVolumes(reader.volumeEntries(), staging.directory('volumes'), () => detail(`${++count} files`)),
     );
   }
-  if (contents.gridFiles.length > 0) {
-    await progress.step("Restore the grid's files", () =>
-      unpackGridFiles(reader.gridEntries(), staging.directory('grid')),
+  for (const area of addonAreas.filter((one) => filesIn(one, contents.addonFiles).length > 0)) {
+    await progress.step(`Restore ${area.title}`, () =>
+      unpackAddonFiles(area, reader.addonEntries(area), staging.directory(area.directory)),
     );
-    if (usesEtcd(options))
-      notes.push(`Warning: the grid add-on does not run on etcd; its files stay in ${paths.grid}.`);
+    if (area.needsEmbeddedStore && usesEtcd(options))
+      notes.push(
+        `Warning: the ${area.addon} add-on does not run on etcd; its files stay in ${join(paths.dataDir, area.directory)}.`,
+      );
   }
-  const gridFiles = (await listGridFiles(paths.grid)).map((name) => ['grid', name] as const);
+  const addonFiles = (await listAddonFiles(paths.dataDir)).map((name) => [dirname(name), basename(name)] as const);
   const commit = () => {
     signal?.throwIfAborted();
     requireStopped(paths, contents);
-    const kept = staging.commit([...obsoleteEntries(paths, ownership), ...gridFiles]);
+    const kept = staging.commit([...obsoleteEntries(paths, ownership), ...addonFiles]);
     finishInterruptedRestore(paths);
     if (kept.length > 0)
       notes.push(`The replaced files are kept in ${kept.join(' and ')}; delete them when the cluster works.`);

@@ -7,14 +7,16 @@ import { fsyncPath } from '../utils/fs/fsync.ts';
 import { makeDirectorySync } from '../utils/fs/make-directory.ts';
 import { removeTree } from '../utils/fs/remove-tree.ts';
 import { replaceFile } from '../utils/fs/replace-file.ts';
+import { addonAreas } from './addon-files.ts';
 
 /** In the data directory: what migrations and restores replaced. */
 export const ROLLBACK_DIR = 'rollback';
 const JOURNAL = join(ROLLBACK_DIR, 'journal.json');
 
 /** The directories that a restore changes. Each may be on a file system of its own. */
-const AREAS = ['.', 'db', 'pki', 'grid', 'volumes'] as const;
-export type Area = (typeof AREAS)[number];
+const AREAS = ['.', 'db', 'pki', 'volumes', ...addonAreas.map(({ directory }) => directory)];
+/** One of `AREAS`. */
+export type Area = string;
 
 /** Paths are relative to the data directory. */
 interface Move {

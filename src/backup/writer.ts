@@ -12,9 +12,9 @@ import { recordOf } from '../supervisor/process.ts';
 import { batches } from '../utils/collections/batches.ts';
 import { fsyncPath } from '../utils/fs/fsync.ts';
 import { skiffVersion } from '../utils/version.ts';
+import { areaOf, listAddonFiles, packAddonFiles } from './addon-files.ts';
 import { type AddEntry, fileEntry, writeArchive } from './archive.ts';
-import { BACKUP_FORMAT, encodeRecords, MANIFEST_ENTRY, type Manifest, PKI_ENTRY, SETTINGS_ENTRIES } from './format.ts';
-import { listGridFiles, packGridFiles } from './grid-files.ts';
+import { encodeRecords, formatFor, MANIFEST_ENTRY, type Manifest, PKI_ENTRY, SETTINGS_ENTRIES } from './format.ts';
 import { packVolumes } from './pack-volumes.ts';
 import { type BackupContents, BackupReader } from './reader.ts';
 
@@ -26,8 +26,8 @@ export interface BackupSource {
   readonly snapshot: () => Promise<Snapshot>;
   /** From `readClusterFiles`. */
   readonly files: ReadonlyMap<string, string>;
-  /** The grid add-on's directory, which need not exist. */
-  readonly gridDir?: string;
+  /** Where the files of add-ons are. Without it they are left out. */
+  readonly dataDir?: string;
   readonly volumes?: { readonly dir: string; readonly warn: (text: string) => void };
   /** Milliseconds since the epoch. */
   readonly now: number;
@@ -71,7 +71,7 @@ export async function writeBackup(path: string, source: BackupSource): Promise<B
 }
 
 async function addEntries(write: AddEntry, source: BackupSource): Promise<void> {
-  const { now, volumes, gridDir } = source;
+  const { now, volumes, dataDir } = source;
   let bytes = 0;
   const add: AddEntry = async (entry) => {
     await write(entry);
@@ -79,12 +79,12 @@ async function addEntries(write: AddEntry, source: BackupSource): Promise<void> 
     source.onProgress?.(`${Math.round(bytes / 2 ** 20)} MiB read`);
   };
   const snapshot = await source.snapshot();
-  let gridFiles: readonly string[] = [];
+  let addonFiles: readonly string[] = [];
   try {
-    // Listed after the snapshot, so that every batch in it has its files.
-    if (gridDir) gridFiles = await listGridFiles(gridDir);
+    // Listed after the snapshot, so that every object in it has its files.
+    if (dataDir) addonFiles = await listAddonFiles(dataDir);
     const manifest: Manifest = {
-      skiffBackupFormat: gridFiles.length > 0 ? BACKUP_FORMAT : 1,
+      skiffBackupFormat: formatFor(addonFiles.flatMap((name) => areaOf(name) ?? [])),
       skiffVersion,
       createdAt: new Date(now).toISOString(),
       revision: snapshot.revision,
@@ -99,7 +99,7 @@ async function addEntries(write: AddEntry, source: BackupSource): Promise<void> 
   } finally {
     await snapshot.close();
   }
-  if (gridDir) await packGridFiles(gridDir, gridFiles, add, now);
+  if (dataDir) await packAddonFiles(dataDir, addonFiles, add, now);
   if (volumes) await packVolumes(volumes.dir, add, volumes.warn);
 }
 

@@ -1,4 +1,6 @@
 import { Command } from 'commander';
+import { addons } from '../addons/catalog.ts';
+import { addAddonCommands } from './addon-commands.ts';
 import { addonCommand } from './commands/addon.ts';
 import { agentCommand } from './commands/agent.ts';
 import { backupCommand, restoreCommand } from './commands/backup.ts';
@@ -10,8 +12,6 @@ import { diagnosticsCommand } from './commands/diagnostics.ts';
 import { driverCommand } from './commands/driver.ts';
 import { envtestCommand } from './commands/envtest.ts';
 import { explainCommand } from './commands/explain.ts';
-import { federationCommand } from './commands/federation.ts';
-import { gridCommand } from './commands/grid/command.ts';
 import { imageCommand } from './commands/image.ts';
 import { kubeconfigCommand } from './commands/kubeconfig.ts';
 import { kubectlCommand } from './commands/kubectl.ts';
@@ -29,6 +29,8 @@ import { versionCommand, versionLine } from './commands/version.ts';
 import { addDriverRouting } from './driver/routing.ts';
 import { addClusterNameFlags } from './flags/cluster-name.ts';
 import { configure, runProgram } from './run-program.ts';
+
+const ADDON_GROUP = 'Add-ons:';
 
 export function createProgram(): Command {
   const program = new Command('skiff')
@@ -61,7 +63,7 @@ First steps:
       backupCommand(),
       restoreCommand(),
     ],
-    'Add-ons:': [federationCommand(), gridCommand()],
+    [ADDON_GROUP]: [],
     'Testing:': [envtestCommand(), simulateCommand()],
     'Components, in the foreground:': [serverCommand(), agentCommand(), schedulerCommand()],
     'Other:': [versionCommand()],
@@ -69,6 +71,7 @@ First steps:
   for (const [heading, commands] of Object.entries(groups)) {
     program.commandsGroup(heading);
     for (const command of commands) program.addCommand(command);
+    if (heading === ADDON_GROUP) addAddonCommands(program, addons);
   }
   program.addCommand(driverCommand(), { hidden: true });
   addClusterNameFlags(program);

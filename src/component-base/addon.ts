@@ -1,4 +1,3 @@
-import type { HistorySource } from '../api/contracts/usage-history.ts';
 import type { PolicyRule } from '../api/rbac/v1.gen.ts';
 import type { Client } from '../client/client.ts';
 import type { ClientConfig } from '../client/http/config.ts';
@@ -6,23 +5,14 @@ import type { InformerFactory } from '../client/informer.ts';
 import type { Clock } from '../utils/async/clock.ts';
 import type { Logger } from '../utils/log.ts';
 import type { Registry } from '../utils/metrics.ts';
+import type { AddonCli } from './addon-cli.ts';
 import type { AddonEndpoint } from './addon-endpoint.ts';
 import type { Running } from './component.ts';
-import type { Metered } from './resource-usage.ts';
+import type { ServeGroup } from './computed-groups.ts';
 
 /**
- * Describes an add-on. Every process loads this, so the functions import their implementation dynamically.
- *
- * @example
- * export const hello: Addon = {
- *   name: 'hello',
- *   description: 'Greet new namespaces',
- *   enabledByDefault: false,
- *   controlPlane: {
- *     permissions: { cluster: [{ apiGroups: [''], resources: ['namespaces'], verbs: ['list', 'watch'] }] },
- *     startOnLeader: async (context) => (await import('./controller.ts')).startController(context),
- *   },
- * };
+ * Describes an add-on; src/addons/example is a small one. Every process loads this, so the functions import their
+ * implementation dynamically.
  */
 export interface Addon {
   readonly name: string;
@@ -31,6 +21,9 @@ export interface Addon {
   readonly enabledByDefault: boolean;
   /** Runs in `skiff addon enable` with the user's credentials, for what the add-on may not create. Returns lines to print. */
   install?(client: Client, options: InstallOptions): Promise<string[]>;
+  /** From `cli.ts` beside `addon.ts`. The build leaves that file out of every bundle but the `skiff` command's. */
+  readonly cli?: AddonCli;
+  readonly data?: AddonData;
   /** Acts as the user `system:skiff:addon:NAME`. */
   readonly controlPlane?: {
     readonly permissions: AddonPermissions;
@@ -50,7 +43,38 @@ export interface Addon {
      * A stopping agent leaves the data plane in place. Must be idempotent.
      */
     cleanUp?(services: NodeServices): Promise<void>;
+    /**
+     * The same for `skiff down` and `reset`, when no agent runs, whether or not the add-on is enabled. With `keepRules`, the
+     * links and rules in this network namespace are not the node's. Must be idempotent.
+     */
+    tearDown?(place: NodePlace, options: { readonly keepRules: boolean }): Promise<void>;
+    /** Describes, for --help, the log that `skiff logs NAME` prints. The add-on writes it to `logFile()`. */
+    readonly log?: string;
   };
+}
+
+/** A directory of the add-on in a server's data directory. */
+export interface AddonData {
+  /** Its name, which must not change after a release. */
+  readonly directory: string;
+  /** The names of its files, without anchors. `skiff reset` deletes these and no others. */
+  readonly files: RegExp;
+  /** Without it, a backup omits the files and a restore leaves them. */
+  readonly backup?: AddonBackup;
+}
+
+/** A running server is copied without a pause, so each file must be replaced atomically or only appended to. */
+export interface AddonBackup {
+  /** The backup format that introduced these files. Take the next number, so that older releases ask for an upgrade. */
+  readonly format: number;
+  /** For progress and error messages: "Restore TITLE". */
+  readonly title: string;
+  /** For the summary of a backup that has these files. */
+  describe(files: readonly string[]): string;
+  /** The order in which files are copied. Default: by name. */
+  order?(sorted: readonly string[]): readonly string[];
+  /** The add-on does not run on etcd, so a restore into etcd warns. */
+  readonly needsEmbeddedStore?: boolean;
 }
 
 export interface InstallOptions {
@@ -85,14 +109,9 @@ export interface ServerServices {
   readonly disabledNetworkComponents?: readonly string[];
   /** Returns the text of a kubelet's metrics or stats endpoint. Absent where all nodes are simulated. */
   readonly scrapeKubelet?: ScrapeKubelet;
-  /** Serves metrics.k8s.io from `source` until the returned function is called. */
-  readonly serveResourceMetrics: (source: Metered) => () => void;
-  /** Serves history.skiff.dev from `source` until the returned function is called. */
-  readonly serveHistory: (source: HistorySource) => () => void;
-  /** Where this server keeps the metrics history. Absent without a data directory. */
-  readonly historyFile?: string;
-  /** Where this server keeps the grid's files. Absent without a data directory. */
-  readonly gridDir?: string;
+  readonly serveGroup: ServeGroup;
+  /** The server's data directory, if it has one. */
+  readonly dataDir?: string;
   /** Other servers may use the same store. */
   readonly sharedStore?: boolean;
   /** The address at which nodes and pods reach this server. It can change. */
@@ -106,7 +125,9 @@ export interface ServerServices {
 
 export type ScrapeKubelet = (node: string, path: `/${'metrics' | 'stats'}/${string}`) => Promise<string>;
 
-export interface ServerAddonContext extends AddonContext, Omit<ServerServices, 'issueClientConfig'> {
+export interface ServerAddonContext extends AddonContext, Omit<ServerServices, 'issueClientConfig' | 'dataDir'> {
+  /** The path of `data.directory`, which the add-on creates. Absent in a server without a data directory. */
+  readonly directory?: string;
   /** `issueClientConfig` for the add-on's own user. */
   readonly ownClientConfig?: (lifetimeMs: number) => ClientConfig;
 }
@@ -126,11 +147,11 @@ export interface NodeServices {
   readonly runDir: string;
   /** Tells this cluster's kernel objects from those of others on the host; see `kernelNames`. */
   readonly clusterId: string;
-  /** Returns the path of a log for `skiff logs`, which the agent rotates from then on. */
-  readonly logFile: (name: 'ingress') => string;
+  /** Returns the path of an add-on's log, which the agent rotates from then on. */
+  readonly logFile: (addon: string) => string;
   /** Routes the node's cluster DNS traffic to `server`, or stops doing so. */
   readonly setDnsServer: (server: NodeDnsServer | undefined) => Promise<void>;
-  /** Keeps Services and pods off the ingress proxy's ports. Replaces the earlier reservations, and answers each request. */
+  /** Keeps Services and pods off the ports that a proxy listens on. Replaces the earlier reservations, and answers each request. */
   readonly reservePorts: (requests: readonly PortRequest[]) => Promise<readonly PortAnswer[]>;
 }
 
@@ -156,4 +177,9 @@ export interface NodeDnsServer {
   listenOn(address: string): Promise<{ readonly address: string; readonly port: number } | undefined>;
 }
 
-export interface NodeAddonContext extends AddonContext, NodeServices {}
+export type NodePlace = Pick<NodeServices, 'runDir' | 'clusterId'>;
+
+export interface NodeAddonContext extends AddonContext, NodeServices {
+  /** The path of the add-on's own log. It must have declared `node.log`. */
+  readonly logFile: () => string;
+}

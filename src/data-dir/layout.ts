@@ -1,6 +1,6 @@
 import { type Dirent, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { GRID_FILE } from '../addons/grid/api/names.ts';
+import { addons } from '../addons/catalog.ts';
 import { resolveSymlinks, unlessErrno } from './files.ts';
 
 export type Component = 'server' | 'agent';
@@ -32,6 +32,22 @@ const tree = (name: string | RegExp, writer?: Writer) => entry('tree', name, wri
 const directory = (name: string, writer: Writer | undefined, ...children: LayoutEntry[]) =>
   entry('directory', name, writer, children);
 
+const addonLogs = addons.flatMap(({ name, node }) =>
+  node?.log ? file(new RegExp(`${name}\\.log(\\.[12])?`), 'agent') : [],
+);
+
+// A server whose add-on is off does not touch the directory, so one of that name may be the user's.
+const addonDirectories = addons.flatMap(({ data, enabledByDefault }) =>
+  data
+    ? directory(
+        data.directory,
+        enabledByDefault ? 'server' : undefined,
+        file(data.files, 'server'),
+        ...(data.backup ? [tree('.rollback')] : []),
+      )
+    : [],
+);
+
 /** Everything Skiff creates in a data directory. `skiff reset` deletes nothing else: add new files here. */
 const layout: readonly LayoutEntry[] = [
   file(/skiff-(ownership|server|agent)\.json/),
@@ -51,9 +67,8 @@ const layout: readonly LayoutEntry[] = [
     file(/(controller-manager|scheduler|kube-proxy|node-.+-(client|serving))\.(crt|key)/, 'server'),
   ),
   directory('audit', 'server', file(/refused(-\d{4}-[\dT.-]+)?\.log/, 'server')),
-  directory('metrics', 'server', file(/history\.bin(\.damaged)?/, 'server')),
-  directory('grid', undefined, file(GRID_FILE, 'server'), tree('.rollback')),
-  directory('logs', 'up', file(/(server|agent)\.log(\.[12])?/, 'up'), file(/ingress\.log(\.[12])?/, 'agent')),
+  directory('logs', 'up', file(/(server|agent)\.log(\.[12])?/, 'up'), ...addonLogs),
+  ...addonDirectories,
   tree(/rollback|join|local-registry/, 'server'),
   // Without children: backups outlive the cluster.
   directory('backups', undefined),

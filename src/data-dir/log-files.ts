@@ -6,14 +6,12 @@ import { unlessErrno } from './files.ts';
 import type { ClusterPaths } from './paths.ts';
 
 export const componentLogs = ['server', 'agent', 'containerd'] as const;
-/** "ingress" is the access log. */
-export const logSources = [...componentLogs, 'ingress'] as const;
-export type LogSource = (typeof logSources)[number];
 
 export const MAX_LOG_BYTES = 10 << 20;
 const CHECK_INTERVAL_MS = 5000;
 
-export const logFile = (paths: ClusterPaths, source: LogSource): string =>
+/** `source` is one of `componentLogs`, or an add-on with a log. */
+export const logFile = (paths: ClusterPaths, source: string): string =>
   join(source === 'containerd' ? paths.containerd.dir : paths.logs, `${source}.log`);
 
 /** Oldest first. */

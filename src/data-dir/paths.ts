@@ -48,10 +48,6 @@ export interface ClusterPaths {
   readonly logs: string;
   /** Log of denied requests. */
   readonly refusals: string;
-  /** The server's metrics history. */
-  readonly history: string;
-  /** The grid add-on's keys, accounts and batches. */
-  readonly grid: string;
   /** The local registry's images. */
   readonly registry: string;
   /** The default manifests directory. The user creates it. */
@@ -117,8 +113,6 @@ export function clusterPaths(dataDirOption: string = defaultDataDir): ClusterPat
     kubeletKubeconfig: join(agentDir, 'kubelet.kubeconfig'),
     logs: join(dataDir, 'logs'),
     refusals: join(dataDir, 'audit', 'refused.log'),
-    history: join(dataDir, 'metrics', 'history.bin'),
-    grid: join(dataDir, 'grid'),
     registry: join(dataDir, 'local-registry'),
     manifests: join(dataDir, 'server', 'manifests'),
     manifestsReport: join(dataDir, 'manifests-report.json'),

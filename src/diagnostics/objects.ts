@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { addons } from '../addons/catalog.ts';
 import { mutatingwebhookconfigurations, validatingwebhookconfigurations } from '../api/admissionregistration/v1.gen.ts';
 import { customresourcedefinitions } from '../api/apiextensions/v1.gen.ts';
 import { apiservices } from '../api/apiregistration/v1.gen.ts';
@@ -19,8 +20,9 @@ import {
   services,
 } from '../api/core/v1.gen.ts';
 import { endpointslices } from '../api/discovery/v1.gen.ts';
+import { isNotFound } from '../api/machinery/errors.ts';
 import type { KubeObject, ResourceType } from '../api/machinery/resource.ts';
-import { ingresses, networkpolicies } from '../api/networking/v1.gen.ts';
+import { networkpolicies } from '../api/networking/v1.gen.ts';
 import { poddisruptionbudgets } from '../api/policy/v1.gen.ts';
 import { storageclasses, volumeattachments } from '../api/storage/v1.gen.ts';
 import type { Client } from '../client/client.ts';
@@ -29,7 +31,9 @@ import { messageOf } from '../utils/errors/message-of.ts';
 import type { KnownValues } from './redact.ts';
 import { type Included, redactObject } from './redact-object.ts';
 
-/** Custom resources are left out: nothing says which of their fields are secret. */
+const addonTypes = addons.flatMap(({ cli }) => cli?.diagnostics ?? []);
+
+/** Other custom resources are left out: nothing says which of their fields are secret. */
 const types: readonly ResourceType[] = [
   secrets,
   nodes,
@@ -44,7 +48,6 @@ const types: readonly ResourceType[] = [
   cronjobs,
   services,
   endpointslices,
-  ingresses,
   networkpolicies,
   persistentvolumeclaims,
   persistentvolumes,
@@ -59,6 +62,7 @@ const types: readonly ResourceType[] = [
   validatingwebhookconfigurations,
   mutatingwebhookconfigurations,
   customresourcedefinitions,
+  ...addonTypes,
 ];
 
 const MAX_KIND_BYTES = 2 << 20;
@@ -101,7 +105,8 @@ export async function collectObjects({
         next = page.metadata.continue ?? '';
       } while (next);
     } catch (error) {
-      onGap(`${type.resource}: ${messageOf(error)}`);
+      // An add-on that was never enabled has no CRDs.
+      if (!(isNotFound(error) && addonTypes.includes(type))) onGap(`${type.resource}: ${messageOf(error)}`);
     }
     if (omitted > 0) onGap(`${omitted} ${type.resource}, which are beyond the size limit`);
     if (text) files[`${type.resource}.jsonl`] = text;

@@ -1,5 +1,5 @@
-import { checkIngress } from '../addons/ingress/explain/health.ts';
-import { getStatus } from '../addons/ingress/state/status.ts';
+import { checkAddons } from '../addon-manager/status-checks.ts';
+import { addons } from '../addons/catalog.ts';
 import { leases } from '../api/coordination/v1.gen.ts';
 import { nodes, pods } from '../api/core/v1.gen.ts';
 import { isNotFound } from '../api/machinery/errors.ts';
@@ -122,12 +122,12 @@ async function checkApi(installation: Installation): Promise<readonly CheckResul
     const checks = others
       .filter(({ metadata }) => !local.includes(metadata.name))
       .map((other) => checkNodeStatus(other));
-    const ingress = isServer ? checkIngress(await getStatus(client)) : [];
+    const addonChecks = isServer ? await checkAddons(client, addons) : [];
     return [
       await checkBuild(client, installation),
       ...summarizeNodes([...own, ...checks]),
       await countPods(client, isServer ? undefined : node?.name),
-      ...ingress,
+      ...addonChecks,
     ];
   };
   try {

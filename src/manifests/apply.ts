@@ -1,8 +1,7 @@
 import { setAddon } from '../addon-manager/commands.ts';
 import { findConfigMap } from '../addon-manager/controller.ts';
 import { ADDON_SETTINGS } from '../addon-manager/state.ts';
-import { helm } from '../addons/helm/addon.ts';
-import { GROUP as HELM_GROUP } from '../addons/helm/api.ts';
+import { HELM_ADDON, HELM_GROUP } from '../api/contracts/helm-charts.ts';
 import { namespaces } from '../api/core/v1.gen.ts';
 import { isNotFound, isReason } from '../api/machinery/errors.ts';
 import type { Manifest } from '../api/machinery/manifests.ts';
@@ -120,9 +119,9 @@ async function validateElsewhere(context: ApplyContext, manifest: Manifest): Pro
 
 /** Enables the add-on, unless the user has disabled it or another controller serves HelmCharts. */
 async function enableHelm({ client, catalog, clock }: ApplyContext, manifest: Manifest): Promise<void> {
-  const setting = (await findConfigMap(client, ADDON_SETTINGS))?.data?.[helm.name];
+  const setting = (await findConfigMap(client, ADDON_SETTINGS))?.data?.[HELM_ADDON];
   if (setting === undefined && catalog.byKind(HELM_GROUP, 'HelmChart')) return;
   if (setting === 'disabled')
     throw problemAt(manifest, 'kind', 'the add-on is disabled; run "skiff addon enable helm"');
-  await setAddon(client, helm.name, 'enabled', clock);
+  await setAddon(client, HELM_ADDON, 'enabled', clock);
 }

@@ -1,4 +1,5 @@
-import { type JoinOptions, joinFederation } from '../addons/federation/commands/join.ts';
+import { joinFederation } from '../addons/catalog.ts';
+import type { MemberOptions } from '../api/contracts/federation/join.ts';
 import type { Client } from '../client/client.ts';
 import { parseKubeconfig } from '../client/http/kubeconfig.ts';
 
@@ -13,7 +14,7 @@ import { parseKubeconfig } from '../client/http/kubeconfig.ts';
 export async function federate(
   hub: { readonly client: Client },
   member: { readonly https: { readonly kubeconfig: string } | undefined },
-  options: Pick<JoinOptions, 'name' | 'labels' | 'server' | 'clusterRole'>,
+  options: MemberOptions,
 ): Promise<void> {
   if (!member.https)
     throw new Error('the hub reaches a member over HTTPS: start it with startCluster({ https: true })');

@@ -1,7 +1,6 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { setAddon } from '../addon-manager/commands.ts';
 import { addons as catalog } from '../addons/catalog.ts';
-import { metricsServer } from '../addons/metrics-server/addon.ts';
 import { type Node, namespaces, nodes as nodeType, serviceaccounts } from '../api/core/v1.gen.ts';
 import type { FeatureGate } from '../api/feature-gates.ts';
 import { isNotFound } from '../api/machinery/errors.ts';
@@ -106,6 +105,7 @@ async function start(options: TestClusterOptions, manager: ComponentManager): Pr
   const { clock = realClock, log = silent, random } = options;
   if (random && clock instanceof FakeClock) manager.defer('untimed-turns', turns.stopTiming());
   const simulation = options.simulation ? readSimulation(options.simulation, 'simulation') : {};
+  const metricsServer = addonNamed('metrics-server');
   const addons = (options.addons ?? []).filter((name) => name !== metricsServer.name).map(addonNamed);
   const features = featuresOf(new Set(options.featureGates));
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });

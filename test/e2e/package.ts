@@ -16,7 +16,7 @@ export async function npm(cwd: string, ...args: string[]): Promise<string> {
 }
 
 /** Runs `npm pack` and returns the tarball. Works on a copy below `dir`, since other tests run from this dist folder. */
-export async function packTarball(dir: string): Promise<string> {
+export async function packTarball(dir: string, edit?: (source: string) => void): Promise<string> {
   const source = join(dir, 'source');
   const inputs = [
     'src',
@@ -30,6 +30,7 @@ export async function packTarball(dir: string): Promise<string> {
   ];
   for (const name of inputs) cpSync(join(root, name), join(source, name), { recursive: true });
   symlinkSync(join(root, 'node_modules'), join(source, 'node_modules'));
+  edit?.(source);
   return join(dir, await npm(source, 'pack', '--silent', '--pack-destination', dir));
 }
 

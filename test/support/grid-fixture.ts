@@ -4,7 +4,7 @@ import { type BatchStatus, batches } from '../../src/addons/grid/api/batch.ts';
 import { accounts } from '../../src/addons/grid/api/endpoints.ts';
 import { findInputs, findPrograms } from '../../src/addons/grid/commands/local-files.ts';
 import { gatherResults } from '../../src/addons/grid/commands/results.ts';
-import { type Submission, submitBatch } from '../../src/addons/grid/commands/submit.ts';
+import { type Submission, submitBatch } from '../../src/addons/grid/commands/submit-batch.ts';
 import type { Client } from '../../src/client/client.ts';
 import { Volunteer } from './grid-volunteer.ts';
 

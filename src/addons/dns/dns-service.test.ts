@@ -95,8 +95,7 @@ test('a new leader deletes the slices of nodes that are gone or run another kube
     client,
     informers,
     serviceClusterIpRange: '10.96.0.0/16',
-    serveResourceMetrics: () => () => {},
-    serveHistory: () => () => {},
+    serveGroup: () => () => {},
     serveEndpoints: () => () => {},
   });
   onTestFinished(async () => {

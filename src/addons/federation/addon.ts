@@ -1,7 +1,10 @@
+import type { Client } from '../../client/client.ts';
 import type { Addon } from '../../component-base/addon.ts';
 import { roleInstallRules } from '../../component-base/role-install-rules.ts';
 import { ADMISSION_POLICIES, GROUP, KINDS_CONFIG_MAP, POLICY_GROUP } from './api/names.ts';
 import { userRoles } from './api/roles.ts';
+import { cli } from './cli.ts';
+import type { JoinOptions } from './commands/join.ts';
 
 const apply = ['create', 'patch'];
 const policies = ['propagation', 'clusterpropagation', 'override', 'clusteroverride'].map(
@@ -12,6 +15,7 @@ export const federation: Addon = {
   name: 'federation',
   description: 'Make this cluster the hub of a federation; "skiff federation join" enables it',
   enabledByDefault: false,
+  cli,
   controlPlane: {
     permissions: {
       cluster: [
@@ -71,3 +75,7 @@ export const federation: Addon = {
     },
   },
 };
+
+/** For `federate` of skiff/testing. */
+export const joinFederation = async (hub: Client, options: JoinOptions): Promise<void> =>
+  (await import('./commands/join.ts')).joinFederation(hub, options);

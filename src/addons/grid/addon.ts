@@ -1,7 +1,8 @@
 import type { Addon } from '../../component-base/addon.ts';
 import { roleInstallRules } from '../../component-base/role-install-rules.ts';
-import { GROUP, IDLE_PRIORITY, SETTINGS_CONFIG_MAP, TLS_SECRET } from './api/names.ts';
+import { GRID_FILE, GROUP, IDLE_PRIORITY, SETTINGS_CONFIG_MAP, TLS_SECRET } from './api/names.ts';
 import { userRoles } from './api/roles.ts';
+import { cli } from './cli.ts';
 
 const apply = ['create', 'patch'];
 const read = ['get', 'list', 'watch'];
@@ -10,6 +11,22 @@ export const grid: Addon = {
   name: 'grid',
   description: "Run batches on volunteers' machines with the BOINC client",
   enabledByDefault: false,
+  cli,
+  data: {
+    directory: 'grid',
+    files: GRID_FILE,
+    backup: {
+      format: 2,
+      title: "the grid's files",
+      describe(files) {
+        const batches = files.filter((name) => name.endsWith('.journal')).length;
+        return `the grid's accounts and ${batches} batch${batches === 1 ? '' : 'es'}`;
+      },
+      // A journal comes before its data file, so the copy of the data holds all that the copy of the journal refers to.
+      order: (sorted) => sorted.toReversed(),
+      needsEmbeddedStore: true,
+    },
+  },
   controlPlane: {
     permissions: {
       cluster: [

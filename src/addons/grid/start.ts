@@ -16,7 +16,7 @@ import { Project } from './project/project.ts';
 const EPHEMERAL_SETTINGS: Settings = { bindAddress: '127.0.0.1', port: 0, loopbackPort: 0 };
 
 export async function startGrid(context: ServerAddonContext): Promise<Running> {
-  const { client, clock, log, gridDir, sharedStore } = context;
+  const { client, clock, log, directory, sharedStore } = context;
   if (sharedStore) {
     throw new Error(
       'it keeps its files on one server, so it does not run in a cluster on etcd; run "skiff addon disable grid", and use a cluster with the embedded store',
@@ -24,13 +24,13 @@ export async function startGrid(context: ServerAddonContext): Promise<Running> {
   }
   await install(context);
   return ComponentManager.run(async (manager) => {
-    const dir = gridDir ?? (await mkdtemp(join(tmpdir(), 'skiff-grid-')));
-    if (!gridDir) manager.defer('directory', () => rm(dir, { recursive: true, force: true }));
+    const dir = directory ?? (await mkdtemp(join(tmpdir(), 'skiff-grid-')));
+    if (!directory) manager.defer('directory', () => rm(dir, { recursive: true, force: true }));
     const project = manager.add('project', await Project.open(dir, clock));
     const listener = new Listener(project.keys, createRouter(project, log));
     manager.add('batches', await startBatchController(context, project, () => listener.problem));
     manager.add('listener', listener);
-    manager.add('settings', await followSettings(context, listener, gridDir ? DEFAULT_SETTINGS : EPHEMERAL_SETTINGS));
+    manager.add('settings', await followSettings(context, listener, directory ? DEFAULT_SETTINGS : EPHEMERAL_SETTINGS));
     const endpoints = [...accountEndpoints(project, listener), ...batchEndpoints(project, listener, client)];
     manager.defer('endpoints', context.serveEndpoints(endpoints));
     return manager;

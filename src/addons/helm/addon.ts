@@ -1,7 +1,8 @@
+import { HELM_ADDON } from '../../api/contracts/helm-charts.ts';
 import type { Addon } from '../../component-base/addon.ts';
 
 export const helm: Addon = {
-  name: 'helm',
+  name: HELM_ADDON,
   description: "Install Helm charts from k3s' HelmChart resources; one in the manifests directory enables it",
   enabledByDefault: false,
   controlPlane: {

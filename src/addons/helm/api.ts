@@ -1,10 +1,11 @@
 // k3s' helm.cattle.io/v1. crds.ts describes the fields.
 
+import { HELM_GROUP } from '../../api/contracts/helm-charts.ts';
 import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
 import type { Condition } from '../../api/meta/v1.gen.ts';
 import type { JsonObject } from '../../schema/json/json.ts';
 
-export const GROUP = 'helm.cattle.io';
+export const GROUP = HELM_GROUP;
 /** k3s' own, so that objects exported from it can be deleted here. */
 export const FINALIZER = 'wrangler.cattle.io/on-helm-chart-remove';
 /** The controller ignores a HelmChart with this annotation, and deleting it leaves the release. */

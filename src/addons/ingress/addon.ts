@@ -1,4 +1,5 @@
 import type { Addon } from '../../component-base/addon.ts';
+import { cli } from './cli.ts';
 import { sources } from './sources.ts';
 
 const watch = ['list', 'watch'];
@@ -12,6 +13,7 @@ export const ingress: Addon = {
   name: 'ingress',
   description: 'Ingress and Gateway API controller, with HAProxy on every node',
   enabledByDefault: true,
+  cli,
   controlPlane: {
     permissions: {
       cluster: [
@@ -46,5 +48,7 @@ export const ingress: Addon = {
       await (await import('./node/teardown.ts')).removeDataPlane(services);
       await services.reservePorts([]);
     },
+    tearDown: async (place, options) => (await import('./node/teardown.ts')).removeDataPlane(place, options),
+    log: 'the access log',
   },
 };

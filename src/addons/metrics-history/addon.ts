@@ -6,6 +6,7 @@ export const metricsHistory: Addon = {
   name: 'metrics-history',
   description: 'Resource usage of the last 24 hours, for the dashboard',
   enabledByDefault: true,
+  data: { directory: 'metrics', files: /history\.bin(\.damaged)?/ },
   controlPlane: {
     permissions: {
       cluster: [

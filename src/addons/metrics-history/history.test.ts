@@ -68,7 +68,7 @@ beforeEach(async () => {
       async startOnServer(context) {
         const log = Object.assign(context.log.child({}), { warn });
         start = async () => {
-          history = startHistory({ ...context, scrapeKubelet, historyFile: file, log });
+          history = startHistory({ ...context, scrapeKubelet, directory: join(dir, 'metrics'), log });
           await vi.waitFor(() => api(nodehistories).list(''), { interval: 2, timeout: 10_000 });
         };
         return { stop: () => history.stop() };

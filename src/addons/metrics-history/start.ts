@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { type Node, namespaces, nodes } from '../../api/core/v1.gen.ts';
 import type { ScrapeKubelet, ServerAddonContext } from '../../component-base/addon.ts';
 import type { Running } from '../../component-base/component.ts';
@@ -38,7 +39,8 @@ export function startHistory(context: ServerAddonContext): Running {
 }
 
 async function run(context: ServerAddonContext, scrape: ScrapeKubelet, signal: AbortSignal): Promise<void> {
-  const { informers, clock, log, historyFile } = context;
+  const { informers, clock, log, directory } = context;
+  const historyFile = directory && join(directory, 'history.bin');
   const namespaceInformer = informers.informer(namespaces, { metadataOnly: true });
   const database = new HistoryDatabase((name) => namespaceInformer.store.get('', name)?.metadata.uid);
   const workloads = new Workloads(informers);
@@ -54,7 +56,7 @@ async function run(context: ServerAddonContext, scrape: ScrapeKubelet, signal: A
   };
   const prune = pruner(context, database);
   const markers = watchMarkers(context, database, workloads);
-  const stopServing = context.serveHistory(historySource(database, clock));
+  const stopServing = context.serveGroup('history.skiff.dev', historySource(database, clock));
   try {
     let saved = clock.now();
     while (!signal.aborted) {

@@ -67,7 +67,8 @@ export function startMetrics(options: ServerAddonContext): Running {
   let stopServing: (() => void) | undefined;
   const decide = () => {
     const taken = serviceInformer.store.get('', `${version}.${group}`) !== undefined;
-    if (!taken && nodeInformer.store.list().some(reportsUsage)) stopServing ??= options.serveResourceMetrics(source);
+    if (!taken && nodeInformer.store.list().some(reportsUsage))
+      stopServing ??= options.serveGroup('metrics.k8s.io', source);
     else {
       stopServing?.();
       stopServing = undefined;

@@ -1,6 +1,7 @@
 import type { Addon } from '../../component-base/addon.ts';
 import { roleInstallRules } from '../../component-base/role-install-rules.ts';
 import { ADDON, GROUP, KUEUE_ONLY_CRD, POLICIES, RESOURCES, USER_ROLES } from './api/names.ts';
+import { cli } from './cli.ts';
 
 const read = ['list', 'watch'];
 const apply = ['create', 'patch'];
@@ -14,6 +15,7 @@ export const queues: Addon = {
     await (await import('./install/install.ts')).refuseBesideKueue(client);
     return [];
   },
+  cli,
   controlPlane: {
     permissions: {
       cluster: [

@@ -1,15 +1,11 @@
 import { Argument, Command, Option } from 'commander';
 import type { AddonSetting } from '../../addon-manager/state.ts';
 import { addons } from '../../addons/catalog.ts';
-import type { Client } from '../../client/client.ts';
+import type { ClusterFlags } from '../../component-base/addon-cli.ts';
 import { table } from '../../component-base/cli/table.ts';
-import { clusterPaths, defaultDataDir } from '../../data-dir/paths.ts';
+import { defaultDataDir } from '../../data-dir/paths.ts';
 import { realClock } from '../../utils/async/clock.ts';
-
-interface ClusterFlags {
-  readonly dataDir: string;
-  readonly kubeconfig?: string;
-}
+import { withCluster } from './admin-kubeconfig.ts';
 
 const TIMEOUT_MS = 40_000;
 const INSTALL_TIMEOUT_MS = 180_000;
@@ -21,7 +17,7 @@ export function addonCommand(): Command {
     .addOption(new Option('-o, --output <format>', 'Output format').choices(['text', 'json']).default('text'))
     .action(async (flags: ClusterFlags & { readonly output: string }) => {
       const { listAddons } = await import('../../addon-manager/commands.ts');
-      const rows = await onCluster(flags, (client) => listAddons(client, addons, realClock));
+      const rows = await withCluster(flags, (client) => listAddons(client, addons, realClock), TIMEOUT_MS);
       if (flags.output === 'json') return console.log(JSON.stringify(rows, undefined, 2));
       const lines = rows.map(({ name, enabled, problem, description }) => [
         name,
@@ -46,12 +42,12 @@ function addSwitch(command: Command, setting: AddonSetting): void {
       const install = setting === 'enabled' ? addons.find((addon) => addon.name === name)?.install : undefined;
       if (install) {
         const options = { file: flags.fromFile, env: process.env, clock: realClock };
-        for (const line of await onCluster(flags, (client) => install(client, options), INSTALL_TIMEOUT_MS))
+        for (const line of await withCluster(flags, (client) => install(client, options), INSTALL_TIMEOUT_MS))
           console.log(line);
       } else if (flags.fromFile !== undefined)
         command.error(`error: the add-on ${name} reads no file; remove --from-file`);
       const { setAddon } = await import('../../addon-manager/commands.ts');
-      await onCluster(flags, (client) => setAddon(client, name, setting, realClock));
+      await withCluster(flags, (client) => setAddon(client, name, setting, realClock), TIMEOUT_MS);
       console.log(`Add-on ${name} is ${setting}.`);
     });
 }
@@ -60,12 +56,3 @@ const withClusterFlags = (command: Command): Command =>
   command
     .option('--data-dir <dir>', 'Data directory of the cluster', defaultDataDir)
     .option('--kubeconfig <file>', "Kubeconfig to use instead of the data directory's admin.kubeconfig");
-
-async function onCluster<T>(
-  { dataDir, kubeconfig }: ClusterFlags,
-  work: (client: Client) => Promise<T>,
-  timeoutMs = TIMEOUT_MS,
-): Promise<T> {
-  const { withAdminClient } = await import('../../pki/admin-client.ts');
-  return withAdminClient(kubeconfig ?? clusterPaths(dataDir).adminKubeconfig, work, timeoutMs);
-}

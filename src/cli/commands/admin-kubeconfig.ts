@@ -1,4 +1,6 @@
 import { accessSync, constants } from 'node:fs';
+import type { Client } from '../../client/client.ts';
+import type { ClusterFlags } from '../../component-base/addon-cli.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
 import { isErrno } from '../../utils/errors/errno.ts';
 
@@ -16,4 +18,14 @@ export async function requireAdminKubeconfig(dataDir: string): Promise<string> {
     requireNoSystemCluster(paths);
     throw new Error(`There is no cluster in ${dataDir} yet: start one with "skiff up".`);
   }
+}
+
+/** Runs `work` with a short-lived client for the cluster that the flags name. */
+export async function withCluster<T>(
+  { dataDir, kubeconfig }: ClusterFlags,
+  work: (client: Client) => Promise<T>,
+  timeoutMs: number,
+): Promise<T> {
+  const { withAdminClient } = await import('../../pki/admin-client.ts');
+  return withAdminClient(kubeconfig ?? clusterPaths(dataDir).adminKubeconfig, work, timeoutMs);
 }

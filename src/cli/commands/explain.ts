@@ -1,11 +1,9 @@
 import { Argument, Command, Option } from 'commander';
+import { addons } from '../../addons/catalog.ts';
 import { parseCount, UsageError } from '../../component-base/cli/usage-error.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
-import { printQueued, queuedCommand } from './explain-queued.ts';
-import { routeCommand } from './explain-route.ts';
-import { explainPlacementCommand } from './federation.ts';
 
 interface DeniedFlags {
   readonly dataDir: string;
@@ -32,7 +30,7 @@ interface TrafficFlags {
   readonly dataDir: string;
 }
 
-async function printPod(name: string, flags: PodFlags): Promise<void> {
+export async function printPod(name: string, flags: PodFlags): Promise<void> {
   const { namespace, kubeconfig, dataDir } = flags;
   const [{ explainPod, schedulerConfigurationOf }, { connect }, { realClock }] = await Promise.all([
     import('../../explain/pod.ts'),
@@ -42,7 +40,10 @@ async function printPod(name: string, flags: PodFlags): Promise<void> {
   const options = { ...flags, configuration: schedulerConfigurationOf(flags) };
   const client = connect(kubeconfig ?? (await requireAdminKubeconfig(dataDir)), 'skiff');
   try {
-    if (await printQueued(client, { kind: 'pod', namespace, name })) console.log();
+    for (const { cli } of addons) {
+      const text = await cli?.explainPod?.(client, namespace, name);
+      if (text !== undefined) console.log(`${text}\n`);
+    }
     for (const line of await explainPod(client, realClock, namespace, name, options)) console.log(line);
   } finally {
     await client.close();
@@ -121,14 +122,9 @@ export function explainCommand(): Command {
     .option('--kubeconfig <file>', 'Kubeconfig to use (default: DATA_DIR/admin.kubeconfig)')
     .option('--data-dir <dir>', 'Data directory', defaultDataDir)
     .action(printPod);
-  const podNamed = (name: string, flags: Omit<PodFlags, 'extenders'>) => printPod(name, { ...flags, extenders: true });
   return new Command('explain')
     .description('Explain scheduling decisions, queued Jobs, denied requests, NetworkPolicy verdicts and HTTP routing')
     .addCommand(denied.exitOverride())
     .addCommand(trafficCommand().exitOverride())
-    .addCommand(routeCommand(podNamed).exitOverride())
-    .addCommand(explainPlacementCommand(podNamed).exitOverride())
-    .addCommand(queuedCommand('job', podNamed).exitOverride())
-    .addCommand(queuedCommand('workload', podNamed).exitOverride())
     .addCommand(pod.exitOverride(), { isDefault: true });
 }

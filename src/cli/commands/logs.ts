@@ -1,7 +1,8 @@
 import { pipeline } from 'node:stream/promises';
 import { Argument, Command } from 'commander';
+import { addons } from '../../addons/catalog.ts';
 import { UsageError } from '../../component-base/cli/usage-error.ts';
-import { type LogSource, logSources } from '../../data-dir/log-files.ts';
+import { componentLogs } from '../../data-dir/log-files.ts';
 import type { LogsOptions } from '../../host/logs/logs.ts';
 import { ignoreErrno } from '../../utils/errors/errno.ts';
 import { dataDirOption } from './lifecycle.ts';
@@ -14,18 +15,21 @@ function parseTail(text: string): number {
 }
 
 export function logsCommand(): Command {
+  const optional = addons.filter(({ node }) => node?.log);
+  const exceptions = optional.map(({ name, node }) => `"${name}", ${node?.log}`).join(', and ');
   return new Command('logs')
     .description('Print Skiff\'s own logs (for pods, use "kubectl logs")')
     .addArgument(
-      new Argument('[component...]', 'Components to show (default: all but "ingress", the access log)').choices(
-        logSources,
-      ),
+      new Argument('[component...]', `Components to show (default: all but ${exceptions})`).choices([
+        ...componentLogs,
+        ...optional.map(({ name }) => name),
+      ]),
     )
     .option('-f, --follow', 'Stream new log lines')
     .option('-n, --tail <lines>', 'Number of recent lines to print from each log (default: all)', parseTail)
     .option('--node <node>', 'Only the agent and containerd of this node (default: all nodes on this machine)')
     .option(...dataDirOption)
-    .action(async (sources: LogSource[], options: LogsOptions) => {
+    .action(async (sources: string[], options: LogsOptions) => {
       const { readLogs } = await import('../../host/logs/logs.ts');
       // Without `end: false`, a read error would also be raised on stdout.
       await pipeline(readLogs(sources, options), process.stdout, { end: false }).catch(ignoreErrno('EPIPE'));

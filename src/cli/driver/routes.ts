@@ -1,16 +1,14 @@
-/**
- * Where a command runs for a cluster of the container driver.
- * - host: it needs only the API, through the copy of the admin kubeconfig.
- * - node: in the running container.
- * - volume: there too, or in a temporary container if the cluster is stopped.
- * - own: src/cli/driver/actions.ts has its own version.
- */
-export type Route = 'host' | 'node' | 'volume' | 'own' | { readonly refusal: string };
+import { addons } from '../../addons/catalog.ts';
+import type { DriverRoute } from '../../component-base/addon-cli.ts';
+
+/** "own": src/cli/driver/actions.ts has its own version of the command. */
+export type Route = DriverRoute | 'own';
 
 const separately = { refusal: 'Give it a directory of its own with --data-dir' };
 
 /** A key covers its subcommands; the longest one applies. */
 const routes: Readonly<Record<string, Route>> = {
+  ...Object.fromEntries(addons.flatMap(({ cli }) => cli?.commands ?? []).map(({ path, route }) => [path, route])),
   up: 'own',
   down: 'own',
   reset: 'own',
@@ -31,8 +29,6 @@ const routes: Readonly<Record<string, Route>> = {
   addon: 'host',
   compose: 'host',
   explain: 'host',
-  federation: 'host',
-  grid: 'host',
   kubeconfig: 'host',
   package: 'host',
   scheduler: 'host',

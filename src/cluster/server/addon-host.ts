@@ -7,6 +7,7 @@ import { meteredResources } from '../../apiserver/resource-metrics.ts';
 import { historyResources } from '../../apiserver/usage-history.ts';
 import type { Client } from '../../client/client.ts';
 import type { ServerServices } from '../../component-base/addon.ts';
+import type { ComputedGroups } from '../../component-base/computed-groups.ts';
 import type { NodeConnector } from '../../component-base/node-connector.ts';
 import type { Registry } from '../../utils/metrics.ts';
 import type { ControlPlane } from './control-plane.ts';
@@ -15,13 +16,7 @@ import { scrapeKubelet } from './scrape-kubelet.ts';
 export interface AddonHostConfig
   extends Pick<
     ServerServices,
-    | 'serviceClusterIpRange'
-    | 'clusterDomain'
-    | 'historyFile'
-    | 'gridDir'
-    | 'sharedStore'
-    | 'advertiseAddress'
-    | 'issueClientConfig'
+    'serviceClusterIpRange' | 'clusterDomain' | 'dataDir' | 'sharedStore' | 'advertiseAddress' | 'issueClientConfig'
   > {
   /** The names in --disable. */
   readonly disabled: readonly string[];
@@ -46,19 +41,21 @@ export function addonHost(
       for (const { group, version, data } of served) resources.remove(group, version, data.resource);
     };
   };
+  const groups: { readonly [G in keyof ComputedGroups]: (source: ComputedGroups[G]) => () => void } = {
+    'metrics.k8s.io': (source) => serve('skiff:metrics-reader', meteredResources(source)),
+    'history.skiff.dev': (source) => serve('skiff:metrics-history-reader', historyResources(source, plane.authorizer)),
+  };
   const services: ServerServices = {
     serviceClusterIpRange: config.serviceClusterIpRange,
     clusterDomain: config.clusterDomain,
-    historyFile: config.historyFile,
-    gridDir: config.gridDir,
+    dataDir: config.dataDir,
     sharedStore: config.sharedStore,
     advertiseAddress: config.advertiseAddress,
     issueClientConfig: config.issueClientConfig,
     disabledNetworkComponents: disabled.filter(isNetworkComponent),
     metrics: server.registry,
     scrapeKubelet: kubelets && (async (node, path) => scrapeKubelet(await kubelets.kubeletFor(node), path)),
-    serveResourceMetrics: (source) => serve('skiff:metrics-reader', meteredResources(source)),
-    serveHistory: (source) => serve('skiff:metrics-history-reader', historyResources(source, plane.authorizer)),
+    serveGroup: (group, source) => groups[group](source),
     serveEndpoints(endpoints) {
       for (const endpoint of endpoints) plane.endpoints.add(endpoint);
       return () => {

@@ -165,8 +165,7 @@ function componentConfig(
       serviceClusterIpRange,
       clusterDomain,
       kubelets,
-      historyFile: paths.history,
-      gridDir: paths.grid,
+      dataDir: paths.dataDir,
       sharedStore: shared,
       advertiseAddress: () => advertise.current,
       issueClientConfig: (user, lifetimeMs) =>

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { componentLogs, type LogSource, logFile } from '../../data-dir/log-files.ts';
+import { componentLogs, logFile } from '../../data-dir/log-files.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
 import { findInstallation, type Installation, nodeIdentity } from '../../supervisor/installation.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
@@ -24,11 +24,11 @@ interface Log {
   readonly file: string;
 }
 
-function selectLogs(installation: Installation, sources: readonly LogSource[], node: string | undefined): Log[] {
+function selectLogs(installation: Installation, sources: readonly string[], node: string | undefined): Log[] {
   const { paths, settings } = installation;
   const nodeSources = sources.filter((source) => source !== 'server');
   const workers = workersOf(paths, settings);
-  const own = (list: readonly LogSource[]) => list.map((source) => ({ label: source, file: logFile(paths, source) }));
+  const own = (list: readonly string[]) => list.map((source) => ({ label: source, file: logFile(paths, source) }));
   const theirs = workers
     .filter(({ name }) => node === undefined || name === node)
     .flatMap((worker) =>
@@ -44,14 +44,14 @@ function selectLogs(installation: Installation, sources: readonly LogSource[], n
 }
 
 /** The output of `skiff logs`. If several logs are selected, each line begins with its source. */
-export async function* readLogs(named: readonly LogSource[], options: LogsOptions): AsyncGenerator<string | Buffer> {
+export async function* readLogs(named: readonly string[], options: LogsOptions): AsyncGenerator<string | Buffer> {
   const paths = clusterPaths(options.dataDir);
   const installation = findInstallation(paths);
   if (!installation) throw new ConfigurationError(`No cluster in ${paths.dataDir}: check --data-dir.`);
   if (options.node !== undefined && named.includes('server'))
     throw new ConfigurationError('The server belongs to no node: omit --node.');
   const sources = named.length > 0 ? named : componentLogs;
-  const isMissing = (source: LogSource) =>
+  const isMissing = (source: string) =>
     !selectLogs(installation, [source], options.node).some(({ file }) => existsSync(file));
   const missing = sources.filter(isMissing);
   if (missing.length >= (named.length > 0 ? 1 : sources.length))

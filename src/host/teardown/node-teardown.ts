@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { removeDataPlane } from '../../addons/ingress/node/teardown.ts';
+import { addons } from '../../addons/catalog.ts';
 import { cgroupName, podProcesses, removeCgroups, stopSlices } from '../../data-dir/cgroups.ts';
 import { removeCniCacheEntries } from '../../data-dir/cni-cache.ts';
 import type { OwnershipRecord } from '../../data-dir/ownership-record.ts';
@@ -54,7 +54,7 @@ export async function tearDownNode(
   ownership: OwnershipRecord | undefined,
   network: NodeNetwork,
 ): Promise<void> {
-  await removeDataPlane(paths, { keepRules: network !== 'own' });
+  for (const { node } of addons) await node?.tearDown?.(paths, { keepRules: network !== 'own' });
   await stopContainers(paths);
   killAll(runtimeProcesses(paths.containerd.socket));
   const busyCgroups = await emptyCgroups(paths);

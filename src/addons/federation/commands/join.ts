@@ -5,10 +5,10 @@ import {
   MANAGER,
   MANAGER_LABEL,
 } from '../../../api/contracts/federation/cluster-profile.ts';
+import type { MemberOptions } from '../../../api/contracts/federation/join.ts';
 import { namespaces, secrets, serviceaccounts } from '../../../api/core/v1.gen.ts';
 import { findCondition } from '../../../api/machinery/conditions.ts';
 import { unlessNotFound } from '../../../api/machinery/errors.ts';
-import type { Labels } from '../../../api/machinery/labels.ts';
 import { dns1123LabelProblems } from '../../../api/machinery/names.ts';
 import type { KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
 import { clusterrolebindings, clusterroles, rolebindings, roles } from '../../../api/rbac/v1.gen.ts';
@@ -24,16 +24,9 @@ import { serviceCrds } from '../api/services.ts';
 import { accessName, issueToken, revokeOtherTokens, SERVICE_ACCOUNT } from '../members/credentials.ts';
 import { otherHubs, replaceHub } from './replace-hub.ts';
 
-export interface JoinOptions {
-  /** The member's name in policies: a DNS label. */
-  readonly name: string;
+export interface JoinOptions extends MemberOptions {
   /** An administrator's credentials for the member. They are used once and not stored. */
   readonly config: ClientConfig;
-  /** The URL at which the hub reaches the member. Default: that of `config`. */
-  readonly server?: string;
-  readonly labels?: Labels;
-  /** The ClusterRole that the hub gets in the member. Default: cluster-admin. */
-  readonly clusterRole?: string;
   /** The ID of a lost hub, as in the member's namespace `skiff-hub-ID`, whose copies become this hub's. */
   readonly replaceHub?: string;
   /** Gets notes for the user. */

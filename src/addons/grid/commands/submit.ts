@@ -1,78 +1,110 @@
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import { isAlreadyExists } from '../../../api/machinery/errors.ts';
-import type { Client } from '../../../client/client.ts';
-import { type Batch, type BatchSpec, batches } from '../api/batch.ts';
-import { type FileUpload, PAGE } from '../api/endpoints.ts';
-import type { LocalFile } from './local-files.ts';
-import { createWorkers } from './worker-pods.ts';
+import type { CommandHost } from '../../../component-base/addon-cli.ts';
+import { consoleProgress } from '../../../component-base/cli/progress.ts';
+import { UsageError } from '../../../component-base/cli/usage-error.ts';
+import { parseDuration } from '../../../schema/scalars/duration.ts';
+import { QUANTITY_PATTERN } from '../api/batch.ts';
+import { type GridFlags, onGrid } from './connect.ts';
+import { findInputs, findPrograms, findShared } from './local-files.ts';
+import { type Submission, submitBatch } from './submit-batch.ts';
 
-export interface Submission {
-  readonly namespace: string;
-  readonly name: string;
-  /** Programs, shared files and inputs, in this order. */
-  readonly files: readonly LocalFile[];
-  readonly spec: Partial<Omit<BatchSpec, 'platforms' | 'inputs'>>;
-  /** Of the worker pods. */
+type Valued =
+  | 'quorum'
+  | 'relativeTolerance'
+  | 'absoluteTolerance'
+  | 'deadline'
+  | 'estimate'
+  | 'cpus'
+  | 'memory'
+  | 'disk'
+  | 'maxOutput'
+  | 'maxFailures'
+  | 'pods';
+
+interface SubmitFlags extends GridFlags, Readonly<Partial<Record<Valued, string>>> {
+  readonly program: readonly string[];
+  readonly inputs: string;
+  readonly file?: readonly string[];
   readonly image?: string;
-  readonly signal?: AbortSignal;
-  readonly onProgress?: (text: string) => void;
 }
 
-type Part = FileUpload['parts'][number];
+const DEFAULT_ESTIMATE_SECONDS = 60;
 
-/** Reads synchronously, which is several times faster for many small files. */
-function* pages(files: readonly LocalFile[]): Iterable<Part[]> {
-  const buffer = Buffer.allocUnsafe(PAGE.bytes);
-  let parts: Part[] = [];
-  let room = PAGE.bytes;
-  for (const { role, name, path, size } of files) {
-    const file = openSync(path, 'r');
-    try {
-      let offset = 0;
-      do {
-        const length = Math.min(size - offset, room);
-        if (fstatSync(file).size !== size || readSync(file, buffer, 0, length, offset) !== length)
-          throw new Error(`${path} changed while it was read; submit the batch again`);
-        parts.push({ role, name, size, offset, data: buffer.toString('base64', 0, length) });
-        offset += length;
-        room -= length;
-        if (room > 0 && parts.length < PAGE.parts) continue;
-        yield parts;
-        [parts, room] = [[], PAGE.bytes];
-      } while (offset < size);
-    } finally {
-      closeSync(file);
-    }
-  }
-  if (parts.length > 0) yield parts;
-}
-
-/** Creates the Batch and uploads its files; a failure deletes it again. Returns it, and the name of its worker Job. */
-export async function submitBatch(client: Client, submission: Submission): Promise<{ batch: Batch; job?: string }> {
-  const { namespace, name, files, image, signal, onProgress } = submission;
-  const api = client.resource(batches);
-  const named = (role: LocalFile['role']) => files.filter((file) => file.role === role).map((file) => file.name);
-  const spec = { ...submission.spec, platforms: named('program'), inputs: named('input').length };
-  const batch = await api.create(namespace, { metadata: { name }, spec }).catch((error: unknown) => {
-    if (!isAlreadyExists(error)) throw error;
-    throw new Error(
-      `the batch ${name} exists; choose another name, or run "kubectl delete batch ${name} -n ${namespace}"`,
-    );
-  });
+function wholeSeconds(text: string): number | undefined {
   try {
-    // Find a missing permission before the upload, not after it.
-    if (image) await createWorkers(client, batch, image, true);
-    let done = 0;
-    for (const parts of pages(files)) {
-      signal?.throwIfAborted();
-      await api.createSubresource<FileUpload>(namespace, name, 'files', { parts });
-      done += parts.filter(({ offset }) => offset === 0).length;
-      onProgress?.(`${done} of ${files.length} files`);
-    }
-    return { batch, job: image && (await createWorkers(client, batch, image, false)) };
-  } catch (error) {
-    // The first error is the one to report. A batch that stays says in its status what to do.
-    await api.delete(namespace, name, { preconditions: { uid: batch.metadata.uid } }).catch(() => {});
-    throw error;
+    const seconds = Number(parseDuration(text)) / 1e9;
+    return Number.isInteger(seconds) ? seconds : undefined;
+  } catch {
+    return undefined;
   }
+}
+
+/** Checks the form of each value. The server checks the ranges. */
+function specOf(flags: SubmitFlags, args: readonly string[]): Submission['spec'] {
+  const reader =
+    <T>(expected: string, parse: (text: string) => T | undefined) =>
+    (key: Valued): T | undefined => {
+      const text = flags[key];
+      const value = text === undefined ? undefined : parse(text);
+      if (text === undefined || value !== undefined) return value;
+      throw new UsageError(
+        `--${key.replace(/[A-Z]/, (letter) => `-${letter.toLowerCase()}`)} ${text}: expected ${expected}.`,
+      );
+    };
+  const count = reader('a whole number', (text) => (/^\d{1,9}$/.test(text) ? Number(text) : undefined));
+  const real = reader('a number such as 1e-9', (text) =>
+    text && Number.isFinite(Number(text)) ? Number(text) : undefined,
+  );
+  const seconds = reader('whole seconds, such as 90s, 30m or 48h', wholeSeconds);
+  const bytes = reader('a whole quantity such as 512Mi or 2Gi', (text) => text.match(QUANTITY_PATTERN)?.[0]);
+  const deadlineSeconds = seconds('deadline');
+  const spec = {
+    args,
+    quorum: count('quorum'),
+    relativeTolerance: real('relativeTolerance'),
+    absoluteTolerance: real('absoluteTolerance'),
+    deadlineSeconds,
+    estimatedSeconds:
+      seconds('estimate') ?? (deadlineSeconds && Math.min(Math.ceil(deadlineSeconds / 4), DEFAULT_ESTIMATE_SECONDS)),
+    cpus: count('cpus'),
+    memory: bytes('memory'),
+    disk: bytes('disk'),
+    maxOutput: bytes('maxOutput'),
+    maxFailures: count('maxFailures'),
+    pods: count('pods'),
+  };
+  if (Boolean(spec.pods) !== Boolean(flags.image)) throw new UsageError('--pods and --image must be given together.');
+  return spec;
+}
+
+export async function submit(
+  host: CommandHost,
+  name: string,
+  args: readonly string[],
+  flags: SubmitFlags,
+): Promise<void> {
+  const spec = specOf(flags, args);
+  const common = [...findPrograms(flags.program), ...findShared(flags.file ?? [])];
+  const { inputs, hidden } = findInputs(flags.inputs);
+  const progress = consoleProgress();
+  if (hidden > 0) progress.say(`Skipping ${hidden} names in ${flags.inputs} that start with a dot.`);
+  const interrupted = new AbortController();
+  process.once('SIGINT', () => interrupted.abort(new Error('interrupted; the batch was not submitted')));
+  const { batch, job } = await onGrid(host, flags, (client, namespace) =>
+    progress.step(`Upload ${inputs.length} inputs`, (onProgress) => {
+      const files = [...common, ...inputs];
+      return submitBatch(client, {
+        namespace,
+        name,
+        files,
+        spec,
+        image: flags.image,
+        signal: interrupted.signal,
+        onProgress,
+      });
+    }),
+  );
+  const where = flags.namespace ? ` -n ${flags.namespace}` : '';
+  progress.say(`Submitted ${name} for ${batch.spec.platforms.join(', ')}, with a quorum of ${batch.spec.quorum}.`);
+  if (job) progress.say(`The Job ${job} runs its worker pods.`);
+  progress.say(`Collect the results with: skiff grid results ${name} DIR --wait${where}`);
 }

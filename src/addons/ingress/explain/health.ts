@@ -1,8 +1,9 @@
 import type { ConfigMap } from '../../../api/core/v1.gen.ts';
+import type { Client } from '../../../client/client.ts';
 import type { CheckResult } from '../../../utils/check-result.ts';
 import type { Problem } from '../model/model.ts';
 import { SETTINGS } from '../model/settings.ts';
-import { reportsIn } from '../state/status.ts';
+import { getStatus, reportsIn } from '../state/status.ts';
 
 const SETTINGS_NAME = `ConfigMap ${SETTINGS.namespace}/${SETTINGS.name}`;
 
@@ -40,3 +41,5 @@ export function checkIngress(status: ConfigMap | undefined): CheckResult[] {
     },
   ];
 }
+
+export const checkStatus = async (client: Client): Promise<CheckResult[]> => checkIngress(await getStatus(client));

@@ -38,7 +38,7 @@ export function startDataPlane(
   };
   const haproxy = new Haproxy({
     dir: proxyDirOf(context),
-    accessLogFile: context.logFile('ingress'),
+    accessLogFile: context.logFile(),
     clock,
     log,
     onExit,

@@ -1,8 +1,6 @@
 import { join } from 'node:path';
-import type { NodeServices } from '../../../component-base/addon.ts';
+import type { NodePlace } from '../../../component-base/addon.ts';
 import { kernelNames } from '../../../dataplane/names.ts';
-
-export type NodePlace = Pick<NodeServices, 'runDir' | 'clusterId'>;
 
 /** Exists once the node has served a route. */
 export const proxyDirOf = ({ runDir }: NodePlace): string => join(runDir, 'ingress');

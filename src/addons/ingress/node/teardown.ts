@@ -1,7 +1,8 @@
 import { existsSync, rmSync } from 'node:fs';
+import type { NodePlace } from '../../../component-base/addon.ts';
 import { run } from '../../../utils/process/run.ts';
 import { killProxy } from '../haproxy/processes.ts';
-import { type NodePlace, proxyDirOf, udpTableOf } from './names.ts';
+import { proxyDirOf, udpTableOf } from './names.ts';
 
 /** Removes HAProxy, its files and the UDP rules from the node. Safe to repeat. */
 export async function removeDataPlane(place: NodePlace, { keepRules = false } = {}): Promise<void> {

@@ -1,9 +1,23 @@
+import { addons } from '../../../addons/catalog.ts';
+import { stringField } from '../http/messages.ts';
 import { clusterInfo } from './cluster-info.ts';
-import { explainHttpRoute, explainScheduling, explainTraffic } from './explain.ts';
+import { explainScheduling, explainTraffic } from './explain.ts';
 import { explainDenial } from './explain-denied.ts';
 import { applyManifests, editManifest, readManifest } from './manifests.ts';
 import { packageRoutes } from './packages.ts';
 import type { Route } from './route.ts';
+
+const addonRoutes = addons
+  .flatMap(({ cli }) => Object.entries(cli?.dashboard?.routes ?? {}))
+  .map(([name, route]): [string, Route] => [
+    name,
+    ({ cluster, body, signal }) =>
+      route({
+        field: (key, fallback) => stringField(body, key, fallback),
+        withClient: (work) => cluster.withClient(signal, work),
+        clock: cluster.clock,
+      }),
+  ]);
 
 /** What the UI reaches with `call(NAME, body)`. */
 export const routes: ReadonlyMap<string, Route> = new Map<string, Route>([
@@ -14,6 +28,6 @@ export const routes: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['explain/pod', explainScheduling],
   ['explain/denied', explainDenial],
   ['explain/traffic', explainTraffic],
-  ['explain/route', explainHttpRoute],
   ...packageRoutes,
+  ...addonRoutes,
 ]);

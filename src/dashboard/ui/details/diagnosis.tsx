@@ -1,22 +1,22 @@
+import { addonUis } from 'skiff:addon-uis';
 import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { digestOf } from '../../model/digest.ts';
-import { listAt } from '../../model/fields.ts';
 import { findProblems } from '../../model/findings.ts';
 import { isCurrent } from '../../model/problem.ts';
-import type { Route } from '../../model/references.ts';
 import { Topology } from '../../model/topology.ts';
 import { Findings } from '../components/findings.tsx';
 import { Card, ObjectLink } from '../components/layout.tsx';
 import { Denial, Explanation, Notice } from '../components/states.tsx';
-import { findResource, info, now } from '../data/cluster.ts';
-import { pageHref } from '../data/location.ts';
+import { findResource, now } from '../data/cluster.ts';
 import { useWatch } from '../data/use-watch.ts';
 import { ownPods } from './selectors.ts';
+
+const addonDiagnoses = addonUis.flatMap((ui) => ui.diagnosis ?? []);
 
 /** What is wrong with an object and its pods, with the answers of "skiff explain". */
 export function Diagnosis({ object }: { readonly object: KubeObject }) {
   const digest = digestOf(object);
-  const { problem, pod, route, namespace } = digest;
+  const { problem, pod, namespace } = digest;
   const filter = pod ? undefined : ownPods(object);
   const pods = useWatch('digest', filter && findResource('pods'), filter);
   const related = new Topology([...pods.items.values(), ...(digest.service ? [digest] : [])]);
@@ -48,19 +48,9 @@ export function Diagnosis({ object }: { readonly object: KubeObject }) {
           <Explanation route="explain/pod" body={{ namespace, name: pending.name }} version={pending.problem?.cause} />
         </Card>
       )}
-      {route && info.value?.isSkiff && /^(Ingress|HTTPRoute)$/.test(object.kind) && (
-        <RouteAnswer object={object} route={route} />
-      )}
+      {addonDiagnoses.map((Section) => (
+        <Section key={Section} object={object} digest={digest} />
+      ))}
     </>
-  );
-}
-
-function RouteAnswer({ object, route }: { readonly object: KubeObject; readonly route: Route }) {
-  const scheme = listAt(object, 'spec', 'tls').length > 0 ? 'https' : 'http';
-  const url = `${scheme}://${route.hosts[0]?.replace('*', 'www') ?? 'localhost'}${route.path}`;
-  return (
-    <Card title={`A request for ${url}`} actions={<a href={pageHref(['explain', 'route'], { url })}>Try another</a>}>
-      <Explanation route="explain/route" body={{ url }} version={object.metadata.resourceVersion} />
-    </Card>
   );
 }

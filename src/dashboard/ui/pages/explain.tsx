@@ -1,15 +1,9 @@
+import { addonUis } from 'skiff:addon-uis';
 import { Card, PageHeader, Tabs } from '../components/layout.tsx';
-import { type Field, QuestionForm, trafficFields } from '../components/question-form.tsx';
+import { QuestionForm, trafficFields } from '../components/question-form.tsx';
 import { info, namespace } from '../data/cluster.ts';
 import { pageHref } from '../data/location.ts';
-
-interface Question {
-  readonly id: string;
-  readonly tab: string;
-  readonly title: string;
-  readonly skiffOnly?: boolean;
-  readonly fields: readonly Field[];
-}
+import type { Question } from '../extension/addon-ui.ts';
 
 const QUESTIONS: readonly Question[] = [
   {
@@ -24,17 +18,7 @@ const QUESTIONS: readonly Question[] = [
     title: 'Which NetworkPolicy allows or blocks a connection?',
     fields: trafficFields(),
   },
-  {
-    id: 'route',
-    tab: 'Route',
-    title: 'Which Ingress or Gateway rule serves a URL?',
-    skiffOnly: true,
-    fields: [
-      { name: 'url', label: 'URL', example: 'http://web.localhost/api' },
-      { name: 'method', label: 'Method', example: 'GET', optional: true },
-      { name: 'headers', label: 'Headers, one per line', example: 'X-Version: 2', optional: true, multiline: true },
-    ],
-  },
+  ...addonUis.flatMap((ui) => ui.questions ?? []),
   {
     id: 'denied',
     tab: 'Denied request',
@@ -54,7 +38,7 @@ export function ExplainPage({ args }: { readonly args: readonly string[] }) {
   const questions = QUESTIONS.filter(({ skiffOnly }) => !skiffOnly || info.value?.isSkiff);
   const question = questions.find(({ id }) => id === args[0]) ?? questions[0];
   if (!question) return null;
-  const { id, title, fields } = question;
+  const { id, title, fields, clusterWide } = question;
   const scope = namespace.value || info.value?.namespace;
   return (
     <>
@@ -67,7 +51,7 @@ export function ExplainPage({ args }: { readonly args: readonly string[] }) {
           current: one === question,
         }))}
       />
-      <Card title={title} actions={id !== 'route' && <span class="muted">Namespace {scope}</span>}>
+      <Card title={title} actions={!clusterWide && <span class="muted">Namespace {scope}</span>}>
         <QuestionForm topic={id} fields={fields} namespace={scope} />
       </Card>
     </>

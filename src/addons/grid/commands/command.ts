@@ -1,29 +1,28 @@
-import { Command, Option } from 'commander';
+import { type Command, Option } from 'commander';
+import type { CommandHost } from '../../../component-base/addon-cli.ts';
 import { repeatedOption } from '../../../component-base/cli/values.ts';
-import { defaultDataDir } from '../../../data-dir/paths.ts';
 
-const withClusterFlags = (command: Command): Command =>
-  command
-    .option('--data-dir <dir>', 'Data directory of the cluster', defaultDataDir)
-    .option('--kubeconfig <file>', "Kubeconfig to use instead of the data directory's admin.kubeconfig")
-    .option('--context <name>', 'Context of that kubeconfig, or of the one that kubectl uses');
+export function defineGrid(grid: Command, host: CommandHost): void {
+  const withClusterFlags = (command: Command): Command =>
+    command
+      .option('--data-dir <dir>', 'Data directory of the cluster', host.defaultDataDir)
+      .option('--kubeconfig <file>', "Kubeconfig to use instead of the data directory's admin.kubeconfig")
+      .option('--context <name>', 'Context of that kubeconfig, or of the one that kubectl uses');
+  const withBatchFlags = (command: Command): Command =>
+    withClusterFlags(command).option('-n, --namespace <name>', "Namespace of the batch (default: the context's)");
 
-const withBatchFlags = (command: Command): Command =>
-  withClusterFlags(command).option('-n, --namespace <name>', "Namespace of the batch (default: the context's)");
-
-export function gridCommand(): Command {
-  const grid = new Command('grid').description("Run batches on volunteers' machines and on idle nodes");
+  grid.description("Run batches on volunteers' machines and on idle nodes");
   withClusterFlags(grid.command('invite'))
     .description("Create a volunteer's account, and print how to attach a BOINC client")
     .argument('<account>', 'Name of the account')
     .option('--renew', 'Replace the credentials of an existing or revoked account')
     .option('--ca-file <file>', "Write the grid's CA certificate to this file instead of printing it")
     .addOption(outputOption())
-    .action(async (name, flags) => (await import('./accounts.ts')).invite(name, flags));
+    .action(async (name, flags) => (await import('./accounts.ts')).invite(host, name, flags));
   withClusterFlags(grid.command('revoke'))
     .description('Lock an account out, and discard its unconfirmed results')
     .argument('<account>', 'Name of the account')
-    .action(async (name, flags) => (await import('./accounts.ts')).revoke(name, flags));
+    .action(async (name, flags) => (await import('./accounts.ts')).revoke(host, name, flags));
   withBatchFlags(grid.command('submit'))
     .description('Run a program once for each file in a folder: the file is its stdin, and its stdout the result')
     .usage('[options] <batch> [-- args...]')
@@ -49,25 +48,24 @@ export function gridCommand(): Command {
     .option('--max-failures <n>', 'Errors, timeouts and disagreements after which an input fails (default: 5)')
     .option('--pods <n>', 'Number of low-priority pods that also work on the batch (default: 0)')
     .option('--image <image>', 'Image of those pods; it needs sh, curl and what the program needs')
-    .action(async (name, args, flags) => (await import('./submit.ts')).submit(name, args, flags));
+    .action(async (name, args, flags) => (await import('./submit.ts')).submit(host, name, args, flags));
   withBatchFlags(grid.command('status'))
     .description('Show the batches and accounts, or one batch in detail')
     .argument('[batch]', 'Name of the batch')
     .option('-A, --all-namespaces', 'List the batches of all namespaces')
     .addOption(outputOption())
-    .action(async (name, flags) => (await import('./status.ts')).status(name, flags));
+    .action(async (name, flags) => (await import('./status.ts')).status(host, name, flags));
   withBatchFlags(grid.command('results'))
     .description("Download a batch's validated results; fails if any is missing")
     .argument('<batch>', 'Name of the batch')
     .argument('<dir>', 'Folder for the results, which get the names of their inputs')
     .option('--wait', 'Show the progress until the batch has ended')
     .option('--overwrite', 'Replace files that have other contents')
-    .action(async (name, dir, flags) => (await import('./batches.ts')).results(name, dir, flags));
+    .action(async (name, dir, flags) => (await import('./batches.ts')).results(host, name, dir, flags));
   withBatchFlags(grid.command('cancel'))
     .description('Stop a batch; its validated results are kept')
     .argument('<batch>', 'Name of the batch')
-    .action(async (name, flags) => (await import('./batches.ts')).cancel(name, flags));
-  return grid;
+    .action(async (name, flags) => (await import('./batches.ts')).cancel(host, name, flags));
 }
 
 const outputOption = () =>

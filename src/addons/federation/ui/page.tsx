@@ -1,16 +1,16 @@
 import { Globe } from 'lucide-preact';
-import { HUB_NAMESPACE } from '../../../addons/federation/api/names.ts';
-import { explainPlacement } from '../../../addons/federation/commands/explain.ts';
-import { describeMembers } from '../../../addons/federation/commands/status.ts';
 import { clusterprofiles } from '../../../api/contracts/federation/cluster-profile.ts';
 import { type Placement, placements } from '../../../api/contracts/federation/placement.ts';
-import type { Tone } from '../../model/table.ts';
-import { SearchBox } from '../components/controls.tsx';
-import { Badge, Card, ObjectLink, PageHeader, SimpleTable } from '../components/layout.tsx';
-import { Empty, FailureState, Loading, Notice } from '../components/states.tsx';
-import { namespace } from '../data/cluster.ts';
-import { param, withParams } from '../data/location.ts';
-import { type Objects, useObjects } from '../data/use-watch.ts';
+import type { Tone } from '../../../dashboard/model/table.ts';
+import { SearchBox } from '../../../dashboard/ui/components/controls.tsx';
+import { Badge, Card, ObjectLink, PageHeader, SimpleTable } from '../../../dashboard/ui/components/layout.tsx';
+import { Empty, FailureState, Loading, Notice } from '../../../dashboard/ui/components/states.tsx';
+import { namespace } from '../../../dashboard/ui/data/cluster.ts';
+import { param, withParams } from '../../../dashboard/ui/data/location.ts';
+import { type Objects, useObjects } from '../../../dashboard/ui/data/use-watch.ts';
+import { HUB_NAMESPACE } from '../api/names.ts';
+import { explainPlacement } from '../commands/explain.ts';
+import { describeMembers } from '../commands/status.ts';
 
 const MAX_ROWS = 200;
 

@@ -5,7 +5,7 @@ import { TestDataDir } from '../../test/support/backup-fixture.ts';
 import { readFiles, writeFiles } from '../../test/support/grid-fixture.ts';
 import { claimDataDir } from '../data-dir/ownership.ts';
 import { removeDataDir } from '../host/teardown/remove-data-dir.ts';
-import { listGridFiles } from './grid-files.ts';
+import { listAddonFiles } from './addon-files.ts';
 import { BackupReader } from './reader.ts';
 
 const batch = (digit: number) => `batch-${String(digit).repeat(8)}-0000-4000-8000-000000000000`;
@@ -23,14 +23,17 @@ async function formatOf(file: string): Promise<number> {
 
 test("a restore replaces the grid's files and keeps the old ones, and a reset removes only them", async () => {
   const [source, target] = [await TestDataDir.create(), await TestDataDir.create()];
-  writeFiles(source.paths.grid, { ...files(1), 'notes.txt': 'not backed up' });
-  writeFiles(target.paths.grid, { ...files(2), 'mine.txt': 'mine' });
-  expect((await listGridFiles(source.paths.grid)).slice(2)).toEqual([`${batch(1)}.journal`, `${batch(1)}.data`]);
+  writeFiles(source.path('grid'), { ...files(1), 'notes.txt': 'not backed up' });
+  writeFiles(target.path('grid'), { ...files(2), 'mine.txt': 'mine' });
+  expect((await listAddonFiles(source.paths.dataDir)).slice(2)).toEqual([
+    `grid/${batch(1)}.journal`,
+    `grid/${batch(1)}.data`,
+  ]);
   const file = await source.backup();
   expect(await formatOf(file)).toBe(2);
   await target.restore(file);
   expect(await target.values()).toEqual(await source.values());
-  expect(readFiles(target.paths.grid)).toEqual({ ...files(1), 'mine.txt': 'mine' });
+  expect(readFiles(target.path('grid'))).toEqual({ ...files(1), 'mine.txt': 'mine' });
   expect(statSync(target.path('grid/grid-keys.json')).mode & 0o777).toBe(0o600);
   const [kept = ''] = readdirSync(target.path('rollback'));
   expect(readFiles(join(target.path('rollback'), kept, 'grid'))).toEqual(files(2));
@@ -43,9 +46,9 @@ test("a backup without a grid has format 1, and restoring it retires the grid's 
   const dir = await TestDataDir.create();
   const file = await dir.backup();
   expect(await formatOf(file)).toBe(1);
-  writeFiles(dir.paths.grid, files(1));
+  writeFiles(dir.path('grid'), files(1));
   await dir.restore(file);
-  expect(readFiles(dir.paths.grid)).toEqual({});
+  expect(readFiles(dir.path('grid'))).toEqual({});
   await removeDataDir(claimDataDir(dir.paths));
   expect(existsSync(dir.paths.dataDir)).toBe(false);
 });

@@ -1,23 +1,24 @@
-import { batches, isFinished, MAX_INPUTS } from '../../../addons/grid/api/batch.ts';
-import { describeProgress } from '../../../addons/grid/commands/describe.ts';
-import { gatherResults } from '../../../addons/grid/commands/results.ts';
-import { waitForBatch } from '../../../addons/grid/commands/wait.ts';
-import { deleteWorkers } from '../../../addons/grid/commands/worker-pods.ts';
 import { isReason } from '../../../api/machinery/errors.ts';
 import type { Client } from '../../../client/client.ts';
 import { resourcePath } from '../../../client/http/paths.ts';
+import type { CommandHost } from '../../../component-base/addon-cli.ts';
 import { consoleProgress } from '../../../component-base/cli/progress.ts';
 import { realClock } from '../../../utils/async/clock.ts';
+import { batches, isFinished, MAX_INPUTS } from '../api/batch.ts';
 import { type GridFlags, onGrid } from './connect.ts';
+import { describeProgress } from './describe.ts';
+import { gatherResults } from './results.ts';
+import { waitForBatch } from './wait.ts';
+import { deleteWorkers } from './worker-pods.ts';
 
 interface ResultsFlags extends GridFlags {
   readonly wait?: boolean;
   readonly overwrite?: boolean;
 }
 
-export function results(name: string, dir: string, flags: ResultsFlags): Promise<void> {
+export function results(host: CommandHost, name: string, dir: string, flags: ResultsFlags): Promise<void> {
   const progress = consoleProgress();
-  return onGrid(flags, async (client, namespace) => {
+  return onGrid(host, flags, async (client, namespace) => {
     let batch = await client.resource(batches).get(namespace, name);
     if (flags.wait) {
       await requireRunning(client, namespace, name);
@@ -44,8 +45,8 @@ export function results(name: string, dir: string, flags: ResultsFlags): Promise
 const requireRunning = (client: Client, namespace: string, name: string) =>
   client.raw(`${resourcePath(batches, namespace, name, 'results')}?input=${MAX_INPUTS}`);
 
-export function cancel(name: string, flags: GridFlags): Promise<void> {
-  return onGrid(flags, async (client, namespace) => {
+export function cancel(host: CommandHost, name: string, flags: GridFlags): Promise<void> {
+  return onGrid(host, flags, async (client, namespace) => {
     const api = client.resource(batches);
     const { status } = await api.get(namespace, name);
     if (isFinished(status?.phase)) return console.log(`The batch ${name} has ended already: ${status?.phase}.`);

@@ -1,15 +1,23 @@
 import { Grid3x3 } from 'lucide-preact';
-import { type AccountScore, type Batch, type BatchPhase, batches } from '../../../addons/grid/api/batch.ts';
-import { type Account, accounts } from '../../../addons/grid/api/endpoints.ts';
-import { batchFacts, describeProgress } from '../../../addons/grid/commands/describe.ts';
 import type { KubeList } from '../../../api/machinery/resource.ts';
-import type { Tone } from '../../model/table.ts';
-import { Age, Badge, Card, Facts, ObjectLink, PageHeader, SimpleTable } from '../components/layout.tsx';
-import { Empty, FailureState, Loading, Notice } from '../components/states.tsx';
-import { api, namespace, resourcePath } from '../data/cluster.ts';
-import { context, param, withParams } from '../data/location.ts';
-import { useAsync } from '../data/use-async.ts';
-import { type Objects, useObjects } from '../data/use-watch.ts';
+import type { Tone } from '../../../dashboard/model/table.ts';
+import {
+  Age,
+  Badge,
+  Card,
+  Facts,
+  ObjectLink,
+  PageHeader,
+  SimpleTable,
+} from '../../../dashboard/ui/components/layout.tsx';
+import { Empty, FailureState, Loading, Notice } from '../../../dashboard/ui/components/states.tsx';
+import { api, namespace, resourcePath } from '../../../dashboard/ui/data/cluster.ts';
+import { context, param, withParams } from '../../../dashboard/ui/data/location.ts';
+import { useAsync } from '../../../dashboard/ui/data/use-async.ts';
+import { type Objects, useObjects } from '../../../dashboard/ui/data/use-watch.ts';
+import { type AccountScore, type Batch, type BatchPhase, batches } from '../api/batch.ts';
+import { type Account, accounts } from '../api/endpoints.ts';
+import { batchFacts, describeProgress } from '../commands/describe.ts';
 
 const MAX_ACCOUNTS = 200;
 const REFRESH_MS = 3000;

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { type Account, accounts, type Invitation } from '../../../addons/grid/api/endpoints.ts';
 import { isAlreadyExists } from '../../../api/machinery/errors.ts';
+import type { CommandHost } from '../../../component-base/addon-cli.ts';
+import { type Account, accounts, type Invitation } from '../api/endpoints.ts';
 import { type GridFlags, onGrid } from './connect.ts';
 
 interface InviteFlags extends GridFlags {
@@ -9,8 +10,8 @@ interface InviteFlags extends GridFlags {
   readonly output: string;
 }
 
-export async function invite(name: string, flags: InviteFlags): Promise<void> {
-  const { invitation } = await onGrid(flags, (client) => {
+export async function invite(host: CommandHost, name: string, flags: InviteFlags): Promise<void> {
+  const { invitation } = await onGrid(host, flags, (client) => {
     const api = client.resource(accounts);
     if (flags.renew) return api.createSubresource<object, Account>('', name, 'credentials', {});
     return api.create('', { metadata: { name } }).catch((error: unknown) => {
@@ -46,7 +47,7 @@ ${certificateAuthority ? trust : ''}
 A client on the server's own machine can use ${loopbackUrl} without a certificate.`;
 }
 
-export async function revoke(name: string, flags: GridFlags): Promise<void> {
-  await onGrid(flags, (client) => client.resource(accounts).delete('', name));
+export async function revoke(host: CommandHost, name: string, flags: GridFlags): Promise<void> {
+  await onGrid(host, flags, (client) => client.resource(accounts).delete('', name));
   console.log(`Revoked ${name}. Its tasks go to other accounts, and it keeps its credit.`);
 }

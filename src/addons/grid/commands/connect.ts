@@ -1,11 +1,11 @@
-import { accounts } from '../../../addons/grid/api/endpoints.ts';
 import { isNotFound } from '../../../api/machinery/errors.ts';
 import type { Client } from '../../../client/client.ts';
 import { createHttpClient } from '../../../client/http/http-client.ts';
 import { loadConfig } from '../../../client/http/load-config.ts';
 import { NoResponseError } from '../../../client/no-response-error.ts';
+import type { CommandHost } from '../../../component-base/addon-cli.ts';
 import { realClock } from '../../../utils/async/clock.ts';
-import { requireAdminKubeconfig } from '../admin-kubeconfig.ts';
+import { accounts } from '../api/endpoints.ts';
 
 export interface GridFlags {
   readonly dataDir: string;
@@ -15,9 +15,13 @@ export interface GridFlags {
 }
 
 /** Runs `work` with a client and the namespace to use. There is no overall timeout, because transfers can be long. */
-export async function onGrid<T>(flags: GridFlags, work: (client: Client, namespace: string) => Promise<T>): Promise<T> {
+export async function onGrid<T>(
+  host: CommandHost,
+  flags: GridFlags,
+  work: (client: Client, namespace: string) => Promise<T>,
+): Promise<T> {
   const { context, dataDir } = flags;
-  const kubeconfig = flags.kubeconfig ?? (context ? undefined : await requireAdminKubeconfig(dataDir));
+  const kubeconfig = flags.kubeconfig ?? (context ? undefined : await host.adminKubeconfig(dataDir));
   const config = loadConfig({ kubeconfig, context });
   const client = createHttpClient({ config, userAgent: 'skiff', clock: realClock });
   try {

@@ -1,8 +1,9 @@
 import { type Command, Option } from 'commander';
-import type { UnmanagedCopy } from '../../addons/federation/commands/copies.ts';
-import { table } from '../../component-base/cli/table.ts';
-import { UsageError } from '../../component-base/cli/usage-error.ts';
-import { type HubFlags, onHub, withHubFlags } from './federation-hub.ts';
+import type { CommandHost } from '../../../component-base/addon-cli.ts';
+import { table } from '../../../component-base/cli/table.ts';
+import { UsageError } from '../../../component-base/cli/usage-error.ts';
+import type { UnmanagedCopy } from './copies.ts';
+import { type HubFlags, onHub, withHubFlags } from './hub-flags.ts';
 
 interface SelectionFlags extends HubFlags {
   readonly namespace?: string;
@@ -36,36 +37,36 @@ function failOn(problems: readonly string[]): void {
   if (problems.length > 0) throw new Error(problems.join('\n'));
 }
 
-const withScopeFlags = (command: Command): Command =>
-  withHubFlags(command)
+const withScopeFlags = (host: CommandHost, command: Command): Command =>
+  withHubFlags(host, command)
     .option('-n, --namespace <name>', 'Only in this namespace (default: all, or "default" for named objects)')
     .option('--member <name>', 'Only in this member');
 
-const withSelection = (command: Command): Command =>
-  withScopeFlags(command)
+const withSelection = (host: CommandHost, command: Command): Command =>
+  withScopeFlags(host, command)
     .argument('[objects...]', 'Copies as [KIND/]NAME')
     .option('--all', 'Every copy that "skiff federation copies" lists');
 
 /** Adds the commands for copies that the hub does not manage. */
-export function addCopyCommands(federation: Command): void {
-  withScopeFlags(federation.command('copies'))
+export function addCopyCommands(federation: Command, host: CommandHost): void {
+  withScopeFlags(host, federation.command('copies'))
     .description('List the copies that the hub no longer manages, such as those newer than a restored backup')
     .addOption(new Option('-o, --output <format>', 'Output format').choices(['text', 'json']).default('text'))
     .action(async (flags: SelectionFlags & { readonly output: string }) => {
-      const { unmanagedCopies } = await import('../../addons/federation/commands/copies.ts');
-      const result = await onHub(flags, (hub) => unmanagedCopies(hub, flags));
+      const { unmanagedCopies } = await import('./copies.ts');
+      const result = await onHub(host, flags, (hub) => unmanagedCopies(hub, flags));
       if (flags.output === 'json') console.log(JSON.stringify(result, undefined, 2));
       else console.log(result.copies.length > 0 ? copiesText(result.copies) : 'Found no unmanaged copies.');
       failOn(result.problems);
     });
-  withSelection(federation.command('adopt'))
+  withSelection(host, federation.command('adopt'))
     .description('Manage copies again, and create their templates on the hub if they are missing')
     .action(async (objects: string[], flags: SelectionFlags) => {
       const options = selectionOf(objects, flags);
-      const { adoptCopies } = await import('../../addons/federation/commands/adopt.ts');
-      failOn(await onHub(flags, (hub) => adoptCopies(hub, options)));
+      const { adoptCopies } = await import('./adopt.ts');
+      failOn(await onHub(host, flags, (hub) => adoptCopies(hub, options)));
     });
-  withSelection(federation.command('prune'))
+  withSelection(host, federation.command('prune'))
     .description('Delete copies that the hub no longer manages')
     .option('--delete-volumes', 'With --all, also delete claims, volumes, StatefulSets and custom resources')
     .addOption(
@@ -78,8 +79,8 @@ export function addCopyCommands(federation: Command): void {
       ) => {
         const { deleteVolumes, cascade } = flags;
         const options = { ...selectionOf(objects, flags), deleteVolumes, propagationPolicy: cascades[cascade] };
-        const { pruneCopies } = await import('../../addons/federation/commands/prune.ts');
-        failOn(await onHub(flags, (hub) => pruneCopies(hub, options)));
+        const { pruneCopies } = await import('./prune.ts');
+        failOn(await onHub(host, flags, (hub) => pruneCopies(hub, options)));
       },
     );
 }

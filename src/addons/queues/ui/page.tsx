@@ -1,12 +1,12 @@
 import { ListOrdered } from 'lucide-preact';
-import { clusterqueues, cohorts, workloads } from '../../../addons/queues/api/resources.ts';
-import { formatAmount, formatShare } from '../../../addons/queues/model/amounts.ts';
-import { type OverviewRow, overviewOf, type ResourceRow } from '../../../addons/queues/model/overview.ts';
 import { groupResourceName } from '../../../api/machinery/resource.ts';
-import { Badge, Card, ObjectLink, PageHeader, SimpleTable } from '../components/layout.tsx';
-import { Empty, FailureState, Loading } from '../components/states.tsx';
-import { pageHref } from '../data/location.ts';
-import { useObjects } from '../data/use-watch.ts';
+import { Badge, Card, ObjectLink, PageHeader, SimpleTable } from '../../../dashboard/ui/components/layout.tsx';
+import { Empty, FailureState, Loading } from '../../../dashboard/ui/components/states.tsx';
+import { pageHref } from '../../../dashboard/ui/data/location.ts';
+import { useObjects } from '../../../dashboard/ui/data/use-watch.ts';
+import { clusterqueues, cohorts, workloads } from '../api/resources.ts';
+import { formatAmount, formatShare } from '../model/amounts.ts';
+import { type OverviewRow, overviewOf, type ResourceRow } from '../model/overview.ts';
 
 const COLUMNS = ['Name', 'Weight', 'Share', 'Used of nominal quota', 'Admitted', 'Waiting', 'State'];
 

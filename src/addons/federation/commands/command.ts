@@ -1,10 +1,10 @@
-import { Command, Option } from 'commander';
-import { table } from '../../component-base/cli/table.ts';
-import { UsageError } from '../../component-base/cli/usage-error.ts';
-import { defaultDataDir } from '../../data-dir/paths.ts';
-import { realClock } from '../../utils/async/clock.ts';
-import { addCopyCommands, copiesText } from './federation-copies.ts';
-import { type HubFlags, onHub, withHubFlags } from './federation-hub.ts';
+import { type Command, Option } from 'commander';
+import type { CommandHost } from '../../../component-base/addon-cli.ts';
+import { table } from '../../../component-base/cli/table.ts';
+import { UsageError } from '../../../component-base/cli/usage-error.ts';
+import { realClock } from '../../../utils/async/clock.ts';
+import { addCopyCommands, copiesText } from './copy-commands.ts';
+import { type HubFlags, onHub, withHubFlags } from './hub-flags.ts';
 
 interface JoinFlags extends HubFlags {
   readonly kubeconfig?: string;
@@ -21,28 +21,28 @@ function addLabel(text: string, labels: JoinFlags['label']): JoinFlags['label'] 
   return { ...labels, [text.slice(0, at)]: text.slice(at + 1) };
 }
 
-async function join(context: string, flags: JoinFlags): Promise<void> {
-  const [{ joinFederation }, { setAddon }, { loadConfig }] = await Promise.all([
-    import('../../addons/federation/commands/join.ts'),
-    import('../../addon-manager/commands.ts'),
-    import('../../client/http/load-config.ts'),
+async function join(host: CommandHost, context: string, flags: JoinFlags): Promise<void> {
+  const [{ joinFederation }, { loadConfig }] = await Promise.all([
+    import('./join.ts'),
+    import('../../../client/http/load-config.ts'),
   ]);
   const { kubeconfig, server, label: labels, clusterRole, replaceHub } = flags;
   const config = loadConfig({ kubeconfig, context });
   const name = flags.memberName ?? context;
-  await onHub(flags, async (hub) => {
-    await setAddon(hub, 'federation', 'enabled', realClock);
+  await onHub(host, flags, async (hub) => {
+    await host.enable(hub);
     await joinFederation(hub, { name, config, server, labels, clusterRole, replaceHub, report: console.log });
   });
   console.log(`${name} has joined the federation.`);
 }
 
 async function leave(
+  host: CommandHost,
   name: string,
   flags: HubFlags & { readonly deleteWorkloads?: boolean; readonly force?: boolean },
 ): Promise<void> {
-  const { leaveFederation } = await import('../../addons/federation/commands/leave.ts');
-  const notes = await onHub(flags, (hub) => leaveFederation(hub, { ...flags, name }));
+  const { leaveFederation } = await import('./leave.ts');
+  const notes = await onHub(host, flags, (hub) => leaveFederation(hub, { ...flags, name }));
   console.log(
     [
       `${name} has left the federation. Its workloads ${flags.deleteWorkloads ? 'were deleted' : 'keep running'}.`,
@@ -51,10 +51,12 @@ async function leave(
   );
 }
 
-async function status(flags: HubFlags & { readonly output: string }): Promise<void> {
-  const { federationStatus } = await import('../../addons/federation/commands/status.ts');
-  const { unmanagedCopies } = await import('../../addons/federation/commands/copies.ts');
-  const [health, unmanaged] = await onHub(flags, (hub) => Promise.all([federationStatus(hub), unmanagedCopies(hub)]));
+async function status(host: CommandHost, flags: HubFlags & { readonly output: string }): Promise<void> {
+  const { federationStatus } = await import('./status.ts');
+  const { unmanagedCopies } = await import('./copies.ts');
+  const [health, unmanaged] = await onHub(host, flags, (hub) =>
+    Promise.all([federationStatus(hub), unmanagedCopies(hub)]),
+  );
   const result = { ...health, unmanaged };
   if (flags.output === 'json') return console.log(JSON.stringify(result, undefined, 2));
   const { members, problems } = result;
@@ -73,11 +75,9 @@ async function status(flags: HubFlags & { readonly output: string }): Promise<vo
   if (unmanaged.problems.length > 0) console.log(`\n${unmanaged.problems.join('\n')}`);
 }
 
-export function federationCommand(): Command {
-  const federation = new Command('federation').description(
-    'Run applications across clusters, with this cluster as the hub',
-  );
-  withHubFlags(federation.command('join'))
+export function defineFederation(federation: Command, host: CommandHost): void {
+  federation.description('Run applications across clusters, with this cluster as the hub');
+  withHubFlags(host, federation.command('join'))
     .description('Add a member cluster, or renew its credentials')
     .argument('<context>', 'Kubeconfig context of an administrator of the member')
     .option('--kubeconfig <file>', 'Kubeconfig that has the context (default: as for kubectl)')
@@ -89,46 +89,46 @@ export function federationCommand(): Command {
       '--replace-hub <id>',
       "Take over the copies of a lost hub; the ID is in the member's namespace skiff-hub-ID",
     )
-    .action(join);
-  withHubFlags(federation.command('leave'))
+    .action(join.bind(undefined, host));
+  withHubFlags(host, federation.command('leave'))
     .description('Remove a member; its workloads keep running')
     .argument('<member>', 'Name of the member')
     .option('--delete-workloads', 'Also delete what the hub created there, including volume claims')
     .option('--force', 'Do not contact the member')
-    .action(leave);
-  withHubFlags(federation.command('status'))
+    .action(leave.bind(undefined, host));
+  withHubFlags(host, federation.command('status'))
     .description('List the members, templates with problems, and unmanaged copies')
     .addOption(new Option('-o, --output <format>', 'Output format').choices(['text', 'json']).default('text'))
-    .action(status);
-  withHubFlags(federation.command('taint'))
+    .action(status.bind(undefined, host));
+  withHubFlags(host, federation.command('taint'))
     .description('Keep workloads away from a member, or move them off it')
     .argument('<member>', 'Name of the member')
     .argument('<taints...>', 'KEY[=VALUE]:NoSchedule, KEY[=VALUE]:NoExecute, or KEY- to remove one')
     .action(async (name: string, changes: string[], flags: HubFlags) => {
-      const { taintMember } = await import('../../addons/federation/commands/taint.ts');
-      await onHub(flags, (hub) => taintMember(hub, name, changes, realClock.now()));
+      const { taintMember } = await import('./taint.ts');
+      await onHub(host, flags, (hub) => taintMember(hub, name, changes, realClock.now()));
       console.log(`Updated the taints of ${name}.`);
     });
-  addCopyCommands(federation);
-  return federation;
+  addCopyCommands(federation, host);
 }
 
-/** `explainPod` keeps "skiff explain POD" working for a pod with this command's name. */
-export function explainPlacementCommand(explainPod: (name: string, flags: ExplainFlags) => Promise<void>): Command {
-  return new Command('placement')
+export function defineExplainPlacement(command: Command, host: CommandHost): void {
+  command
     .description('Show why each member of a federation got its share of an object')
     .usage('[options] <[kind/]name>')
     .argument('[object]', 'Template on the hub, such as deployment/web')
     .option('-n, --namespace <name>', 'Namespace of the object', 'default')
     .option('--kubeconfig <file>', 'Kubeconfig to use (default: DATA_DIR/admin.kubeconfig)')
-    .option('--data-dir <dir>', 'Data directory', defaultDataDir)
+    .option('--data-dir <dir>', 'Data directory', host.defaultDataDir)
     .action(async (operand: string | undefined, flags: ExplainFlags) => {
       if (operand === undefined)
-        return explainPod('placement', flags).catch(() =>
-          Promise.reject(new UsageError('"skiff explain placement" needs an object, such as deployment/web.')),
-        );
-      const { explainPlacement, findPlacements } = await import('../../addons/federation/commands/explain.ts');
-      const found = await onHub({ dataDir: flags.dataDir, hubKubeconfig: flags.kubeconfig }, (hub) =>
+        return host
+          .explainPod('placement', flags)
+          .catch(() =>
+            Promise.reject(new UsageError('"skiff explain placement" needs an object, such as deployment/web.')),
+          );
+      const { explainPlacement, findPlacements } = await import('./explain.ts');
+      const found = await onHub(host, { dataDir: flags.dataDir, hubKubeconfig: flags.kubeconfig }, (hub) =>
         findPlacements(hub, flags.namespace, operand),
       );
       const texts = found

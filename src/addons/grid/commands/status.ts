@@ -1,12 +1,13 @@
-import { type AccountScore, type Batch, batches } from '../../../addons/grid/api/batch.ts';
-import { type Account, accounts } from '../../../addons/grid/api/endpoints.ts';
-import { batchFacts } from '../../../addons/grid/commands/describe.ts';
 import { isReason } from '../../../api/machinery/errors.ts';
+import type { CommandHost } from '../../../component-base/addon-cli.ts';
 import { table } from '../../../component-base/cli/table.ts';
 import { UsageError } from '../../../component-base/cli/usage-error.ts';
 import { humanDuration } from '../../../schema/scalars/duration.ts';
 import { realClock } from '../../../utils/async/clock.ts';
+import { type AccountScore, type Batch, batches } from '../api/batch.ts';
+import { type Account, accounts } from '../api/endpoints.ts';
 import { type GridFlags, onGrid } from './connect.ts';
+import { batchFacts } from './describe.ts';
 
 interface StatusFlags extends GridFlags {
   readonly allNamespaces?: boolean;
@@ -54,12 +55,12 @@ function accountTable(all: readonly Account[]): string {
   return table([[...SCORE_COLUMNS, 'LAST SEEN'], ...rows]);
 }
 
-export function status(name: string | undefined, flags: StatusFlags): Promise<void> {
+export function status(host: CommandHost, name: string | undefined, flags: StatusFlags): Promise<void> {
   if (name && flags.allNamespaces)
     throw new UsageError('--all-namespaces lists batches: omit the name, or use --namespace.');
   const print = (value: object, sections: readonly string[]) =>
     console.log(flags.output === 'json' ? JSON.stringify(value, undefined, 2) : sections.join('\n\n'));
-  return onGrid(flags, async (client, namespace) => {
+  return onGrid(host, flags, async (client, namespace) => {
     const api = client.resource(batches);
     // Accounts are shown to those who may list them.
     const members = await client

@@ -1,7 +1,8 @@
-import { Command, Option } from 'commander';
-import { UsageError } from '../../component-base/cli/usage-error.ts';
-import { defaultDataDir } from '../../data-dir/paths.ts';
-import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
+import { type Command, Option } from 'commander';
+import type { CommandHost } from '../../../component-base/addon-cli.ts';
+import { UsageError } from '../../../component-base/cli/usage-error.ts';
+import { realClock } from '../../../utils/async/clock.ts';
+import type { SourceDefinition } from '../model/source.ts';
 
 interface RouteFlags {
   readonly method: string;
@@ -11,6 +12,8 @@ interface RouteFlags {
   readonly kubeconfig?: string;
   readonly dataDir: string;
 }
+
+const TIMEOUT_MS = 180_000;
 
 const HELP = `
 Examples:
@@ -32,30 +35,23 @@ function parseUrl(text: string, headers: RouteFlags['header']): URL {
 }
 
 async function printRoute(
+  host: CommandHost,
+  sources: readonly SourceDefinition[],
   text: string,
   { method, header: headers = [], output, kubeconfig, dataDir }: RouteFlags,
 ): Promise<void> {
   const url = parseUrl(text, headers);
-  const [
-    { explainRoute },
-    { formatExplanation },
-    { loadRoutingState },
-    { sources },
-    { connect },
-    { realClock },
-    { silent },
-  ] = await Promise.all([
-    import('../../addons/ingress/explain/explain-route.ts'),
-    import('../../addons/ingress/explain/format.ts'),
-    import('../../addons/ingress/explain/load-state.ts'),
-    import('../../addons/ingress/sources.ts'),
-    import('../../pki/connect.ts'),
-    import('../../utils/async/clock.ts'),
-    import('../../utils/log.ts'),
+  const [{ explainRoute }, { formatExplanation }, { loadRoutingState }, { silent }] = await Promise.all([
+    import('./explain-route.ts'),
+    import('./format.ts'),
+    import('./load-state.ts'),
+    import('../../../utils/log.ts'),
   ]);
-  const client = connect(kubeconfig ?? (await requireAdminKubeconfig(dataDir)), 'skiff');
-  const state = await loadRoutingState({ client, clock: realClock, log: silent }, sources).finally(() =>
-    client.close(),
+  const cluster = { dataDir, kubeconfig: kubeconfig ?? (await host.adminKubeconfig(dataDir)) };
+  const state = await host.withClient(
+    cluster,
+    (client) => loadRoutingState({ client, clock: realClock, log: silent }, sources),
+    TIMEOUT_MS,
   );
   const explanations = explainRoute(state, { url, method: method.toUpperCase(), headers }, parseUrl(text, []).hostname);
   if (output) console.log(JSON.stringify(explanations, null, 2));
@@ -65,9 +61,8 @@ async function printRoute(
   else console.log('There is no Ingress or Gateway of Skiff\'s class, or the add-on "ingress" is disabled.');
 }
 
-/** `explainPod` keeps "skiff explain POD" working for a pod named "route". */
-export function routeCommand(explainPod: (name: string, flags: RouteFlags) => Promise<void>): Command {
-  return new Command('route')
+export function defineExplainRoute(command: Command, host: CommandHost, sources: readonly SourceDefinition[]): void {
+  command
     .description('Show which Ingress or Gateway rule serves a URL, or why none does')
     .argument('[url]', 'URL of the request')
     .option('-X, --method <method>', 'Method of the request', 'GET')
@@ -75,12 +70,12 @@ export function routeCommand(explainPod: (name: string, flags: RouteFlags) => Pr
     .addOption(new Option('-o, --output <format>', 'Output format').choices(['json']))
     .addOption(new Option('-n, --namespace <name>', 'Namespace of a pod named "route"').default('default').hideHelp())
     .option('--kubeconfig <file>', 'Kubeconfig to use (default: DATA_DIR/admin.kubeconfig)')
-    .option('--data-dir <dir>', 'Data directory', defaultDataDir)
+    .option('--data-dir <dir>', 'Data directory', host.defaultDataDir)
     .addHelpText('after', HELP)
     .action(async (url: string | undefined, flags: RouteFlags) => {
-      if (url !== undefined) return printRoute(url, flags);
-      await explainPod('route', flags).catch(() =>
-        Promise.reject(new UsageError('"skiff explain route" needs a URL.')),
-      );
+      if (url !== undefined) return printRoute(host, sources, url, flags);
+      await host
+        .explainPod('route', flags)
+        .catch(() => Promise.reject(new UsageError('"skiff explain route" needs a URL.')));
     });
 }

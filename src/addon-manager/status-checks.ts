@@ -1,0 +1,24 @@
+import type { Client } from '../client/client.ts';
+import type { Addon } from '../component-base/addon.ts';
+import type { CheckResult } from '../utils/check-result.ts';
+import { messageOf } from '../utils/errors/message-of.ts';
+import { readStatuses } from './commands.ts';
+
+/** The enabled add-ons' lines of `skiff status`. A check that throws fails under its add-on's name. */
+export async function checkAddons(client: Client, addons: readonly Addon[]): Promise<CheckResult[]> {
+  const statuses = await readStatuses(client);
+  const results = addons
+    .filter(({ name }) => statuses.get(name)?.enabled)
+    .map(
+      ({ name, cli }) =>
+        cli?.checkStatus?.(client).catch((error: unknown) => [
+          {
+            name,
+            healthy: false,
+            message: messageOf(error),
+            remedy: 'See "skiff addon list" and "skiff logs server".',
+          },
+        ]) ?? [],
+    );
+  return (await Promise.all(results)).flat();
+}

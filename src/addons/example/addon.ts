@@ -1,0 +1,25 @@
+import type { Addon } from '../../component-base/addon.ts';
+import { GROUP } from './api/greeting.ts';
+import { cli } from './cli.ts';
+
+export const example: Addon = {
+  name: 'example',
+  description: 'Answer Greetings',
+  enabledByDefault: false,
+  cli,
+  controlPlane: {
+    permissions: {
+      cluster: [
+        { apiGroups: [GROUP], resources: ['greetings'], verbs: ['list', 'watch'] },
+        { apiGroups: [GROUP], resources: ['greetings/status'], verbs: ['update'] },
+        {
+          apiGroups: ['apiextensions.k8s.io'],
+          resources: ['customresourcedefinitions'],
+          resourceNames: [`greetings.${GROUP}`],
+          verbs: ['get', 'create', 'patch'],
+        },
+      ],
+    },
+    startOnLeader: async (context) => (await import('./controller.ts')).startGreeter(context),
+  },
+};

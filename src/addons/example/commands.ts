@@ -1,0 +1,31 @@
+import { isAlreadyExists, isNotFound } from '../../api/machinery/errors.ts';
+import type { Client } from '../../client/client.ts';
+import { realClock } from '../../utils/async/clock.ts';
+import type { CheckResult } from '../../utils/check-result.ts';
+import { greetings } from './api/greeting.ts';
+
+const POLL_MS = 100;
+const ATTEMPTS = 100;
+const REMEDY = 'Run "skiff addon enable example", or see "skiff logs server".';
+
+/** Returns the controller's answer. */
+export async function greet(client: Client, name: string): Promise<string> {
+  const api = client.resource(greetings);
+  await api.create('', { metadata: { name } }).catch((error: unknown) => {
+    if (isNotFound(error)) throw new Error(`The cluster does not serve Greetings. ${REMEDY}`);
+    if (!isAlreadyExists(error)) throw error;
+  });
+  for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+    const { status } = await api.get('', name);
+    if (status) return status.message;
+    await realClock.sleep(POLL_MS);
+  }
+  throw new Error(`The Greeting ${name} has no answer. ${REMEDY}`);
+}
+
+export async function checkGreetings(client: Client): Promise<CheckResult[]> {
+  const { items } = await client.resource(greetings).list('');
+  const answered = items.filter(({ status }) => status).length;
+  const result = { name: 'example', message: `${answered} of ${items.length} Greetings answered` };
+  return [answered === items.length ? { ...result, healthy: true } : { ...result, healthy: false, remedy: REMEDY }];
+}

@@ -1,0 +1,10 @@
+import type { AddonCli } from '../../component-base/addon-cli.ts';
+import { defineExplainPlacement, defineFederation } from './commands/command.ts';
+
+export const cli: AddonCli = {
+  commands: [
+    { path: 'federation', route: 'host', define: defineFederation },
+    { path: 'explain placement', route: 'host', define: defineExplainPlacement },
+  ],
+  dashboard: { ui: new URL('./ui/index.ts', import.meta.url) },
+};

@@ -1,0 +1,78 @@
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { isAlreadyExists } from '../../../api/machinery/errors.ts';
+import type { Client } from '../../../client/client.ts';
+import { type Batch, type BatchSpec, batches } from '../api/batch.ts';
+import { type FileUpload, PAGE } from '../api/endpoints.ts';
+import type { LocalFile } from './local-files.ts';
+import { createWorkers } from './worker-pods.ts';
+
+export interface Submission {
+  readonly namespace: string;
+  readonly name: string;
+  /** Programs, shared files and inputs, in this order. */
+  readonly files: readonly LocalFile[];
+  readonly spec: Partial<Omit<BatchSpec, 'platforms' | 'inputs'>>;
+  /** Of the worker pods. */
+  readonly image?: string;
+  readonly signal?: AbortSignal;
+  readonly onProgress?: (text: string) => void;
+}
+
+type Part = FileUpload['parts'][number];
+
+/** Reads synchronously, which is several times faster for many small files. */
+function* pages(files: readonly LocalFile[]): Iterable<Part[]> {
+  const buffer = Buffer.allocUnsafe(PAGE.bytes);
+  let parts: Part[] = [];
+  let room = PAGE.bytes;
+  for (const { role, name, path, size } of files) {
+    const file = openSync(path, 'r');
+    try {
+      let offset = 0;
+      do {
+        const length = Math.min(size - offset, room);
+        if (fstatSync(file).size !== size || readSync(file, buffer, 0, length, offset) !== length)
+          throw new Error(`${path} changed while it was read; submit the batch again`);
+        parts.push({ role, name, size, offset, data: buffer.toString('base64', 0, length) });
+        offset += length;
+        room -= length;
+        if (room > 0 && parts.length < PAGE.parts) continue;
+        yield parts;
+        [parts, room] = [[], PAGE.bytes];
+      } while (offset < size);
+    } finally {
+      closeSync(file);
+    }
+  }
+  if (parts.length > 0) yield parts;
+}
+
+/** Creates the Batch and uploads its files; a failure deletes it again. Returns it, and the name of its worker Job. */
+export async function submitBatch(client: Client, submission: Submission): Promise<{ batch: Batch; job?: string }> {
+  const { namespace, name, files, image, signal, onProgress } = submission;
+  const api = client.resource(batches);
+  const named = (role: LocalFile['role']) => files.filter((file) => file.role === role).map((file) => file.name);
+  const spec = { ...submission.spec, platforms: named('program'), inputs: named('input').length };
+  const batch = await api.create(namespace, { metadata: { name }, spec }).catch((error: unknown) => {
+    if (!isAlreadyExists(error)) throw error;
+    throw new Error(
+      `the batch ${name} exists; choose another name, or run "kubectl delete batch ${name} -n ${namespace}"`,
+    );
+  });
+  try {
+    // Find a missing permission before the upload, not after it.
+    if (image) await createWorkers(client, batch, image, true);
+    let done = 0;
+    for (const parts of pages(files)) {
+      signal?.throwIfAborted();
+      await api.createSubresource<FileUpload>(namespace, name, 'files', { parts });
+      done += parts.filter(({ offset }) => offset === 0).length;
+      onProgress?.(`${done} of ${files.length} files`);
+    }
+    return { batch, job: image && (await createWorkers(client, batch, image, false)) };
+  } catch (error) {
+    // The first error is the one to report. A batch that stays says in its status what to do.
+    await api.delete(namespace, name, { preconditions: { uid: batch.metadata.uid } }).catch(() => {});
+    throw error;
+  }
+}

@@ -1,0 +1,14 @@
+import { Grid3x3 } from 'lucide-preact';
+import { lazy } from '../../../dashboard/ui/components/lazy.tsx';
+import type { AddonUi } from '../../../dashboard/ui/extension/addon-ui.ts';
+
+export const ui: AddonUi = {
+  pages: [
+    {
+      path: 'grid',
+      group: 'grid.skiff.dev',
+      link: { title: 'Grid', icon: Grid3x3 },
+      component: lazy(async () => (await import('./page.tsx')).GridPage),
+    },
+  ],
+};

@@ -1,0 +1,18 @@
+import { ingresses } from '../../api/networking/v1.gen.ts';
+import type { AddonCli } from '../../component-base/addon-cli.ts';
+import { defineExplainRoute } from './explain/command.ts';
+import { sources } from './sources.ts';
+
+export const cli: AddonCli = {
+  commands: [
+    { path: 'explain route', route: 'host', define: (command, host) => defineExplainRoute(command, host, sources) },
+  ],
+  checkStatus: async (client) => (await import('./explain/health.ts')).checkStatus(client),
+  diagnostics: [ingresses],
+  dashboard: {
+    ui: new URL('./ui/index.ts', import.meta.url),
+    routes: {
+      'explain/route': async (call) => (await import('./explain/dashboard-route.ts')).explainHttpRoute(call, sources),
+    },
+  },
+};

@@ -1,0 +1,18 @@
+import { listAt } from '../../../dashboard/model/fields.ts';
+import { Card } from '../../../dashboard/ui/components/layout.tsx';
+import { Explanation } from '../../../dashboard/ui/components/states.tsx';
+import { info } from '../../../dashboard/ui/data/cluster.ts';
+import { pageHref } from '../../../dashboard/ui/data/location.ts';
+import type { DiagnosisProps } from '../../../dashboard/ui/extension/addon-ui.ts';
+
+/** Explains a request for the first host and path of an Ingress or HTTPRoute. */
+export function RouteAnswer({ object, digest: { route } }: DiagnosisProps) {
+  if (!route || !info.value?.isSkiff || !/^(Ingress|HTTPRoute)$/.test(object.kind)) return null;
+  const scheme = listAt(object, 'spec', 'tls').length > 0 ? 'https' : 'http';
+  const url = `${scheme}://${route.hosts[0]?.replace('*', 'www') ?? 'localhost'}${route.path}`;
+  return (
+    <Card title={`A request for ${url}`} actions={<a href={pageHref(['explain', 'route'], { url })}>Try another</a>}>
+      <Explanation route="explain/route" body={{ url }} version={object.metadata.resourceVersion} />
+    </Card>
+  );
+}

@@ -1,0 +1,48 @@
+import type { Client } from '../../../client/client.ts';
+import type { AddonCommand } from '../../../component-base/addon-cli.ts';
+import { table } from '../../../component-base/cli/table.ts';
+import { UsageError } from '../../../component-base/cli/usage-error.ts';
+import type { Subject } from './explain.ts';
+
+interface Flags {
+  readonly namespace: string;
+  readonly kubeconfig?: string;
+  readonly dataDir: string;
+}
+
+const TIMEOUT_MS = 60_000;
+
+/** Undefined for a pod that does not wait in a queue. */
+export async function describeQueued(client: Client, subject: Subject): Promise<string | undefined> {
+  const { explainQueued } = await import('./explain.ts');
+  const explanation = await explainQueued(client, Date.now(), subject);
+  if (!explanation) return undefined;
+  const tables = explanation.tables.map(({ title, rows }) => `${title}\n${table(rows)}`);
+  return [explanation.lines.join('\n'), ...tables].join('\n\n');
+}
+
+export function defineExplainQueued(kind: 'job' | 'workload'): AddonCommand['define'] {
+  const title = kind === 'job' ? 'Job' : 'Workload';
+  return (command, host) =>
+    command
+      .description(`Show why a queued ${title} waits, and what is ahead of it`)
+      .usage('[options] <name>')
+      .argument('[name]', `Name of the ${title}`)
+      .option('-n, --namespace <name>', `Namespace of the ${title}`, 'default')
+      .option('--kubeconfig <file>', 'Kubeconfig to use (default: DATA_DIR/admin.kubeconfig)')
+      .option('--data-dir <dir>', 'Data directory', host.defaultDataDir)
+      .action(async (name: string | undefined, flags: Flags) => {
+        if (name === undefined)
+          return host
+            .explainPod(kind, flags)
+            .catch(() => Promise.reject(new UsageError(`"skiff explain ${kind}" needs a name.`)));
+        const kubeconfig = flags.kubeconfig ?? (await host.adminKubeconfig(flags.dataDir));
+        const subject = { kind, name, namespace: flags.namespace };
+        const text = await host.withClient(
+          { ...flags, kubeconfig },
+          (client) => describeQueued(client, subject),
+          TIMEOUT_MS,
+        );
+        if (text !== undefined) console.log(text);
+      });
+}

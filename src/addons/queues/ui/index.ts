@@ -1,0 +1,14 @@
+import { ListOrdered } from 'lucide-preact';
+import { lazy } from '../../../dashboard/ui/components/lazy.tsx';
+import type { AddonUi } from '../../../dashboard/ui/extension/addon-ui.ts';
+
+export const ui: AddonUi = {
+  pages: [
+    {
+      path: 'queues',
+      group: 'kueue.x-k8s.io',
+      link: { title: 'Queues', icon: ListOrdered },
+      component: lazy(async () => (await import('./page.tsx')).QueuesPage),
+    },
+  ],
+};

@@ -1,0 +1,33 @@
+import { Command } from 'commander';
+import type { Addon } from '../component-base/addon.ts';
+import type { CommandHost } from '../component-base/addon-cli.ts';
+import { defaultDataDir } from '../data-dir/paths.ts';
+import { realClock } from '../utils/async/clock.ts';
+import { requireAdminKubeconfig, withCluster } from './commands/admin-kubeconfig.ts';
+import { printPod } from './commands/explain.ts';
+
+const hostFor = (addon: string): CommandHost => ({
+  defaultDataDir,
+  adminKubeconfig: requireAdminKubeconfig,
+  withClient: withCluster,
+  enable: async (client) =>
+    (await import('../addon-manager/commands.ts')).setAddon(client, addon, 'enabled', realClock),
+  explainPod: (name, flags) => printPod(name, { ...flags, extenders: true }),
+});
+
+/** Adds the add-ons' commands. Those that extend a command need it to be there already. */
+export function addAddonCommands(program: Command, addons: readonly Addon[]): void {
+  for (const { name, cli } of addons) {
+    for (const { path, define } of cli?.commands ?? []) {
+      const words = path.split(' ');
+      const command = new Command(words.pop());
+      const parent = words.reduce<Command | undefined>(
+        (at, word) => at?.commands.find((one) => one.name() === word),
+        program,
+      );
+      if (!parent) throw new Error(`the add-on ${name} extends "skiff ${words.join(' ')}", which does not exist`);
+      define(command, hostFor(name));
+      parent.addCommand(command);
+    }
+  }
+}
