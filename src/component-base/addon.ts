@@ -50,7 +50,17 @@ export interface Addon {
     tearDown?(place: NodePlace, options: { readonly keepRules: boolean }): Promise<void>;
     /** Describes, for --help, the log that `skiff logs NAME` prints. The add-on writes it to `logFile()`. */
     readonly log?: string;
+    /** Programs that it runs. A starting node warns about one that is too old. */
+    readonly programs?: readonly AddonProgram[];
   };
+}
+
+export interface AddonProgram {
+  readonly name: string;
+  readonly versionFlag: string;
+  readonly minimumVersion: string;
+  /** What does not work without it. */
+  readonly impact: string;
 }
 
 /** A directory of the add-on in a server's data directory. */

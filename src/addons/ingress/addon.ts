@@ -1,4 +1,5 @@
 import type { Addon } from '../../component-base/addon.ts';
+import { minimumVersions } from '../../utils/process/program-versions.ts';
 import { cli } from './cli.ts';
 import { sources } from './sources.ts';
 
@@ -50,5 +51,13 @@ export const ingress: Addon = {
     },
     tearDown: async (place, options) => (await import('./node/teardown.ts')).removeDataPlane(place, options),
     log: 'the access log',
+    programs: [
+      {
+        name: 'haproxy',
+        versionFlag: '-v',
+        minimumVersion: minimumVersions.haproxy,
+        impact: 'Ingresses and Gateways will not be served',
+      },
+    ],
   },
 };

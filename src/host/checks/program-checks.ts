@@ -1,4 +1,6 @@
 import { join } from 'node:path';
+import { addons } from '../../addons/catalog.ts';
+import type { AddonProgram } from '../../component-base/addon.ts';
 import { CNI_VERSION } from '../../network/cni.ts';
 import { cniPackage, installHint, programPackages } from '../../supervisor/packages.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
@@ -22,32 +24,41 @@ const versionFlags = {
   ip: '-V',
   conntrack: '--version',
   setpriv: '--version',
-  haproxy: '-v',
 } as const;
 
 /**
  * Throws a ConfigurationError that names every required program that is too old, or says that the kernel refuses nftables.
- * Returns warnings about optional programs.
+ * Returns warnings about the programs of add-ons.
  */
 export async function checkPrograms(host: ProgramHost): Promise<string[]> {
-  const check = (name: keyof typeof versionFlags) => versionProblem(host, name);
-  const [haproxy, nftables, ...required] = await Promise.all([
-    check('haproxy'),
+  const check = (name: keyof typeof versionFlags) =>
+    versionProblem(host, { name, versionFlag: versionFlags[name], minimumVersion: minimumVersions[name] });
+  const optional = addons
+    .flatMap(({ node }) => node?.programs ?? [])
+    .map(async (program) => {
+      const problem = await versionProblem(host, program);
+      return problem ? [`${program.impact}: ${problem}`] : [];
+    });
+  const [warnings, nftables, ...required] = await Promise.all([
+    Promise.all(optional),
     nftablesProblem(host),
     cniProblem(host),
     ...(['containerd', 'runc', 'nft', 'ip', 'conntrack', 'setpriv'] as const).map(check),
   ]);
   const problems = required.filter((problem) => problem !== undefined).join('\n') || nftables;
   if (problems) throw new ConfigurationError(problems);
-  return haproxy ? [`Ingresses and Gateways will not be served: ${haproxy}`] : [];
+  return warnings.flat();
 }
 
-async function versionProblem(host: ProgramHost, name: keyof typeof versionFlags): Promise<string | undefined> {
+async function versionProblem(
+  host: ProgramHost,
+  { name, versionFlag, minimumVersion: minimum }: Omit<AddonProgram, 'impact'>,
+): Promise<string | undefined> {
   const program = host.findProgram(name);
   if (!program) return undefined;
-  const [packageName, minimum] = [programPackages[name] ?? name, minimumVersions[name]];
+  const packageName = programPackages[name] ?? name;
   try {
-    const output = await host.run(program, [versionFlags[name]]);
+    const output = await host.run(program, [versionFlag]);
     if (!isOlderThan(output, minimum)) return undefined;
     return `${program} is too old (${firstLine(output)}): upgrade it to ${minimum} or later. ${upgradeHint(host, packageName)}`;
   } catch (error) {
