@@ -15,8 +15,8 @@ export async function npm(cwd: string, ...args: string[]): Promise<string> {
   return (await run('npm', ['--no-audit', '--no-fund', '--no-update-notifier', ...args], { cwd, env })).stdout.trim();
 }
 
-/** Runs `npm pack` and returns the tarball. Works on a copy below `dir`, since other tests run from this dist folder. */
-export async function packTarball(dir: string, edit?: (source: string) => void): Promise<string> {
+/** Copies what a build needs to a folder below `dir`, since other tests run from this dist folder. Returns that folder. */
+export function copySource(dir: string): string {
   const source = join(dir, 'source');
   const inputs = [
     'src',
@@ -30,8 +30,12 @@ export async function packTarball(dir: string, edit?: (source: string) => void):
   ];
   for (const name of inputs) cpSync(join(root, name), join(source, name), { recursive: true });
   symlinkSync(join(root, 'node_modules'), join(source, 'node_modules'));
-  edit?.(source);
-  return join(dir, await npm(source, 'pack', '--silent', '--pack-destination', dir));
+  return source;
+}
+
+/** Runs `npm pack` on a copy and returns the tarball. */
+export async function packTarball(dir: string): Promise<string> {
+  return join(dir, await npm(copySource(dir), 'pack', '--silent', '--pack-destination', dir));
 }
 
 /** Installs the tarball into a new project and returns the path of the command. */

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { accessibilityViolations, DashboardProcess, launchChromium, see } from '../e2e/dashboard-browser.ts';
-import { installTarball, packTarball, pathWithNode } from '../e2e/package.ts';
+import { copySource, pathWithNode } from '../e2e/package.ts';
 import { whyNoContainers, whyNoKubectl, whyNoProgram } from '../e2e/requirements.ts';
 import { SkiffCluster } from '../e2e/skiff-cluster.ts';
 
@@ -22,12 +22,14 @@ test.skipIf(reason !== undefined)(
     const cluster = await SkiffCluster.create('example');
     onTestFinished(() => cluster.remove());
     cluster.env.PATH = pathWithNode;
-    const project = join(cluster.home, 'project');
-    cluster.command = await installTarball(await packTarball(cluster.home, addToCatalog), project);
+    const source = copySource(cluster.home);
+    addToCatalog(source);
+    execFileSync(process.execPath, ['scripts/build.ts'], { cwd: source });
+    cluster.command = join(source, 'dist/skiff.mjs');
     const output = (...args: string[]) => cluster.skiff(...args).then(({ stdout, stderr }) => stdout + stderr);
     const bundlesWith = (text: string) =>
       ['server', 'agent', 'program'].filter((name) =>
-        readFileSync(join(project, `node_modules/skiff/dist/${name}.js`), 'utf8').includes(text),
+        readFileSync(join(source, `dist/${name}.js`), 'utf8').includes(text),
       );
     expect(bundlesWith('Whom to greet')).toEqual(['program']);
     expect(await output('--help')).toMatch(/Add-ons:\n +greet /);
