@@ -7,7 +7,6 @@
  * the few fields that are always written.
  */
 
-import { sortStrings } from '../../utils/collections/small-sort.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { typeOfField } from '../errors/go-aliases.ts';
 import { describe, goType, kindOf } from '../errors/go-type-names.ts';
@@ -430,7 +429,7 @@ function decodeMap(node: Node, value: JsonObject, context: Context, owner: Plan 
   const keys = Object.keys(value);
   // Go writes keys sorted but reports the first error in input order, and custom unmarshalers fail at once.
   const isSorted = (items.op === STRING || items.op === BYTES) && !context.inOrder;
-  for (const key of isSorted ? sortStrings(keys) : keys) {
+  for (const key of isSorted ? keys.sort() : keys) {
     const item = value[key];
     if (item === undefined) continue;
     setOwn(out, key, item === null ? zeroOf(items, context) : decodeNode(items, item, context, owner, ''));

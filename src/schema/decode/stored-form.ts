@@ -1,9 +1,3 @@
-/**
- * The form that Kubernetes' protobuf round trip through storage gives an object: fields in type order, sorted map keys,
- * and null for an empty list that is always written. Decoding mostly produces this form, but defaults, admission and
- * strategies add fields in any order.
- */
-import { sortStrings } from '../../utils/collections/small-sort.ts';
 import { sourceOf } from '../json/fields-v1.ts';
 import { isJsonObject, type JsonObject, setOwn } from '../json/json.ts';
 import { objectMaker } from '../json/object-maker.ts';
@@ -167,7 +161,7 @@ function mapForm(form: Member['form'], value: JsonObject): JsonObject {
   }
   if (ordered && !changed) return value;
   const keys = Object.keys(value);
-  return rebuilt(ordered ? keys : sortStrings(keys), value, changed);
+  return rebuilt(ordered ? keys : keys.sort(), value, changed);
 }
 
 function rebuilt(

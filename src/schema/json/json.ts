@@ -1,6 +1,5 @@
 /** Safe helpers for plain JSON objects: own keys only, `__proto__` as data, bounded depth. */
 
-import { sortStrings } from '../../utils/collections/small-sort.ts';
 import { endOfString, jsonParse } from '../../utils/json-parse.ts';
 import { fromBigInt, type JsonNumber, LargeInt } from './int64.ts';
 
@@ -162,7 +161,7 @@ export function inKeyOrder<T>(map: Record<string, T>): Record<string, T> {
     if (key < last) {
       // Sorting entries with a comparator takes three times as long.
       const sorted: Record<string, T> = {};
-      for (const name of sortStrings(Object.keys(map))) setOwn(sorted, name, map[name]);
+      for (const name of Object.keys(map).sort()) setOwn(sorted, name, map[name]);
       return sorted;
     }
     last = key;

@@ -1,4 +1,3 @@
-import { sortStrings } from '../../utils/collections/small-sort.ts';
 import { isJsonObject, type JsonObject, setOwn } from './json.ts';
 
 /** Sorts keys recursively, as Go does for maps. */
@@ -6,6 +5,6 @@ export function sorted(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(sorted);
   if (!isJsonObject(value)) return value;
   const out: JsonObject = {};
-  for (const key of sortStrings(Object.keys(value))) setOwn(out, key, sorted(value[key]));
+  for (const key of Object.keys(value).sort()) setOwn(out, key, sorted(value[key]));
   return out;
 }

@@ -5,7 +5,6 @@
  */
 
 import { getOrCreate } from '../../utils/collections/get-or-create.ts';
-import { sortBy, sortStrings } from '../../utils/collections/small-sort.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
 import { canonicalFields, sourceOf, splitFields } from '../json/fields-v1.ts';
 import { deepFreeze } from '../json/freeze.ts';
@@ -256,8 +255,9 @@ export class FieldSet {
     // "f" < "k" < "v": names, keys, values, in Kubernetes' order; positions ("i") come last.
     const { steps } = this;
     if (steps.length < 2) return steps;
-    if (!steps.some((step) => step.startsWith('i:'))) return sortStrings([...steps]);
-    return sortBy([...steps], (step) => (step.startsWith('i:') ? `z${step}` : step));
+    if (!steps.some((step) => step.startsWith('i:'))) return steps.toSorted();
+    const rank = (step: string) => (step.startsWith('i:') ? `z${step}` : step);
+    return steps.toSorted((a, b) => (rank(a) < rank(b) ? -1 : 1));
   }
 
   /** Parses FieldsV1; undefined if it is invalid. */

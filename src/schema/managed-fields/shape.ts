@@ -39,8 +39,6 @@ interface Member extends Step {
 interface Key {
   readonly name: string;
   readonly before: string;
-  /** What precedes a string value in the `stepKey`, if this is the only key. */
-  readonly keyStart: string;
   /** Its default, for elements that lack it. */
   readonly fallback: unknown;
   /** Cached steps by key value, for single-key lists, since the same names recur. */
@@ -107,7 +105,6 @@ function orderedKeys(names: readonly string[], items: Schema): Key[] {
   return Object.keys(sorted).map((name) => ({
     name,
     before: `${JSON.stringify(name)}:`,
-    keyStart: JSON.stringify(`k:{${JSON.stringify(name)}:"`).slice(0, -1),
     fallback: keyDefault(items, name),
     steps: new Map(),
   }));
@@ -185,7 +182,7 @@ export function knownStep(shape: ListShape, item: unknown): Step {
   const name = only && isJsonObject(item) ? getOwn(item, only.name) : undefined;
   const known = typeof name === 'string' ? only?.steps.get(name) : undefined;
   if (known) return known;
-  const step = only && typeof name === 'string' && isPlain(name) ? namedStep(only, name) : anyStep(shape, item);
+  const step = anyStep(shape, item);
   if (only && typeof name === 'string' && name.length <= MAX_CACHED_NAME) {
     if (only.steps.size >= MAX_STEPS) only.steps.clear();
     only.steps.set(name, step);
@@ -197,12 +194,6 @@ function anyStep(shape: ListShape, item: unknown): Step {
   const text = shape.kind === 'set' ? valueStep(item) : itemStep(shape.keys, item);
   return { text, key: stepKey(text) };
 }
-
-/** The same for a list with one key, whose value needs no escaping. */
-const namedStep = ({ before, keyStart }: Key, name: string): Step => ({
-  text: `k:{${before}"${name}"}`,
-  key: `${keyStart}${name}\\"}":`,
-});
 
 const isPlain = (text: string): boolean => /^[\w./-]*$/.test(text);
 

@@ -1,5 +1,3 @@
-/** The field set of a value and everything in it, written as text straight from the value. Most of a create's managedFields. */
-import { sortBy } from '../../utils/collections/small-sort.ts';
 import { isJsonObject, type JsonObject } from '../json/json.ts';
 import { FieldSet, LEAF_TEXT, MEMBER_START } from './field-set.ts';
 import {
@@ -39,7 +37,7 @@ function templateFor(shape: StructShape, value: JsonObject): Template | undefine
   const members = Object.keys(value).flatMap((name) =>
     value[name] === undefined ? [] : { name, member: anyMember(shape, name) },
   );
-  sortBy(members, ({ member }) => member.text);
+  members.sort((a, b) => compareSteps(a.member, b.member));
   const gaps: Template['gaps'][number][] = [];
   let after = ['}'];
   for (const { name, member } of members.reverse()) {
@@ -59,7 +57,7 @@ interface Part {
   readonly text: string;
 }
 
-const stepOf = ({ step }: Part): string => step.text;
+const compareSteps = (a: Step, b: Step): number => (a.text < b.text ? -1 : Number(a.text > b.text));
 
 function partsOf(shape: Shape, value: unknown): Part[] {
   if (isList(shape)) {
@@ -77,7 +75,7 @@ function partsOf(shape: Shape, value: unknown): Part[] {
 }
 
 function partsText(shape: Shape, value: unknown, member: boolean): string {
-  const parts = sortBy(partsOf(shape, value), stepOf);
+  const parts = partsOf(shape, value).sort((a, b) => compareSteps(a.step, b.step));
   if (parts.length === 0) return LEAF_TEXT;
   let text = member ? `${MEMBER_START},` : '{';
   let isRepeated = false;

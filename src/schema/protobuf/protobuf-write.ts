@@ -1,6 +1,5 @@
 // Messages are written backwards, so that each length is known before its header.
 
-import { sortStrings } from '../../utils/collections/small-sort.ts';
 import { goJson } from '../errors/go-text.ts';
 import { fieldsText } from '../json/fields-v1.ts';
 import { LargeInt } from '../json/int64.ts';
@@ -171,7 +170,7 @@ function sortedKeys(map: JsonObject): string[] {
   if (keys.some((key) => surrogate.test(key))) {
     return keys.sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
   }
-  return sortStrings(keys);
+  return keys.sort();
 }
 
 const unfit = (value: unknown, what: string) => new ProtobufError(`${JSON.stringify(value)} is not ${what}`);

@@ -1,7 +1,6 @@
 import type { Volume, VolumeProjection } from '../../../api/core/v1.gen.ts';
 import { MAX_REPORTED } from '../../../schema/messages/message-limits.ts';
 import { quote } from '../../../schema/messages/quote.ts';
-import { sortBy } from '../../../utils/collections/small-sort.ts';
 
 interface Placed {
   readonly path: string;
@@ -53,7 +52,7 @@ function overlaps(given: readonly Placed[], most: number): (readonly [Placed, Pl
     const path = withoutTrailingSlashes(placed.path);
     return { path, source: placed.source, index, key: `${path}/` };
   });
-  sortBy(paths, ({ key }) => key);
+  paths.sort((a, b) => Number(a.key > b.key) - Number(a.key < b.key));
   const pairs: (readonly [(typeof paths)[number], (typeof paths)[number]])[] = [];
   for (const [i, outer] of paths.entries()) {
     for (let j = i + 1; outer.path !== '' && pairs.length < most; j++) {
