@@ -55,7 +55,7 @@ export async function writeDiagnostics(file: string, options: DiagnosticsOptions
     const entries = Object.entries(files).map(
       ([name, text]) => ({ path: `diagnostics/${name}`, type: 'file', mode: 0o600, data: Buffer.from(text) }) as const,
     );
-    writeFileSync(fd, gzipSync(packTar(entries)));
+    writeFileSync(fd, gzipSync(await packTar(entries)));
     return files['summary.txt'] ?? '';
   } catch (error) {
     rmSync(file);

@@ -34,7 +34,7 @@ export async function busyboxImage(name = busyboxImageName, marker?: string, gro
     },
     { path: 'etc/group', type: 'file', mode: 0o644, data: text(`root:x:0:\nnogroup:x:65534:\n${groups}`) },
   ];
-  const image = packImage({
+  const image = await packImage({
     name,
     architecture: hostMachine(),
     cmd: ['sh'],

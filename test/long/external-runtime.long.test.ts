@@ -49,7 +49,7 @@ cni = { bin_dir = "${findCniBinDir()}", conf_dir = "${file('net.d')}" }
         await cluster.remove();
       }, 120_000);
       await eventually(() => cri.status());
-      writeFileSync(file('pause.tar'), packPauseImage(hostMachine()));
+      writeFileSync(file('pause.tar'), await packPauseImage(hostMachine()));
       const busybox = await busyboxImage();
       onTestFinished(() => rmSync(dirname(busybox), { recursive: true }));
       for (const archive of [file('pause.tar'), busybox]) {

@@ -26,7 +26,7 @@ const PRIMES_BELOW_A_MILLION = 78_498;
 const WORKER_IMAGE = 'docker.io/library/worker:1';
 
 /** busybox, and this machine's curl with its libraries. */
-function workerImage(): Buffer {
+function workerImage(): Promise<Buffer> {
   const curl = findProgram('curl') ?? '';
   const libraries = execFileSync('ldd', [curl], { encoding: 'utf8' }).match(/\/\S+/g) ?? [];
   const file = (path: string, from: string): TarEntry => ({
@@ -202,7 +202,7 @@ describe.skipIf(reason !== undefined)('the grid add-on of the installed package'
   test('worker pods share a batch with a volunteer, and give way to other pods', async () => {
     showLogsOnFailure();
     await clients.get('grace')?.stop();
-    await skiff('image', 'load', join(writeFiles(cluster.home, { 'worker.tar': workerImage() }), 'worker.tar'));
+    await skiff('image', 'load', join(writeFiles(cluster.home, { 'worker.tar': await workerImage() }), 'worker.tar'));
     await cluster.kubectl(['label', 'namespace', 'default', 'pod-security.kubernetes.io/enforce=restricted']);
     await clients.get('ada')?.command('--set_network_mode', 'never');
     await submitPrimes('shared', '--pods', '1', '--image', WORKER_IMAGE, '--estimate', '5s');

@@ -81,7 +81,7 @@ describe.skipIf(!hasPrograms || (whyNoContainers() ?? whyNoKubectl()))("Kubernet
     const image = await busyboxImage();
     writeFileSync(join(host.dir, 'busybox.tar'), readFileSync(image));
     rmSync(dirname(image), { recursive: true });
-    writeFileSync(join(host.dir, 'pause.tar'), packPauseImage(hostMachine()));
+    writeFileSync(join(host.dir, 'pause.tar'), await packPauseImage(hostMachine()));
     writeFileSync(join(host.dir, 'kubelet.json'), JSON.stringify(kubeletConfig));
     writeFileSync(join(host.dir, 'containerd.toml'), containerdConfig);
     for (const [name, value] of Object.entries(kernelSettings))

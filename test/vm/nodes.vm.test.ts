@@ -31,7 +31,7 @@ test("an agent follows the systemd cgroup driver of the system's containerd", as
     runtime_type = "io.containerd.runc.v2"
     options.SystemdCgroup = true`,
   );
-  await cluster.guest.write('/opt/pause.tar', Buffer.from(packPauseImage(hostMachine())));
+  await cluster.guest.write('/opt/pause.tar', Buffer.from(await packPauseImage(hostMachine())));
   await cluster.sh(`mkdir -p /etc/cni/net.d; systemctl start containerd
     for archive in ${BUSYBOX_ARCHIVE} /opt/pause.tar; do ctr -n k8s.io images import $archive; done
     skiff up --agent-flag container-runtime-endpoint=unix:///run/containerd/containerd.sock`);

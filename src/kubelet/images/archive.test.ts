@@ -8,9 +8,9 @@ import { packTar } from '../../utils/fs/tar.ts';
 import { rewriteArchive } from './archive.ts';
 import { stageIndex } from './archive-index.ts';
 
-describe('rewriteArchive', () => {
+describe('rewriteArchive', async () => {
   const layer = Buffer.from(Array.from({ length: 60_000 }, (_, i) => i).join());
-  const tar = packTar([
+  const tar = await packTar([
     { path: './', type: 'directory', mode: 0o755 },
     { path: './manifest.json', type: 'file', mode: 0o644, data: Buffer.from('old') },
     { path: './a/layer.tar', type: 'file', mode: 0o644, data: layer },

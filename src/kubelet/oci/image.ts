@@ -22,7 +22,7 @@ const sha256 = (data: Uint8Array) => createHash('sha256').update(data).digest('h
  * Packs an image of one layer as an OCI image layout in a tar archive. The same input always gives the same bytes.
  * https://github.com/opencontainers/image-spec/blob/main/image-layout.md
  */
-export function packImage(image: OciImage): Buffer {
+export async function packImage(image: OciImage): Promise<Buffer> {
   const blobs = new Map<string, Uint8Array>();
   const blob = (mediaType: string, data: Uint8Array) => {
     const digest = sha256(data);
@@ -31,7 +31,7 @@ export function packImage(image: OciImage): Buffer {
   };
   const json = (value: object) => Buffer.from(JSON.stringify(value));
 
-  const layer = blob('application/vnd.oci.image.layer.v1.tar', packTar(image.files));
+  const layer = blob('application/vnd.oci.image.layer.v1.tar', await packTar(image.files));
   const config = blob(
     'application/vnd.oci.image.config.v1+json',
     json({

@@ -4,7 +4,7 @@ import type { Machine } from './elf.ts';
 import { pauseProgram } from './program.ts';
 
 /** The image of the sandbox's first process as an archive to import. The same bytes every time. */
-export function packPauseImage(machine: Machine): Buffer {
+export function packPauseImage(machine: Machine): Promise<Buffer> {
   return packImage({
     name: pauseImage,
     architecture: machine,

@@ -86,8 +86,8 @@ describe('the pause program', () => {
     }
   });
 
-  it('packs the same image every time', () => {
-    expect(packPauseImage('amd64').equals(packPauseImage('amd64'))).toBe(true);
-    expect(packPauseImage('amd64').equals(packPauseImage('arm64'))).toBe(false);
+  it('packs the same image every time', async () => {
+    expect((await packPauseImage('amd64')).equals(await packPauseImage('amd64'))).toBe(true);
+    expect((await packPauseImage('amd64')).equals(await packPauseImage('arm64'))).toBe(false);
   });
 });

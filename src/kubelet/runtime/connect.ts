@@ -70,7 +70,8 @@ async function connectManaged(options: ManagedOptions, clock: Clock, log: Logger
   const importIfMissing = async () => {
     if (await clients.cri.imageStatus(pauseImage)) return;
     const { importArchive } = await import('../images/load.ts');
-    await importArchive({ socket: containerd.socket, dataDir }, () => Readable.from(packPauseImage(hostMachine())));
+    const archive = await packPauseImage(hostMachine());
+    await importArchive({ socket: containerd.socket, dataDir }, () => Readable.from(archive));
   };
   let pending: Promise<void> | undefined;
   const ensureSandboxImage = () => {
