@@ -1,11 +1,8 @@
 import type { Claim, Placement } from '../../../api/contracts/federation/placement.ts';
 import { isFederationTemplate, runnableKinds } from '../../../api/contracts/federation-template.ts';
 import { type Namespace, namespaces } from '../../../api/core/v1.gen.ts';
-import { findCondition } from '../../../api/machinery/conditions.ts';
-import { isNamespaceTerminating } from '../../../api/machinery/errors.ts';
 import type { KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
 import type { Informer } from '../../../client/informer.ts';
-import type { EventRecorder } from '../../../client/recorder.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
 import { within } from '../../../utils/async/hedge.ts';
 import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
@@ -16,36 +13,30 @@ import { strategyOf } from '../scheduling/divide.ts';
 import { valueAt } from '../templates/json-path.ts';
 import { type Rendered, renderer } from '../templates/render.ts';
 import { claimOf, isClusterWide, isLocal, overridesOf } from '../templates/select.ts';
-import { aggregateStatus, readyReplicas } from '../templates/status.ts';
+import { aggregateStatus } from '../templates/status.ts';
 import { isWorkload, replicasOf, runsOnce } from '../templates/workload.ts';
 import type { Deletions } from './deletions.ts';
 import { Demand } from './demand.ts';
-import type { Fleet } from './fleet.ts';
-import { handoverProblem, markAsTemplate, removeHubPods } from './handover.ts';
+import { handoverProblem, markAsTemplate } from './handover.ts';
 import { trustedReadiness, unlistedMembers } from './observations.ts';
 import { OverrideAdmission } from './override-admission.ts';
 import { finalizePlacement } from './placement-finalizer.ts';
-import type { Placements } from './placements.ts';
+import { PlacementWriter, type PlacementWriterOptions } from './placement-writer.ts';
 import { memberOf, type Plan, plan, siblingGroup } from './plan.ts';
 import type { Policies } from './policies.ts';
 import type { Quotas } from './quotas.ts';
 import { Removals } from './removals.ts';
-import { placementStatus, reportOf, targetFor } from './report.ts';
+import { targetFor } from './report.ts';
 import type { TemplateStatus } from './template-status.ts';
 import type { Templates } from './templates.ts';
 
-export interface PlannerOptions extends AddonContext {
+export interface PlannerOptions extends AddonContext, PlacementWriterOptions {
   readonly hubId: string;
-  readonly fleet: Fleet;
   readonly templates: Templates;
   readonly policies: Policies;
   readonly quotas: Quotas;
-  readonly placements: Placements;
   readonly deletions: Deletions;
   readonly status: TemplateStatus;
-  readonly recorder: EventRecorder;
-  /** Plans a key again after `delayMs`. */
-  requeue(key: string, delayMs?: number): void;
 }
 
 /** How often a workload that waits for the members' copies is planned again. */
@@ -59,6 +50,7 @@ export class Planner {
   /** The part of the demand that comes from workloads whose copies outlive them. */
   readonly #preserving = new Demand();
   readonly #targets = new Map<string, ReadonlyMap<string, Rendered>>();
+  readonly #writer: PlacementWriter;
   readonly #removals: Removals;
   readonly #admission: OverrideAdmission;
   /** Clusters to withdraw an object from when it is next planned. A crash loses them, and the copies are then kept. */
@@ -72,6 +64,7 @@ export class Planner {
   constructor(options: PlannerOptions) {
     this.#options = options;
     this.#namespaces = options.informers.informer(namespaces);
+    this.#writer = new PlacementWriter(options);
     this.#removals = new Removals(options.requeue);
     this.#admission = new OverrideAdmission(options.client, options.requeue);
     this.#startedAt = options.clock.now();
@@ -192,7 +185,7 @@ export class Planner {
       templateUid: object.metadata.uid,
       ...(!problem && { runningOnHub: true }),
     };
-    await this.#store(key, type, object, stored, { spec, reasons: new Map(), problem }, new Map());
+    await this.#writer.store(key, type, object, stored, { spec, reasons: new Map(), problem }, new Map());
     if (!problem) await markAsTemplate(client, type, object);
   }
 
@@ -208,7 +201,7 @@ export class Planner {
   }
 
   async #place(key: string, type: ResourceType, template: KubeObject, claim: Claim | undefined): Promise<void> {
-    const { fleet, placements, deletions, policies, templates, hubId, clock, requeue } = this.#options;
+    const { placements, templates, clock, requeue } = this.#options;
     const kind = kindKey(type);
     const namespace = template.metadata.namespace ?? '';
     const strategy = strategyOf(claim?.rules ?? {});
@@ -216,80 +209,22 @@ export class Planner {
 
     const stored = placements.get(key);
     const previous = this.#previous(key, template);
-    const isWithdrawn = !claim && !stored && previous !== undefined;
-    const withdrawnFrom = isWithdrawn
-      ? new Map(clustersOf(previous).map((cluster) => [cluster, 'Withdraw' as const]))
-      : (this.#withdrawals.get(key) ?? new Map<string, 'Withdraw'>());
-    this.#withdrawals.delete(key);
-    const copy = (cluster: string) =>
-      deletions.pending(key, cluster) ? undefined : fleet.members.get(cluster)?.copies.get(key);
-    const predatesStart = Date.parse(template.metadata.creationTimestamp) <= this.#startedAt;
-    const unlisted = unlistedMembers(fleet.members.values(), kind, predatesStart);
     const group = claim && siblingGroup(claim, namespace);
-    const decided = plan({
-      key,
-      kind,
-      template,
-      claim,
-      previous,
-      predecessor: deletions.predecessor(key),
-      clusters: fleet.clusters,
-      unlisted: unlisted.map(({ name }) => name),
-      withdrawnFrom,
-      copy,
-      hasWritten: (cluster) => fleet.members.get(cluster)?.applier.hasWritten(key) ?? false,
-      isRemoved: (cluster) => this.#removals.isDone(key, cluster),
-      neededIn: this.#demand.clustersOf(key),
-      siblingsIn: group ? this.#demand.clustersOf(group) : [],
-      dataIn: (claimKey) => this.#dataIn(claimKey),
-      free: (cluster, pod) => (pod ? (fleet.members.get(cluster)?.capacity.free(pod) ?? 0) : 1),
-      ready(cluster) {
-        const { ready, recheckAt } = trustedReadiness(fleet.members.get(cluster), key, clock.now());
-        if (recheckAt) requeue(key, recheckAt - clock.now());
-        return ready;
-      },
-      now: clock.now(),
-    });
+    const { decided, unlisted } = this.#decide(key, kind, template, claim, group);
     const { assignments, formerClusters = [], dependencies = [] } = decided.spec;
     if (!claim && assignments.length + formerClusters.length + this.#demand.clustersOf(key).length === 0) {
       await placements.delete(key);
       return this.#forget(key);
     }
-    const render = renderer({
-      hubId,
-      key,
-      kind,
-      template,
-      namespaceLabels: this.#namespaces.store.get('', namespace)?.metadata.labels,
-      overrides: await overridesOf(policies.override(namespace), kind, template, claim),
-      refusal: (manifest, hash) => this.#admission.refusal(key, type, manifest, hash),
-      preserve: claim?.preserve || this.#preserving.clustersOf(key).length > 0,
-    });
-    const hasReplicas = replicasOf(template) !== undefined;
-    const targets = new Map<string, Rendered>();
-    for (const assignment of assignments) {
-      const { cluster: name, replicas, draining = 0 } = assignment;
-      const cluster = memberOf(assignment, fleet.clusters);
-      if (!cluster) continue;
-      const isMissing = Boolean(fleet.members.get(name)?.copies.state(kind).type) && !copy(name);
-      targets.set(
-        name,
-        targetFor(
-          await render(cluster, hasReplicas ? replicas + draining : undefined),
-          assignment,
-          isMissing,
-          decided.hold,
-        ),
-      );
-    }
+    const targets = await this.#render(key, type, template, claim, decided);
 
     await templates.use(dependencies.map((dependency) => kindKey(parseTemplateKey(dependency))));
     const runningOnHub =
-      claim && previous?.runningOnHub && !(await this.#finishHandover(key, template, decided, targets));
+      claim && previous?.runningOnHub && !(await this.#writer.finishHandover(key, template, decided, targets));
     const quotaProblem = runnableKinds.has(kind)
       ? this.#options.quotas.problem(namespace, [...targets.keys()])
       : undefined;
-    const reports = await this.#store(
+    const reports = await this.#writer.store(
       key,
       type,
       template,
@@ -319,6 +254,85 @@ export class Planner {
     if (status && !(await this.#options.status.write(key, type, template, status, !runningOnHub))) requeue(key, 20);
   }
 
+  /** Chooses the clusters. `unlisted` are the members whose copies are not known yet. */
+  #decide(key: string, kind: string, template: KubeObject, claim: Claim | undefined, group: string | undefined) {
+    const { fleet, placements, deletions, clock, requeue } = this.#options;
+    const previous = this.#previous(key, template);
+    const isWithdrawn = !claim && !placements.get(key) && previous !== undefined;
+    const withdrawnFrom = isWithdrawn
+      ? new Map(clustersOf(previous).map((cluster) => [cluster, 'Withdraw' as const]))
+      : (this.#withdrawals.get(key) ?? new Map<string, 'Withdraw'>());
+    this.#withdrawals.delete(key);
+    const predatesStart = Date.parse(template.metadata.creationTimestamp) <= this.#startedAt;
+    const unlisted = unlistedMembers(fleet.members.values(), kind, predatesStart);
+    const decided = plan({
+      key,
+      kind,
+      template,
+      claim,
+      previous,
+      predecessor: deletions.predecessor(key),
+      clusters: fleet.clusters,
+      unlisted: unlisted.map(({ name }) => name),
+      withdrawnFrom,
+      copy: (cluster) => this.#copy(key, cluster),
+      hasWritten: (cluster) => fleet.members.get(cluster)?.applier.hasWritten(key) ?? false,
+      isRemoved: (cluster) => this.#removals.isDone(key, cluster),
+      neededIn: this.#demand.clustersOf(key),
+      siblingsIn: group ? this.#demand.clustersOf(group) : [],
+      dataIn: (claimKey) => this.#dataIn(claimKey),
+      free: (cluster, pod) => (pod ? (fleet.members.get(cluster)?.capacity.free(pod) ?? 0) : 1),
+      ready(cluster) {
+        const { ready, recheckAt } = trustedReadiness(fleet.members.get(cluster), key, clock.now());
+        if (recheckAt) requeue(key, recheckAt - clock.now());
+        return ready;
+      },
+      now: clock.now(),
+    });
+    return { decided, unlisted };
+  }
+
+  /** The manifest for each assigned cluster, with overrides applied. */
+  async #render(key: string, type: ResourceType, template: KubeObject, claim: Claim | undefined, decided: Plan) {
+    const { fleet, policies, hubId } = this.#options;
+    const kind = kindKey(type);
+    const namespace = template.metadata.namespace ?? '';
+    const render = renderer({
+      hubId,
+      key,
+      kind,
+      template,
+      namespaceLabels: this.#namespaces.store.get('', namespace)?.metadata.labels,
+      overrides: await overridesOf(policies.override(namespace), kind, template, claim),
+      refusal: (manifest, hash) => this.#admission.refusal(key, type, manifest, hash),
+      preserve: claim?.preserve || this.#preserving.clustersOf(key).length > 0,
+    });
+    const hasReplicas = replicasOf(template) !== undefined;
+    const targets = new Map<string, Rendered>();
+    for (const assignment of decided.spec.assignments) {
+      const { cluster: name, replicas, draining = 0 } = assignment;
+      const cluster = memberOf(assignment, fleet.clusters);
+      if (!cluster) continue;
+      const isMissing = Boolean(fleet.members.get(name)?.copies.state(kind).type) && !this.#copy(key, name);
+      targets.set(
+        name,
+        targetFor(
+          await render(cluster, hasReplicas ? replicas + draining : undefined),
+          assignment,
+          isMissing,
+          decided.hold,
+        ),
+      );
+    }
+    return targets;
+  }
+
+  /** A member's copy, unless it is being deleted. */
+  #copy(key: string, cluster: string) {
+    const { deletions, fleet } = this.#options;
+    return deletions.pending(key, cluster) ? undefined : fleet.members.get(cluster)?.copies.get(key);
+  }
+
   /** Where workloads use a claim, or else where it has copies. */
   #dataIn(key: string): readonly string[] {
     const { fleet, placements } = this.#options;
@@ -334,68 +348,6 @@ export class Planner {
     const { fleet, clock } = this.#options;
     const members = [...fleet.members.values()].filter(({ reachable }) => reachable);
     await within(clock, PROBE_TIMEOUT_MS, Promise.allSettled(members.map(({ capacity }) => capacity.trackUsage())));
-  }
-
-  /** Removes the pods on the hub once the members' are Ready. Returns whether none is left. */
-  async #finishHandover(
-    key: string,
-    template: KubeObject,
-    decided: Plan,
-    targets: ReadonlyMap<string, Rendered>,
-  ): Promise<boolean> {
-    const kind = kindKey(parseTemplateKey(key));
-    if (!kind.startsWith('apps/') && kind !== '/ReplicationController') return true;
-    const reports = this.#reports(key, decided, targets);
-    if (
-      reports.length === 0 ||
-      reports.some(({ current, wanted, status }) => !current || readyReplicas(kind, status) < wanted)
-    )
-      return false;
-    if (await removeHubPods(this.#options.client, template)) return true;
-    this.#options.requeue(key, 100);
-    return false;
-  }
-
-  #reports(key: string, { spec }: Plan, targets: ReadonlyMap<string, Rendered>) {
-    return spec.assignments.flatMap(({ cluster, draining = 0 }) => {
-      const target = targets.get(cluster);
-      return target ? [reportOf(key, cluster, this.#options.fleet.members.get(cluster), target, draining)] : [];
-    });
-  }
-
-  /** Returns undefined if the Placement cannot be stored any more. */
-  async #store(
-    key: string,
-    type: ResourceType,
-    template: KubeObject,
-    stored: Placement | undefined,
-    decided: Plan,
-    targets: ReadonlyMap<string, Rendered>,
-  ) {
-    const { placements, recorder, clock } = this.#options;
-    const old = stored?.status;
-    const reports = this.#reports(key, decided, targets);
-    const status = placementStatus(
-      kindKey(decided.spec.template),
-      decided,
-      reports,
-      replicasOf(template) !== undefined,
-      old,
-      clock.now(),
-    );
-    try {
-      await placements.write(key, type, stored, { spec: decided.spec, status });
-    } catch (error) {
-      // The template is about to be deleted as well.
-      if (isNamespaceTerminating(error)) return undefined;
-      throw error;
-    }
-    if (old?.summary && status?.summary !== old.summary)
-      recorder.event(template, 'Normal', 'Rescheduled', `${old.summary} -> ${status?.summary}`);
-    for (const { type, message } of status?.conditions ?? [])
-      if (message && message !== findCondition(old?.conditions, type)?.message)
-        recorder.event(template, 'Warning', `Not${type}`, message);
-    return reports;
   }
 
   /** Tells the members, and the objects that follow this one, of new targets. */
