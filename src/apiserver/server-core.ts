@@ -1,11 +1,10 @@
-import type { Binding } from '../api/core/v1.gen.ts';
 import { noGates } from '../api/feature-gates.ts';
-import { errors, isNotFound } from '../api/machinery/errors.ts';
+import { errors } from '../api/machinery/errors.ts';
 import { groupResourceName, type KubeObject, type Mutable } from '../api/machinery/resource.ts';
 import { model as builtinModel } from '../api/model.ts';
 import type { Model } from '../schema/resolve.ts';
 import type { Clock } from '../utils/async/clock.ts';
-import { Pacer, paced, type Steps, turns } from '../utils/async/turns.ts';
+import { turns } from '../utils/async/turns.ts';
 import { AdmissionChain } from './admission/chain.ts';
 import { authorizationError, denialReason } from './authorization/forbidden.ts';
 import { WatchCaches } from './cache/caches.ts';
@@ -46,15 +45,16 @@ import type {
 } from './interfaces/core.ts';
 import { managerOf } from './metadata/manager-names.ts';
 import { AdmissionMetrics } from './metrics/admission.ts';
-import { decodingObject, type ExpectedKind, kindOf } from './registry/body.ts';
+import { kindOf } from './registry/body.ts';
 import { deleteObject, warnOfOrphans } from './registry/delete.ts';
+import { deleteEach } from './registry/delete-each.ts';
 import { TooManyEntries } from './registry/entry-limit.ts';
-import { evictPod } from './registry/eviction.ts';
 import { exceedsLimits, LARGE_BYTES } from './registry/object-size.ts';
 import { isDryRun, validateDeleteOptions, validatePatchOptions, validateWriteOptions } from './registry/options.ts';
 import { patcher } from './registry/patcher.ts';
-import { bindPod } from './registry/pods.ts';
+import { createPodSubresource } from './registry/pod-subresources.ts';
 import { Registry } from './registry/registry.ts';
+import { decodeBody, decodeBodyAgain } from './registry/request-body.ts';
 import { checkScales, scaleOf } from './registry/scale.ts';
 import { scalePathsOf, updateScale } from './registry/scale-update.ts';
 import {
@@ -66,8 +66,8 @@ import {
   type Selectors,
   unstoredResponse,
 } from './registry/targets.ts';
-import { prepareVirtual } from './registry/virtual.ts';
-import { groupResourceOf, setNamespace, type Write } from './registry/write.ts';
+import { admitUnstored, prepareVirtual } from './registry/virtual.ts';
+import { groupResourceOf, type Write } from './registry/write.ts';
 import type { Resources } from './resources/resource-table.ts';
 
 export type { CoreOptions } from './core-options.ts';
@@ -78,9 +78,6 @@ export function createCore(options: CoreOptions): Core {
 
 const cannotConvert: ConvertObjects = () =>
   Promise.reject(errors.internal('no converter is configured for custom resources'));
-
-/** Concurrent deletes of a deletecollection, sized for one store commit. */
-const DELETE_WORKERS = 128;
 
 const none: Selectors = {};
 
@@ -222,70 +219,25 @@ export class Core implements ApiCore {
       if (!virtual.create) throw errors.methodNotAllowed();
       const { setDefaults } = virtual;
       const expected = { ...expectedKind(this.#model, target), ...(setDefaults && { setDefaults }) };
-      const object = await paced(this.#decode(context, expected, body, options));
+      const object = await decodeBody(context, expected, body, options);
       const write = this.#write(context, target, options);
       prepareVirtual(object, target, expected, write.tracking, this.#clock.now());
-      const { admission } = this.#registry;
-      const request = this.#registry.admissionOf(
-        'CREATE',
-        write,
-        object,
-        undefined,
-        target.name || object.metadata.name,
-      );
-      if (request) {
-        await admission.mutate(request);
-        await admission.validate(request);
-      }
+      await admitUnstored(this.#registry, write, object, target.name || object.metadata.name);
       return unstoredResponse(await virtual.create(context, target, object));
     }
-    if (target.subresource !== '' || isBindings(target)) return this.#createSubresource(context, target, body, options);
+    if (target.subresource !== '' || isBindings(target)) {
+      const object = await decodeBody(context, expectedKind(this.#model, target), body, options);
+      return createPodSubresource(this.#registry, this.resources, target, object, (pod) =>
+        this.#write(context, pod, options),
+      );
+    }
     const versions = this.#versions(target.resource);
     const expected = kindOf(target.resource);
     const write = this.#write(context, target, options);
-    const decoded = paced(this.#decode(context, expected, body, options));
+    const decoded = decodeBody(context, expected, body, options);
     const object = decoded instanceof Promise ? await decoded : decoded;
     const written = await this.#forWriting(write, versions, object);
     return toServedVersion(versions, await this.#registry.create(write, written));
-  }
-
-  /** POST to a pod: binding and eviction. The legacy collection of bindings names its pod in the body. */
-  async #createSubresource(
-    context: RequestContext,
-    target: Target,
-    body: Body,
-    options: WriteParameters,
-  ): Promise<Stored> {
-    const decoded = paced(this.#decode(context, expectedKind(this.#model, target), body, options));
-    const object = decoded instanceof Promise ? await decoded : decoded;
-    setNamespace(object.metadata, target);
-    const { name } = object.metadata;
-    if (target.name !== '' && name !== target.name) {
-      throw errors.badRequest(
-        target.subresource === 'eviction'
-          ? 'name in URL does not match name in Eviction object'
-          : 'name in URL does not match name in Binding object',
-      );
-    }
-    if (!name) throw errors.badRequest('Name parameter required.');
-    const pods = isBindings(target) ? this.resources.find('', 'v1', 'pods') : target.resource;
-    if (!pods) throw errors.notFoundPath();
-    const podTarget = { ...target, resource: pods, name: target.name || name };
-    const write = this.#write(context, podTarget, options);
-    const { subresource } = target;
-    const { admission } = this.#registry;
-    const request = this.#registry.admissionOf('CREATE', { ...write, target }, object, undefined, podTarget.name);
-    if (request) {
-      await admission.mutate(request);
-      await admission.validate(request);
-    }
-    if (subresource === 'eviction')
-      return unstoredResponse(await evictPod(this.#registry, this.resources, write, object));
-    // Safe cast: decoded as a Binding.
-    if (subresource === 'binding' || isBindings(target)) {
-      return unstoredResponse(await bindPod(this.#registry, write, object as unknown as Binding));
-    }
-    throw errors.methodNotAllowed();
   }
 
   async update(
@@ -303,7 +255,7 @@ export class Core implements ApiCore {
     let before: KubeObject | undefined;
     let decoded: Mutable<KubeObject>;
     try {
-      const decoding = paced(this.#decode(context, expected, body, options));
+      const decoding = decodeBody(context, expected, body, options);
       decoded = decoding instanceof Promise ? await decoding : decoding;
     } catch (error) {
       if (!(error instanceof TooManyEntries)) throw error;
@@ -312,14 +264,13 @@ export class Core implements ApiCore {
       if (!old) throw error;
       before = (await toServedVersion(versions, old)).object;
       await turns.take();
-      decoded = await paced(this.#decode(context, expected, body, options, before));
+      decoded = await decodeBody(context, expected, body, options, before);
     }
     checkIdentity(decoded, target);
     const write = this.#write(context, target, options);
     if (target.subresource === 'scale') return updateScale(this.#registry, versions, write, () => decoded);
     let fresh: Mutable<KubeObject> | undefined = decoded;
-    const decodeAgain = async () =>
-      this.#forWriting(write, versions, await paced(decodingObject(expected, body, 'Ignore', () => {}, before)));
+    const decodeAgain = async () => this.#forWriting(write, versions, await decodeBodyAgain(expected, body, before));
     const { stored, created } = await this.#registry.update(write, () => {
       // Preparation changes the object, so a second attempt needs another copy.
       const object = fresh;
@@ -400,25 +351,9 @@ export class Core implements ApiCore {
     if (this.#virtualOf(target)) throw errors.methodNotAllowed();
     warnOfOrphans(context, target, options);
     const list = await this.#list(target, parameters);
-    const queue = list.items.values();
-    let failure: unknown;
-    const pace = new Pacer();
-    const work = async (): Promise<void> => {
-      for (const item of queue) {
-        if (pace.over) await pace.rest();
-        if (failure !== undefined) return;
-        const { name, namespace = '' } = item.object.metadata;
-        try {
-          await this.#delete(context, { ...target, namespace, name }, options, { ofCollection: true });
-        } catch (error) {
-          if (!isNotFound(error)) failure ??= error;
-        }
-      }
-    };
-    // With preconditions, delete one at a time, so that objects after the first failure remain.
-    const workers = options.preconditions ? 1 : Math.min(DELETE_WORKERS, list.items.length);
-    await Promise.all(Array.from({ length: workers }, work));
-    if (failure !== undefined) throw failure;
+    await deleteEach(list, options, ({ name, namespace = '' }) =>
+      this.#delete(context, { ...target, namespace, name }, options, { ofCollection: true }),
+    );
     return list;
   }
 
@@ -458,20 +393,6 @@ export class Core implements ApiCore {
     if (resource.virtual) return resource.virtual;
     const name = groupResourceName(groupResourceOf(resource));
     return this.#virtual[subresource === '' ? name : `${name}/${subresource}`];
-  }
-
-  *#decode(
-    context: RequestContext,
-    expected: ExpectedKind,
-    body: Body,
-    options: WriteParameters,
-    stored?: KubeObject,
-  ): Steps<Mutable<KubeObject>> {
-    const warn = (message: string) => context.warn(message);
-    const object = yield* decodingObject(expected, body, options.fieldValidation, warn, stored);
-    context.observer?.decoded(object);
-    yield;
-    return object;
   }
 
   #write(context: RequestContext, target: Target, options: WriteParameters | DeleteParameters, applies = false): Write {

@@ -73,42 +73,27 @@ export function createPipeline(options: PipelineOptions): {
   };
 }
 
-async function serve(options: PipelineOptions, inFlightLimiter: InFlightLimiter, asked: Exchange): Promise<void> {
+async function serve(options: PipelineOptions, inFlightLimiter: InFlightLimiter, original: Exchange): Promise<void> {
   const { auditor } = options;
   const received = auditor ? options.clock.now() : 0;
-  let exchange = asked;
+  let exchange = original;
   let audited: AuditedExchange | undefined;
   let known: RequestInfo | undefined;
   let requestor: UserInfo | undefined;
   let request: Request | undefined;
   let done: ((status: number) => void) | undefined;
-  let landed: (() => void) | undefined;
+  let endDeadline: (() => void) | undefined;
   let leave: (() => void) | undefined;
   let ticket: Ticket<PriorityLevel> | undefined;
   const { fairness } = options;
   try {
-    const { url } = exchange;
-    if (url.length > options.limits.urlBytes) {
-      respondText(exchange, 414, 'URI Too Long\n');
-      return;
-    }
-    const mark = url.indexOf('?');
-    const query = mark < 0 ? undefined : parseQuery(url.slice(mark + 1));
-    const info = parseRequestInfo(exchange.method, mark < 0 ? url : url.slice(0, mark), query);
-    if (info === 'undecodable') {
-      respondText(exchange, 400, '400 Bad Request');
-      return;
-    }
-    if (info === 'nothing named') {
-      const why = `failed to create RequestInfo: unable to determine kind and namespace from url, ${url.split('?', 1)[0]}`;
-      respondText(exchange, 500, `Internal Server Error: ${JSON.stringify(url)}: ${why}\n`);
-      return;
-    }
-
+    const parsed = parseUrl(exchange, options.limits.urlBytes);
+    if (!parsed) return;
+    const { info, query } = parsed;
     known = info;
     const long = isLongRunning(info);
     const timeout = long ? undefined : timeoutOf(query);
-    if (!long) landed = inFlightLimiter.begin(exchange, timeout);
+    if (!long) endDeadline = inFlightLimiter.begin(exchange, timeout);
 
     const { connection, headers } = exchange;
     const found = options.authenticate({
@@ -139,52 +124,27 @@ async function serve(options: PipelineOptions, inFlightLimiter: InFlightLimiter,
     if (!fairness) {
       if (!long) leave = inFlightLimiter.admit(info.verb);
       if (!long && !leave && !user.groups?.includes(PRIVILEGED)) {
-        options.metrics.terminated(429);
-        options.refusals?.note({ exchange, info, requestor, user, noted: {} }, deniedBy(busy(), { by: 'limit' }));
-        respondText(exchange, 429, TOO_MANY, { 'retry-after': '1' });
-        return;
+        return shed(options, { exchange, info, requestor, user }, { by: 'limit' }, 1);
       }
     } else if (!long || info.verb === 'watch') {
       ticket = fairness.enter(info, user, query);
-      asked.addHeaders(ticket.binding.headers);
-      if (ticket.state === 'waiting') await fairness.wait(ticket, asked, timeout ?? options.limits.requestTimeoutMs);
+      original.addHeaders(ticket.binding.headers);
+      if (ticket.state === 'waiting') await fairness.wait(ticket, original, timeout ?? options.limits.requestTimeoutMs);
       const { level } = ticket;
       if (!level.exempt && !fairness.slices.free) {
         await fairness.slices.turn(level, ticket.state === 'executing' && level.requests.executing.size === 1);
       }
-      if (asked.closed) return;
+      if (original.closed) return;
       if (ticket.state !== 'executing') {
-        options.metrics.terminated(429);
         const refusal = { by: 'limit', flowSchema: ticket.binding.schema, priorityLevel: ticket.level.name } as const;
-        options.refusals?.note({ exchange, info, requestor, user, noted: {} }, deniedBy(busy(), refusal));
-        respondText(exchange, 429, TOO_MANY, { 'retry-after': String(ticket.level.dropped.retryAfter) });
-        return;
+        return shed(options, { exchange, info, requestor, user }, refusal, ticket.level.dropped.retryAfter);
       }
-      if (long) asked.onClose(fairness.watching(info, query));
+      if (long) original.onClose(fairness.watching(info, query));
     }
     request = new Request(exchange, info, query, user, audited?.record);
-    if (options.aggregator?.has(info.path)) {
-      done = options.metrics.start(request);
-      await authorize(options.authorizer, request.attributes(), request.observer);
-      await options.aggregator.serve(request);
-      return;
-    }
-    request.inGroup = info.isResource
-      ? options.discovery.hasGroup(info.group)
-      : belowGroup(options.discovery, info.path);
-    if (info.isResource) {
-      const served = options.core.resources.find(info.group, info.version, info.resource);
-      request.known = served !== undefined && hasSubresource(served, info.subresource);
-      done = options.metrics.start(request, served);
-      const endpoint = findEndpoint(options.endpoints, info);
-      if (endpoint) await serveEndpoint(options, request, endpoint);
-      else if (options.connector?.handles(request)) await options.connector.serve(request);
-      else await serveResource(options, request);
-    } else {
-      done = options.metrics.start(request);
-      await authorize(options.authorizer, request.attributes(), request.observer);
-      await options.paths.serve(request);
-    }
+    const aggregator = options.aggregator?.has(info.path) ? options.aggregator : undefined;
+    done = options.metrics.start(request, aggregator ? undefined : classify(options, request));
+    await dispatch(options, request, aggregator);
   } catch (error) {
     if (error instanceof ApiError) {
       if (error.code === 401 && !requestor) dismiss(exchange);
@@ -198,37 +158,77 @@ async function serve(options: PipelineOptions, inFlightLimiter: InFlightLimiter,
     } else if (audited && isFailure(error)) audited.record.panicked(nameOf(error));
     answerError(options.log, exchange, request, error);
   } finally {
-    if (ticket && fairness) {
-      // A watch holds seats only until it is established, which is when its handler returns.
-      const own = ticket;
-      if (asked.closed || own.info.verb === 'watch') fairness.leave(own);
-      else asked.onClose(() => fairness.leave(own));
-    }
-    if (landed || leave) {
-      // Hold the limits until the response is fully sent, so that they also bound unread responses.
-      if (exchange.closed) {
-        landed?.();
-        leave?.();
-      } else {
-        const [end, go] = [landed, leave];
-        exchange.onClose(() => {
-          end?.();
-          go?.();
-        });
-      }
-    }
-    if (audited) {
-      const { record } = audited;
-      if (exchange.closed || !record.long) void record.completed();
-      else exchange.onClose(() => void record.completed());
-    }
-    if (done) {
-      // A watch continues after its handler has returned.
-      const end = done;
-      if (exchange.closed || !isLong(request)) end(exchange.status);
-      else exchange.onClose(() => end(exchange.status));
-    }
+    const [own, record, finish] = [ticket, audited?.record, done];
+    // A watch holds seats only until it is established, which is when its handler returns.
+    if (own && fairness) runOrDefer(original, own.info.verb !== 'watch', () => fairness.leave(own));
+    // Hold the limits until the response is fully sent, so that they also bound unread responses.
+    if (endDeadline) runOrDefer(exchange, true, endDeadline);
+    if (leave) runOrDefer(exchange, true, leave);
+    if (record) runOrDefer(exchange, record.long, () => void record.completed());
+    // A watch continues after its handler has returned.
+    if (finish) runOrDefer(exchange, isLong(request), () => finish(exchange.status));
   }
+}
+
+function runOrDefer(exchange: Exchange, untilClosed: boolean, run: () => void): void {
+  if (untilClosed && !exchange.closed) exchange.onClose(run);
+  else run();
+}
+
+/** Responds and returns undefined if the URL is invalid. */
+function parseUrl(exchange: Exchange, maxBytes: number) {
+  const { url } = exchange;
+  if (url.length > maxBytes) {
+    respondText(exchange, 414, 'URI Too Long\n');
+    return undefined;
+  }
+  const mark = url.indexOf('?');
+  const query = mark < 0 ? undefined : parseQuery(url.slice(mark + 1));
+  const info = parseRequestInfo(exchange.method, mark < 0 ? url : url.slice(0, mark), query);
+  if (info === 'undecodable') {
+    respondText(exchange, 400, '400 Bad Request');
+    return undefined;
+  }
+  if (info === 'nothing named') {
+    const why = `failed to create RequestInfo: unable to determine kind and namespace from url, ${url.split('?', 1)[0]}`;
+    respondText(exchange, 500, `Internal Server Error: ${JSON.stringify(url)}: ${why}\n`);
+    return undefined;
+  }
+  return { info, query };
+}
+
+/** Rejects a request with 429. */
+function shed(
+  { metrics, refusals }: PipelineOptions,
+  request: { exchange: Exchange; info: RequestInfo; requestor: UserInfo; user: UserInfo },
+  denial: Parameters<typeof deniedBy>[1],
+  retryAfterSeconds: number,
+): void {
+  metrics.terminated(429);
+  refusals?.note({ ...request, noted: {} }, deniedBy(busy(), denial));
+  respondText(request.exchange, 429, TOO_MANY, { 'retry-after': String(retryAfterSeconds) });
+}
+
+/** Records on the request whether its group and resource are served, and returns the resource. */
+function classify({ discovery, core }: PipelineOptions, request: Request): ServedResource | undefined {
+  const { info } = request;
+  request.inGroup = info.isResource ? discovery.hasGroup(info.group) : belowGroup(discovery, info.path);
+  if (!info.isResource) return undefined;
+  const served = core.resources.find(info.group, info.version, info.resource);
+  request.known = served !== undefined && hasSubresource(served, info.subresource);
+  return served;
+}
+
+function dispatch(options: PipelineOptions, request: Request, aggregator: Aggregator | undefined): Promise<void> {
+  if (aggregator || !request.info.isResource) return serveAuthorized(options, request, aggregator ?? options.paths);
+  const endpoint = findEndpoint(options.endpoints, request.info);
+  if (endpoint) return serveEndpoint(options, request, endpoint);
+  return options.connector?.handles(request) ? options.connector.serve(request) : serveResource(options, request);
+}
+
+async function serveAuthorized(options: PipelineOptions, request: Request, handler: Aggregator | PathRouter) {
+  await authorize(options.authorizer, request.attributes(), request.observer);
+  await handler.serve(request);
 }
 
 /** As in Go, parameters that cannot be decoded are dropped. */

@@ -2,6 +2,7 @@ import { trackUpdate } from '../../api/machinery/managed-fields.ts';
 import { apiVersionOf, type KubeObject, type Mutable } from '../../api/machinery/resource.ts';
 import type { Target } from '../interfaces/core.ts';
 import type { ExpectedKind } from './body.ts';
+import type { Registry } from './registry.ts';
 import { setNamespace, type Write } from './write.ts';
 
 /**
@@ -31,4 +32,17 @@ export function prepareVirtual(
   // Safe cast: the entries are new and owned by the object.
   if (entries) object.metadata.managedFields = entries as Mutable<typeof entries>;
   else delete object.metadata.managedFields;
+}
+
+/** Runs admission for a created object that is not stored, such as a review or a Binding. */
+export async function admitUnstored(
+  registry: Registry,
+  write: Write,
+  object: Mutable<KubeObject>,
+  name: string,
+): Promise<void> {
+  const request = registry.admissionOf('CREATE', write, object, undefined, name);
+  if (!request) return;
+  await registry.admission.mutate(request);
+  await registry.admission.validate(request);
 }
