@@ -5,17 +5,9 @@ import { keyOf } from '../../client/store.ts';
 import { newUid } from '../../utils/uid.ts';
 import { DeviceAllocator } from '../dynamic-resources/allocator.ts';
 import { Attempt } from '../dynamic-resources/attempt.ts';
-import { hasBindingConditions, readiness } from '../dynamic-resources/binding-conditions.ts';
-import {
-  createClaim,
-  deallocateClaim,
-  deleteClaim,
-  readClaim,
-  reserveClaim,
-  unreserveClaim,
-  writeMappings,
-} from '../dynamic-resources/claim-writes.ts';
+import { deallocateClaim, deleteClaim, unreserveClaim } from '../dynamic-resources/claim-writes.ts';
 import { delegate, type ResourceClasses } from '../dynamic-resources/extended-resources.ts';
+import { bindClaims } from '../dynamic-resources/pre-bind.ts';
 import { AllocationError } from '../dynamic-resources/selectors.ts';
 import type { Status } from '../framework/status.ts';
 import { type AnyPlugin, type Handle, normalizeByMaximum } from '../framework/types.ts';
@@ -25,10 +17,20 @@ import type { PodInfo } from '../model/pod-info.ts';
 const plugin = 'DynamicResources';
 /** Alternatives that a request may have: the API's FirstAvailableDeviceRequestMaxSize. */
 const MAX_ALTERNATIVES = 8;
-/** How long the informer may take to show a new claim. */
-const SHOWN_WITHIN_MS = 120_000;
 
 const refuse = (reason: string): Status => ({ code: 'UnschedulableAndUnresolvable', plugin, reasons: [reason] });
+
+const events: AnyPlugin['events'] = [
+  'Node/Add',
+  'Node/UpdateLabel',
+  'Node/UpdateAllocatable',
+  'ResourceClaim/Add',
+  'ResourceClaim/Update',
+  'ResourceSlice/Add',
+  'ResourceSlice/Update',
+  'DeviceClass/Add',
+  'DeviceClass/Update',
+];
 
 const noClasses: ResourceClasses = new Map();
 
@@ -58,30 +60,9 @@ export function dynamicResources(
       log.warn({ err: error, pod: keyOf(pod) }, 'failed to deallocate a ResourceClaim'),
     );
 
-  /** The pod's extended resources that a DeviceClass provides. */
-  const extendedOf = ({ requests }: PodInfo): ResourceClasses => {
-    if (!requests.scalar) return noClasses;
-    const found = new Map<string, DeviceClass>();
-    for (const [name, amount] of requests.scalar) {
-      const own = amount > 0 ? devices.classFor(name) : undefined;
-      if (own) found.set(name, own);
-    }
-    return found;
-  };
-
   return {
     name: plugin,
-    events: [
-      'Node/Add',
-      'Node/UpdateLabel',
-      'Node/UpdateAllocatable',
-      'ResourceClaim/Add',
-      'ResourceClaim/Update',
-      'ResourceSlice/Add',
-      'ResourceSlice/Update',
-      'DeviceClass/Add',
-      'DeviceClass/Update',
-    ],
+    events,
     preEnqueue(pod) {
       if (!pod.spec.resourceClaims?.length) return undefined;
       const claims = devices.claimsOf(pod);
@@ -92,15 +73,10 @@ export function dynamicResources(
       if (!pod.spec.resourceClaims?.length && !info.requests.scalar) return 'Skip';
       const own = devices.claimsOf(pod);
       if (typeof own === 'string') return refuse(own);
-      const extended = extendedOf(info);
+      const extended = extendedOf(info, devices);
       if (own.length === 0 && extended.size === 0) return 'Skip';
-      for (const claim of own) {
-        if (claim.status.allocation) continue;
-        if (devices.isReserved(claim))
-          return refuse(`resource claim ${keyOf(claim)} is in the process of being allocated`);
-        const missing = missingClass(claim, (name) => devices.classNamed(name) !== undefined);
-        if (missing) return refuse(missing);
-      }
+      const problem = claimProblem(own, devices);
+      if (problem) return refuse(problem);
       if (extended.size > 0) delegate(state, extended);
       const { pools, allocated } = devices;
       const attempt = new Attempt({
@@ -178,54 +154,31 @@ export function dynamicResources(
     },
     async preBind(state, { pod }, { name }, signal) {
       const attempt = attemptOf(state);
-      if (!attempt) return;
-      const { claims } = attempt;
-      const allocations = attempt.allocationsOn(name);
-      const extended = attempt.extendedOn(name);
-      const keep = async (claim: ResourceClaim, reserved: ResourceClaim) => {
-        const kept = await reserveClaim(client, clock, claim, allocations.get(reserved), pod).catch(
-          async (error: unknown) => {
-            // The write may have succeeded with only its response lost, in which case the devices are not free.
-            const now = await readClaim(client, clock, claim, signal);
-            if (now?.status.allocation) devices.settle(now, reserved);
-            throw error;
-          },
-        );
-        devices.settle(kept, reserved);
-        return kept;
-      };
-      for (const [i, claim] of claims.entries()) {
-        if (!isReservedForPod(claim, pod)) claims[i] = await keep(claim, claim);
-      }
-      if (extended) {
-        const made = await createClaim(client, extended.claim);
-        claims.push(made);
-        const isShown = () => devices.extendedClaimOf(pod) !== undefined;
-        await devices.watchers.until([keyOf(made)], isShown, { clock, timeoutMs: SHOWN_WITHIN_MS, signal });
-        claims[claims.length - 1] = await keep(made, extended.claim);
-        await writeMappings(client, pod, made.metadata.name, extended.mappings);
-      }
-      if (!claims.some(hasBindingConditions)) return;
-      const waiting = `waiting for binding conditions for device on node ${name}`;
-      recorder.event(pod, 'Normal', 'BindingConditionsPending', waiting, { action: 'Scheduling' });
-      const isReady = () =>
-        claims.every((claim) =>
-          isReadyNow(devices.claims.get(claim.metadata.namespace ?? '', claim.metadata.name) ?? claim),
-        );
-      await devices.watchers.until(claims.map(keyOf), isReady, {
-        clock,
-        timeoutMs: bindingTimeoutMs,
-        signal,
-        late: 'device binding timeout',
-      });
+      if (attempt) await bindClaims({ client, clock, devices, recorder, bindingTimeoutMs }, attempt, pod, name, signal);
     },
   };
 }
 
-function isReadyNow(claim: ResourceClaim): boolean {
-  const ready = readiness(claim);
-  if (typeof ready === 'object') throw new Error(ready.failure);
-  return ready;
+/** The pod's extended resources that a DeviceClass provides. */
+function extendedOf({ requests }: PodInfo, devices: Handle['devices']): ResourceClasses {
+  if (!requests.scalar) return noClasses;
+  const found = new Map<string, DeviceClass>();
+  for (const [name, amount] of requests.scalar) {
+    const own = amount > 0 ? devices.classFor(name) : undefined;
+    if (own) found.set(name, own);
+  }
+  return found;
+}
+
+/** Why one of the claims cannot be allocated now. */
+function claimProblem(claims: readonly ResourceClaim[], devices: Handle['devices']): string | undefined {
+  for (const claim of claims) {
+    if (claim.status.allocation) continue;
+    if (devices.isReserved(claim)) return `resource claim ${keyOf(claim)} is in the process of being allocated`;
+    const missing = missingClass(claim, (name) => devices.classNamed(name) !== undefined);
+    if (missing) return missing;
+  }
+  return undefined;
 }
 
 function missingClass({ spec }: ResourceClaim, isThere: (name: string) => boolean): string | undefined {
