@@ -1,6 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pino } from 'pino';
 import { onTestFinished, vi } from 'vitest';
 import type { Pod, PodSpec } from '../../src/api/core/v1.gen.ts';
 import { strategies } from '../../src/apiserver/strategies/index.ts';
@@ -36,9 +37,12 @@ export async function devicesFixture() {
   const sandbox = { id: 'sandbox', state: 'SANDBOX_READY', createdAt: '', labels: {}, annotations: {} } as const;
   const metadata = { name: '', uid: '', namespace: '', attempt: 0 };
 
+  const pluginLog: string[] = [];
+  const log = pino({}, { write: (line) => void pluginLog.push(line) });
+
   const start = () =>
     ComponentManager.run(async (manager) => {
-      const plugins = manager.add('plugins', new PluginWatcher({ rootDir, clock: realClock, log: silent }));
+      const plugins = manager.add('plugins', new PluginWatcher({ rootDir, clock: realClock, log }));
       await plugins.start();
       const devices = new NodeDevices({
         ...{ client, clock, recorder, rootDir, runDir, plugins, log: silent, nodeName: 'node' },
@@ -67,7 +71,7 @@ export async function devicesFixture() {
   });
 
   return {
-    ...{ client, clock, rootDir, events },
+    ...{ client, clock, rootDir, events, pluginLog },
     podResources: podResourcesClient(rootDir),
     get devices() {
       return agent.devices;

@@ -1,3 +1,5 @@
+import { once } from 'node:events';
+import { connect } from 'node:tls';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { FlowSchema, PriorityLevelConfiguration } from '../../api/flowcontrol/v1.gen.ts';
 import { FakeClock } from '../../utils/async/clock.ts';
@@ -166,10 +168,23 @@ describe('graceful shutdown', () => {
       ask(session, 'GET', path, { 'user-agent': 'admin' }),
       server.http1('GET', path, { 'user-agent': 'admin' }),
     ];
+    // A connection with an incomplete request is closed when the grace period ends.
+    const idle = connect({
+      host: '127.0.0.1',
+      port: server.port,
+      rejectUnauthorized: false,
+      ALPNProtocols: ['http/1.1'],
+    });
+    await once(idle, 'secureConnect');
+    await new Promise((resolve) => idle.write('GET', resolve));
     await underWay(2);
     const closed = server.server.close();
-    // Longer than the grace period for idle connections.
-    await new Promise((resolve) => setTimeout(resolve, 300));
+    await new Promise((resolve) =>
+      idle
+        .on('error', () => {})
+        .on('close', resolve)
+        .resume(),
+    );
     for (const end of stuck) end();
     expect((await Promise.all(held)).map(({ status }) => status)).toEqual([500, 500]);
     session.close();

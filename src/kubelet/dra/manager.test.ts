@@ -158,7 +158,6 @@ it('lists claims in the pod resources API', async () => {
 
 describe('ResourceSlices', () => {
   const slices = async () => (await node.client.resource(resourceslices).list('')).items.map((s) => s.metadata.name);
-  const pause = () => new Promise((resolve) => setTimeout(resolve, 100));
   const isWiped = () =>
     eventually(async () => {
       await node.clock.advance(30_000);
@@ -178,7 +177,7 @@ describe('ResourceSlices', () => {
     const old = await register();
     const next = await register({}, 'next.sock');
     old.close();
-    await pause();
+    await eventually(() => expect(node.pluginLog.join()).toContain('plugin deregistered'));
     await node.clock.advance(60_000);
     expect(await slices()).toHaveLength(3);
     next.close();

@@ -368,10 +368,11 @@ describe('a persistent volume', () => {
   });
 
   it('names a hung driver in an event, and unpublishes only after the call has returned', async () => {
-    await announce({ attachRequired: false });
+    await announce({ attachRequired: false, volumeLifecycleModes: ['Persistent', 'Ephemeral'] });
     await persistent();
     const hang = Promise.withResolvers();
-    const driver = await register({ does: (method) => (method === 'publish' ? hang.promise : undefined) });
+    let publishes = 0;
+    const driver = await register({ does: (method) => method === 'publish' && ++publishes === 1 && hang.promise });
     const deleted = new AbortController();
     const mounted = manager.mount(pod('a'), deleted.signal, async () => '');
     await eventually(() => expect(driver.take()).toEqual(['publish']));
@@ -382,8 +383,9 @@ describe('a persistent volume', () => {
     deleted.abort(new Error('deleted'));
     await expect(mounted).rejects.toThrow('deleted');
     const unmounted = manager.unmount('a');
-    await new Promise((resolve) => setTimeout(resolve, 50));
-    expect(driver.take()).toEqual([]);
+    // An early unpublish would reach the driver before another pod's mount completes.
+    await mount(pod('b', { csi: { driver: driverName } }));
+    expect(driver.take()).toEqual(['publish']);
     hang.resolve(undefined);
     await unmounted;
     expect(driver.take()).toEqual(['unpublish']);
