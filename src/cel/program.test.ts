@@ -4,9 +4,9 @@ import {
   AUTHORIZER_TYPE,
   type AuthorizationAnswer,
   type AuthorizationLookup,
+  checkKey,
   newAuthorizer,
   PendingCheck,
-  questionKey,
 } from './library/authorizer.ts';
 import { kubernetesEnvironment } from './library/kubernetes.ts';
 import { compile, type Program } from './program.ts';
@@ -100,7 +100,7 @@ describe('evaluation', () => {
     const asked: string[] = [];
     const check = "authorizer.group('apps').resource('deployments').check('get')";
     const answers = new Map<string, AuthorizationAnswer>();
-    const lookup: AuthorizationLookup = (question) => answers.get(questionKey(question));
+    const lookup: AuthorizationLookup = (query) => answers.get(checkKey(query));
     const evaluated = (): Value => {
       const asking = program(`${check}.allowed() && ${check}.reason() == 'because'`);
       for (;;) {
@@ -108,9 +108,9 @@ describe('evaluation', () => {
           return asking.evaluate(() => newAuthorizer(lookup)).value;
         } catch (error) {
           if (!(error instanceof PendingCheck)) throw error;
-          const { verb, group, resource } = error.question;
+          const { verb, group, resource } = error.query;
           asked.push(`${verb} ${group}/${resource}`);
-          answers.set(questionKey(error.question), { allowed: true, reason: 'because' });
+          answers.set(checkKey(error.query), { allowed: true, reason: 'because' });
         }
       }
     };

@@ -18,11 +18,11 @@ export interface Disruption {
 export async function evict(client: Client, clock: Clock, pod: Pod, disruption: Disruption): Promise<boolean> {
   const { namespace = '', name, uid, generation } = pod.metadata;
   const resource = client.resource(pods);
-  const told = pod.status.conditions?.some(
+  const isDisruptionTarget = pod.status.conditions?.some(
     ({ type, status, reason }) => type === 'DisruptionTarget' && status === 'True' && reason === disruption.reason,
   );
   try {
-    if (!told) {
+    if (!isDisruptionTarget) {
       const condition = {
         type: 'DisruptionTarget',
         status: 'True',

@@ -14,14 +14,14 @@ import { hasObjects, RESTORE_MARKER } from './keys.ts';
 import { type EtcdFlags, usesEtcd } from './open-etcd.ts';
 import { etcdLocationFlags, isInitialized, readStoreRecord } from './store-record.ts';
 
-const wayOut = (paths: ClusterPaths): string =>
+const remedy = (paths: ClusterPaths): string =>
   `Restore a backup with "${commandFor(paths, 'restore FILE')}", or discard the cluster with "${commandFor(paths, 'reset')}".`;
 
 /** For `.catch()`: makes store damage a permanent error that names the way out. */
 export const explainDamage =
   (paths: ClusterPaths) =>
   (error: unknown): never => {
-    throw error instanceof StoreDamagedError ? new ConfigurationError(`${error.message}. ${wayOut(paths)}`) : error;
+    throw error instanceof StoreDamagedError ? new ConfigurationError(`${error.message}. ${remedy(paths)}`) : error;
   };
 
 /** Runs before the store is opened, because opening creates a missing one. */
@@ -44,7 +44,7 @@ export function checkDriver(flags: EtcdFlags, paths: ClusterPaths): void {
   }
   if (existsSync(file) || !isInitialized(paths)) return;
   const hint = recorded ? '' : ' If the cluster is stored in etcd, pass --etcd-servers.';
-  throw new ConfigurationError(`the store file ${file} is missing.${hint} ${wayOut(paths)}`);
+  throw new ConfigurationError(`the store file ${file} is missing.${hint} ${remedy(paths)}`);
 }
 
 export async function checkStore(store: Store, flags: EtcdFlags, paths: ClusterPaths): Promise<void> {
@@ -60,7 +60,7 @@ export async function checkStore(store: Store, flags: EtcdFlags, paths: ClusterP
   if (initialized && !populated) {
     const hint = embedded ? '' : ' Check --etcd-servers and --etcd-prefix.';
     throw new ConfigurationError(
-      `${where} has no objects, but ${paths.dataDir} belongs to an existing cluster.${hint} ${wayOut(paths)}`,
+      `${where} has no objects, but ${paths.dataDir} belongs to an existing cluster.${hint} ${remedy(paths)}`,
     );
   }
   // A new data directory may open a populated etcd: a further server, or a copy of a Kubernetes cluster.

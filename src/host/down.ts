@@ -36,11 +36,11 @@ export async function down(options: StopOptions): Promise<void> {
     const { paths, components } = installation;
     await stopInstallation(installation, progress);
     progress.say(`Stopped; the data is kept. To start again: ${startCommand(installation)}`);
-    if (components.some((component) => hasUnit(paths, component))) sayStartsAtBoot(paths, progress);
+    if (components.some((component) => hasUnit(paths, component))) warnStartsAtBoot(paths, progress);
   });
 }
 
-const sayStartsAtBoot = (paths: ClusterPaths, progress: Progress) =>
+const warnStartsAtBoot = (paths: ClusterPaths, progress: Progress) =>
   progress.say(`It still starts at boot. To turn that off: ${commandFor(paths, 'service uninstall')}`);
 
 /** Stops the cluster and deletes everything that Skiff created for it, except backups. */
@@ -129,7 +129,7 @@ async function stopWithoutData(paths: ClusterPaths, verb: 'stop' | 'delete', pro
     await removeDataDir(ownership);
   });
   progress.say(`Stopped a cluster whose data in ${paths.dataDir} had been deleted.`);
-  if (hasUnit(paths, 'server') || hasUnit(paths, 'agent')) sayStartsAtBoot(paths, progress);
+  if (hasUnit(paths, 'server') || hasUnit(paths, 'agent')) warnStartsAtBoot(paths, progress);
 }
 
 export async function stopInstallation(installation: Installation, progress: Progress): Promise<void> {

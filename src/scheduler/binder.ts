@@ -188,8 +188,8 @@ export class Binder {
       node,
     } = cycle;
     // Publish the nomination for autoscalers and for a scheduler that takes over (KEP-5278).
-    const isNews = cycle.takesTime && pod.status.nominatedNodeName !== node.name;
-    const nominating = isNews && writeNomination(this.#options, pod, node.name);
+    const needsNomination = cycle.takesTime && pod.status.nominatedNodeName !== node.name;
+    const nominating = needsNomination && writeNomination(this.#options, pod, node.name);
     try {
       const refusal = await cycle.prepare(gone.signal).finally(() => nominating);
       if (gone.signal.aborted) throw new PodGoneError();

@@ -161,7 +161,7 @@ export class ExtenderScheduling {
       if (!this.#shouldContinue(item)) return;
       result = review.choose(agreed);
     }
-    this.#options.failures.makeRoom(attempt, decision.failure, result);
+    this.#options.failures.handlePostFilter(attempt, decision.failure, result);
   }
 
   /** False ends the attempt: the pod was bound or deleted meanwhile, or the scheduler stopped. */

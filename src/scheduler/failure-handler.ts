@@ -36,7 +36,7 @@ export class FailureHandler {
   }
 
   /** Applies a PostFilter result: starts preemption if it found a node, and nominates the pod for it. */
-  makeRoom(attempt: Attempt, failure: Failure, { message, room, clearsNomination }: PostFilterResult): void {
+  handlePostFilter(attempt: Attempt, failure: Failure, { message, room, clearsNomination }: PostFilterResult): void {
     const { cache, withdraw } = this.#options;
     const { pod, info } = attempt.item;
     if (room ? room.nominated !== cache.nominatedNode(pod.metadata.uid) : clearsNomination) withdraw(pod);

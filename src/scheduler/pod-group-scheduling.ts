@@ -87,12 +87,12 @@ export class PodGroupScheduling {
     const { queue, cache, waitingPods, binder, profileOf, extenderScheduling } = this.#options;
     const { profile } = whole;
     try {
-      const stranger = items.find(({ pod }) => profileOf(pod) !== profile);
-      if (stranger) throw differentSchedulers(profile.schedulerName, stranger.pod.spec.schedulerName);
+      const mismatched = items.find(({ pod }) => profileOf(pod) !== profile);
+      if (mismatched) throw differentSchedulers(profile.schedulerName, mismatched.pod.spec.schedulerName);
       const steps: PodSteps = {
         decide(info, only) {
-          const said = answers?.get(info.pod);
-          return said ? profile.decideWith(said, info, only) : profile.decide(info, only);
+          const podAnswer = answers?.get(info.pod);
+          return podAnswer ? profile.decideWith(podAnswer, info, only) : profile.decide(info, only);
         },
         *runPostFilter(info, { failure, ...decision }) {
           // Extenders cannot be called within the cycle, and preemption needs their approval.

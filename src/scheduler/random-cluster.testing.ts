@@ -130,11 +130,11 @@ export class RandomCluster {
     const state = new CycleState();
     const { nodes } = this.cache;
     const skips = plugin.preFilter(state, info, nodes) === 'Skip';
-    const said = new Map<string, string | number>();
+    const results = new Map<string, string | number>();
     const feasible: NodeInfo[] = [];
     for (const node of nodes) {
       const status = skips ? undefined : plugin.filter(state, info, node);
-      if (status) said.set(node.name, status.reasons.join());
+      if (status) results.set(node.name, status.reasons.join());
       else feasible.push(node);
     }
     const scores = new Float64Array(feasible.length);
@@ -142,8 +142,8 @@ export class RandomCluster {
       plugin.score(state, info, feasible, scores);
       plugin.normalize?.(scores);
     }
-    for (const [i, { name }] of feasible.entries()) said.set(name, scores[i] ?? 0);
-    return said;
+    for (const [i, { name }] of feasible.entries()) results.set(name, scores[i] ?? 0);
+    return results;
   }
 
   #setPod(pod: Pod): void {

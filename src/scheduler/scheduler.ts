@@ -276,7 +276,7 @@ class Scheduler implements RunningScheduler {
         return;
       }
       const result = yield* profile.runPostFilter(info, decision);
-      if (isWaiting()) this.#failures.makeRoom(attempt, decision.failure, result);
+      if (isWaiting()) this.#failures.handlePostFilter(attempt, decision.failure, result);
     } catch (error) {
       this.#failures.retry(attempt, error);
     }

@@ -28,7 +28,7 @@ const del = (key: string, expect?: number): Operation => ({
 });
 const show = (kv: KeyValue | undefined): string =>
   kv ? `${kv.key}=${kv.value} ${kv.createRevision}/${kv.modRevision}/${kv.version}` : 'none';
-const tell = (c: Change): string =>
+const describeChange = (c: Change): string =>
   `${c.revision} ${c.type} ${c.key}${c.current ? `=${c.current.value}` : ''}${c.previous ? ` was ${c.previous.value}` : ''}`;
 
 function ok(result: TxnResult): number {
@@ -44,7 +44,7 @@ class Recorder {
   #wake: (() => void)[] = [];
   readonly sink = {
     changes: (changes: readonly Change[]) => {
-      this.seen.push(...changes.map(tell));
+      this.seen.push(...changes.map(describeChange));
       this.#run();
     },
     progress: (revision: number) => {
@@ -241,11 +241,11 @@ export function storeConformance(
       const watch = store.watch('/w/', prefixEnd('/w/'), 0, { changes: (c) => seen.push(...c) });
       const decoded = { hello: 'world' };
       const two = ok(await store.txn([{ type: 'put', key: '/w/a', value: v('2'), decoded }, put('/x', '1')]));
-      expect(seen.map(tell)).toEqual([`${two} put /w/a=2 was 1`]);
+      expect(seen.map(describeChange)).toEqual([`${two} put /w/a=2 was 1`]);
       expect(seen[0]?.current?.decoded).toBe(decoded);
       expect([seen[0]?.current?.createRevision, seen[0]?.previous?.modRevision]).toEqual([one, one]);
       const three = ok(await store.txn([del('/w/a')]));
-      expect(seen.map(tell)[1]).toBe(`${three} delete /w/a was 2`);
+      expect(seen.map(describeChange)[1]).toBe(`${three} delete /w/a was 2`);
       watch.stop();
       ok(await store.txn([put('/w/a', '3')]));
       expect(seen.length).toBe(2);

@@ -14,7 +14,7 @@ export interface ReleaseRecord {
   readonly inputs?: string;
 }
 
-export interface Wish {
+export interface DesiredRelease {
   /** The HelmChart's namespace. */
   readonly owner: string;
   readonly inputs: string;
@@ -32,16 +32,16 @@ export interface Wish {
 export type Step = 'none' | 'apply' | 'discard' | 'wait' | 'hold';
 
 /** No step uninstalls. */
-export function nextStep(latest: ReleaseRecord | undefined, wish: Wish, now: number): Step {
+export function nextStep(latest: ReleaseRecord | undefined, desired: DesiredRelease, now: number): Step {
   if (!latest) return 'apply';
-  const isOwn = latest.owner === wish.owner;
+  const isOwn = latest.owner === desired.owner;
   if (latest.status.startsWith('pending-'))
-    return isOwn && now - latest.created > wish.pendingLimitMs ? 'discard' : 'wait';
+    return isOwn && now - latest.created > desired.pendingLimitMs ? 'discard' : 'wait';
   if (!isOwn) return 'apply';
-  const isCurrent = latest.inputs === wish.inputs;
+  const isCurrent = latest.inputs === desired.inputs;
   if (latest.status === 'deployed') return isCurrent ? 'none' : 'apply';
   if (latest.status !== 'failed') return 'apply';
-  return wish.failurePolicy === 'abort' || (wish.failurePolicy === 'retry' && isCurrent) ? 'hold' : 'apply';
+  return desired.failurePolicy === 'abort' || (desired.failurePolicy === 'retry' && isCurrent) ? 'hold' : 'apply';
 }
 
 /**

@@ -104,8 +104,8 @@ export function syncRelease(context: ReleaseContext, request: SyncRequest): Prom
       throw new Error(`the release belongs to the HelmChart ${latest.owner}/${name}; choose another name or target`);
     if (!chart.spec.serviceAccountName && !request.isTrusted) throw new Error(untrustedMessage(chart));
     const { failurePolicy = 'reinstall' } = inputs.spec;
-    const wish = { owner, inputs: inputs.hash, failurePolicy, pendingLimitMs: timeoutOf(chart) + PENDING_GRACE_MS };
-    const step = nextStep(latest, wish, context.clock.now());
+    const desired = { owner, inputs: inputs.hash, failurePolicy, pendingLimitMs: timeoutOf(chart) + PENDING_GRACE_MS };
+    const step = nextStep(latest, desired, context.clock.now());
     const revision = latest?.revision ?? 0;
     if (step === 'none') return { state: 'unchanged', revision, message: `Revision ${revision} is deployed.` };
     if (step === 'wait') return { state: 'waiting', revision, message: `Revision ${revision} is ${latest?.status}.` };

@@ -14,13 +14,13 @@ const SHORT_WINDOW_MS = 1_000;
  * second apart. While nobody asks, nothing happens.
  */
 export class NodeMeter {
-  readonly #look: () => Promise<NodeCount>;
+  readonly #sample: () => Promise<NodeCount>;
   readonly #clock: Clock;
   #last: { readonly at: number; readonly count: NodeCount } | undefined;
   #answer: { readonly at: number; readonly usage: Promise<NodeUsage> } | undefined;
 
-  constructor(look: () => Promise<NodeCount>, clock: Clock) {
-    this.#look = look;
+  constructor(sample: () => Promise<NodeCount>, clock: Clock) {
+    this.#sample = sample;
     this.#clock = clock;
   }
 
@@ -41,7 +41,7 @@ export class NodeMeter {
 
   async #count(): Promise<NodeCount> {
     const at = this.#clock.now();
-    const count = await this.#look();
+    const count = await this.#sample();
     this.#last = { at, count };
     return count;
   }

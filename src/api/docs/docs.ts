@@ -74,8 +74,8 @@ export class Docs {
 
   #find(file: string, type: string, field: string, depth: number): string | undefined {
     const docs = this.#files.get(file)?.get(type);
-    const said = docs?.fields.get(field);
-    if (said !== undefined) return said;
+    const documented = docs?.fields.get(field);
+    if (documented !== undefined) return documented;
     // Bounds the chain of inherited descriptions.
     if (depth > 4) return undefined;
     if (docs?.like !== undefined) {

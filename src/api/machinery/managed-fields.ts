@@ -52,7 +52,7 @@ export interface FieldManager {
    */
   readonly convert?: (object: JsonObject, apiVersion: string) => VersionedObject | undefined;
   /** Whether the API version exists. Entries of removed versions are dropped. Default: every version exists. */
-  readonly knows?: (apiVersion: string) => boolean;
+  readonly isKnownVersion?: (apiVersion: string) => boolean;
 }
 
 export interface VersionedObject {
@@ -173,7 +173,7 @@ function* release(
       left.set(id, entry);
       continue;
     }
-    if (entry.apiVersion !== by.apiVersion && by.knows?.(entry.apiVersion) === false) continue;
+    if (entry.apiVersion !== by.apiVersion && by.isKnownVersion?.(entry.apiVersion) === false) continue;
     const comparison = comparisonIn(entry.apiVersion);
     const touched = entry.set.intersection(comparison.changed);
     if (!touched.empty) conflicts.push({ entry, set: touched });

@@ -311,9 +311,9 @@ export class Aggregator {
       if (!(error instanceof RemoteError)) throw error;
       return undefined;
     });
-    const [found, news] = await Promise.all([resources, remote.openApi.refresh(remote.server)]);
+    const [found, openApiChanged] = await Promise.all([resources, remote.openApi.refresh(remote.server)]);
     const current = found !== undefined;
-    if (!news && current === remote.current && deepEqual(found ?? [], remote.resources)) return;
+    if (!openApiChanged && current === remote.current && deepEqual(found ?? [], remote.resources)) return;
     this.#changed(remote, { current, resources: found ?? [] });
   }
 

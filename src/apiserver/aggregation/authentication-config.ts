@@ -39,11 +39,11 @@ export function syncAuthenticationConfig(
   let timer: Timer | undefined;
   let stopped = false;
   /** CAs that this server published, prefixed by their data key, so that it can remove retired ones. */
-  const told = new Set<string>();
+  const published = new Set<string>();
   const wanted = (live: Data): Data => {
     const own = trust.published;
-    for (const [key, pem] of Object.entries(own)) for (const one of readCaFile(pem)) told.add(key + one);
-    return shared ? combined(live, own, told, clock.now()) : own;
+    for (const [key, pem] of Object.entries(own)) for (const one of readCaFile(pem)) published.add(key + one);
+    return shared ? combined(live, own, published, clock.now()) : own;
   };
   const again = () =>
     write(client, wanted).catch((error: unknown) => {
@@ -79,12 +79,12 @@ async function write(client: BootstrapClient, wanted: (live: Data) => Data): Pro
 }
 
 /** Merges the data of several servers: the unexpired certificates, and the union of names and headers. */
-function combined(live: Data, own: Data, told: ReadonlySet<string>, now: number): Data {
+function combined(live: Data, own: Data, published: ReadonlySet<string>, now: number): Data {
   const data: Record<string, string> = {};
   for (const key of new Set([...Object.keys(live), ...Object.keys(own)])) {
     const [theirs = '', ours = ''] = [live[key], own[key]];
     if (key.endsWith('-ca-file')) {
-      const others = readCaFile(theirs).filter((one) => !told.has(key + one));
+      const others = readCaFile(theirs).filter((one) => !published.has(key + one));
       data[key] = [...new Set([...others, ...readCaFile(ours)])].filter((one) => !hasEnded(one, now)).join('');
     } else data[key] = JSON.stringify([...new Set([...listIn(theirs), ...listIn(ours)])]);
   }

@@ -90,10 +90,10 @@ const orNothing = <T>(read: () => Promise<T>): Promise<T | undefined> =>
   });
 
 /** Turns a RemoteError into undefined. */
-const orUndefined = <T>(promise: Promise<T>, told?: (error: RemoteError) => void): Promise<T | undefined> =>
+const orUndefined = <T>(promise: Promise<T>, onError?: (error: RemoteError) => void): Promise<T | undefined> =>
   promise.catch((error: unknown) => {
     if (!(error instanceof RemoteError)) throw error;
-    told?.(error);
+    onError?.(error);
     return undefined;
   });
 

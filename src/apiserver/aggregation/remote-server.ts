@@ -23,7 +23,7 @@ const remoteExtraPrefix = 'x-remote-extra-';
 export const aggregatorUser: UserInfo = { name: 'system:kube-aggregator', groups: ['system:masters'] };
 
 /** A request without its body. */
-interface Question {
+interface RemoteRequest {
   readonly method: string;
   /** Includes the query. */
   readonly path: string;
@@ -67,7 +67,7 @@ export class RemoteServer {
   }
 
   /** Resolves when the response headers arrive. Rejects with a RemoteError worded as in Go. */
-  async ask(options: Question & { readonly body?: Buffer | undefined }): Promise<IncomingMessage> {
+  async ask(options: RemoteRequest & { readonly body?: Buffer | undefined }): Promise<IncomingMessage> {
     const { method, path, body, signal } = options;
     const where = { ...this.#tls, ...this.#client, ...(await this.address()) };
     const length = body && body.length > 0 ? { 'content-length': body.length } : {};
@@ -89,7 +89,7 @@ export class RemoteServer {
    * Requests a protocol upgrade on a dedicated connection. `upgraded` has that connection and the bytes read past the
    * response headers, or is undefined if the server declined. Rejects with a RemoteError.
    */
-  async upgrade(options: Question): Promise<UpgradeAnswer> {
+  async upgrade(options: RemoteRequest): Promise<UpgradeAnswer> {
     const { method, path, signal } = options;
     const where = { ...this.#tls, ...this.#client, ...(await this.address()) };
     return new Promise((resolve, reject) => {
@@ -135,7 +135,7 @@ export class RemoteServer {
 }
 
 /** Adds the user headers, and the host headers for the destination. */
-function headersFor({ headers, user }: Question, { host, port }: Destination): OutgoingHttpHeaders {
+function headersFor({ headers, user }: RemoteRequest, { host, port }: Destination): OutgoingHttpHeaders {
   const authority = joinHostPort(host, port);
   const forwarded = 'x-forwarded-uri' in headers ? { 'x-forwarded-host': authority } : {};
   return { ...headers, ...forwarded, ...userHeaders(user), host: authority };

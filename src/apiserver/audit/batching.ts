@@ -25,7 +25,7 @@ export class BatchingBackend implements Backend {
   readonly #losses: DroppedEvents;
   #waiting: AuditEvent[] = [];
   #bytes = 0;
-  #underWay = 0;
+  #inFlight = 0;
   #timer: Timer | undefined;
   #scheduled = false;
   /** Token bucket, as of `#refilled`. */
@@ -80,7 +80,7 @@ export class BatchingBackend implements Backend {
   #send(): void {
     const { maxBatchSize } = this.#options;
     do {
-      if (this.#waiting.length === 0 || this.#underWay >= MAX_IN_FLIGHT) return;
+      if (this.#waiting.length === 0 || this.#inFlight >= MAX_IN_FLIGHT) return;
       if (!this.#closed) {
         const wait = this.#tokenIn();
         if (wait > 0) {
@@ -102,13 +102,13 @@ export class BatchingBackend implements Backend {
   }
 
   #follow(stored: Promise<boolean>, bytes: number): void {
-    this.#underWay++;
+    this.#inFlight++;
     void stored.finally(() => {
-      this.#underWay--;
+      this.#inFlight--;
       this.#bytes -= bytes;
       if (this.#closed) {
         this.#send();
-        if (this.#underWay === 0 && this.#waiting.length === 0) this.#idle?.();
+        if (this.#inFlight === 0 && this.#waiting.length === 0) this.#idle?.();
       } else this.#schedule();
     });
   }
@@ -131,7 +131,7 @@ export class BatchingBackend implements Backend {
     this.#closed = true;
     this.#timer?.stop();
     this.#send();
-    if (this.#underWay > 0) {
+    if (this.#inFlight > 0) {
       await new Promise<void>((resolve) => {
         this.#idle = resolve;
       });

@@ -142,6 +142,6 @@ export function eventLine(event: AuditEvent): string {
     ['uri', event.requestURI],
   ];
   const response = event.responseStatus ? String(event.responseStatus.code ?? 0) : '<deferred>';
-  const told = fields.map(([name, value]) => `${name}=${quote(value)}`).join(' ');
-  return `${new Date(event.received).toISOString()} AUDIT: ${told} response="${response}"`;
+  const pairs = fields.map(([name, value]) => `${name}=${quote(value)}`).join(' ');
+  return `${new Date(event.received).toISOString()} AUDIT: ${pairs} response="${response}"`;
 }

@@ -116,8 +116,9 @@ export class AuditRecord implements AuditAnnotations, RequestObserver {
   /** Records the DeleteOptions of the request body. */
   deleted(options: object): void {
     // Kubernetes logs the internal version.
-    const told = { kind: 'DeleteOptions', apiVersion: 'meta.k8s.io/__internal', ...options };
-    if (this.#wantsRequest) this.#requestObject = JSON.stringify({ ...told, apiVersion: 'meta.k8s.io/__internal' });
+    const typedOptions = { kind: 'DeleteOptions', apiVersion: 'meta.k8s.io/__internal', ...options };
+    if (this.#wantsRequest)
+      this.#requestObject = JSON.stringify({ ...typedOptions, apiVersion: 'meta.k8s.io/__internal' });
   }
 
   patched(patch: unknown): void {
@@ -211,16 +212,16 @@ export class AuditRecord implements AuditAnnotations, RequestObserver {
       responseObject: this.#responseObject,
       received: this.#received,
       at,
-      annotations: first ? none : this.#told(stage, at),
+      annotations: first ? none : this.#typedOptions(stage, at),
     });
   }
 
-  #told(stage: Stage, at: number): Readonly<Record<string, string>> {
+  #typedOptions(stage: Stage, at: number): Readonly<Record<string, string>> {
     const decision = this.#decision;
     const collected = this.#annotations?.at(this.#policy.level === 'Metadata' ? 'Metadata' : 'Request');
     const slow = stage === 'ResponseComplete' && at - this.#received > SLOW && this.#info.verb !== 'watch';
     return {
-      ...(decision && decisionTold(decision)),
+      ...(decision && decisionAnnotations(decision)),
       ...(this.deprecated && decision?.allowed && stage === 'ResponseComplete' && { 'k8s.io/deprecated': 'true' }),
       ...(slow && {
         'apiserver.latency.k8s.io/authentication': milliseconds(this.#authenticated - this.#received),
@@ -253,7 +254,7 @@ export class AuditRecord implements AuditAnnotations, RequestObserver {
 }
 
 /** An authorizer error is not recorded as a decision. */
-const decisionTold = ({ allowed, reason, error }: AuthorizerDecision): Record<string, string> =>
+const decisionAnnotations = ({ allowed, reason, error }: AuthorizerDecision): Record<string, string> =>
   !allowed && error !== undefined
     ? { 'authorization.k8s.io/reason': 'internal error' }
     : { 'authorization.k8s.io/decision': allowed ? 'allow' : 'forbid', 'authorization.k8s.io/reason': reason };

@@ -33,7 +33,7 @@ export class RotatingFile {
   #file: number;
   #size: number;
   #closed = false;
-  #tidying: Promise<void> = Promise.resolve();
+  #pruning: Promise<void> = Promise.resolve();
 
   /** Throws the system error if the file cannot be opened. */
   constructor(options: RotatingFileOptions) {
@@ -67,7 +67,7 @@ export class RotatingFile {
 
   /** Queues a pass that compresses and removes old backups. */
   #tidySoon(): void {
-    this.#tidying = this.#tidying
+    this.#pruning = this.#pruning
       .then(() => this.#tidy())
       .catch((error: unknown) =>
         this.#options.log.error({ err: error }, 'Failed to remove or compress old audit logs'),
@@ -98,7 +98,7 @@ export class RotatingFile {
     if (this.#closed) return;
     this.#closed = true;
     closeSync(this.#file);
-    await this.#tidying;
+    await this.#pruning;
   }
 }
 

@@ -86,7 +86,11 @@ export async function impersonateBy(
   };
   const constrained = mode.name !== 'legacy';
   if (constrained) await check({ ...attributes, verb: `impersonate-on:${mode.name}:${attributes.verb}` });
-  return new Asking(attributes.user, constrained ? `impersonate:${mode.name}` : 'impersonate', check).authorize(wanted);
+  return new ImpersonationCheck(
+    attributes.user,
+    constrained ? `impersonate:${mode.name}` : 'impersonate',
+    check,
+  ).authorize(wanted);
 }
 
 /**
@@ -106,7 +110,7 @@ function associated(attributes: AuthorizerAttributes): AuthorizerAttributes {
 /** From this many groups or extra values, a single wildcard check is tried first. */
 const MANY = 4;
 
-class Asking {
+class ImpersonationCheck {
   readonly #user: UserInfo;
   readonly #verb: string;
   readonly #constrained: boolean;

@@ -24,7 +24,7 @@ export class TokenCache implements TokenAuthenticator {
   readonly #options: TokenCacheOptions;
   readonly #salt = randomBytes(32).toString('base64');
   readonly #entries: ExpiringMap<TokenOwner | undefined>;
-  readonly #underWay = new Map<string, Promise<TokenOwner | undefined>>();
+  readonly #inFlight = new Map<string, Promise<TokenOwner | undefined>>();
   readonly #metrics;
 
   constructor(inner: TokenAuthenticator, options: TokenCacheOptions) {
@@ -44,11 +44,11 @@ export class TokenCache implements TokenAuthenticator {
       this.#metrics?.request('hit', 0);
       return known.value;
     }
-    const waiting = this.#underWay.get(key);
+    const waiting = this.#inFlight.get(key);
     if (waiting) return waiting;
     const began = performance.now();
     const settled = (status: 'ok' | 'error') => {
-      this.#underWay.delete(key);
+      this.#inFlight.delete(key);
       this.#metrics?.fetched(status);
       this.#metrics?.request('miss', (performance.now() - began) / 1000);
     };
@@ -63,7 +63,7 @@ export class TokenCache implements TokenAuthenticator {
         throw error;
       }
     })();
-    if (this.#underWay.size < MAX_WAITING) this.#underWay.set(key, asked);
+    if (this.#inFlight.size < MAX_WAITING) this.#inFlight.set(key, asked);
     return asked;
   }
 }

@@ -124,7 +124,7 @@ function boundTo(
     if (!object) throw errors.notFound({ group: '', resource }, name);
     return object;
   };
-  const meant = ({ metadata: { name, uid } }: { readonly metadata: NameAndUid }): NameAndUid => {
+  const checkedReference = ({ metadata: { name, uid } }: { readonly metadata: NameAndUid }): NameAndUid => {
     if (ref.uid && ref.uid !== uid) {
       const why = `the UID in the bound object reference (${ref.uid}) does not match the UID in record. The object might have been deleted and then recreated`;
       throw errors.conflict({ group: '', resource: ref.kind ?? '' }, name, why);
@@ -140,15 +140,15 @@ function boundTo(
           `cannot bind token for serviceaccount ${quote(account)} to pod running with different serviceaccount name.`,
         );
       const { nodeName } = pod.spec;
-      if (!nodeName) return { pod: meant(pod) };
+      if (!nodeName) return { pod: checkedReference(pod) };
       // If the Node does not exist, the claim has only its name.
       const node = readers.node(nodeName);
-      return { pod: meant(pod), node: { name: nodeName, ...(node && { uid: node.metadata.uid }) } };
+      return { pod: checkedReference(pod), node: { name: nodeName, ...(node && { uid: node.metadata.uid }) } };
     }
     case 'Secret':
-      return { secret: meant(found(readers.secret(namespace, name), 'secrets')) };
+      return { secret: checkedReference(found(readers.secret(namespace, name), 'secrets')) };
     case 'Node':
-      return { node: meant(found(readers.node(name), 'nodes')) };
+      return { node: checkedReference(found(readers.node(name), 'nodes')) };
     default: {
       const { apiVersion = '', kind = '' } = ref;
       const groupVersion = apiVersion.includes('/') ? apiVersion : `/${apiVersion}`;

@@ -103,10 +103,10 @@ function policyOf(value: unknown): Policy {
 /** In the unversioned format an omitted field matches everything, and any subject means system:authenticated. */
 function unversioned(old: Policy): Policy {
   const { user, group, namespace, resource } = old;
-  const everybody = (user === '' && group === '') || user === '*' || group === '*';
+  const matchesAll = (user === '' && group === '') || user === '*' || group === '*';
   return {
     ...old,
-    ...(everybody && { user: '', group: wellKnown.authenticated }),
+    ...(matchesAll && { user: '', group: wellKnown.authenticated }),
     namespace: namespace || '*',
     resource: resource || '*',
     apiGroup: '*',

@@ -38,7 +38,7 @@ export function readAuthorizationFlags(flags: AuthorizationFlags, defaultModes: 
     );
   }
   const text = readTextFile(path, '--authorization-config');
-  const config = told(`--authorization-config: ${path}: `, () => parseAuthorizationConfiguration(text));
+  const config = withErrorPrefix(`--authorization-config: ${path}: `, () => parseAuthorizationConfiguration(text));
   for (const { webhook } of config.authorizers ?? []) {
     const file = webhook?.connectionInfo?.kubeConfigFile;
     if (file) readWebhookKubeconfig(file, '--authorization-config');
@@ -51,7 +51,7 @@ export function readAuthorizationFlags(flags: AuthorizationFlags, defaultModes: 
 export const authorizationOfModes = (modes: string): AuthorizationSettings => ofModes({}, modes);
 
 function ofModes(flags: AuthorizationFlags, modes: string): AuthorizationSettings {
-  const types = told('', () => parseModes(modes));
+  const types = withErrorPrefix('', () => parseModes(modes));
   const { authorizationPolicyFile: policies, authorizationWebhookConfigFile: webhook } = flags;
   const needs = (type: string, file: string | undefined, what: string, flag: string) => {
     if (types.includes(type) && file === undefined) {
@@ -107,11 +107,11 @@ function webhookOf(flags: AuthorizationFlags, version: string): AuthorizerConfig
 function policiesOf({ authorizationPolicyFile: path }: AuthorizationFlags): AbacAuthorizer {
   if (path === undefined) throw new ConfigurationError('type ABAC needs --authorization-policy-file');
   const text = readTextFile(path, '--authorization-policy-file');
-  return told('--authorization-policy-file: ', () => new AbacAuthorizer(text, path));
+  return withErrorPrefix('--authorization-policy-file: ', () => new AbacAuthorizer(text, path));
 }
 
 /** Rethrows errors as a ConfigurationError prefixed with `where`. */
-function told<T>(where: string, run: () => T): T {
+function withErrorPrefix<T>(where: string, run: () => T): T {
   try {
     return run();
   } catch (error) {

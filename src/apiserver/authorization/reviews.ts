@@ -103,7 +103,7 @@ async function decide(authorizer: Authorizer, user: UserInfo, spec: Attributes):
     fieldSelector: fields.requirements,
     labelSelector: labels.requirements,
   });
-  const told = [
+  const details = [
     ...(error === undefined ? [] : [error]),
     ...ignored('fieldSelector', fields),
     ...ignored('labelSelector', labels),
@@ -112,7 +112,7 @@ async function decide(authorizer: Authorizer, user: UserInfo, spec: Attributes):
     allowed,
     ...(denied && { denied }),
     ...(reason && { reason }),
-    ...(told && { evaluationError: told }),
+    ...(details && { evaluationError: details }),
   };
 }
 

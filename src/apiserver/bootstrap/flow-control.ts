@@ -61,10 +61,10 @@ async function ensure<T extends KubeObject & { readonly spec: object }>(
       wantedNames.add(metadata.name);
       const found = live.get(metadata.name);
       if (!found) return tolerate(resource.create('', wanted));
-      const says = parseBoolean(found.metadata.annotations?.[AUTOUPDATE]);
-      const ours = mandatory.has(metadata.name) || (says ?? found.metadata.generation === 1);
+      const autoUpdate = parseBoolean(found.metadata.annotations?.[AUTOUPDATE]);
+      const ours = mandatory.has(metadata.name) || (autoUpdate ?? found.metadata.generation === 1);
       const wrong = ours && !isRight(found, wanted as T);
-      if (!wrong && says === ours) return undefined;
+      if (!wrong && autoUpdate === ours) return undefined;
       const annotations = { ...found.metadata.annotations, [AUTOUPDATE]: String(ours) };
       return tolerate(
         resource.update({ ...found, ...(wrong && { spec }), metadata: { ...found.metadata, annotations } }),

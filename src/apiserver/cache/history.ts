@@ -36,7 +36,7 @@ export class History {
     try {
       this.#read();
     } catch (error) {
-      throw this.#told(error);
+      throw this.#toApiError(error);
     }
   }
 
@@ -55,7 +55,7 @@ export class History {
     const handle = store.watch(start, end, watcher.revision, {
       changes: (changes) => this.#pass(handle, changes, changes.at(-1)?.revision ?? 0),
       progress: (revision) => this.#pass(handle, [], revision),
-      ended: (error) => watcher.end(this.#told(error)),
+      ended: (error) => watcher.end(this.#toApiError(error)),
     });
     this.#handle = handle;
   }
@@ -98,11 +98,11 @@ export class History {
     try {
       this.#read();
     } catch (error) {
-      watcher.end(this.#told(error));
+      watcher.end(this.#toApiError(error));
     }
   }
 
-  #told(error: unknown): Error {
+  #toApiError(error: unknown): Error {
     if (error instanceof CompactedError) return this.#tooOld(error.compactedRevision);
     return error instanceof Error ? error : new Error(String(error));
   }

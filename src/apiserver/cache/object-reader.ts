@@ -67,13 +67,13 @@ export class CachedObjects implements ObjectReader {
     const served = this.resources.find(group, version, resource);
     const cache = served && this.#caches.peek(served.prefix);
     if (!cache) return undefined;
-    let looked = 0;
+    let examined = 0;
     let bytes = 0;
     for (const entry of cache.values()) {
-      if (looked++ === SAMPLE) break;
+      if (examined++ === SAMPLE) break;
       bytes += entry.json.length;
     }
-    return { count: cache.size, averageBytes: looked === 0 ? 0 : bytes / Math.min(looked, SAMPLE) };
+    return { count: cache.size, averageBytes: examined === 0 ? 0 : bytes / Math.min(examined, SAMPLE) };
   }
 
   list(group: string, version: string, resource: string, namespace: string): readonly KubeObject[] {

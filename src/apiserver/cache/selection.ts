@@ -134,7 +134,7 @@ function fieldNames(resource: ServedResource): ReadonlySet<string> {
     );
     found.add(NAME);
     // Cluster-scoped kinds with their own field list do not support metadata.namespace.
-    if (resource.data.namespaced || !(saysPlainly(resource) || resource.data.kind === 'ResourceSlice'))
+    if (resource.data.namespaced || !(usesShortFieldError(resource) || resource.data.kind === 'ResourceSlice'))
       found.add(NAMESPACE);
     // Kubernetes has this field internally, but does not accept it in selectors.
     found.delete('name');
@@ -158,12 +158,12 @@ const plainWords = new Set([
   'certificatesigningrequests.certificates.k8s.io',
 ]);
 
-const saysPlainly = ({ group, data, custom }: ServedResource): boolean =>
+const usesShortFieldError = ({ group, data, custom }: ServedResource): boolean =>
   custom !== undefined || plainWords.has(groupResourceName({ group, resource: data.resource }));
 
 function unknownField(resource: ServedResource, field: string): string {
   const { data, group } = resource;
-  if (saysPlainly(resource)) return `field label not supported: ${field}`;
+  if (usesShortFieldError(resource)) return `field label not supported: ${field}`;
   if (group === 'batch' && data.resource === 'jobs') return `field label ${quote(field)} not supported for Job`;
   if (data.kind === 'ResourceSlice' && group === 'resource.k8s.io') {
     return `field label not supported for ${group}/${resource.version}, Kind=${data.kind}: ${field}`;

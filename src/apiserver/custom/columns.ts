@@ -35,8 +35,8 @@ export function columnsOf(given: readonly CustomResourceColumnDefinition[]): Col
     // A CRD stored under laxer validation shows the columns before the first invalid path.
     if (!path) break;
     shown.push({ type, path });
-    const said = description || `Custom resource definition column (in JSONPath format): ${jsonPath}`;
-    definitions.push([name, type, format, priority, said]);
+    const columnDescription = description || `Custom resource definition column (in JSONPath format): ${jsonPath}`;
+    definitions.push([name, type, format, priority, columnDescription]);
   }
   return {
     definitions,

@@ -35,9 +35,9 @@ export const identity: Provider = {
 
 /**
  * Chains providers, or the keys of one provider. The first encrypts, any may decrypt, and a value decrypted by a later
- * one is stale. `nobody` is the error message if no prefix matches.
+ * one is stale. `noMatchMessage` is the error message if no prefix matches.
  */
-export function providerChain(prefix: string, providers: readonly Provider[], nobody: string): Provider {
+export function providerChain(prefix: string, providers: readonly Provider[], noMatchMessage: string): Provider {
   const [first] = providers;
   if (!first) throw new Error('no encryption provider is configured');
   const open = (data: Buffer, key: string, from: number, errors: readonly string[]): Decrypted | Promise<Decrypted> => {
@@ -57,7 +57,9 @@ export function providerChain(prefix: string, providers: readonly Provider[], no
         problems = failed(error);
       }
     }
-    throw new Error(problems.length === 0 ? nobody : problems.length === 1 ? problems[0] : `[${problems.join(', ')}]`);
+    throw new Error(
+      problems.length === 0 ? noMatchMessage : problems.length === 1 ? problems[0] : `[${problems.join(', ')}]`,
+    );
   };
   return {
     prefix,

@@ -64,9 +64,9 @@ export class Ticket<Level = unknown> {
   }
 
   decided(): void {
-    const tell = this.onDecision;
+    const notify = this.onDecision;
     this.onDecision = undefined;
-    tell?.();
+    notify?.();
   }
 }
 

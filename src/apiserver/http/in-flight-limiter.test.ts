@@ -27,11 +27,11 @@ afterEach(() => server.stop());
 
 let asked = 0;
 const stuck: (() => void)[] = [];
-const underWay = (count: number) => expect.poll(() => asked).toBe(count);
+const inFlight = (count: number) => expect.poll(() => asked).toBe(count);
 
 test('rejects requests over the limit, counting reads and writes separately', async () => {
   const held = [server.http2('GET', path), server.http2('GET', path), server.http2('DELETE', path)];
-  await underWay(3);
+  await inFlight(3);
   for (const method of ['GET', 'DELETE']) {
     const refused = await server.http2(method, path);
     expect(refused.status).toBe(429);
@@ -40,7 +40,7 @@ test('rejects requests over the limit, counting reads and writes separately', as
   }
   // Administrators and long-running requests are not counted.
   held.push(server.http2('GET', path, { 'user-agent': 'admin' }));
-  await underWay(4);
+  await inFlight(4);
   const session = server.session();
   const watching = session.request({ ':path': '/api/v1/watch/configmaps' });
   watching.on('error', () => {});
@@ -53,16 +53,16 @@ test('rejects requests over the limit, counting reads and writes separately', as
   expect((await server.http2('GET', path)).status).toBe(429);
   for (const give of stuck.splice(0)) give();
   const next = server.http2('GET', path);
-  await underWay(5);
+  await inFlight(5);
   await clock.advance(60_000);
   expect((await next).status).toBe(504);
 });
 
 test('a request times out after a minute, or after its timeout parameter', async () => {
   const usual = server.http2('GET', path);
-  await underWay(1);
+  await inFlight(1);
   const short = server.http1('GET', `${path}?timeout=2s`);
-  await underWay(2);
+  await inFlight(2);
   await clock.advance(2_000);
   const late = await short;
   expect(late.status).toBe(504);

@@ -42,7 +42,7 @@ export class InFlightLimiter {
       return () => {
         timer.stop();
         this.#short.delete(exchange);
-        this.#landed();
+        this.#onFinished();
       };
     }
     const flight = { exchange, deadline: this.#clock.now() + usual };
@@ -50,11 +50,11 @@ export class InFlightLimiter {
     this.#timer ??= this.#clock.after(usual, this.#sweep);
     return () => {
       this.#usual.delete(flight);
-      this.#landed();
+      this.#onFinished();
     };
   }
 
-  *underWay(): Generator<Exchange> {
+  *inFlight(): Generator<Exchange> {
     for (const { exchange } of this.#usual) yield exchange;
     yield* this.#short;
   }
@@ -71,7 +71,7 @@ export class InFlightLimiter {
     });
   }
 
-  #landed(): void {
+  #onFinished(): void {
     if (this.#drained.length === 0 || this.#usual.size + this.#short.size > 0) return;
     for (const tell of this.#drained.splice(0)) tell();
   }

@@ -147,7 +147,7 @@ async function serve(options: PipelineOptions, inFlightLimiter: InFlightLimiter,
     await dispatch(options, request, aggregator);
   } catch (error) {
     if (error instanceof ApiError) {
-      if (error.code === 401 && !requestor) dismiss(exchange);
+      if (error.code === 401 && !requestor) closeUnauthenticated(exchange);
       if (audited) audited.record.answersStatus(error.status);
       else if (auditor && known && !requestor)
         exchange = auditor.refused(exchange, known, error.status, received) ?? exchange;
@@ -242,7 +242,7 @@ function parseQuery(text: string): URLSearchParams {
  * Closes the connection of an unauthenticated client, since it costs the server more than the client. A client whose
  * certificate is not trusted yet also needs a new handshake.
  */
-function dismiss(exchange: Exchange): void {
+function closeUnauthenticated(exchange: Exchange): void {
   if (exchange.version === '2') exchange.connection.retire?.();
   else if (exchange.connection.peerCertificate) exchange.addHeaders({ connection: 'close' });
 }

@@ -215,7 +215,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
       // Accepted requests may use the rest of their timeout. Connections without one are closed.
       let rest: NodeJS.Timeout | undefined;
       const resetLimiter = setTimeout(async () => {
-        destroy(new Set([...inFlightLimiter.underWay()].map(({ connection }) => connection.socket)));
+        destroy(new Set([...inFlightLimiter.inFlight()].map(({ connection }) => connection.socket)));
         await inFlightLimiter.drained(limits.requestTimeoutMs);
         // Let the last responses drain.
         rest = setTimeout(() => destroy(), limits.shutdownMs);

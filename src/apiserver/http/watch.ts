@@ -134,7 +134,7 @@ class LastFrame {
 }
 
 /** The initial-events-end bookmark is useless without its annotation. */
-const saysWhereItBegan = ({ object }: Stored): boolean =>
+const isInitialEventsEnd = ({ object }: Stored): boolean =>
   object.metadata.annotations?.['k8s.io/initial-events-end'] !== undefined;
 
 const END = Buffer.from('}\n');
@@ -187,7 +187,7 @@ export async function serveWatch(
       ? (type: WatchEventType, stored: Stored): Buffer => {
           const shown = type === 'BOOKMARK' ? wholeBookmark(resource, stored, include === 'Object') : stored;
           const tableOptions = {
-            include: include === 'None' && saysWhereItBegan(shown) ? 'Metadata' : include,
+            include: include === 'None' && isInitialEventsEnd(shown) ? 'Metadata' : include,
             version: rep.metaVersion,
             now: services.clock.now(),
           };

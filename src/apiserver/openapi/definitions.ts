@@ -172,7 +172,7 @@ export class Definitions {
     // The descriptions of custom fields come from the CRD.
     const ours = owner.proto || (owner.kind && ofEveryKind.has(field.name));
     const description = field.doc ?? (ours ? this.#docs.field(owner.name, field.name) : undefined);
-    const said: Json = {
+    const keywords: Json = {
       ...(description !== undefined && { description }),
       // v2 omits defaults, because old clients filled them in themselves.
       ...(this.#v3 && defaultOf(field)),
@@ -187,9 +187,9 @@ export class Definitions {
       ...(field.patch && { 'x-kubernetes-patch-strategy': field.patch }),
     };
     // OpenAPI 3.0 ignores the siblings of a $ref.
-    if (this.#v3 && '$ref' in schema && (Object.keys(said).length > 0 || Object.keys(rest).length > 0))
-      return { ...said, allOf: [schema], ...rest };
-    return { ...said, ...schema, ...rest };
+    if (this.#v3 && '$ref' in schema && (Object.keys(keywords).length > 0 || Object.keys(rest).length > 0))
+      return { ...keywords, allOf: [schema], ...rest };
+    return { ...keywords, ...schema, ...rest };
   }
 
   /** An element of a list or map. In Go it is not a pointer, so its default is the zero value. */

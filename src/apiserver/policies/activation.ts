@@ -90,7 +90,7 @@ export class Activation {
       } catch (error) {
         const { authorizer } = this.#inputs;
         if (!(error instanceof PendingCheck) || !authorizer) throw error;
-        await authorizer.ask(error.question);
+        await authorizer.ask(error.query);
         this.#begun.clear();
         execution = begin();
       }

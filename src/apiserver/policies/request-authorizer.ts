@@ -1,15 +1,15 @@
 import {
   type AuthorizationAnswer,
+  type AuthorizationCheck,
   type AuthorizationLookup,
-  type AuthorizationQuestion,
-  questionKey,
+  checkKey,
 } from '../../cel/library/authorizer.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { serviceAccountGroups, splitServiceAccountUsername } from '../../component-base/authentication/users.ts';
 import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../interfaces/authorizer.ts';
 
 /** Maximum number of distinct authorizer checks per request. */
-const MAX_QUESTIONS = 1024;
+const MAX_CHECKS = 1024;
 
 /** Runs and caches the authorizer checks of one request's expressions. */
 export class RequestAuthorizer {
@@ -23,29 +23,29 @@ export class RequestAuthorizer {
   }
 
   /** Returns undefined if the check is asynchronous: call `ask`, then retry. */
-  readonly lookup: AuthorizationLookup = (question) => {
-    const key = questionKey(question);
+  readonly lookup: AuthorizationLookup = (query) => {
+    const key = checkKey(query);
     const known = this.#answers.get(key);
     if (known) return known;
-    const decision = this.#authorizer.authorize(this.#attributes(question));
+    const decision = this.#authorizer.authorize(this.#attributes(query));
     return decision instanceof Promise ? undefined : this.#keep(key, decision);
   };
 
-  async ask(question: AuthorizationQuestion): Promise<void> {
-    this.#keep(questionKey(question), await this.#authorizer.authorize(this.#attributes(question)));
+  async ask(query: AuthorizationCheck): Promise<void> {
+    this.#keep(checkKey(query), await this.#authorizer.authorize(this.#attributes(query)));
   }
 
   #keep(key: string, { allowed, reason, error }: AuthorizerDecision): AuthorizationAnswer {
-    if (this.#answers.size >= MAX_QUESTIONS) throw new Error('too many authorization checks in CEL expressions');
+    if (this.#answers.size >= MAX_CHECKS) throw new Error('too many authorization checks in CEL expressions');
     const answer = { allowed, reason, ...(error !== undefined && { error }) };
     this.#answers.set(key, answer);
     return answer;
   }
 
-  #attributes(question: AuthorizationQuestion): AuthorizerAttributes {
-    const { verb, path = '', group = '', resource = '', subresource = '', namespace = '', name = '' } = question;
+  #attributes(query: AuthorizationCheck): AuthorizerAttributes {
+    const { verb, path = '', group = '', resource = '', subresource = '', namespace = '', name = '' } = query;
     return {
-      user: question.user === undefined ? this.#user : accountUser(question.user),
+      user: query.user === undefined ? this.#user : accountUser(query.user),
       verb,
       group,
       version: '*',
@@ -53,8 +53,8 @@ export class RequestAuthorizer {
       subresource,
       namespace,
       name,
-      ...(question.fieldSelector && { fieldSelector: question.fieldSelector }),
-      ...(question.labelSelector && { labelSelector: question.labelSelector }),
+      ...(query.fieldSelector && { fieldSelector: query.fieldSelector }),
+      ...(query.labelSelector && { labelSelector: query.labelSelector }),
       path,
     };
   }

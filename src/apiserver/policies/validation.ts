@@ -30,7 +30,7 @@ export interface PolicyResult {
   readonly annotations: readonly (readonly [key: string, value: string])[];
 }
 
-interface Judged {
+interface Evaluation {
   readonly policy: { readonly spec: { readonly failurePolicy?: string } };
   readonly evaluator: CompiledValidatingPolicy;
 }
@@ -38,7 +38,7 @@ interface Judged {
 const nothing: PolicyResult = { denied: [], annotationErrors: [], annotations: [] };
 
 export async function evaluatePolicy(
-  { policy, evaluator }: Judged,
+  { policy, evaluator }: Evaluation,
   attributes: Attributes,
   matched: Matched,
   params: KubeObject | undefined,

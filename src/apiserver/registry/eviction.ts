@@ -52,14 +52,14 @@ export async function evictPod(
     const free = ended || pod.status?.phase === 'Pending';
     const guarded = free ? !ended : await takeFromBudget(registry, resources, deletion, pod);
     // If a precondition fails, skip the condition and let the delete report the error.
-    const marked = isMeant(entry, options) ? await mark(registry, deletion, entry, pod) : entry;
+    const marked = meetsPreconditions(entry, options) ? await mark(registry, deletion, entry, pod) : entry;
     const version = { resourceVersion: String((marked ?? entry).revision) };
     // The client's own resourceVersion is replaced only if it matched, and the condition was added since.
     const replaces = asked ? marked !== entry : guarded;
-    const careful = replaces ? { ...options, preconditions: { ...options.preconditions, ...version } } : options;
+    const guardedOptions = replaces ? { ...options, preconditions: { ...options.preconditions, ...version } } : options;
     try {
       if (!marked) throw errors.conflict(groupResourceOf(target.resource), target.name, MODIFIED);
-      await deleteObject(registry, { ...deletion, target: { ...target, subresource: '' } }, careful);
+      await deleteObject(registry, { ...deletion, target: { ...target, subresource: '' } }, guardedOptions);
       return success;
     } catch (error) {
       if (!isConflict(error) || asked || race >= MAX_RACES) throw error;
@@ -67,7 +67,7 @@ export async function evictPod(
   }
 }
 
-function isMeant({ revision, object }: Entry, { preconditions }: DeleteParameters): boolean {
+function meetsPreconditions({ revision, object }: Entry, { preconditions }: DeleteParameters): boolean {
   const { uid = object.metadata.uid, resourceVersion = String(revision) } = preconditions ?? {};
   return uid === object.metadata.uid && resourceVersion === String(revision);
 }
@@ -179,10 +179,11 @@ function decremented(budget: PodDisruptionBudget, podName: string, now: number):
 function whyNone({ status }: PodDisruptionBudget): string {
   const { desiredHealthy = 0, currentHealthy = 0, conditions = [] } = status ?? {};
   const no = 'does not allow evicting pods currently';
-  const told = conditions.find(({ type, status }) => type === 'DisruptionAllowed' && status === 'False');
-  if (told?.message && told.reason === 'SyncFailed') return `${no} because it failed sync: ${told.message}`;
+  const disallowed = conditions.find(({ type, status }) => type === 'DisruptionAllowed' && status === 'False');
+  if (disallowed?.message && disallowed.reason === 'SyncFailed')
+    return `${no} because it failed sync: ${disallowed.message}`;
   if (currentHealthy <= desiredHealthy) {
     return `needs ${desiredHealthy} healthy pods and has ${currentHealthy} currently`;
   }
-  return told?.message ? `${no} (${told.reason}): ${told.message}` : no;
+  return disallowed?.message ? `${no} (${disallowed.reason}): ${disallowed.message}` : no;
 }

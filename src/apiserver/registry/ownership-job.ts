@@ -61,7 +61,7 @@ export function runOwnershipJob(job: OwnershipJob): OwnershipResult {
     ...job.by,
     ignore: job.ignore === undefined ? undefined : FieldSet.ofText(job.ignore),
     convert: inVersion,
-    knows: versionsKnown(job.group, job.kind, schema),
+    isKnownVersion: versionsKnown(job.group, job.kind, schema),
   };
   const live = job.live === undefined ? undefined : asObject(parseExactJson(job.live));
   const given = asObject(parseExactJson(job.given));

@@ -49,7 +49,7 @@ const managerOf = ({ group, kind, schema }: OwnedKind, by: Writer): FieldManager
   subresource: by.subresource,
   apiVersion: by.apiVersion,
   convert: inVersion,
-  knows: versionsKnown(group, kind, schema),
+  isKnownVersion: versionsKnown(group, kind, schema),
   now: by.now,
   ignore: by.ignore,
 });

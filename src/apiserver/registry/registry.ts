@@ -331,7 +331,7 @@ export class Registry {
       }
       if (request) await this.admission.validate(request);
       if (pace?.over) await pace.rest();
-      if (this.#goesNow(storage, object, before)) return await this.remove(write, old, object);
+      if (this.#isReadyToDelete(storage, object, before)) return await this.remove(write, old, object);
       return await this.#put(write, object, old, reservation, pace);
     } finally {
       reservation?.done();
@@ -350,7 +350,7 @@ export class Registry {
   }
 
   /** Whether a terminating object has just lost its last finalizer. */
-  #goesNow(storage: ServedResource, object: KubeObject, old: KubeObject): boolean {
+  #isReadyToDelete(storage: ServedResource, object: KubeObject, old: KubeObject): boolean {
     return (
       old.metadata.deletionTimestamp !== undefined &&
       !object.metadata.finalizers?.length &&

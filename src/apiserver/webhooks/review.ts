@@ -72,9 +72,10 @@ export function readReview({ version, uid }: Review, mutating: boolean, value: u
   if (response.uid !== uid) {
     throw new InvalidResponseError(`expected response.uid=${quote(uid)}, got ${quote(response.uid ?? '')}`);
   }
-  const said = kindText(value);
+  const actualKind = kindText(value);
   const wanted = `${GROUP}/v1, Kind=AdmissionReview`;
-  if (said !== wanted) throw new InvalidResponseError(`expected webhook response of ${wanted}, got ${said}`);
+  if (actualKind !== wanted)
+    throw new InvalidResponseError(`expected webhook response of ${wanted}, got ${actualKind}`);
   const { patchType } = response;
   if (!mutating) {
     if (patch !== '') throw new InvalidResponseError('validating webhook may not return response.patch');

@@ -11,7 +11,7 @@ import type { FunctionDeclaration } from '../declarations/environment.ts';
 import { type CelType, structType } from '../values/types.ts';
 import { CelError, CelObject, type Value } from '../values/values.ts';
 
-export interface AuthorizationQuestion {
+export interface AuthorizationCheck {
   /** A service account to check instead of the user: "system:serviceaccount:NAMESPACE:NAME". */
   readonly user?: string;
   readonly verb: string;
@@ -32,14 +32,14 @@ export interface AuthorizationAnswer {
 }
 
 /** Returns the decision if it is known. */
-export type AuthorizationLookup = (question: AuthorizationQuestion) => AuthorizationAnswer | undefined;
+export type AuthorizationLookup = (query: AuthorizationCheck) => AuthorizationAnswer | undefined;
 
 /** Aborts an evaluation that needs an authorization decision. */
 export class PendingCheck extends Error {
-  readonly question: AuthorizationQuestion;
-  constructor(question: AuthorizationQuestion) {
+  readonly query: AuthorizationCheck;
+  constructor(query: AuthorizationCheck) {
     super('an authorization check is pending');
-    this.question = question;
+    this.query = query;
   }
 }
 
@@ -51,11 +51,11 @@ export const authorizerTypes: readonly CelType[] = [
 ];
 
 /** A partly built check, as one of the library's types. */
-class Question extends CelObject {
+class CheckBuilder extends CelObject {
   readonly type: CelType;
   readonly lookup: AuthorizationLookup;
-  readonly asked: Partial<AuthorizationQuestion>;
-  constructor(type: CelType, lookup: AuthorizationLookup, asked: Partial<AuthorizationQuestion>) {
+  readonly asked: Partial<AuthorizationCheck>;
+  constructor(type: CelType, lookup: AuthorizationLookup, asked: Partial<AuthorizationCheck>) {
     super();
     this.type = type;
     this.lookup = lookup;
@@ -64,8 +64,8 @@ class Question extends CelObject {
   override equals(other: CelObject): boolean {
     return other === this;
   }
-  with(type: string, more: Partial<AuthorizationQuestion>): Question {
-    return new Question(typeNamed(type), this.lookup, { ...this.asked, ...more });
+  with(type: string, more: Partial<AuthorizationCheck>): CheckBuilder {
+    return new CheckBuilder(typeNamed(type), this.lookup, { ...this.asked, ...more });
   }
 }
 
@@ -84,15 +84,15 @@ class Decision extends CelObject {
 }
 
 /** The value of the variable `authorizer`. */
-export const newAuthorizer = (lookup: AuthorizationLookup): Value => new Question(AUTHORIZER_TYPE, lookup, {});
+export const newAuthorizer = (lookup: AuthorizationLookup): Value => new CheckBuilder(AUTHORIZER_TYPE, lookup, {});
 
 /** The value of `authorizer.requestResource`: a check of the request's resource that lacks only the verb. */
-export const newResourceCheck = (lookup: AuthorizationLookup, asked: Partial<AuthorizationQuestion>): Value =>
-  new Question(typeNamed('ResourceCheck'), lookup, asked);
+export const newResourceCheck = (lookup: AuthorizationLookup, asked: Partial<AuthorizationCheck>): Value =>
+  new CheckBuilder(typeNamed('ResourceCheck'), lookup, asked);
 
-function check(question: Question, verb: string): Value {
-  const asked = { ...question.asked, verb };
-  const answer = question.lookup(asked);
+function check(query: CheckBuilder, verb: string): Value {
+  const asked = { ...query.asked, verb };
+  const answer = query.lookup(asked);
   if (!answer) throw new PendingCheck(asked);
   return new Decision(answer);
 }
@@ -101,13 +101,13 @@ const A = 'kubernetes.authorization.Authorizer';
 const RESOURCE = 'kubernetes.authorization.ResourceCheck';
 const DECISION = 'kubernetes.authorization.Decision';
 
-const refine = (name: string, field: keyof AuthorizationQuestion): FunctionDeclaration =>
+const refine = (name: string, field: keyof AuthorizationCheck): FunctionDeclaration =>
   declare(name, {
     [`${name.endsWith('Selector') ? `authorizer_${name.toLowerCase()}` : `resourcecheck_${name}`} ${RESOURCE}.(string) ${RESOURCE}`]:
-      (question: Question, value: string) => question.with('ResourceCheck', { [field]: value }),
+      (query: CheckBuilder, value: string) => query.with('ResourceCheck', { [field]: value }),
   });
 
-function serviceAccount(authorizer: Question, namespace: string, name: string): Value {
+function serviceAccount(authorizer: CheckBuilder, namespace: string, name: string): Value {
   const label = /^[a-z0-9](?:[-a-z0-9]*[a-z0-9])?$/;
   const subdomain = name.length <= 253 && name.split('.').every((part) => label.test(part));
   if (!subdomain) return new CelError('Invalid service account name');
@@ -117,17 +117,17 @@ function serviceAccount(authorizer: Question, namespace: string, name: string): 
 
 export const authorizerFunctions: readonly FunctionDeclaration[] = [
   declare('path', {
-    [`authorizer_path ${A}.(string) kubernetes.authorization.PathCheck`]: (authorizer: Question, path: string) =>
+    [`authorizer_path ${A}.(string) kubernetes.authorization.PathCheck`]: (authorizer: CheckBuilder, path: string) =>
       path === '' ? new CelError('path must not be empty') : authorizer.with('PathCheck', { path }),
   }),
   declare('group', {
-    [`authorizer_group ${A}.(string) kubernetes.authorization.GroupCheck`]: (authorizer: Question, group: string) =>
+    [`authorizer_group ${A}.(string) kubernetes.authorization.GroupCheck`]: (authorizer: CheckBuilder, group: string) =>
       authorizer.with('GroupCheck', { group }),
   }),
   declare('serviceAccount', { [`authorizer_serviceaccount ${A}.(string, string) ${A}`]: serviceAccount }),
   declare('resource', {
     [`groupcheck_resource kubernetes.authorization.GroupCheck.(string) ${RESOURCE}`]: (
-      group: Question,
+      group: CheckBuilder,
       resource: string,
     ) => (resource === '' ? new CelError('resource must not be empty') : group.with('ResourceCheck', { resource })),
   }),
@@ -149,8 +149,8 @@ export const authorizerFunctions: readonly FunctionDeclaration[] = [
 ];
 
 /** A cache key for a check. */
-export const questionKey = (question: AuthorizationQuestion): string =>
-  Object.entries(question)
+export const checkKey = (query: AuthorizationCheck): string =>
+  Object.entries(query)
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([field, value]) => `${field}=${quote(String(value))}`)
     .join(' ');

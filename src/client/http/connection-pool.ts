@@ -125,7 +125,7 @@ export class ConnectionPool {
       await this.#clock.sleep(GRACE_MS);
     }
     const now = this.#clock.now();
-    for (const { connection, heard } of probes) if (heard) this.#connections.set(connection, now);
+    for (const { connection, responded } of probes) if (responded) this.#connections.set(connection, now);
     const isSilent = (connection: Connection) => now - (this.#connections.get(connection) ?? now) >= IDLE_TIMEOUT_MS;
     const lost = replacement ? suspects() : suspects().filter(isSilent);
     if (replacement && lost.length > 0) this.#add(replacement);
@@ -154,11 +154,11 @@ class Probe {
   }
 
   /** Any received bytes count, because the reply may be queued behind a large response. */
-  get heard(): boolean {
+  get responded(): boolean {
     return this.#passed || this.connection.bytesRead > this.#bytesBefore;
   }
 
   get failing(): boolean {
-    return !this.connection.closed && !(this.#needsReadiness ? this.#passed : this.heard);
+    return !this.connection.closed && !(this.#needsReadiness ? this.#passed : this.responded);
   }
 }

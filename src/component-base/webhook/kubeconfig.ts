@@ -73,9 +73,9 @@ const open = (path: string, flag: string) =>
 function userOf(config: KubeconfigDocument, name: string | undefined): KubeconfigUser {
   if (name === undefined) return {};
   const user = config.entry('user', name);
-  for (const way of ['exec', 'auth-provider']) {
-    if (user[way])
-      throw config.error(`user "${name}" authenticates with "${way}", which is not supported for webhooks`);
+  for (const method of ['exec', 'auth-provider']) {
+    if (user[method])
+      throw config.error(`user "${name}" authenticates with "${method}", which is not supported for webhooks`);
   }
   const [cert, key] = [config.pem(user, 'client-certificate'), config.pem(user, 'client-key')];
   if ((cert === undefined) !== (key === undefined))

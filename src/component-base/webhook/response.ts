@@ -61,8 +61,8 @@ function refusal(status: number, type: string, body: Buffer): string {
   } catch {
     // Not JSON; may be plain text.
   }
-  const told = failure(said);
-  if (told) return told.message;
+  const statusError = failure(said);
+  if (statusError) return statusError.message;
   const isText = type === '' || type.trim().toLowerCase().startsWith('text/');
   const text = isText ? body.subarray(0, MAX_TEXT).toString().trim() : 'unknown';
   return genericStatusMessage(status, text);

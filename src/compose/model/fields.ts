@@ -28,10 +28,10 @@ export class Fields {
     for (const [key, { at }] of fields.#unread) {
       if (listed.includes(key)) warn(at, UNSUPPORTED);
       else if (!key.startsWith('x-')) {
-        const meant = fields.#known.find((known) => letters(known) === letters(key));
+        const suggestion = fields.#known.find((known) => letters(known) === letters(key));
         throw new ComposeError(
           at,
-          `unknown key: ${meant ? `did you mean "${meant}"?` : 'check its spelling and indentation'}`,
+          `unknown key: ${suggestion ? `did you mean "${suggestion}"?` : 'check its spelling and indentation'}`,
         );
       }
     }

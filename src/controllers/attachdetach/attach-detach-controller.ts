@@ -56,7 +56,7 @@ class AttachDetach {
   /** When each attachment became unused, in milliseconds since the epoch. */
   readonly #unneeded = new Map<string, number>();
   /** The last event message per node, by attachment and pod. */
-  readonly #told = new Map<string, ReadonlyMap<string, string>>();
+  readonly #reported = new Map<string, ReadonlyMap<string, string>>();
 
   constructor(context: ControllerContext) {
     const { informers, metrics } = context;
@@ -197,14 +197,14 @@ class AttachDetach {
   ): Promise<void> {
     const before = new Set(node.status.volumesAttached?.map(({ name }) => name));
     const attached: AttachedVolume[] = [];
-    const news: DesiredVolume[] = [];
+    const newVolumes: DesiredVolume[] = [];
     for (const one of there) {
       const csi = this.#volumes.store.get('', one.spec.source.persistentVolumeName ?? '')?.spec.csi;
       if (!csi || !one.status.attached || leaving.includes(one)) continue;
       const name = uniqueVolumeName(csi.driver, csi.volumeHandle);
       attached.push({ name, devicePath: '' });
       const awaited = wanted.get(one.metadata.name);
-      if (awaited && !before.has(name)) news.push(awaited);
+      if (awaited && !before.has(name)) newVolumes.push(awaited);
     }
     attached.sort((a, b) => (a.name < b.name ? -1 : 1));
     if (deepEqual(attached, node.status.volumesAttached ?? [])) return;
@@ -212,7 +212,7 @@ class AttachDetach {
     await this.#context.client
       .resource(nodes)
       .patch('', node.metadata.name, { type: 'merge', body }, { subresource: 'status' });
-    for (const { pods, volume } of news) {
+    for (const { pods, volume } of newVolumes) {
       const message = `AttachVolume.Attach succeeded for volume ${quote(volume.metadata.name)} `;
       for (const pod of pods) this.#recorder.event(pod, 'Normal', 'SuccessfulAttachVolume', message);
     }
@@ -283,15 +283,15 @@ class AttachDetach {
 
   /** Records each problem once for as long as it lasts. */
   #recordProblems(nodeName: string, problems: readonly Problem[]): void {
-    const before = this.#told.get(nodeName);
-    const told = new Map<string, string>();
+    const before = this.#reported.get(nodeName);
+    const reported = new Map<string, string>();
     for (const { name, pod, message } of problems) {
       const key = `${name} ${pod.metadata.uid}`;
-      told.set(key, message);
+      reported.set(key, message);
       if (before?.get(key) !== message) this.#recorder.event(pod, 'Warning', 'FailedAttachVolume', message);
     }
-    if (told.size > 0) this.#told.set(nodeName, told);
-    else this.#told.delete(nodeName);
+    if (reported.size > 0) this.#reported.set(nodeName, reported);
+    else this.#reported.delete(nodeName);
   }
 }
 

@@ -29,9 +29,9 @@ export class FailedPodBackoff {
 
   /** Entries are only roughly in time order, but checking the first few is enough to bound the map. */
   #forgetOld(now: number): void {
-    let looked = 0;
+    let examined = 0;
     for (const [key, { at }] of this.#entries) {
-      if (looked++ > 10) return;
+      if (examined++ > 10) return;
       if (now - at >= 2 * MAX_BACKOFF_MS) this.#entries.delete(key);
     }
   }

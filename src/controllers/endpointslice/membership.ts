@@ -24,17 +24,17 @@ export class ServiceMembership {
 
   /** Calls `changed` with the key of each Service whose endpoints a change of a pod may concern. */
   observer(changed: (key: string) => void): ResourceEventHandler<Pod> {
-    const tell = (pod: Pod) => this.servicesOf(pod).forEach(changed);
+    const notify = (pod: Pod) => this.servicesOf(pod).forEach(changed);
     return {
-      onAdd: tell,
+      onAdd: notify,
       onUpdate: (before, pod) => {
         if (this.#services.store.countIn(pod.metadata.namespace ?? '') === 0) return;
         const relabelled = !deepEqual(before.metadata.labels, pod.metadata.labels);
         if (!relabelled && !endpointChanged(before, pod)) return;
-        tell(pod);
-        if (relabelled) tell(before);
+        notify(pod);
+        if (relabelled) notify(before);
       },
-      onDelete: tell,
+      onDelete: notify,
     };
   }
 }

@@ -45,14 +45,14 @@ export function startNamespaceController(context: ControllerContext): Controller
       isSameNamespace,
     });
     const conditions = deletionConditions(namespace.status.conditions ?? [], left, now);
-    const told = await tell(namespace, conditions);
+    const updated = await writeConditions(namespace, conditions);
     const problems = [...(left.undiscovered.length > 0 ? [discoveryProblem(left.undiscovered)] : []), ...left.failures];
     if (problems.length > 0) throw new Error(`deletion of namespace ${name} failed: ${problems.join(', ')}`);
     if (left.estimate > 0) {
       queue.addAfter(name, (Math.floor(left.estimate / 2) + 1) * 1000);
       return;
     }
-    await finalize(told);
+    await finalize(updated);
   }
 
   async function live(name: string): Promise<Namespace | undefined> {
@@ -64,7 +64,10 @@ export function startNamespaceController(context: ControllerContext): Controller
     }
   }
 
-  async function tell(namespace: Namespace, conditions: Namespace['status']['conditions']): Promise<Namespace> {
+  async function writeConditions(
+    namespace: Namespace,
+    conditions: Namespace['status']['conditions'],
+  ): Promise<Namespace> {
     if (conditions === namespace.status.conditions) return namespace;
     const status = { ...namespace.status, phase: 'Terminating' as const, conditions };
     return client.resource(namespaces).updateStatus({ ...namespace, status });

@@ -110,11 +110,11 @@ class NodeLifecycleController {
 
   async reconcile(name: string, queue: WorkQueue): Promise<void> {
     const node = this.nodes.store.get('', name);
-    const heard = this.#heartbeats.get(name);
-    if (!node || heard === undefined) return;
+    const lastHeartbeat = this.#heartbeats.get(name);
+    if (!node || lastHeartbeat === undefined) return;
     const ready = readyCondition(node);
     if (ready?.status !== 'Unknown') {
-      const left = heard + (ready ? GRACE_MS : STARTUP_GRACE_MS) - this.#context.clock.now();
+      const left = lastHeartbeat + (ready ? GRACE_MS : STARTUP_GRACE_MS) - this.#context.clock.now();
       if (left < 0) {
         await this.#markUnreachable(node);
         return; // The update's event requeues the node.

@@ -12,16 +12,16 @@ export interface Outcome {
 
 /** HPA metrics, under kube-controller-manager's names. */
 export class AutoscalerMetrics {
-  readonly #looks: Values;
-  readonly #looksTook: Histogram;
+  readonly #reconciliations: Values;
+  readonly #reconciliationSeconds: Histogram;
   readonly #computations: Values;
   readonly #computationsTook: Histogram;
   readonly #autoscalers: Values;
   readonly #desired: Values;
 
   constructor(registry: Registry) {
-    this.#looks = registry.counter(`${PREFIX}reconciliations_total`, '[BETA] Number of HPA reconciliations.');
-    this.#looksTook = registry.histogram(
+    this.#reconciliations = registry.counter(`${PREFIX}reconciliations_total`, '[BETA] Number of HPA reconciliations.');
+    this.#reconciliationSeconds = registry.histogram(
       `${PREFIX}reconciliation_duration_seconds`,
       '[BETA] Duration of HPA reconciliations in seconds.',
       bounds,
@@ -44,8 +44,8 @@ export class AutoscalerMetrics {
 
   reconciled(outcome: Outcome, milliseconds: number): void {
     const labels = labelText({ ...outcome });
-    this.#looks.add(labels);
-    this.#looksTook.observe(labels, milliseconds / 1000);
+    this.#reconciliations.add(labels);
+    this.#reconciliationSeconds.observe(labels, milliseconds / 1000);
   }
 
   computed(outcome: Outcome, type: string, milliseconds: number): void {

@@ -104,7 +104,7 @@ const replicas = async () => (await cluster.get(deployments, 'web')).spec.replic
 const status = async (name = 'hpa') => (await cluster.get(horizontalpodautoscalers, name)).status;
 const conditions = async (name = 'hpa') =>
   (await status(name)).conditions?.map((one) => `${one.type}=${one.status} ${one.reason}: ${one.message}`);
-const told = async () =>
+const eventMessage = async () =>
   (await cluster.events()).filter((event) => !/^S(calingReplicaSet|uccessfulCreate|uccessfulDelete)/.test(event));
 
 test('scales towards the target every 15 s, and down after five minutes of stabilization', async () => {
@@ -139,7 +139,7 @@ test('scales towards the target every 15 s, and down after five minutes of stabi
   );
   await pass(45);
   expect(await replicas()).toBe(1);
-  expect(await told()).toEqual([
+  expect(await eventMessage()).toEqual([
     'SuccessfulRescale: New size: 4; reason: cpu resource utilization (percentage of request) above target',
     'SuccessfulRescale: New size: 1; reason: All metrics below target',
   ]);
@@ -157,7 +157,7 @@ test('reports missing metrics in conditions and events', async () => {
     `ScalingActive=False FailedGetResourceMetric: the HPA was unable to compute the replica count: ${why}`,
   ]);
   expect(await status()).toMatchObject({ currentReplicas: 1, desiredReplicas: 0, currentMetrics: [{ type: '' }] });
-  expect(await told()).toEqual([
+  expect(await eventMessage()).toEqual([
     `FailedGetResourceMetric: ${why}`,
     `FailedComputeMetricsReplicas: invalid metrics (1 invalid out of 1), first error is: failed to get cpu resource metric value: ${why}`,
   ]);
@@ -174,7 +174,7 @@ test('reports a target that is missing or has no scale subresource', async () =>
   expect(await able('gone')).toBe(`${cannot}deployments.apps "web" not found`);
   expect(await able('unknown')).toBe(`${cannot}no matches for kind "Thing" in group "example.com"`);
   expect(await able('unscalable')).toBe(`${cannot}the server could not find the requested resource`);
-  expect(await told()).toContain('FailedGetScale: deployments.apps "web" not found');
+  expect(await eventMessage()).toContain('FailedGetScale: deployments.apps "web" not found');
 });
 
 test('enforces minReplicas and maxReplicas without metrics', async () => {
@@ -189,7 +189,7 @@ test('enforces minReplicas and maxReplicas without metrics', async () => {
   await pass();
   expect(await replicas()).toBe(2);
   expect(asked).toEqual([]);
-  expect(await told()).toEqual([
+  expect(await eventMessage()).toEqual([
     'SuccessfulRescale: New size: 3; reason: Current number of replicas below Spec.MinReplicas',
     'SuccessfulRescale: New size: 2; reason: Current number of replicas above Spec.MaxReplicas',
   ]);
@@ -250,7 +250,7 @@ test('uses the largest proposal, and does not scale down while a metric is unava
   }));
   await pass();
   expect(await replicas()).toBe(4);
-  expect(await told()).toContain(
+  expect(await eventMessage()).toContain(
     'SuccessfulRescale: New size: 7; reason: external metric queue(&LabelSelector{MatchLabels:map[string]string{q: a,},MatchExpressions:[]LabelSelectorRequirement{},}) above target',
   );
 });
@@ -264,7 +264,7 @@ test('does not scale pods that another autoscaler also selects', async () => {
   await pass(30);
   const why = 'pods by selector app=web are controlled by multiple HPAs: [test/a test/b]';
   expect(await conditions('a')).toContain(`ScalingActive=False AmbiguousSelector: ${why}`);
-  expect(await told()).toContain(`AmbiguousSelector: ${why}`);
+  expect(await eventMessage()).toContain(`AmbiguousSelector: ${why}`);
   await cluster.client.resource(horizontalpodautoscalers).delete(NAMESPACE, 'b');
   await pass();
   expect(await conditions('a')).toContain(

@@ -263,7 +263,7 @@ class HorizontalPodAutoscalerController {
         // Keeps the statuses aligned with `spec.metrics`.
         statuses.push({ type: '' });
         errors.push(error);
-        this.#recorder.event(autoscaler, 'Warning', error.reason, error.told);
+        this.#recorder.event(autoscaler, 'Warning', error.reason, error.eventMessage);
         took({ action: 'none', error: 'internal' });
       }
     }
@@ -271,10 +271,10 @@ class HorizontalPodAutoscalerController {
     const [first] = errors;
     // Do not scale down while a metric is unavailable: it might need the current replicas.
     if (!most || (first && most.replicas < target.specReplicas)) {
-      const { reason = '', told = '', message = '' } = first ?? {};
+      const { reason = '', eventMessage = '', message = '' } = first ?? {};
       setStatus('ScalingActive', false, {
         reason,
-        message: `the HPA was unable to compute the replica count: ${told}`,
+        message: `the HPA was unable to compute the replica count: ${eventMessage}`,
       });
       throw new Failure(
         `invalid metrics (${errors.length} invalid out of ${metrics.length}), first error is: ${message}`,
@@ -295,11 +295,11 @@ class HorizontalPodAutoscalerController {
     setStatus: SetCondition,
   ): Target {
     const { namespace = '' } = autoscaler.metadata;
-    const fail = (reason: string, message: string, told = message): never => {
+    const fail = (reason: string, message: string, eventMessage = message): never => {
       this.#recorder.event(autoscaler, 'Warning', reason, message);
       setStatus('ScalingActive', false, {
         reason: reason === 'SelectorRequired' ? 'InvalidSelector' : reason,
-        message: told,
+        message: eventMessage,
       });
       throw new Failure(message);
     };
@@ -347,8 +347,8 @@ class HorizontalPodAutoscalerController {
       });
     } catch (error) {
       const message = messageOf(error);
-      const told = `New size: ${replicas}; reason: ${why}; error: ${message}`;
-      this.#recorder.event(autoscaler, 'Warning', 'FailedRescale', told);
+      const eventMessage = `New size: ${replicas}; reason: ${why}; error: ${message}`;
+      this.#recorder.event(autoscaler, 'Warning', 'FailedRescale', eventMessage);
       setStatus('AbleToScale', false, {
         reason: 'FailedUpdateScale',
         message: `the HPA controller was unable to update the target scale: ${message}`,

@@ -55,13 +55,13 @@ export class MetricError extends Error {
   /**
    * The message of the event and the condition. The error's own message is for the log and the summary of all metrics.
    */
-  readonly told: string;
+  readonly eventMessage: string;
 
-  constructor(reason: string, told: string, message: string) {
+  constructor(reason: string, eventMessage: string, message: string) {
     super(message);
     this.name = 'MetricError';
     this.reason = reason;
-    this.told = told;
+    this.eventMessage = eventMessage;
   }
 }
 
@@ -87,13 +87,13 @@ export async function evaluate(metric: MetricSpec, situation: MetricContext): Pr
   if (type === 'Pods' && pods) return ofPods(pods, situation);
   if (type === 'Object' && object) return ofObject(object, situation);
   if (type === 'External' && external) return ofExternal(external, situation);
-  const told = `unknown metric source type "${type}"`;
-  throw new MetricError('InvalidMetricSourceType', told, told);
+  const eventMessage = `unknown metric source type "${type}"`;
+  throw new MetricError('InvalidMetricSourceType', eventMessage, eventMessage);
 }
 
 async function ofResource({ name, target }: ResourceMetricSource, situation: MetricContext): Promise<MetricProposal> {
   const proposal = await fromUsage(name, target, undefined, situation).catch(
-    failed('FailedGetResourceMetric', (told) => `failed to get ${name} resource metric value: ${told}`),
+    failed('FailedGetResourceMetric', (eventMessage) => `failed to get ${name} resource metric value: ${eventMessage}`),
   );
   return {
     replicas: proposal.replicas,
@@ -107,7 +107,10 @@ async function ofContainer(
   situation: MetricContext,
 ): Promise<MetricProposal> {
   const proposal = await fromUsage(name, target, container, situation).catch(
-    failed('FailedGetContainerResourceMetric', (told) => `failed to get ${container} container metric value: ${told}`),
+    failed(
+      'FailedGetContainerResourceMetric',
+      (eventMessage) => `failed to get ${container} container metric value: ${eventMessage}`,
+    ),
   );
   return {
     replicas: proposal.replicas,
@@ -158,7 +161,7 @@ async function ofPods({ metric, target }: PodsMetricSource, situation: MetricCon
     return replicasForPods(measured(samples, situation, false), gauge);
   };
   const { replicas, usage } = await propose().catch(
-    failed('FailedGetPodsMetric', (told) => `failed to get pods metric value: ${told}`),
+    failed('FailedGetPodsMetric', (eventMessage) => `failed to get pods metric value: ${eventMessage}`),
   );
   const status = { type: 'Pods', pods: { metric, current: { averageValue: milli(usage) } } };
   return { replicas, name: `pods metric ${metric.name}`, status };
@@ -177,8 +180,8 @@ async function ofObject(
     });
   const average = target.averageValue !== undefined;
   const { replicas, current } = await fromAmount(read, target, situation, 'object').catch(
-    failed('FailedGetObjectMetric', (told) => {
-      const why = average ? `failed to get ${metric.name} object metric: ${told}` : told;
+    failed('FailedGetObjectMetric', (eventMessage) => {
+      const why = average ? `failed to get ${metric.name} object metric: ${eventMessage}` : eventMessage;
       return `failed to get object metric value: ${why}`;
     }),
   );
@@ -198,10 +201,10 @@ async function ofExternal({ metric, target }: ExternalMetricSource, situation: M
     return values.reduce((sum, value) => sum + value, 0n);
   };
   const { replicas, current } = await fromAmount(read, target, situation, 'external').catch(
-    failed('FailedGetExternalMetric', (told) => {
+    failed('FailedGetExternalMetric', (eventMessage) => {
       const what =
         target.averageValue === undefined ? `external metric ${metric.name}` : `${metric.name} external metric`;
-      return `failed to get ${metric.name} external metric value: failed to get ${what}: ${told}`;
+      return `failed to get ${metric.name} external metric value: failed to get ${what}: ${eventMessage}`;
     }),
   );
   return { replicas, name: nameOf(metric), status: { type: 'External', external: { metric, current } } };
@@ -240,9 +243,9 @@ const because = (what: string) => (error: unknown) => {
   throw new Error(`${what}: ${messageOf(error)}`);
 };
 
-const failed = (reason: string, sentence: (told: string) => string) => (error: unknown) => {
-  const told = messageOf(error);
-  throw new MetricError(reason, told, sentence(told));
+const failed = (reason: string, sentence: (eventMessage: string) => string) => (error: unknown) => {
+  const eventMessage = messageOf(error);
+  throw new MetricError(reason, eventMessage, sentence(eventMessage));
 };
 
 const selectorOf = ({ selector }: MetricIdentifier): Selector =>

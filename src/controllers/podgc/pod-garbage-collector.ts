@@ -47,7 +47,7 @@ export function startPodGarbageCollector(
   const failures = count('force_delete_pod_errors_total', 'Those that could not be.');
 
   function observe(queue: WorkQueue): (() => void)[] {
-    const lookAtPod = (pod: Pod) => {
+    const enqueuePod = (pod: Pod) => {
       const { nodeName } = pod.spec;
       const node = nodeName ? allNodes.store.get('', nodeName) : undefined;
       if (nodeName && !node) queue.addAfter(keyFor({ about: 'orphaned', node: nodeName }), QUARANTINE_MS);
@@ -59,14 +59,14 @@ export function startPodGarbageCollector(
         queue.addAfter(keyFor({ about: 'terminated' }), PERIOD_MS);
       }
     };
-    const lookAtNode = (node: Node) => {
+    const enqueueNode = (node: Node) => {
       if (isOutOfService(node)) queue.add(keyFor({ about: 'out-of-service', node: node.metadata.name }));
     };
     return [
-      allPods.addHandler({ onAdd: lookAtPod, onUpdate: (_, pod) => lookAtPod(pod) }),
+      allPods.addHandler({ onAdd: enqueuePod, onUpdate: (_, pod) => enqueuePod(pod) }),
       allNodes.addHandler({
-        onAdd: lookAtNode,
-        onUpdate: (_, node) => lookAtNode(node),
+        onAdd: enqueueNode,
+        onUpdate: (_, node) => enqueueNode(node),
         onDelete: ({ metadata: { name } }) => {
           if (podsOnNode(allPods, name).length > 0)
             queue.addAfter(keyFor({ about: 'orphaned', node: name }), QUARANTINE_MS);
@@ -85,8 +85,8 @@ export function startPodGarbageCollector(
       case 'out-of-service': {
         const node = allNodes.store.get('', work.node);
         if (!node || !isOutOfService(node)) return;
-        const doomed = podsOnNode(allPods, work.node).filter((pod) => pod.metadata.deletionTimestamp);
-        for (const pod of doomed.sort(evictedFirst)) await remove(pod, work.about);
+        const terminating = podsOnNode(allPods, work.node).filter((pod) => pod.metadata.deletionTimestamp);
+        for (const pod of terminating.sort(evictedFirst)) await remove(pod, work.about);
         return;
       }
       case 'unscheduled': {

@@ -138,9 +138,9 @@ class ReplicaController<T extends KubeObject> {
     const selector = labelSelector(this.#kind.replicas(set).spec.selector);
     const matches = ({ one }: TallyEntry<Pod>) => selector.matches(one.metadata.labels);
     const own = podTallyOf(this.pods, set);
-    const strangers = own.filter((pods) => !matches(pods));
+    const unmatched = own.filter((pods) => !matches(pods));
     const orphans = orphanTallyOf(this.pods, set.metadata.namespace).filter(matches);
-    if (set.metadata.deletionTimestamp || ![...strangers, ...orphans].some(({ one }) => isPodActive(one))) {
+    if (set.metadata.deletionTimestamp || ![...unmatched, ...orphans].some(({ one }) => isPodActive(one))) {
       const list = () => {
         const all = controlledBy(this.pods, set);
         return podTallyOf(this.pods, set).every(matches)
@@ -180,10 +180,10 @@ class ReplicaController<T extends KubeObject> {
 
   async #delete(key: string, set: T, active: readonly Pod[], count: number): Promise<unknown> {
     const now = this.#context.clock.now();
-    const doomed = podsToDelete(active, this.#related(set), count, now);
-    if (count < active.length) this.#metrics?.scaledDown(active, doomed, now);
-    this.#expectations.expect(key, 0, doomed.map(keyOf));
-    return this.#expectedPods.delete(key, set, doomed);
+    const toDelete = podsToDelete(active, this.#related(set), count, now);
+    if (count < active.length) this.#metrics?.scaledDown(active, toDelete, now);
+    this.#expectations.expect(key, 0, toDelete.map(keyOf));
+    return this.#expectedPods.delete(key, set, toDelete);
   }
 
   /** Pods of all sets with the same controller, such as a Deployment's old and new ReplicaSets. */

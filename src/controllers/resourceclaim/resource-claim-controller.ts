@@ -46,15 +46,15 @@ export function startResourceClaimController(context: ControllerContext): Contro
         for (const name of resourceClaimNamesOf(pod)) queue.add(`claim:${pod.metadata.namespace}/${name}`);
       } else if (!pod.metadata.deletionTimestamp) queue.add(`pod:${keyOf(pod)}`);
     };
-    const lookAtAll = (some: readonly Pod[]) => {
+    const enqueueAll = (some: readonly Pod[]) => {
       for (const pod of some) enqueue(pod);
     };
     const claimChanged = (claim: ResourceClaim) => {
       podClaims.seen(claim);
       queue.add(`claim:${keyOf(claim)}`);
-      lookAtAll(podsWithClaim(allPods, claim));
+      enqueueAll(podsWithClaim(allPods, claim));
     };
-    const templateChanged = (template: KubeObject) => lookAtAll(allPods.store.byIndex(TEMPLATE, keyOf(template)));
+    const templateChanged = (template: KubeObject) => enqueueAll(allPods.store.byIndex(TEMPLATE, keyOf(template)));
     return [
       allPods.addHandler({
         onAdd: (pod) => enqueue(pod),
@@ -76,7 +76,7 @@ export function startResourceClaimController(context: ControllerContext): Contro
         },
         onDelete: (claim) => {
           pending.count(claim, -1);
-          lookAtAll(podsWithClaim(allPods, claim));
+          enqueueAll(podsWithClaim(allPods, claim));
         },
       }),
       templates.addHandler({ onAdd: templateChanged, onUpdate: (_, template) => templateChanged(template) }),

@@ -54,14 +54,14 @@ export function observePods<O extends KubeObject>(options: ObservePodsOptions<O>
     else wake(owner);
   };
 
-  const goes = (pod: Pod) => {
+  const onPodGone = (pod: Pod) => {
     const owner = ownerOf(pod);
     if (owner) observed(owner, (key) => expectations.deletionObserved(key, keyOf(pod)));
   };
 
   return pods.addHandler({
     onAdd: (pod) => {
-      if (pod.metadata.deletionTimestamp) return goes(pod);
+      if (pod.metadata.deletionTimestamp) return onPodGone(pod);
       if (!controllerOf(pod)) return wakeAdopters(pod);
       const owner = ownerOf(pod);
       if (owner) observed(owner, (key) => expectations.creationObserved(key));
@@ -74,7 +74,7 @@ export function observePods<O extends KubeObject>(options: ObservePodsOptions<O>
         const previous = ownerOf(before);
         if (previous) queue.add(keyOf(previous));
       }
-      if (pod.metadata.deletionTimestamp) return goes(pod);
+      if (pod.metadata.deletionTimestamp) return onPodGone(pod);
       if (controllerOf(pod)) {
         const owner = ownerOf(pod);
         if (owner) wake(owner);
@@ -82,6 +82,6 @@ export function observePods<O extends KubeObject>(options: ObservePodsOptions<O>
         wakeAdopters(pod);
       }
     },
-    onDelete: goes,
+    onDelete: onPodGone,
   });
 }

@@ -41,7 +41,7 @@ class TaintEvictionController {
   /** Eviction times of pods with tolerationSeconds. */
   readonly #scheduled = new Map<string, number>();
   /** UIDs of pods whose eviction event has been recorded. */
-  readonly #told = new Set<string>();
+  readonly #reported = new Set<string>();
 
   constructor(context: ControllerContext) {
     this.#context = context;
@@ -67,7 +67,7 @@ class TaintEvictionController {
           if (moved || !deepEqual(before.spec.tolerations, pod.spec.tolerations)) enqueue(pod);
         },
         onDelete: (pod) => {
-          this.#told.delete(pod.metadata.uid);
+          this.#reported.delete(pod.metadata.uid);
           this.#cancel(keyOf(pod));
         },
       }),
@@ -108,8 +108,8 @@ class TaintEvictionController {
   async #evict(pod: Pod, due: number): Promise<void> {
     const { uid, deletionTimestamp } = pod.metadata;
     if (deletionTimestamp !== undefined) return;
-    if (!this.#told.has(uid)) {
-      this.#told.add(uid);
+    if (!this.#reported.has(uid)) {
+      this.#reported.add(uid);
       this.#recordEvent(keyOf(pod), 'Marking for deletion Pod');
     }
     const { client, clock } = this.#context;

@@ -10,16 +10,16 @@ import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
  */
 export function startVolumeExpandController(context: ControllerContext): ControllerHandle {
   const recorder = context.recorder.as('volume_expand');
-  const tell = (claim: PersistentVolumeClaim) => {
+  const onResizeRequest = (claim: PersistentVolumeClaim) => {
     if (claim.status.phase !== 'Bound' || compareQuantities(requested(claim), storageOf(claim.status.capacity)) <= 0)
       return;
     const message = 'waiting for an external controller to expand this PVC';
     recorder.event(claim, 'Normal', 'ExternalExpanding', message);
   };
   const remove = context.informers.informer(persistentvolumeclaims).addHandler({
-    onAdd: tell,
+    onAdd: onResizeRequest,
     onUpdate: (before, claim) => {
-      if (compareQuantities(requested(claim), requested(before)) > 0) tell(claim);
+      if (compareQuantities(requested(claim), requested(before)) > 0) onResizeRequest(claim);
     },
   });
   return {

@@ -27,7 +27,7 @@ export async function bridgeCommand(
   onOutputEnd?: () => void,
 ): Promise<void> {
   const { session, channels, streams } = bridge;
-  let said = '';
+  let statusText = '';
   let open = 0;
   const output = (channel: number, name: string) => {
     open++;
@@ -41,8 +41,8 @@ export async function bridgeCommand(
     streams.set(channel, session.open({ streamType: name }, { data: () => {}, end: () => {} }));
   };
   const finish = () => {
-    if (said === '') return bridge.hangUp(); // no exit status from the runtime, so abort instead of implying success
-    const words = protocol.status ? said : messageOf(said);
+    if (statusText === '') return bridge.hangUp(); // no exit status from the runtime, so abort instead of implying success
+    const words = protocol.status ? statusText : messageOf(statusText);
     if (words) channels.send(ERROR, Buffer.from(words));
     bridge.end();
   };
@@ -52,7 +52,7 @@ export async function bridgeCommand(
     { streamType: 'error' },
     {
       data: (chunk) => {
-        if (said.length < MAX_STATUS_BYTES) said += chunk.toString();
+        if (statusText.length < MAX_STATUS_BYTES) statusText += chunk.toString();
       },
       end: () => {
         if (--open === 0) finish();

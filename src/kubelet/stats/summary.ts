@@ -100,7 +100,7 @@ export class StatsSummary {
       },
       pods: await Promise.all(
         pods.map(async ({ pod, containers }, i) => {
-          const told = ofPods[i];
+          const podStats = ofPods[i];
           const disks = await Promise.all(
             containers.map(async ({ id, name }) => ({
               rootfs: byContainer.get(id) ?? none,
@@ -119,8 +119,8 @@ export class StatsSummary {
               })),
           ]);
           return {
-            ...told,
-            containers: told?.containers.map((container, j) => ({
+            ...podStats,
+            containers: podStats?.containers.map((container, j) => ({
               ...container,
               rootfs: part(disks[j]?.rootfs ?? none),
               logs: part(disks[j]?.logs ?? none),

@@ -5,13 +5,13 @@ import { watchClockJumps } from './clock-jumps.ts';
 it.each([3_600_000, -3_600_000])('detects a jump of %i ms once', async (jump) => {
   const clock = new FakeClock();
   let offset = 0;
-  const jumped = vi.fn();
-  const watch = watchClockJumps({ now: () => clock.now() + offset, after: (ms, run) => clock.after(ms, run) }, jumped);
+  const onJump = vi.fn();
+  const watch = watchClockJumps({ now: () => clock.now() + offset, after: (ms, run) => clock.after(ms, run) }, onJump);
   await clock.advance(10_000);
-  expect(jumped).not.toHaveBeenCalled();
+  expect(onJump).not.toHaveBeenCalled();
   offset = jump;
   await clock.advance(10_000);
-  expect(jumped).toHaveBeenCalledOnce();
+  expect(onJump).toHaveBeenCalledOnce();
   watch.stop();
   expect(clock.pending).toBe(0);
 });

@@ -4,15 +4,15 @@ const INTERVAL = 2_000;
 const TOLERANCE = 5_000;
 
 /**
- * Calls `jumped` when the wall clock diverges from timers: after a suspend, a pause or a clock step. Timers set for a
+ * Calls `onJump` when the wall clock diverges from timers: after a suspend, a pause or a clock step. Timers set for a
  * wall-clock time (token refresh, pod deadlines) are then wrong.
  */
-export function watchClockJumps(clock: Pick<Clock, 'now' | 'after'>, jumped: () => void): Timer {
+export function watchClockJumps(clock: Pick<Clock, 'now' | 'after'>, onJump: () => void): Timer {
   const arm = (): Timer => {
     const expected = clock.now() + INTERVAL;
     return clock.after(INTERVAL, () => {
       timer = arm();
-      if (Math.abs(clock.now() - expected) > TOLERANCE) jumped();
+      if (Math.abs(clock.now() - expected) > TOLERANCE) onJump();
     });
   };
   let timer = arm();

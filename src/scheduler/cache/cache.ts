@@ -57,12 +57,12 @@ export class Cache implements NodeIndex {
   setNode(node: Node): void {
     const info = this.#infoOf(node.metadata.name);
     if (!info.node || zoneOf(info.node) !== zoneOf(node)) this.#list = undefined;
-    const isNews = !info.node || !isIrrelevantUpdate(info.node, node);
+    const isRelevant = !info.node || !isIrrelevantUpdate(info.node, node);
     if (!info.node || !isPlacedTheSame(info.node, node)) this.placesVersion++;
     this.#offers.remove(info);
     info.setNode(node);
     this.#offers.add(info);
-    if (!isNews) return;
+    if (!isRelevant) return;
     this.version++;
     this.changes.add(info);
   }
@@ -191,8 +191,8 @@ export class Cache implements NodeIndex {
 
 /** Pod selection depends on the labels and on whether the pod is terminating. */
 function isSelectedTheSame({ metadata: a }: Pod, { metadata: b }: Pod): boolean {
-  const goes = (a.deletionTimestamp === undefined) !== (b.deletionTimestamp === undefined);
-  return !goes && deepEqual(a.labels, b.labels);
+  const deletionChanged = (a.deletionTimestamp === undefined) !== (b.deletionTimestamp === undefined);
+  return !deletionChanged && deepEqual(a.labels, b.labels);
 }
 
 /** Ignores nodeName: the generation counts spec changes, but binding does not increment it. */

@@ -11,11 +11,11 @@ interface WaitOptions {
 
 /** Waiters for object updates, by key. */
 export class ObjectWaiters {
-  readonly #looks = new Map<string, Set<() => void>>();
+  readonly #waiters = new Map<string, Set<() => void>>();
 
   /** Call when the object has changed. */
   wake(key: string): void {
-    for (const check of [...(this.#looks.get(key) ?? [])]) check();
+    for (const check of [...(this.#waiters.get(key) ?? [])]) check();
   }
 
   /** Checks `isDone` now and after each change of one of the objects. Rejects if it throws, or on timeout. */
@@ -37,15 +37,15 @@ export class ObjectWaiters {
         };
         timer = clock.after(timeoutMs, () => reject(new Error(late)));
         signal.addEventListener('abort', () => reject(new Error('pod does not exist any more')), { once: true });
-        for (const key of keys) this.#looks.set(key, (this.#looks.get(key) ?? new Set()).add(check));
+        for (const key of keys) this.#waiters.set(key, (this.#waiters.get(key) ?? new Set()).add(check));
         check();
       });
     } finally {
       timer?.stop();
       for (const key of keys) {
-        const looks = this.#looks.get(key);
-        looks?.delete(check);
-        if (looks?.size === 0) this.#looks.delete(key);
+        const waiters = this.#waiters.get(key);
+        waiters?.delete(check);
+        if (waiters?.size === 0) this.#waiters.delete(key);
       }
     }
   }

@@ -194,7 +194,7 @@ async function compare(seed: number, clusters: number, seen: Set<string | number
     const pod = podWith([...facts.bound, ...facts.unbound], {
       resourceClaims: c.maybe(0.5, () => [{ name, resourceClaimName: name }]),
     });
-    const said = new Map(
+    const results = new Map(
       explainPlacement(compileProfile(profile), podInfo(pod), cache.nodes).map((verdict) => [
         verdict.node,
         'refusals' in verdict
@@ -202,8 +202,8 @@ async function compare(seed: number, clusters: number, seen: Set<string | number
           : (verdict.scores.find(({ plugin }) => plugin === 'DynamicResources')?.score ?? 0),
       ]),
     );
-    expect(said, `seed ${seed}, cluster ${i}`).toEqual(byThePlainRules(facts, nodes, placed, pod));
-    for (const one of said.values()) seen.add(one);
+    expect(results, `seed ${seed}, cluster ${i}`).toEqual(byThePlainRules(facts, nodes, placed, pod));
+    for (const one of results.values()) seen.add(one);
   }
 }
 

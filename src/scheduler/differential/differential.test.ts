@@ -97,7 +97,7 @@ function compare(seed: number): Judgement[] {
     const where = `seed ${seed}, step ${step}`;
     const info = podInfo(pod);
     const verdicts = explainPlacement(profile, info, cache.nodes);
-    const said = verdicts.map((verdict) => [
+    const results = verdicts.map((verdict) => [
       verdict.node,
       'refusals' in verdict
         ? verdict.refusals.map(({ plugin }) => plugin).sort()
@@ -108,7 +108,7 @@ function compare(seed: number): Judgement[] {
           }),
     ]);
     const expected = byThePlainRules(cluster, args, pod);
-    expect(Object.fromEntries(said), where).toEqual(expected);
+    expect(Object.fromEntries(results), where).toEqual(expected);
     all.push(...Object.values(expected));
 
     const scored = verdicts.filter((verdict) => 'total' in verdict);

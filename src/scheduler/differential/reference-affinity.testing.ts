@@ -16,20 +16,20 @@ export class ReferenceAffinity {
 
   /** For each node: why it is rejected, or its score among the feasible nodes. */
   evaluate(pod: Pod, nodes = [...this.#cluster.nodes.values()]): Map<string, string | number> {
-    const said = new Map<string, string | number>();
+    const results = new Map<string, string | number>();
     const feasible: Node[] = [];
     for (const node of nodes) {
       const reason = this.#whyNot(pod, node);
-      if (reason) said.set(node.metadata.name, reason);
+      if (reason) results.set(node.metadata.name, reason);
       else feasible.push(node);
     }
     const scores = feasible.map((node) => this.#score(pod, node));
     const [least, most] = [Math.min(...scores), Math.max(...scores)];
     feasible.forEach(({ metadata: { name } }, i) => {
       const above = (scores[i] ?? 0) - least;
-      said.set(name, most === least ? 0 : Math.floor(100 * (above / (most - least))));
+      results.set(name, most === least ? 0 : Math.floor(100 * (above / (most - least))));
     });
-    return said;
+    return results;
   }
 
   #whyNot(pod: Pod, node: Node): string | undefined {

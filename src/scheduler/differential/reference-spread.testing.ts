@@ -33,11 +33,11 @@ export class ReferenceSpread {
     const rules = this.#rulesFor(pod);
     const hard = rules.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule');
     const soft = rules.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'ScheduleAnyway');
-    const said = new Map<string, string | number>();
+    const results = new Map<string, string | number>();
     const feasible: Node[] = [];
     for (const node of nodes) {
       const reason = this.#whyNot(pod, hard, node);
-      if (reason) said.set(node.metadata.name, reason);
+      if (reason) results.set(node.metadata.name, reason);
       else feasible.push(node);
     }
     const needsAll = pod.spec.topologySpreadConstraints !== undefined || this.#defaults !== undefined;
@@ -48,10 +48,10 @@ export class ReferenceSpread {
     for (const node of feasible) {
       const score = scores.get(node);
       const { name } = node.metadata;
-      if (soft.length === 0 || score === undefined) said.set(name, 0);
-      else said.set(name, most === 0 ? 100 : Math.floor((100 * (most + least - score)) / most));
+      if (soft.length === 0 || score === undefined) results.set(name, 0);
+      else results.set(name, most === 0 ? 100 : Math.floor((100 * (most + least - score)) / most));
     }
-    return said;
+    return results;
   }
 
   #rulesFor(pod: Pod): Rule[] {

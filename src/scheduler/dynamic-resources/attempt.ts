@@ -39,7 +39,7 @@ export class Attempt {
   readonly #options: AttemptOptions;
   /** The node selector of each allocated claim. */
   readonly #reachable: ReadonlyMap<ResourceClaim, NodeMatcher>;
-  readonly #wishes = new Map<string, PendingClaims>();
+  readonly #pendingCache = new Map<string, PendingClaims>();
   /** By node. */
   readonly #found = new Map<string, Finding>();
 
@@ -59,13 +59,13 @@ export class Attempt {
   allocateOn({ node, name, allocatable }: NodeInfo): string | undefined {
     if (!node) return undefined;
     if (this.leftover) return 'cannot schedule extended resource claim';
-    const wish = this.#pendingClaims(allocatable.scalar);
-    const allocation = wish.claims.length > 0 ? this.#options.allocator.allocate(node, wish.claims) : undefined;
+    const pending = this.#pendingClaims(allocatable.scalar);
+    const allocation = pending.claims.length > 0 ? this.#options.allocator.allocate(node, pending.claims) : undefined;
     if (allocation && 'refusal' in allocation) return allocation.refusal;
     const unavailable = this.claims.filter((claim) => !this.#isUsable(claim, node));
     for (const claim of unavailable) this.unavailable.add(claim);
     if (unavailable.length > 0) return 'resourceclaim not available on the node';
-    this.#found.set(name, { ...wish, results: allocation?.results ?? (() => []) });
+    this.#found.set(name, { ...pending, results: allocation?.results ?? (() => []) });
     return undefined;
   }
 
@@ -82,14 +82,14 @@ export class Attempt {
   #pendingClaims(own: NodeInfo['allocatable']['scalar']): PendingClaims {
     const missing = [...this.#options.extended].filter(([resource]) => !own?.get(resource));
     const key = missing.map(([resource]) => resource).join();
-    let wish = this.#wishes.get(key);
-    if (!wish) {
+    let pending = this.#pendingCache.get(key);
+    if (!pending) {
       const extended = missing.length > 0 ? extendedResourceClaim(this.#options.pod, new Map(missing)) : undefined;
       const claims = this.claims.filter(({ status }) => !status.allocation);
-      wish = { claims: extended ? [...claims, extended.claim] : claims, extended };
-      this.#wishes.set(key, wish);
+      pending = { claims: extended ? [...claims, extended.claim] : claims, extended };
+      this.#pendingCache.set(key, pending);
     }
-    return wish;
+    return pending;
   }
 
   /** Whether an allocated claim is available on the node, and is ready or may still become so. */

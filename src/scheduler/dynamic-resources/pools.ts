@@ -163,8 +163,8 @@ export class Pool {
 
   /** Undefined if no slice of the pool is available on the node. */
   on(node: Node): readonly PoolDevice[] | UnusablePool['why'] | undefined {
-    const { shelves, isComplete, isValid } = this.#now;
-    const near = shelves.filter(({ reaches }) => reaches(node));
+    const { sliceEntries, isComplete, isValid } = this.#now;
+    const near = sliceEntries.filter(({ reaches }) => reaches(node));
     if (near.length === 0) return undefined;
     if (!isComplete) return 'being updated';
     const [first, ...more] = near.map(
@@ -179,7 +179,7 @@ interface Contents {
   readonly isComplete: boolean;
   /** Whether every counter that devices consume is defined exactly once. */
   readonly isValid: boolean;
-  readonly shelves: readonly SliceEntry[];
+  readonly sliceEntries: readonly SliceEntry[];
   readonly counters: ReadonlyMap<string, CounterSet>;
   readonly consumers: readonly PoolDevice[];
 }
@@ -191,14 +191,14 @@ function readSlices(pool: Pool, all: readonly ResourceSlice[]): Contents {
     .sort((a, b) => compare(a.metadata.name, b.metadata.name));
   const sets = slices.flatMap(({ spec }) => spec.sharedCounters ?? []);
   const counters = new Map(sets.map((set) => [set.name, set]));
-  const shelves = slices.map((slice) => readDevices(pool, slice));
-  const consumers = shelves.flatMap(({ devices }) =>
+  const sliceEntries = slices.map((slice) => readDevices(pool, slice));
+  const consumers = sliceEntries.flatMap(({ devices }) =>
     devices.filter(({ device }) => device.spec.consumesCounters?.length).map(({ device }) => device),
   );
   return {
     isComplete: slices.length === slices[0]?.spec.pool.resourceSliceCount,
     isValid: counters.size === sets.length && consumers.every((device) => hasCountersOf(counters, device)),
-    shelves,
+    sliceEntries,
     counters,
     consumers,
   };

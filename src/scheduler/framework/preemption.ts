@@ -118,9 +118,9 @@ function tryNode(node: NodeInfo, { pod, refusal, budgets }: PreemptionOptions): 
 /** Puts a pod back on the node unless the preemptor would then no longer fit. */
 function keepsPlace(node: NodeInfo, other: PodInfo, refusal: PreemptionOptions['refusal']): boolean {
   node.addPod(other);
-  const isInTheWay = refusal(node) !== undefined;
-  if (isInTheWay) node.removePod(other.pod.metadata.uid);
-  return !isInTheWay;
+  const mustEvict = refusal(node) !== undefined;
+  if (mustEvict) node.removePod(other.pod.metadata.uid);
+  return !mustEvict;
 }
 
 /** The pods whose eviction would violate the budget, if they were all evicted in this order. */

@@ -69,7 +69,7 @@ export function guard(name: string, given: unknown, log: Logger): AnyPlugin {
         : (skip(answer) ?? status(answer)),
     ),
     filter: at('filter', status),
-    postFilter: at('postFilter', (answer) => readRoom(name, answer, log)),
+    postFilter: at('postFilter', (answer) => readNomination(name, answer, log)),
     preScore: at('preScore', skip),
     score: score && ((state, pod, nodes, scores) => score(state, pod, nodes, scores.fill(0))),
     normalize: at('normalize', (_, [scores]) => checkScores(scores)),
@@ -116,7 +116,7 @@ function readStatus(plugin: string, answer: unknown): Status | undefined {
   throw wrong(answer, 'undefined or { code, reasons }');
 }
 
-function readRoom(plugin: string, answer: unknown, log: Logger): Nomination | NoNomination {
+function readNomination(plugin: string, answer: unknown, log: Logger): Nomination | NoNomination {
   const { message, nominated, make } = isJsonObject(answer) ? answer : {};
   if (nominated instanceof NodeInfo && typeof make === 'function')
     return {

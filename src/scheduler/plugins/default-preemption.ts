@@ -75,7 +75,7 @@ export class DefaultPreemption implements PostFilterPlugin {
     const found = yield* findCandidates({ pod, nodes: resolvable, candidates, refusal, budgets, trials, random });
     const choose = (among: readonly Candidate[]): Nomination | NoNomination => {
       const best = bestCandidate(among);
-      if (best) return { nominated: best.node, victims: best.victims, make: () => void this.#makeRoom(pod, best) };
+      if (best) return { nominated: best.node, victims: best.victims, make: () => void this.#evictVictims(pod, best) };
       const reasons = new Map(found.reasons)
         .set(NO_VICTIMS, (found.reasons.get(NO_VICTIMS) ?? 0) + found.candidates.length)
         .set('Preemption is not helpful for scheduling', nodes.length - resolvable.length);
@@ -112,7 +112,7 @@ export class DefaultPreemption implements PostFilterPlugin {
     return victims.length > 0 ? { nominated: node, victims, make: () => {} } : undefined;
   }
 
-  async #makeRoom(preemptor: PodInfo, { node, victims }: Candidate): Promise<void> {
+  async #evictVictims(preemptor: PodInfo, { node, victims }: Candidate): Promise<void> {
     const { cache, client, clock, recorder, log, schedulerName, waitingPods, metrics } = this.#handle;
     metrics?.preempted(victims.length);
     for (const other of node.nominated.values()) {

@@ -121,9 +121,9 @@ export class BindingCycle {
       if (this.#concerns(plugin)) plugin.unreserve(this.#state, this.pod, this.node);
   }
 
-  #ask<T>(point: string, plugin: AnyPlugin, question: () => T): T {
+  #ask<T>(point: string, plugin: AnyPlugin, call: () => T): T {
     try {
-      return question();
+      return call();
     } catch (error) {
       throw error instanceof PluginError ? error : new PluginError(point, plugin, error);
     }

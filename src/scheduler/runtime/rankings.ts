@@ -187,9 +187,9 @@ class Ranking {
   /** By row; REFUSED for infeasible nodes. */
   readonly #totals: Int32Array;
   readonly #classes: NodeClasses;
-  readonly #shelves = new Map<string, ScoreBuckets>();
+  readonly #groups = new Map<string, ScoreBuckets>();
   /** Each row's class buckets, and its index within its bucket. */
-  readonly #shelfOf: ScoreBuckets[] = [];
+  readonly #groupOf: ScoreBuckets[] = [];
   readonly #places: Int32Array;
   /** Whether any scorer compares nodes. Such scores change with any node update and with the set of feasible nodes. */
   readonly compares: boolean;
@@ -247,17 +247,17 @@ class Ranking {
   }
 
   get classes(): number {
-    return this.#shelves.size;
+    return this.#groups.size;
   }
 
   /** The best nodes of each class. */
   leaders(): Leaders[] {
     const leaders: Leaders[] = [];
-    for (const shelf of this.#shelves.values()) {
-      while (shelf.top > 0 && !shelf.rows[shelf.top]?.length) shelf.top--;
-      const rows = shelf.rows[shelf.top] ?? [];
+    for (const group of this.#groups.values()) {
+      while (group.top > 0 && !group.rows[group.top]?.length) group.top--;
+      const rows = group.rows[group.top] ?? [];
       const node = this.#nodes[rows[0] ?? -1];
-      if (node) leaders.push({ node, total: shelf.top, rows, nodes: this.#nodes, size: shelf.size });
+      if (node) leaders.push({ node, total: group.top, rows, nodes: this.#nodes, size: group.size });
     }
     return leaders;
   }
@@ -286,16 +286,16 @@ class Ranking {
     const { row } = node;
     // Nominated pods affect the filters, so such a node is a class of its own.
     const name = node.nominated.size === 0 ? this.#classes.of(node) : node.name;
-    let shelf = this.#shelves.get(name);
-    if (!shelf) {
-      shelf = { name, rows: [], top: 0, size: 0 };
-      this.#shelves.set(name, shelf);
+    let group = this.#groups.get(name);
+    if (!group) {
+      group = { name, rows: [], top: 0, size: 0 };
+      this.#groups.set(name, group);
     }
-    const rows = shelf.rows[total] ?? [];
-    shelf.rows[total] = rows;
-    shelf.size++;
-    if (total > shelf.top) shelf.top = total;
-    this.#shelfOf[row] = shelf;
+    const rows = group.rows[total] ?? [];
+    group.rows[total] = rows;
+    group.size++;
+    if (total > group.top) group.top = total;
+    this.#groupOf[row] = group;
     this.#totals[row] = total;
     this.#places[row] = rows.length;
     rows.push(row);
@@ -303,10 +303,10 @@ class Ranking {
 
   #remove(row: number, total: number): void {
     this.#totals[row] = REFUSED;
-    const shelf = this.#shelfOf[row];
-    if (!shelf) return;
-    if (--shelf.size === 0) this.#shelves.delete(shelf.name);
-    const rows = shelf.rows[total] ?? [];
+    const group = this.#groupOf[row];
+    if (!group) return;
+    if (--group.size === 0) this.#groups.delete(group.name);
+    const rows = group.rows[total] ?? [];
     const last = rows.pop();
     if (last === undefined || last === row) return;
     // Swap-remove: the last row moves into the freed slot.

@@ -189,12 +189,12 @@ export class LmdbStore implements Store {
     const records = new Array<IndexRecord | undefined>(operations.length);
     const failed: string[] = [];
     let changes = false;
-    let onItsWay = false;
+    let isInFlight = false;
     for (const [i, operation] of operations.entries()) {
       const pending = this.#pending(operation.key);
       const record = pending ? pending.index.get(operation.key) : this.#tables.entry(operation.key);
       records[i] = record;
-      onItsWay ||= pending !== undefined;
+      isInFlight ||= pending !== undefined;
       if (operation.expect !== undefined && operation.expect !== (record ? revisionOf(record.position) : 0)) {
         failed.push(operation.key);
       }
@@ -208,7 +208,7 @@ export class LmdbStore implements Store {
         return { ok: false, revision, failed: current };
       };
       const batch = this.#collecting ?? this.#committing;
-      return onItsWay && batch ? batch.wait(answer) : answer();
+      return isInFlight && batch ? batch.wait(answer) : answer();
     }
     return this.#write(operations, records);
   }

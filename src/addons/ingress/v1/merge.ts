@@ -58,7 +58,7 @@ export function mergeIngresses(
     if (warnings.length < MAX_CONFLICTS) warnings.push(warning);
   };
   const problems = new Map<string, Problem>();
-  const tellRoute = (object: ObjectRef, { message }: { readonly message: string }) =>
+  const warnRoute = (object: ObjectRef, { message }: { readonly message: string }) =>
     getOrCreate(problems, refKey(object), (): Problem => ({ object, reason: 'Invalid', message }));
   const fallback = uses.get(undefined)?.entries.find(({ path, role }) => path === undefined && !role);
   const hosts = [...uses.values()].flatMap((use): MergedHost[] => {
@@ -80,14 +80,14 @@ export function mergeIngresses(
       return [{ hostname, first, last: [...last, ...rest], isHttpOnly: stream !== undefined }];
     }
     const entries = [...first, ...rest];
-    if (stream && first[0]) tellRoute(stream, { message: httpsTaken(hostname, first[0].https.source) });
-    if (route) reportHiddenRoutes(entries, route.rules, hostname ?? 'every host', tellRoute);
+    if (stream && first[0]) warnRoute(stream, { message: httpsTaken(hostname, first[0].https.source) });
+    if (route) reportHiddenRoutes(entries, route.rules, hostname ?? 'every host', warnRoute);
     return [{ hostname, first: entries, last }];
   });
   for (const [hostname, { source }] of reserved) {
     const route = routes.get(hostname);
     for (const object of [route?.source, route?.stream])
-      if (object) tellRoute(object, { message: reservedMessage(hostname, source, object.namespace) });
+      if (object) warnRoute(object, { message: reservedMessage(hostname, source, object.namespace) });
   }
 
   const { defaultCertificate: name, address, httpPort, httpsPort } = settings;

@@ -26,15 +26,18 @@ export function describeWorkload(
   setup: Setup,
   now: number,
 ): Explanation {
-  const say = (...lines: string[]) => ({ lines, tables: [] });
+  const textOnly = (...lines: string[]) => ({ lines, tables: [] });
   const entry = entryOf(workload, setup);
   const eviction = conditionOf(workload, 'Evicted');
-  if (!entry) return say(`${title} has finished: ${conditionOf(workload, 'Finished')?.reason}.`);
-  if ('reason' in entry) return say(`${title} is not in line: ${entry.message}.`);
+  if (!entry) return textOnly(`${title} has finished: ${conditionOf(workload, 'Finished')?.reason}.`);
+  if ('reason' in entry) return textOnly(`${title} is not in line: ${entry.message}.`);
   if ('usage' in entry) {
     if (entry.evicted)
-      return say(`${title} was evicted, and keeps its quota until its pods have stopped.`, `${eviction?.message}.`);
-    return say(`${title} is admitted by ClusterQueue ${entry.queue}, with ${describeUsage(entry.usage)}.`);
+      return textOnly(
+        `${title} was evicted, and keeps its quota until its pods have stopped.`,
+        `${eviction?.message}.`,
+      );
+    return textOnly(`${title} is admitted by ClusterQueue ${entry.queue}, with ${describeUsage(entry.usage)}.`);
   }
 
   const admitter = new Admitter(
@@ -52,7 +55,7 @@ export function describeWorkload(
     if (queue && isHolding(one)) queue.blocked = { key, holding: true };
   }
   const own = admitter.queueOf(entry.key);
-  if (!own) return say(`${title} is not in line.`);
+  if (!own) return textOnly(`${title} is not in line.`);
   const { queues } = admitter.treeOf(own);
   const inOwn = own
     .waiting()

@@ -43,7 +43,7 @@ const REMEMBER = 10_000;
 const MAX_CACHED = 4_096;
 /** Milliseconds that a reloaded configuration has for all issuers to become healthy, or it is discarded. */
 const HEALTHY_BY = 60_000;
-const LOOK = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 
 interface Remembered {
   readonly user: UserInfo;
@@ -141,7 +141,7 @@ export class JwtAuthenticators implements TokenAuthenticator {
         for (const authenticator of made.values()) authenticator.close();
         throw new Error(problem());
       }
-      await clock.sleep(LOOK);
+      await clock.sleep(POLL_INTERVAL_MS);
     }
     const before = this.#byIssuer;
     this.#byIssuer = made;

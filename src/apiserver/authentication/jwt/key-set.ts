@@ -32,7 +32,7 @@ export class RemoteKeySet {
   #fetchedAt = Number.NEGATIVE_INFINITY;
   /** When the cached key set expires, according to the issuer. */
   #expires = 0;
-  #underWay: Promise<void> | undefined;
+  #inFlight: Promise<void> | undefined;
 
   constructor(options: RemoteKeySetOptions) {
     this.#options = options;
@@ -53,10 +53,10 @@ export class RemoteKeySet {
   async #refresh(): Promise<void> {
     const now = this.#options.clock.now();
     if (now + EXPIRES_SOON <= this.#expires || now < this.#fetchedAt + MIN_REFRESH_MS) return;
-    this.#underWay ??= this.#fetch().finally(() => {
-      this.#underWay = undefined;
+    this.#inFlight ??= this.#fetch().finally(() => {
+      this.#inFlight = undefined;
     });
-    await this.#underWay.catch((error: Error) => {
+    await this.#inFlight.catch((error: Error) => {
       throw new TokenError(`failed to verify signature: fetching keys ${error.message}`);
     });
   }

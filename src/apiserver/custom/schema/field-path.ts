@@ -59,9 +59,9 @@ function unquoted(token: string): { readonly name: string } | string {
   if (!/^'.*'$/s.test(token) || token.length < 2) return `expected single quoted string but got ${token}`;
   let bad: string | undefined;
   const name = token.slice(1, -1).replace(/\\./gs, (found) => {
-    const meant = escapes[found.charAt(1)];
-    if (meant === undefined) bad = found;
-    return meant ?? '';
+    const unescaped = escapes[found.charAt(1)];
+    if (unescaped === undefined) bad = found;
+    return unescaped ?? '';
   });
   return bad === undefined ? { name } : `invalid string literal: invalid escape char ${bad}`;
 }

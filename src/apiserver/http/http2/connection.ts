@@ -459,7 +459,7 @@ export class Http2Connection {
     const output = this.#output;
     while (stream.pending) {
       const window = Math.min(this.#sendWindow, stream.sendWindow);
-      if ((window <= 0 && stream.queued > 0) || output.crowded) {
+      if ((window <= 0 && stream.queued > 0) || output.isCongested) {
         this.#waiting.add(stream);
         return;
       }
@@ -498,7 +498,7 @@ export class Http2Connection {
 
   #pumpAll(): void {
     for (const stream of [...this.#waiting]) {
-      if (this.#sendWindow <= 0 || this.#output.crowded) return;
+      if (this.#sendWindow <= 0 || this.#output.isCongested) return;
       // Move to the end of the queue, so that long responses take turns.
       this.#waiting.delete(stream);
       this.pump(stream);

@@ -4,15 +4,15 @@ export type FrameHandler = (type: number, flags: number, stream: number, payload
 
 /** Splits a client's bytes into frames, after the connection preface. */
 export class FrameReader {
-  readonly #greeted: () => void;
+  readonly #onPreface: () => void;
   readonly #handle: FrameHandler;
   #rest: Buffer | undefined;
   #seenPreface = false;
   #stopped = false;
 
-  /** `greeted` is called after the preface. Payloads are valid only until `handle` returns. */
-  constructor(greeted: () => void, handle: FrameHandler) {
-    this.#greeted = greeted;
+  /** `onPreface` is called after the preface. Payloads are valid only until `handle` returns. */
+  constructor(onPreface: () => void, handle: FrameHandler) {
+    this.#onPreface = onPreface;
     this.#handle = handle;
   }
 
@@ -29,7 +29,7 @@ export class FrameReader {
         return;
       }
       this.#seenPreface = true;
-      this.#greeted();
+      this.#onPreface();
       bytes = bytes.subarray(seen);
     }
     let at = 0;

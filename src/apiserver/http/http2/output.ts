@@ -44,7 +44,7 @@ export class Output {
   }
 
   /** The connection has used its share of the write buffer budget. */
-  get crowded(): boolean {
+  get isCongested(): boolean {
     return this.#share.fullWith(this.pending);
   }
 

@@ -85,9 +85,9 @@ export class NodePortRepair {
       for (const port of portsOf(service)) {
         if (port < first || port > last) {
           const range = `${first}-${last}`;
-          this.#tell(service, 'outOfRange', 'PortOutOfRange', `Port ${port} is not within the port range ${range}`);
+          this.#report(service, 'outOfRange', 'PortOutOfRange', `Port ${port} is not within the port range ${range}`);
         } else if (owners.has(port)) {
-          this.#tell(service, 'duplicate', 'PortAlreadyAllocated', `Port ${port} was assigned to multiple services`);
+          this.#report(service, 'duplicate', 'PortAlreadyAllocated', `Port ${port} was assigned to multiple services`);
         } else owners.set(port, service);
       }
     }
@@ -118,7 +118,7 @@ export class NodePortRepair {
     }
   }
 
-  #tell(service: Service, problem: Problem, reason: string, what: string): void {
+  #report(service: Service, problem: Problem, reason: string, what: string): void {
     this.#count(problem);
     this.#options.warn(service, reason, `${what}; please recreate service`);
   }

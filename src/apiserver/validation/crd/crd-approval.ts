@@ -10,20 +10,20 @@ const SEE = 'see https://github.com/kubernetes/enhancements/pull/1111';
 export function approvalOf({ metadata, spec }: CustomResourceDefinition): Condition | undefined {
   if (!/(?:^|\.)(?:k8s|kubernetes)\.io$/.test(spec.group)) return undefined;
   const annotation = metadata.annotations?.[APPROVAL] ?? '';
-  const said = (status: string, reason: string, message: string): Condition => ({
+  const approvalCondition = (status: string, reason: string, message: string): Condition => ({
     type: 'KubernetesAPIApprovalPolicyConformant',
     status,
     reason,
     message,
   });
   const must = `protected groups must have approval annotation ${quote(APPROVAL)}`;
-  if (annotation === '') return said('False', 'MissingAnnotation', `${must}, ${SEE}`);
+  if (annotation === '') return approvalCondition('False', 'MissingAnnotation', `${must}, ${SEE}`);
   if (annotation.startsWith('unapproved')) {
-    return said('False', 'UnapprovedAnnotation', `not approved: ${quote(annotation)}`);
+    return approvalCondition('False', 'UnapprovedAnnotation', `not approved: ${quote(annotation)}`);
   }
-  if (isAddress(annotation)) return said('True', 'ApprovedAnnotation', `approved in ${annotation}`);
+  if (isAddress(annotation)) return approvalCondition('True', 'ApprovedAnnotation', `approved in ${annotation}`);
   const either = `${must} with either a URL or a reason starting with "unapproved"`;
-  return said('False', 'InvalidAnnotation', `${either}, ${SEE}`);
+  return approvalCondition('False', 'InvalidAnnotation', `${either}, ${SEE}`);
 }
 
 function isAddress(text: string): boolean {

@@ -61,12 +61,12 @@ export async function expandVolume(
 ): Promise<void> {
   if (!persistent) return;
   const { claim, volume } = persistent;
-  const tell = (status: object) => patchStatus(client, claim, status);
+  const writeStatus = (status: object) => patchStatus(client, claim, status);
   const { conditions = [] } = claim.status ?? {};
   try {
-    await tell({ allocatedResourceStatuses: { storage: 'NodeResizeInProgress' } });
+    await writeStatus({ allocatedResourceStatuses: { storage: 'NodeResizeInProgress' } });
     await expand();
-    await tell({
+    await writeStatus({
       capacity: { storage: storageOf(volume.spec.capacity) },
       allocatedResourceStatuses: { storage: null },
       conditions: conditions.filter(({ type }) => !resizeConditions.has(type)),
@@ -84,7 +84,7 @@ export async function expandVolume(
       lastTransitionTime: formatTime(clock.now()),
       message: `failed to expand pvc with ${rpcMessage(error)}`,
     };
-    await tell({
+    await writeStatus({
       conditions: [...conditions.filter(({ type }) => type !== failed.type), failed],
       ...(infeasible.has(error.code) && { allocatedResourceStatuses: { storage: 'NodeResizeInfeasible' } }),
     }).catch(() => {}); // already reported as an event; the next attempt writes it again
