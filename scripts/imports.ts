@@ -38,6 +38,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   membership: wiring,
   manifests: wiring,
   backup: wiring,
+  'crd-types': [...apiLibraries, 'manifests'],
   host: [...wiring, 'membership', 'manifests', 'backup'],
   diagnostics: [...wiring, 'host'],
   explain: [...wiring, 'membership'],
@@ -45,7 +46,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   driver: [...libraries, ...machine, 'host', 'kubelet', 'tunnel'],
   envtest: [...wiring, 'cluster'],
   simulation: [...wiring, 'cluster'],
-  testing: [...wiring, 'cluster', 'simulation'],
+  testing: [...wiring, 'cluster', 'manifests', 'simulation'],
   dashboard: [...wiring, ...features, 'packages'],
   cli: [
     ...libraries,
@@ -59,6 +60,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'cluster',
     'driver',
     'envtest',
+    'crd-types',
     'dashboard',
   ],
 };

@@ -19,11 +19,13 @@ import type {
   WatchSession,
   WriteOptions,
 } from '../client/client.ts';
+import { deleteParameters, listParameters, patchBody, watchParameters, withKind } from '../client/request-options.ts';
 import { checkDeleteCollection, checkListNamespace, checkNamespace, checkObject } from '../client/request-target.ts';
 import type { UserInfo } from '../component-base/authentication/user.ts';
 import { deepFreeze } from '../schema/json/freeze.ts';
 import { timeSlices } from '../utils/async/time-slices.ts';
-import type { ApiCore, DeleteParameters, RequestContext, Stored, Target, WatchEventType } from './interfaces/core.ts';
+import type { ApiCore, RequestContext, Stored, Target, WatchEventType } from './interfaces/core.ts';
+import { isStream } from './registry/targets.ts';
 
 export interface InProcessOptions {
   readonly user: UserInfo;
@@ -66,7 +68,8 @@ class InProcessClient implements Client {
     return new InProcessClient(this.#core, { ...this.#options, userAgent });
   }
 
-  async raw(path: string): Promise<unknown> {
+  async raw(path: string, signal?: AbortSignal): Promise<unknown> {
+    signal?.throwIfAborted();
     if (!this.#options.raw) throw errors.notFoundPath();
     return this.#options.raw(path, this.#options.user);
   }
@@ -89,12 +92,18 @@ class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
     this.type = type;
   }
 
-  #target(namespace: string, name: string, subresource = '', check = checkObject): Target {
-    const { group, version, resource: plural } = this.type;
+  #target(given: string, name: string, path = '', check = checkObject): Target {
+    const { group, version, resource: plural, namespaced } = this.type;
+    check(this.type, given, name, path);
     const resource = this.#core.resources.find(group, version, plural);
-    if (!resource) throw errors.notFoundPath();
-    check(resource.data, namespace, name, subresource);
-    return { resource, namespace: resource.data.namespaced ? namespace : '', name, subresource };
+    const namespace = namespaced ? given : '';
+    const hasScope = resource?.data.namespaced === (namespace !== '');
+    if (!resource || !(hasScope || (namespace === '' && check === checkListNamespace))) throw errors.notFoundPath();
+    const subresource = path.replace(/[/?].*/s, '');
+    const target = { resource, namespace, name, subresource };
+    if (subresource !== path && !isStream(target))
+      throw errors.badRequest(`the subresource "${path}" has a path or query, which only a client over HTTP can send`);
+    return target;
   }
 
   #collection(namespace: string, check: typeof checkNamespace): Target {
@@ -107,7 +116,8 @@ class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
   }
 
   async list(namespace: string, options: ListOptions = {}): Promise<KubeList<T>> {
-    const list = await this.#core.list(this.#context, this.#collection(namespace, checkListNamespace), options);
+    const target = this.#collection(namespace, checkListNamespace);
+    const list = await this.#core.list(this.#context, target, listParameters(options));
     const { metadataOnly = false } = options;
     return deepFreeze({
       kind: `${this.type.kind}List`,
@@ -129,7 +139,7 @@ class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
       over = true;
       handler.end(error);
     };
-    const { metadataOnly = false, allowBookmarks, ...parameters } = options;
+    const { metadataOnly = false } = options;
     const sink = {
       event: (type: WatchEventType, stored: Stored) => {
         if (!over) handler.event(type, this.#typed(stored, metadataOnly));
@@ -139,7 +149,7 @@ class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
     const open = async (): Promise<void> => {
       const context = { ...this.#context, signal: stopped.signal };
       const target = this.#collection(namespace, checkListNamespace);
-      await this.#core.watch(context, target, { ...parameters, allowWatchBookmarks: allowBookmarks }, sink);
+      await this.#core.watch(context, target, watchParameters(options), sink);
     };
     open().catch((error: unknown) => end(error instanceof Error ? error : new Error(String(error))));
     return {
@@ -153,13 +163,8 @@ class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
   async create(namespace: string, draft: Draft<T>, options: WriteOptions = {}): Promise<T> {
     if (timeSlices.over) await timeSlices.enter();
     const target = this.#collection(namespace, checkNamespace);
-    const object = this.#withKind(draft);
+    const object = withKind(this.type, draft);
     return this.#typed(await this.#core.create(this.#context, target, { object }, this.#write(options)));
-  }
-
-  /** Custom resources and applies need their type spelled out, which the HTTP client also does. */
-  #withKind(body: object): object {
-    return { apiVersion: apiVersionOf(this.type), kind: this.type.kind, ...body };
   }
 
   update(object: T, options: WriteOptions = {}): Promise<T> {
@@ -172,32 +177,30 @@ class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
 
   async #put(object: T, subresource: string, options: WriteOptions): Promise<T> {
     if (timeSlices.over) await timeSlices.enter();
-    const { name, namespace = '' } = object.metadata;
+    const { name, namespace = '' } = { ...object.metadata };
     const target = this.#target(namespace, name, subresource);
-    const { stored } = await this.#core.update(this.#context, target, { object }, this.#write(options));
+    const body = { object: withKind(this.type, object) };
+    const { stored } = await this.#core.update(this.#context, target, body, this.#write(options));
     return this.#typed(stored);
   }
 
   async patch(namespace: string, name: string, patch: Patch, options: PatchOptions = {}): Promise<T> {
     if (timeSlices.over) await timeSlices.enter();
     const target = this.#target(namespace, name, options.subresource);
-    const value =
-      patch.type === 'json' ? patch.operations : patch.type === 'apply' ? this.#withKind(patch.body) : patch.body;
-    const parameters = { ...this.#write(options), force: options.force };
+    const value = patchBody(this.type, patch);
+    const parameters = { ...this.#write(options), force: options.force || undefined };
     const { stored } = await this.#core.patch(this.#context, target, { type: patch.type, value }, parameters);
     return this.#typed(stored);
   }
 
   async delete(namespace: string, name: string, options: DeleteOptions = {}): Promise<void> {
     if (timeSlices.over) await timeSlices.enter();
-    await this.#core.delete(this.#context, this.#target(namespace, name), deletion(options));
+    await this.#core.delete(this.#context, this.#target(namespace, name), deleteParameters(options));
   }
 
   async deleteCollection(namespace: string, options: DeleteOptions & ListOptions = {}): Promise<void> {
-    const { labelSelector, fieldSelector, resourceVersion, resourceVersionMatch, limit } = options;
-    const list = { labelSelector, fieldSelector, resourceVersion, resourceVersionMatch, limit };
     const target = this.#collection(namespace, checkDeleteCollection);
-    await this.#core.deleteCollection(this.#context, target, deletion(options), list);
+    await this.#core.deleteCollection(this.#context, target, deleteParameters(options), listParameters(options));
   }
 
   async createSubresource<S extends object, R = S>(
@@ -207,6 +210,7 @@ class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
     body: S,
   ): Promise<R> {
     const target = this.#target(namespace, name, subresource);
+    if (subresource === '') throw errors.methodNotAllowed();
     const stored = await this.#core.create(this.#context, target, { object: body }, this.#write({}));
     return answered<R>(stored);
   }
@@ -239,10 +243,3 @@ class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
 
 /** The caller specifies a subresource's response type. */
 const answered = <R>(stored: Stored): R => stored.object as unknown as R;
-
-const deletion = (options: DeleteOptions): DeleteParameters => ({
-  gracePeriodSeconds: options.gracePeriodSeconds,
-  preconditions: options.preconditions,
-  propagationPolicy: options.propagationPolicy,
-  dryRun: options.dryRun ? ['All'] : undefined,
-});

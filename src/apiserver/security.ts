@@ -43,7 +43,7 @@ export interface Security {
 export function createSecurity(options: SecurityOptions): Security {
   const { clock, random, log, registry } = options;
   const loopback = new Loopback();
-  const readers = createReaders(() => loopback.objects, clock);
+  const readers = createReaders(() => loopback.objects, options.cacheLag ?? clock);
   const authentication = setUpAuthentication(options, readers, loopback);
   const rbac = new RbacAuthorizer();
   const node = new NodeAuthorizer();

@@ -12,6 +12,7 @@ import { diagnosticsCommand } from './commands/diagnostics.ts';
 import { driverCommand } from './commands/driver.ts';
 import { envtestCommand } from './commands/envtest.ts';
 import { explainCommand } from './commands/explain.ts';
+import { generateCommand } from './commands/generate.ts';
 import { imageCommand } from './commands/image.ts';
 import { kubeconfigCommand } from './commands/kubeconfig.ts';
 import { kubectlCommand } from './commands/kubectl.ts';
@@ -64,7 +65,7 @@ First steps:
       restoreCommand(),
     ],
     [ADDON_GROUP]: [],
-    'Testing:': [envtestCommand(), simulateCommand()],
+    'Testing:': [envtestCommand(), simulateCommand(), generateCommand()],
     'Components, in the foreground:': [serverCommand(), agentCommand(), schedulerCommand()],
     'Other:': [versionCommand()],
   };

@@ -2,9 +2,10 @@ import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePort } from '../../test/support/free-port.ts';
-import { configmaps, namespaces } from '../api/core/v1.gen.ts';
+import { configmaps, namespaces, pods } from '../api/core/v1.gen.ts';
 import { isNotFound } from '../api/machinery/errors.ts';
 import { createHttpClient } from '../client/http/http-client.ts';
 import { parseKubeconfig } from '../client/http/kubeconfig.ts';
@@ -88,6 +89,18 @@ describe('startTestApiServer', () => {
         );
       });
       await client.resource(namespaces).delete('', 'full');
+
+      // A suite that finalizes its namespace itself wins against the namespace controller.
+      const own = await client.resource(namespaces).create('', { metadata: { name: 'own' } });
+      await client.resource(namespaces).delete('', 'own');
+      await sleep(300);
+      const finalized = { ...own, metadata: { name: 'own' }, spec: { finalizers: [] } };
+      await client.resource(namespaces).updateSubresource('', 'own', 'finalize', finalized);
+
+      await client
+        .resource(pods)
+        .create('default', { metadata: { name: 'p' }, spec: { containers: [{ name: 'c', image: 'i' }] } });
+      await expect(client.resource(pods).getSubresource('default', 'p', 'log')).rejects.toThrow('runs no containers');
       await gone;
       await expect(client.resource(configmaps).get('full', 'a')).rejects.toSatisfy(isNotFound);
       await client.close();

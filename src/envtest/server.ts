@@ -40,6 +40,8 @@ export interface TestApiServerOptions {
 
 /** kube-apiserver's --etcd-compaction-interval. */
 const compactionMs = 5 * 60_000;
+/** Plain envtest has no controllers, so suites delete dependents and finalize namespaces themselves. */
+const deletionGraceMs = 3_000;
 /** Requests under way get this long to finish when the server is stopped. */
 const shutdownMs = 1_000;
 
@@ -140,7 +142,9 @@ async function start(options: TestApiServerOptions, manager: ComponentManager): 
       legacyToken: (namespace, account, secret) => plane.tokens.issueLegacy(namespace, account, secret),
       rootCA: { current: () => certificates.serving.cert },
       unseenOwnersStay: true,
-      garbageGraceMs: 3000,
+      garbageGraceMs: deletionGraceMs,
+      // Counted from the deletionTimestamp, which is rounded down to a second.
+      namespaceGraceMs: deletionGraceMs + 1000,
     },
   });
   manager.add('compaction', startCompaction(store));

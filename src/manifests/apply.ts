@@ -8,7 +8,6 @@ import type { Manifest } from '../api/machinery/manifests.ts';
 import { type KubeObject, parseApiVersion, type ResourceType } from '../api/machinery/resource.ts';
 import type { Client } from '../client/client.ts';
 import { waitUntilEstablished } from '../component-base/install-crds.ts';
-import type { ResourceCatalog } from '../component-base/resource-catalog.ts';
 import { isJsonObject } from '../schema/json/json.ts';
 import type { Clock } from '../utils/async/clock.ts';
 import { timeSlices } from '../utils/async/time-slices.ts';
@@ -21,8 +20,10 @@ const POD_PREREQUISITES = ['ServiceAccount', 'PriorityClass', 'RuntimeClass'];
 
 export interface ApplyContext {
   readonly client: Client;
-  readonly catalog: ResourceCatalog;
+  readonly catalog: { byKind(group: string, kind: string): ResourceType | undefined };
   readonly clock: Clock;
+  /** Default: polls the CRD of that name. */
+  readonly untilEstablished?: (name: string) => Promise<void>;
 }
 
 const groupOf = ({ apiVersion }: KubeObject) => parseApiVersion(apiVersion)?.group ?? '';
@@ -59,7 +60,8 @@ export async function applyManifests(context: ApplyContext, manifests: readonly 
   );
   await each(crds, async (crd) => {
     await apply(context, crd, false);
-    await waitUntilEstablished(context.client, crd.object.metadata.name, context.clock);
+    const { name } = crd.object.metadata;
+    await (context.untilEstablished?.(name) ?? waitUntilEstablished(context.client, name, context.clock));
   });
   await each(manifests.filter(needsHelm).slice(0, 1), (one) => enableHelm(context, one));
   await each(manifests.filter(isCustom), check);

@@ -26,7 +26,7 @@ export interface DeployerOptions {
 /** Applies each version of a file once. It never deletes: a half-written file must not take a database with it. */
 export class Deployer {
   readonly #options: DeployerOptions;
-  readonly #context: ApplyContext;
+  readonly #context: ApplyContext & { readonly catalog: ResourceCatalog };
   /** By path: the version that was applied, and its objects. */
   readonly #applied = new Map<string, { readonly version: string; readonly objects: ReadonlySet<string> }>();
   /** The applied file that defines each object. */

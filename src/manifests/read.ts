@@ -30,6 +30,11 @@ export class ManifestError extends Error {
     this.#at = at;
   }
 
+  /** Undefined if the problem was found while parsing. */
+  get document(): Place['document'] | undefined {
+    return typeof this.#at === 'number' ? undefined : this.#at.document;
+  }
+
   async findLine(): Promise<number> {
     const at = this.#at;
     if (typeof at === 'number') return at;

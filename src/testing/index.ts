@@ -8,6 +8,7 @@ import type { Client } from '../client/client.ts';
 import { startComponents } from '../cluster/server/components.ts';
 import { createControlPlane } from '../cluster/server/control-plane.ts';
 import type { Addon } from '../component-base/addon.ts';
+import { loopbackUser } from '../component-base/authentication/user.ts';
 import { ComponentManager } from '../component-base/component.ts';
 import { featuresOf } from '../component-base/features.ts';
 import { createPodSets } from '../kubelet/simulated/pod-sets.ts';
@@ -21,6 +22,7 @@ import { turns } from '../utils/async/turns.ts';
 import { type Logger, silent } from '../utils/log.ts';
 import { startLargeGarbagePacer } from '../utils/memory/memory-reclaimer.ts';
 import { processMemory } from '../utils/memory/process-memory.ts';
+import { serviceAccountClient, testClient } from './clients.ts';
 import { serveHttps } from './https.ts';
 import { waitFor } from './wait-for.ts';
 
@@ -67,6 +69,11 @@ export interface TestClusterOptions extends Pick<NodeGroup, 'capacity' | 'labels
   readonly random?: () => number;
 }
 
+export interface ApplyOptions {
+  /** For namespaced objects that name none; default "default". */
+  readonly namespace?: string;
+}
+
 export interface TestCluster {
   /** As a member of system:masters. */
   readonly client: Client;
@@ -78,6 +85,29 @@ export interface TestCluster {
   createNamespace(prefix?: string): Promise<string>;
   /** Deletes a namespace and everything in it, and waits until it is gone. */
   deleteNamespace(name: string): Promise<void>;
+  /**
+   * Applies YAML or JSON files, and those below directories, with server-side apply. CRDs and namespaces go first, and
+   * CRDs are served when this resolves. Rejects with the file and line of an object that is refused.
+   *
+   * @example
+   * await cluster.applyFiles(['config/crd/bases', new URL('rbac.yaml', import.meta.url)]);
+   */
+  applyFiles(paths: string | URL | readonly (string | URL)[], options?: ApplyOptions): Promise<void>;
+  /**
+   * Like `applyFiles`, for the text of one or more YAML documents.
+   *
+   * @example
+   * await cluster.applyYaml('{ apiVersion: v1, kind: ServiceAccount, metadata: { name: operator } }', { namespace });
+   */
+  applyYaml(text: string, options?: ApplyOptions): Promise<void>;
+  /**
+   * An in-process client with the RBAC permissions of a ServiceAccount. Rejects if there is no such ServiceAccount.
+   *
+   * @example
+   * const operator = await cluster.serviceAccountClient('default', 'operator');
+   * await expect(operator.resource(secrets).list('')).rejects.toMatchObject({ reason: 'Forbidden' });
+   */
+  serviceAccountClient(namespace: string, name: string): Promise<Client>;
   /** Polls until the result is not `false`, `null` or `undefined`; rejects after `withinMs` (default 10 s, real time). */
   waitFor: typeof waitFor;
   stop(): Promise<void>;
@@ -114,6 +144,8 @@ async function start(options: TestClusterOptions, manager: ComponentManager): Pr
   const plane = await createControlPlane({
     store,
     clock,
+    // A request must not wait for a clock that its caller advances.
+    cacheLag: clock instanceof FakeClock ? { sleep: () => settle() } : clock,
     log,
     random,
     features,
@@ -123,7 +155,7 @@ async function start(options: TestClusterOptions, manager: ComponentManager): Pr
     serviceNodePorts: [30000, 32767],
   });
   manager.defer('apiserver', () => plane.close());
-  const client = plane.client('test');
+  const client = testClient(plane, loopbackUser, 'test');
   const https = options.https ? await serveHttps(plane, log) : undefined;
   manager.defer('listener', () => https?.close());
   const { schedulerConfig } = options;
@@ -205,6 +237,9 @@ async function start(options: TestClusterOptions, manager: ComponentManager): Pr
         return () => watch.stop();
       });
     },
+    applyFiles: async (paths, options) => (await import('./apply.ts')).applyFiles(plane, paths, options?.namespace),
+    applyYaml: async (text, options) => (await import('./apply.ts')).applyYaml(plane, text, options?.namespace),
+    serviceAccountClient: (namespace, name) => serviceAccountClient(plane, namespace, name),
     waitFor,
     stop: () => manager.stop(),
   };

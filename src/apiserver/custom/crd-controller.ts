@@ -60,6 +60,7 @@ export class CrdController {
   readonly #waiting = new Set<string>();
   readonly #working = new Set<string>();
   readonly #removing = new Map<string, AbortController>();
+  readonly #onIdle = new Set<() => void>();
   #closed = false;
 
   constructor(options: { readonly core: CrdHost; readonly clock: Clock; readonly log: Logger }) {
@@ -80,6 +81,11 @@ export class CrdController {
   /** Resolves after the initial sync, when established CRDs are served. */
   get ready(): Promise<void> {
     return this.#feed.ready;
+  }
+
+  /** Resolves when every CRD that has been written is either served or has a condition that says why not. */
+  async idle(): Promise<void> {
+    if (this.#working.size > 0) await new Promise<void>((resolve) => this.#onIdle.add(resolve));
   }
 
   close(): void {
@@ -190,6 +196,10 @@ export class CrdController {
     } finally {
       this.#working.delete(name);
       this.#next();
+      if (this.#working.size === 0) {
+        for (const resolve of this.#onIdle) resolve();
+        this.#onIdle.clear();
+      }
     }
   }
 

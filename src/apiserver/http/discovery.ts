@@ -35,6 +35,11 @@ export class Discovery {
     return this.#current().groups.has(group);
   }
 
+  /** The JSON of /api, /apis or a path below them; undefined if there is none. */
+  document(path: string): Buffer | undefined {
+    return this.#current().legacy.get(path.endsWith('/') ? path.slice(0, -1) : path);
+  }
+
   install(paths: PathRouter): void {
     paths.add('/api', this.#either('/api'));
     paths.add('/apis', this.#either('/apis'));
@@ -57,8 +62,7 @@ export class Discovery {
   }
 
   readonly #legacy: PathHandler = (request) => {
-    const { path } = request.info;
-    const document = this.#current().legacy.get(path.endsWith('/') ? path.slice(0, -1) : path);
+    const document = this.document(request.info.path);
     if (!document) return request.notFound();
     checkRouteAccepts(request.exchange.headers.accept, false);
     const rep = negotiate(request.exchange.headers.accept, unchanged);

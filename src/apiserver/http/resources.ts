@@ -17,7 +17,7 @@ import type {
 import { pathSegment } from '../metadata/names.ts';
 import { LARGE_BYTES } from '../registry/object-size.ts';
 import { validateWriteOptions } from '../registry/options.ts';
-import type { Selectors } from '../registry/targets.ts';
+import { isStream, noStreams, type Selectors } from '../registry/targets.ts';
 import { returnsDeleted } from '../resources/returns-deleted.ts';
 import { customRoute } from './custom-route.ts';
 import {
@@ -66,6 +66,9 @@ function route(resource: ServedResource | undefined, request: Request): Route | 
   if (resource.custom) return customRoute(resource, info);
   const { data } = resource;
   if (hasEmptySegment(info)) return 'not-found';
+  // A server that has a Connector does not get here.
+  const stream = { resource, subresource: info.subresource };
+  if (isStream(stream)) return noStreams(stream);
   if (info.subresource !== '') {
     const subresources = data.subresources;
     const sub =

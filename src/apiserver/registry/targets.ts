@@ -1,4 +1,4 @@
-import { errors } from '../../api/machinery/errors.ts';
+import { type ApiError, errors } from '../../api/machinery/errors.ts';
 import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { SubresourceData } from '../../schema/model.ts';
 import type { Model } from '../../schema/resolve.ts';
@@ -7,6 +7,7 @@ import type { AuthorizerAttributes } from '../interfaces/authorizer.ts';
 import type { RequestContext, Stored, Target } from '../interfaces/core.ts';
 import { type ExpectedKind, kindOf } from './body.ts';
 import { scaleKind } from './scale.ts';
+import { groupResourceOf } from './write.ts';
 
 /** The raw selectors of a collection request. */
 export interface Selectors {
@@ -47,13 +48,28 @@ export function requireVerb(target: Target, verb: string): void {
     return;
   }
   const sub = subresourceOf(target);
-  if (!(sub.verbs as readonly string[]).includes(verb)) throw errors.methodNotAllowed();
+  if (isStream(target)) throw noStreams(target);
+  if ((sub.verbs as readonly string[]).includes(verb)) return;
+  const { resource } = target;
+  throw resource.custom ? errors.methodNotSupported(groupResourceOf(resource), verb) : errors.methodNotAllowed();
 }
 
+const STREAMS: ReadonlySet<string> = new Set(['log', 'exec', 'attach', 'portforward', 'proxy']);
+
+/** Whether the subresource is a connection to a container or a node, which only a `Connector` can serve. */
+export const isStream = ({ resource, subresource }: Pick<Target, 'resource' | 'subresource'>): boolean =>
+  STREAMS.has(subresource) && resource.group === '' && resource.data.subresources?.[subresource] !== undefined;
+
+export const noStreams = ({ resource, subresource }: Pick<Target, 'resource' | 'subresource'>): ApiError =>
+  errors.badRequest(
+    `${resource.data.resource}/${subresource} is not available, because a test cluster runs no containers: use "skiff up"`,
+  );
+
 function subresourceOf(target: Target): SubresourceData {
-  const sub = target.resource.data.subresources?.[target.subresource];
-  if (!sub) throw errors.notFoundPath();
-  return sub;
+  const { subresources = {} } = target.resource.data;
+  const sub = Object.hasOwn(subresources, target.subresource) ? subresources[target.subresource] : undefined;
+  if (sub) return sub;
+  throw target.resource.custom ? errors.notFound(groupResourceOf(target.resource), target.name) : errors.notFoundPath();
 }
 
 /** The kind that a request body for the target must have. */

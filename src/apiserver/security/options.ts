@@ -12,6 +12,8 @@ export interface SecurityOptions {
   /** Routes admission webhook calls through node tunnels. */
   readonly podTunnel?: FindPodTunnel;
   readonly clock: Clock;
+  /** Waits before admission treats a namespace or ServiceAccount as missing. Default: the clock. */
+  readonly cacheLag?: Pick<Clock, 'sleep'>;
   readonly log: Logger;
   /** Metrics are recorded only if this is set. */
   readonly registry?: Registry;

@@ -56,7 +56,7 @@ export function cachedResources(features: Features | undefined): readonly Resour
 }
 
 /** Typed lookups in the watch cache. They find nothing while `objects` returns undefined. */
-export function createReaders(objects: () => ObjectReader | undefined, clock: Clock): AdmissionReaders {
+export function createReaders(objects: () => ObjectReader | undefined, clock: Pick<Clock, 'sleep'>): AdmissionReaders {
   // The cache holds only objects that the resource's schema has decoded.
   const get = <T extends KubeObject>(group: string, resource: string, namespace: string, name: string) =>
     objects()?.get(group, 'v1', resource, namespace, name) as T | undefined;

@@ -20,10 +20,11 @@ import type {
   WatchSession,
   WriteOptions,
 } from '../client.ts';
+import { deleteParameters, listParameters, PATCH_MEDIA_TYPES, patchBody, withKind } from '../request-options.ts';
 import { checkDeleteCollection, checkListNamespace, checkNamespace, checkObject } from '../request-target.ts';
 import type { ClientConfig } from './config.ts';
 import { ConnectionPool } from './connection-pool.ts';
-import { listQuery, query, resourcePath, watchQuery, writeQuery } from './paths.ts';
+import { query, resourcePath, watchQuery, writeQuery } from './paths.ts';
 import { Transport } from './transport.ts';
 import { runWatch } from './watch.ts';
 
@@ -39,13 +40,6 @@ export interface HttpClientOptions {
 
 const METADATA_ONLY = ';as=PartialObjectMetadata;g=meta.k8s.io;v=v1';
 const METADATA_LIST_ONLY = ';as=PartialObjectMetadataList;g=meta.k8s.io;v=v1';
-
-const PATCH_TYPES = {
-  json: 'application/json-patch+json',
-  merge: 'application/merge-patch+json',
-  strategic: 'application/strategic-merge-patch+json',
-  apply: 'application/apply-patch+yaml',
-} as const;
 
 /** A Client over HTTP/2. Connects on first use and reconnects automatically. */
 export function createHttpClient(options: HttpClientOptions): Client {
@@ -78,7 +72,7 @@ class HttpResourceClient<T extends KubeObject> implements ResourceClient<T> {
     const answer = await this.#transport.request({
       method,
       path,
-      body,
+      body: body === undefined ? undefined : Buffer.from(JSON.stringify(body)),
       contentType,
       accept,
       userAgent: this.#userAgent,
@@ -101,7 +95,7 @@ class HttpResourceClient<T extends KubeObject> implements ResourceClient<T> {
   }
 
   async list(namespace: string, options: ListOptions = {}): Promise<KubeList<T>> {
-    const path = this.#listPath(namespace) + query(listQuery(options));
+    const path = this.#listPath(namespace) + query(listParameters(options));
     const accept = options.metadataOnly ? `application/json${METADATA_LIST_ONLY}` : undefined;
     const list = await this.#send<{ metadata: ListMeta; items?: T[] | null }>(
       'GET',
@@ -114,7 +108,9 @@ class HttpResourceClient<T extends KubeObject> implements ResourceClient<T> {
     const apiVersion = apiVersionOf(this.type);
     // List items lack apiVersion and kind on the wire.
     const items = (list.items ?? []).map((item) => ({ ...item, apiVersion, kind }));
-    return { apiVersion, kind: `${kind}List`, metadata: list.metadata, items };
+    // Lists of custom resources have an empty token on their last page.
+    const { continue: token, ...metadata } = { ...list.metadata };
+    return { apiVersion, kind: `${kind}List`, metadata: { ...metadata, ...(token && { continue: token }) }, items };
   }
 
   watch(namespace: string, options: WatchOptions, handler: WatchHandler<T>): WatchSession {
@@ -127,7 +123,7 @@ class HttpResourceClient<T extends KubeObject> implements ResourceClient<T> {
   async create(namespace: string, object: Draft<T>, options: WriteOptions = {}): Promise<T> {
     checkNamespace(this.type, namespace);
     const path = resourcePath(this.type, namespace) + query(writeQuery(options));
-    return this.#send('POST', path, this.#typed(object));
+    return this.#send('POST', path, withKind(this.type, object));
   }
 
   update(object: T, options: WriteOptions = {}): Promise<T> {
@@ -140,9 +136,7 @@ class HttpResourceClient<T extends KubeObject> implements ResourceClient<T> {
 
   async patch(namespace: string, name: string, patch: Patch, options: PatchOptions = {}): Promise<T> {
     const path = this.#objectPath(namespace, name, options.subresource) + query(writeQuery(options));
-    const body =
-      patch.type === 'json' ? patch.operations : patch.type === 'apply' ? this.#typed(patch.body) : patch.body;
-    return this.#send('PATCH', path, body, PATCH_TYPES[patch.type]);
+    return this.#send('PATCH', path, patchBody(this.type, patch), PATCH_MEDIA_TYPES[patch.type]);
   }
 
   async delete(namespace: string, name: string, options: DeleteOptions = {}): Promise<void> {
@@ -151,7 +145,7 @@ class HttpResourceClient<T extends KubeObject> implements ResourceClient<T> {
 
   async deleteCollection(namespace: string, options: DeleteOptions & ListOptions = {}): Promise<void> {
     checkDeleteCollection(this.type, namespace);
-    const path = resourcePath(this.type, namespace) + query(listQuery(options));
+    const path = resourcePath(this.type, namespace) + query(listParameters(options));
     await this.#send('DELETE', path, deleteBody(options));
   }
 
@@ -168,24 +162,14 @@ class HttpResourceClient<T extends KubeObject> implements ResourceClient<T> {
   }
 
   async #put(object: T, subresource: string, options: WriteOptions): Promise<T> {
-    const { namespace = '', name } = object.metadata;
+    const { namespace = '', name } = { ...object.metadata };
     const path = this.#objectPath(namespace, name, subresource) + query(writeQuery(options));
-    return this.#send('PUT', path, this.#typed(object));
-  }
-
-  #typed(object: object): object {
-    return { apiVersion: apiVersionOf(this.type), kind: this.type.kind, ...object };
+    return this.#send('PUT', path, withKind(this.type, object));
   }
 }
 
-function deleteBody(options: DeleteOptions): object {
-  const { gracePeriodSeconds, preconditions, propagationPolicy, dryRun } = options;
-  return {
-    apiVersion: 'v1',
-    kind: 'DeleteOptions',
-    ...(gracePeriodSeconds !== undefined && { gracePeriodSeconds }),
-    ...(preconditions && { preconditions }),
-    ...(propagationPolicy && { propagationPolicy }),
-    ...(dryRun && { dryRun: ['All'] }),
-  };
-}
+const deleteBody = (options: DeleteOptions): object => ({
+  apiVersion: 'v1',
+  kind: 'DeleteOptions',
+  ...deleteParameters(options),
+});

@@ -1,5 +1,6 @@
 import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
-import type { ListOptions, PatchOptions, WatchOptions, WriteOptions } from '../client.ts';
+import type { PatchOptions, WatchOptions, WriteOptions } from '../client.ts';
+import { watchParameters } from '../request-options.ts';
 
 /** The path of a collection (no name), an object, or one of its subresources. */
 export function resourcePath(type: ResourceType<KubeObject>, namespace: string, name = '', subresource = ''): string {
@@ -19,22 +20,10 @@ export function query(parameters: Record<string, string | number | boolean | und
   return text === '' ? '' : `?${text}`;
 }
 
-export const listQuery = (options: ListOptions) => ({
-  labelSelector: options.labelSelector,
-  fieldSelector: options.fieldSelector,
-  resourceVersion: options.resourceVersion,
-  resourceVersionMatch: options.resourceVersionMatch,
-  limit: options.limit,
-  continue: options.continue,
-  projection: options.projection,
-});
-
 export const watchQuery = (options: WatchOptions) => ({
-  ...listQuery(options),
+  ...watchParameters(options),
   watch: true,
-  allowWatchBookmarks: options.allowBookmarks,
   sendInitialEvents: options.sendInitialEvents === undefined ? undefined : String(options.sendInitialEvents),
-  timeoutSeconds: options.timeoutSeconds,
 });
 
 export const writeQuery = (options: WriteOptions & Pick<PatchOptions, 'force'>) => ({

@@ -1,5 +1,5 @@
 import http2 from 'node:http2';
-import { ApiError } from '../../api/machinery/errors.ts';
+import { ApiError, errors } from '../../api/machinery/errors.ts';
 import type { Status } from '../../api/meta/v1.gen.ts';
 import { parseExactJson } from '../../schema/json/json.ts';
 import type { Clock } from '../../utils/async/clock.ts';
@@ -11,7 +11,8 @@ export interface RequestOptions {
   readonly method: string;
   readonly path: string;
   readonly userAgent: string;
-  readonly body?: object | undefined;
+  /** JSON. */
+  readonly body?: Buffer | undefined;
   readonly contentType?: string | undefined;
   readonly accept?: string | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -86,9 +87,8 @@ export class Transport {
   async #send(
     options: RequestOptions,
   ): Promise<{ stream: http2.ClientHttp2Stream; status: number; headers: http2.IncomingHttpHeaders }> {
-    const { method, path, body, signal } = options;
+    const { method, path, body: bytes, signal } = options;
     const token = typeof this.#config.token === 'function' ? await this.#config.token() : this.#config.token;
-    const bytes = body === undefined ? undefined : Buffer.from(JSON.stringify(body));
     signal?.throwIfAborted();
     const stream = await this.#pool.request(
       {
@@ -136,6 +136,8 @@ function read(stream: http2.ClientHttp2Stream): Promise<Buffer> {
 
 function toError(code: number, headers: http2.IncomingHttpHeaders, bytes: Buffer): ApiError {
   const text = bytes.toString('utf8');
+  // An API group that is not served gets the router's plain text.
+  if (code === 404 && text === '404 page not found\n') return errors.notFoundPath();
   const retryAfterSeconds = Number(headers['retry-after']);
   try {
     const value: unknown = parseExactJson(text);

@@ -1,7 +1,7 @@
 import http2 from 'node:http2';
 import { ApiError } from '../../api/machinery/errors.ts';
 import type { KubeObject } from '../../api/machinery/resource.ts';
-import { parseExactJson } from '../../schema/json/json.ts';
+import { isJsonObject, parseExactJson } from '../../schema/json/json.ts';
 import type { WatchHandler, WatchSession } from '../client.ts';
 import { LineSplitter } from './lines.ts';
 import { isStatus, type Transport } from './transport.ts';
@@ -44,7 +44,7 @@ export function runWatch<T extends KubeObject>(
       return;
     }
     // The object's type is not validated, as in HttpResourceClient.
-    const object = event.object as T;
+    const object = (event.type === 'BOOKMARK' ? withoutEmptyFields(event.object) : event.object) as T;
     const renamed = request.rename ? { ...object, ...request.rename } : object;
     handler.event(event.type, renamed);
   };
@@ -77,6 +77,12 @@ export function runWatch<T extends KubeObject>(
     },
   };
 }
+
+/** A bookmark of a built-in kind has Go's zero values, such as `containers: null`. */
+const withoutEmptyFields = (bookmark: unknown): unknown =>
+  isJsonObject(bookmark)
+    ? { kind: bookmark.kind, apiVersion: bookmark.apiVersion, metadata: bookmark.metadata }
+    : bookmark;
 
 type Decoded = { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK' | 'ERROR'; readonly object: unknown };
 

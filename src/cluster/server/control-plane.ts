@@ -46,6 +46,8 @@ import type { KeyPair } from '../../utils/x509/x509.ts';
 export interface ControlPlaneOptions {
   readonly store: Store;
   readonly clock: Clock;
+  /** See SecurityOptions. */
+  readonly cacheLag?: Pick<Clock, 'sleep'>;
   readonly log: Logger;
   /** PEM private key that signs service account tokens. */
   readonly serviceAccountKey: string;
@@ -85,6 +87,7 @@ export interface ControlPlane {
   readonly authorizer: Authorizer;
   readonly tokens: ServiceAccountTokens;
   readonly aggregator: Aggregator;
+  readonly definitions: Pick<CrdController, 'idle'>;
   readonly fairness: Fairness | undefined;
   /** Of the running add-ons. Only HTTP serves them. */
   readonly endpoints: Set<AddonEndpoint>;
@@ -109,6 +112,7 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
   const usesRbac = authorization.config.authorizers?.some(({ type }) => type === 'RBAC');
   const security = createSecurity({
     clock,
+    cacheLag: options.cacheLag,
     log,
     registry,
     random,
@@ -192,6 +196,7 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
   return {
     core,
     aggregator,
+    definitions,
     fairness: fair?.fairness,
     endpoints: new Set(),
     authenticate: registry ? meterAuthenticate(security.authenticate, registry) : security.authenticate,

@@ -1,0 +1,82 @@
+import { fileURLToPath } from 'node:url';
+import { customresourcedefinitions } from '../api/apiextensions/v1.gen.ts';
+import { findCondition } from '../api/machinery/conditions.ts';
+import type { ResourceType } from '../api/machinery/resource.ts';
+import type { Client } from '../client/client.ts';
+import type { ControlPlane } from '../cluster/server/control-plane.ts';
+import { applyManifests, objectKey } from '../manifests/apply.ts';
+import { ManifestError, problemAt } from '../manifests/read.ts';
+import { parseManifests, readManifestPath, type SourcedManifest } from '../manifests/sources.ts';
+import { realClock } from '../utils/async/clock.ts';
+
+export function applyFiles(
+  plane: ControlPlane,
+  paths: string | URL | readonly (string | URL)[],
+  namespace: string | undefined,
+): Promise<void> {
+  const manifests = [paths].flat().flatMap((path) => {
+    if (typeof path === 'string' && path.includes('\n'))
+      throw new Error('applyFiles takes paths: use applyYaml for text');
+    return readManifestPath(typeof path === 'string' ? path : fileURLToPath(path));
+  });
+  return apply(plane, manifests, namespace);
+}
+
+export const applyYaml = (plane: ControlPlane, text: string, namespace: string | undefined): Promise<void> =>
+  apply(plane, parseManifests(text, 'applyYaml'), namespace);
+
+async function apply(plane: ControlPlane, found: readonly SourcedManifest[], namespace = 'default'): Promise<void> {
+  if (found.length === 0) throw new Error('there are no Kubernetes objects to apply');
+  const manifests = found.map((manifest) => {
+    const { object } = manifest;
+    const metadata = { ...object.metadata, namespace: object.metadata.namespace || namespace };
+    return { ...manifest, object: { ...object, metadata } };
+  });
+  const client = plane.client('test');
+  try {
+    checkNames(manifests);
+    await applyManifests(
+      {
+        client,
+        clock: realClock,
+        catalog: { byKind: (group, kind) => servedKind(plane, group, kind) },
+        untilEstablished: (name) => plane.definitions.idle().then(() => checkEstablished(client, name)),
+      },
+      manifests,
+    );
+  } catch (error) {
+    if (!(error instanceof ManifestError)) throw error;
+    const source = manifests.find(({ document }) => document === error.document)?.source;
+    throw new Error(`${source}:${await error.findLine()}: ${error.message}`);
+  }
+}
+
+/** Of two manifests for one object, the second would remove the fields of the first. */
+function checkNames(manifests: readonly SourcedManifest[]): void {
+  const seen = new Map<string, SourcedManifest>();
+  for (const manifest of manifests) {
+    if (!manifest.object.metadata.name)
+      throw problemAt(manifest, 'metadata.generateName', 'server-side apply needs metadata.name');
+    const first = seen.get(objectKey(manifest));
+    if (first)
+      throw problemAt(manifest, 'metadata.name', `is also at ${first.source}:${first.document.line}; remove one`);
+    seen.set(objectKey(manifest), manifest);
+  }
+}
+
+function servedKind(plane: ControlPlane, group: string, kind: string): ResourceType | undefined {
+  for (const served of plane.core.resources.all()) {
+    const { resource, namespaced } = served.data;
+    if (served.group === group && served.data.kind === kind)
+      return { group, version: served.version, resource, kind, namespaced };
+  }
+  return undefined;
+}
+
+async function checkEstablished(client: Client, name: string): Promise<void> {
+  const { conditions } = (await client.resource(customresourcedefinitions).get('', name)).status;
+  for (const type of ['NamesAccepted', 'Established']) {
+    const condition = findCondition(conditions, type);
+    if (condition?.status !== 'True') throw new Error(`is not ${type}: ${condition?.message ?? 'see the log'}`);
+  }
+}

@@ -1,0 +1,46 @@
+import { serviceaccounts } from '../api/core/v1.gen.ts';
+import { errors, unlessNotFound } from '../api/machinery/errors.ts';
+import { Discovery } from '../apiserver/http/discovery.ts';
+import { authorize } from '../apiserver/http/request/authorize.ts';
+import { version } from '../apiserver/http/version.ts';
+import { createInProcessClient } from '../apiserver/in-process-client.ts';
+import type { Client } from '../client/client.ts';
+import type { ControlPlane } from '../cluster/server/control-plane.ts';
+import type { UserInfo } from '../component-base/authentication/user.ts';
+import { groups, serviceAccountGroups, serviceAccountUsername } from '../component-base/authentication/users.ts';
+import { jsonParse } from '../utils/json-parse.ts';
+import { serializingClient } from './serializing-client.ts';
+
+/** An in-process client that behaves as `createClient` does; see test/integration/client-contract.test.ts. */
+export function testClient(plane: ControlPlane, user: UserInfo, userAgent: string): Client {
+  const raw = (path: string) => getPath(plane, user, path);
+  return serializingClient(createInProcessClient(plane.core, { user, userAgent, raw }), plane);
+}
+
+export async function serviceAccountClient(plane: ControlPlane, namespace: string, name: string): Promise<Client> {
+  const account = await plane.client('test').resource(serviceaccounts).get(namespace, name).catch(unlessNotFound);
+  if (!account) throw new Error(`there is no ServiceAccount "${name}" in namespace "${namespace}": create it first`);
+  const user = {
+    name: serviceAccountUsername(namespace, name),
+    uid: account.metadata.uid,
+    groups: [...serviceAccountGroups(namespace), groups.authenticated],
+  };
+  return testClient(plane, user, name);
+}
+
+async function getPath(plane: ControlPlane, user: UserInfo, url: string): Promise<unknown> {
+  const [path = ''] = url.split('?');
+  const isDiscovery = /^\/(api(\/[^/]+)?|apis(\/[^/]+){0,2})\/?$/.test(path);
+  const isHealth = ['/healthz', '/livez', '/readyz'].includes(url);
+  if (!isDiscovery && !isHealth && path !== '/version')
+    throw errors.badRequest(
+      `raw serves only /version, health checks and discovery in process: for ${path}, use startCluster({ https: true }) and createClient`,
+    );
+  const nonResource = { group: '', version: '', resource: '', subresource: '', namespace: '', name: '' };
+  await authorize(plane.authorizer, { ...nonResource, user, verb: 'get', path });
+  if (isHealth) return 'ok';
+  if (!isDiscovery) return { ...version };
+  const document = new Discovery(plane.core.resources, () => '', plane.aggregator).document(path);
+  if (!document) throw errors.notFoundPath();
+  return jsonParse(document.toString());
+}
