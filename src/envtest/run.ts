@@ -1,5 +1,6 @@
 import { runComponent } from '../supervisor/run-component.ts';
 import { kubernetesVersion } from '../utils/version.ts';
+import { readFaultSettings } from './faults/settings.ts';
 import { knownFlags, parseApiServerFlags } from './flags.ts';
 import { FlagError } from './values.ts';
 
@@ -25,9 +26,10 @@ ${knownFlags.map((flag) => `      --${flag}`).join('\n')}`);
   await orRefuse(async () => {
     const flags = parseApiServerFlags(args);
     const controllers = (env.SKIFF_ENVTEST_CONTROLLERS ?? defaultControllers).split(',').filter(Boolean);
+    const faults = readFaultSettings(env);
     const { startTestApiServer } = await import('./server.ts');
     await runComponent('kube-apiserver', env.SKIFF_LOG_LEVEL ?? 'warn', (log) =>
-      startTestApiServer({ flags, controllers, log }),
+      startTestApiServer({ flags, controllers, faults, log }),
     );
   });
 }

@@ -28,6 +28,8 @@ import type { Logger } from '../utils/log.ts';
 import { Registry } from '../utils/metrics.ts';
 import { addressInRange } from '../utils/net/ip.ts';
 import type { KeyPair } from '../utils/x509/x509.ts';
+import { injectFaults } from './faults/inject.ts';
+import type { FaultSettings } from './faults/settings.ts';
 import type { ApiServerFlags } from './flags.ts';
 import { FlagError } from './values.ts';
 
@@ -35,6 +37,8 @@ export interface TestApiServerOptions {
   readonly flags: ApiServerFlags;
   /** Names of kube-controller-manager's --controllers that run beside the API server. */
   readonly controllers: readonly string[];
+  /** Absent: no faults are injected. */
+  readonly faults?: FaultSettings;
   readonly log: Logger;
 }
 
@@ -107,8 +111,11 @@ async function start(options: TestApiServerOptions, manager: ComponentManager): 
     ca: trust.pem,
   });
   trust.onChange(() => http.reload(tlsOf()));
+  const core = options.faults
+    ? await injectFaults(manager, options.faults, { core: plane.core, store, clock, log, port: flags.securePort })
+    : plane.core;
   const http = createHttpServer({
-    core: plane.core,
+    core,
     authenticate: plane.authenticate,
     authorizer: plane.authorizer,
     aggregator: plane.aggregator,

@@ -1,0 +1,85 @@
+import { errors } from '../../api/machinery/errors.ts';
+import type { CoreWatch, CoreWatchSink, Stored, WatchEventType } from '../../apiserver/interfaces/core.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
+
+export interface WatchFaults {
+  readonly clock: Clock;
+  /** The fault for an event, if any: a delay in milliseconds, or the end of the watch. */
+  fault(type: WatchEventType, stored: Stored): number | 'expire' | undefined;
+  view(stored: Stored): Stored;
+}
+
+/**
+ * Stands between a watch and its sink, which must start paused. A delay pauses the watch, so that events stay in order
+ * and wait in its bounded queue.
+ */
+export class FaultyWatch implements CoreWatch, CoreWatchSink {
+  readonly startsPaused = true;
+  readonly #sink: CoreWatchSink;
+  readonly #faults: WatchFaults;
+  #watch: CoreWatch | undefined;
+  /** Events that were there at the start get no faults, because the HTTP handler waits for them. */
+  #initial = 0;
+  #paused = true;
+  #delayed: { readonly timer: Timer; readonly deliver: () => void } | undefined;
+  #error: Error | undefined;
+
+  constructor(sink: CoreWatchSink, faults: WatchFaults) {
+    this.#sink = sink;
+    this.#faults = faults;
+  }
+
+  attach(watch: CoreWatch): this {
+    this.#watch = watch;
+    this.#initial = watch.queued ?? 0;
+    return this;
+  }
+
+  get queued(): number | undefined {
+    return this.#watch?.queued;
+  }
+
+  event(type: WatchEventType, stored: Stored): void {
+    const isBookmark = type === 'BOOKMARK';
+    const deliver = () => this.#sink.event(type, isBookmark ? stored : this.#faults.view(stored));
+    const fault = this.#initial-- > 0 || isBookmark ? undefined : this.#faults.fault(type, stored);
+    if (fault === undefined) deliver();
+    else if (fault === 'expire') {
+      this.#error = errors.expired(`too old resource version: ${stored.revision - 1} (${stored.revision})`);
+      this.stop();
+    } else {
+      this.#watch?.pause();
+      const timer = this.#faults.clock.after(fault, () => {
+        this.#release();
+        if (!this.#paused) this.resume();
+      });
+      this.#delayed = { timer, deliver };
+    }
+  }
+
+  end(error?: Error): void {
+    this.#release();
+    this.#sink.end(this.#error ?? error);
+  }
+
+  pause(): void {
+    this.#paused = true;
+    this.#watch?.pause();
+  }
+
+  resume(): void {
+    this.#paused = false;
+    if (!this.#delayed) this.#watch?.resume();
+  }
+
+  stop(): void {
+    this.#watch?.stop();
+  }
+
+  #release(): void {
+    const delayed = this.#delayed;
+    this.#delayed = undefined;
+    delayed?.timer.stop();
+    delayed?.deliver();
+  }
+}
