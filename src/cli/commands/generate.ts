@@ -10,8 +10,8 @@ export function generateCommand(): Command {
       'after',
       `
 Examples:
-  skiff generate types config/crd/bases > src/api.ts
-  kubectl get crd widgets.example.com -o yaml | skiff generate types - > src/api.ts`,
+  skiff generate types config/crd/bases > api.ts
+  kubectl get crd widgets.example.com -o yaml | skiff generate types - > api.ts`,
     )
     .action(async (paths: readonly string[]) => {
       const { readManifestPath } = await import('../../manifests/sources.ts');
