@@ -8,6 +8,7 @@ import { probeGrpc, probeHttp, probeTcp, resolvePort } from './handlers.ts';
 import { runProbe } from './manager.ts';
 
 const c = container('a', { ports: [{ name: 'web', containerPort: 8080, protocol: 'TCP' }] });
+const patient = () => AbortSignal.timeout(10_000);
 let server: Server;
 let port: number;
 let headers: NodeJS.Dict<string | string[]> = {};
@@ -29,7 +30,8 @@ afterAll(() => {
 });
 
 describe('HTTP', () => {
-  const get = (path: string, timeout = 10_000) => probeHttp({ path, port }, '127.0.0.1', c, timeout);
+  const get = (path: string, timeout = 10_000) =>
+    probeHttp({ path, port }, '127.0.0.1', c, AbortSignal.timeout(timeout));
   it.each([
     ['/200', 'success', 'body'],
     ['/399', 'success', 'body'],
@@ -48,7 +50,7 @@ describe('HTTP', () => {
   it('sends the headers that Go sends', async () => {
     const given = { 'X-Site': 'Łódź', Constructor: 'c', Accept: '', Trailer: 'x', Host: 'łódź.example:80' };
     const httpHeaders = Object.entries(given).map(([name, value]) => ({ name, value }));
-    expect((await probeHttp({ port, httpHeaders }, '127.0.0.1', c, 10_000)).result).toBe('success');
+    expect((await probeHttp({ port, httpHeaders }, '127.0.0.1', c, patient())).result).toBe('success');
     expect(Buffer.from(String(headers['x-site']), 'latin1').toString()).toBe('Łódź');
     expect(headers).toMatchObject({ constructor: 'c', host: 'xn--d-uga0v4h.example:80' });
     expect([headers.accept, headers.trailer]).toEqual([undefined, undefined]);
@@ -56,7 +58,7 @@ describe('HTTP', () => {
 
   it('fails for a request that cannot be sent', async () => {
     const httpHeaders = [{ name: 'X', value: 'a\nb' }];
-    expect((await probeHttp({ port, httpHeaders }, '127.0.0.1', c, 10_000)).result).toBe('failure');
+    expect((await probeHttp({ port, httpHeaders }, '127.0.0.1', c, patient())).result).toBe('failure');
     expect(await get('/302?to=ftp://127.0.0.1/')).toEqual({
       result: 'failure',
       message: 'Get "ftp://127.0.0.1/": unsupported protocol scheme "ftp"',
@@ -71,7 +73,7 @@ describe('HTTP', () => {
     const raw = createTcpServer((socket) => socket.on('error', () => {}).once('data', () => socket.end(response)));
     await new Promise<void>((resolve) => raw.listen(0, '127.0.0.1', resolve));
     onTestFinished(() => void raw.close());
-    expect(await probeHttp({ port: Object(raw.address()).port }, '127.0.0.1', c, 10_000)).toMatchObject({ result });
+    expect(await probeHttp({ port: Object(raw.address()).port }, '127.0.0.1', c, patient())).toMatchObject({ result });
   });
 
   it.each([9_999_999, 2 ** 31 - 1])('accepts timeoutSeconds %i', async (timeoutSeconds) => {
@@ -82,7 +84,7 @@ describe('HTTP', () => {
   });
 
   it('does not probe the node when the pod has no address', async () => {
-    for (const probe of [probeHttp, probeTcp]) expect((await probe({ port }, '', c, 10_000)).result).toBe('unknown');
+    for (const probe of [probeHttp, probeTcp]) expect((await probe({ port }, '', c, patient())).result).toBe('unknown');
   });
 
   it('times out', async () => {
@@ -104,11 +106,11 @@ describe('HTTP', () => {
 describe('TCP', () => {
   it('fails on a closed port', async () => {
     const free = await freePort();
-    expect(await probeTcp({ port: free }, '127.0.0.1', c, 1000)).toEqual({
+    expect(await probeTcp({ port: free }, '127.0.0.1', c, patient())).toEqual({
       result: 'failure',
       message: `dial tcp 127.0.0.1:${free}: connect: connection refused`,
     });
-    expect((await probeTcp({ port }, '127.0.0.1', c, 1000)).result).toBe('success');
+    expect((await probeTcp({ port }, '127.0.0.1', c, patient())).result).toBe('success');
   });
 });
 
@@ -134,6 +136,7 @@ it('a gRPC probe opens a new connection each time, and never uses a proxy', asyn
   const action = { port: await listen('pod'), service: '' };
   vi.stubEnv('grpc_proxy', `http://127.0.0.1:${await listen('proxy')}`).stubEnv('no_grpc_proxy', 'other.test');
   onTestFinished(() => void vi.unstubAllEnvs());
-  for (let i = 0; i < 2; i++) expect(await probeGrpc(action, '127.0.0.1', 10_000)).toMatchObject({ result: 'failure' });
+  for (let i = 0; i < 2; i++)
+    expect(await probeGrpc(action, '127.0.0.1', patient(), 10)).toMatchObject({ result: 'failure' });
   expect(connections).toEqual({ pod: 2, proxy: 0 });
 });

@@ -56,9 +56,9 @@ export async function probeHttp(
   action: HTTPGetAction,
   podIP: string,
   container: AnyContainer,
-  timeoutMs: number,
+  timeout: AbortSignal,
 ): Promise<ProbeOutcome> {
-  const answer = await httpGet(action, podIP, container, 'kube-probe', AbortSignal.timeout(timeoutMs));
+  const answer = await httpGet(action, podIP, container, 'kube-probe', timeout);
   if ('result' in answer) return answer;
   const { status, location, body } = answer;
   if (status < 200 || status >= 400)
@@ -198,20 +198,20 @@ export function probeTcp(
   action: TCPSocketAction,
   podIP: string,
   container: AnyContainer,
-  timeoutMs: number,
+  timeout: AbortSignal,
 ): Promise<ProbeOutcome> {
   const port = resolvePort(action.port, container);
   if (typeof port !== 'number') return Promise.resolve(port);
   const host = action.host || podIP;
   if (!host) return Promise.resolve(NO_ADDRESS);
   return new Promise((resolve) => {
-    const socket = connect({ host, port, timeout: timeoutMs });
+    const socket = connect({ host, port });
     const finish = (outcome: ProbeOutcome) => {
       socket.destroy();
       resolve(outcome);
     };
     socket.once('connect', () => finish({ result: 'success', message: '' }));
-    socket.once('timeout', () =>
+    timeout.addEventListener('abort', () =>
       finish({ result: 'failure', message: `dial tcp ${joinHostPort(host, port)}: i/o timeout` }),
     );
     socket.once('error', (error: NodeJS.ErrnoException) => {
@@ -235,7 +235,12 @@ enum ServingStatus { UNKNOWN = 0; SERVING = 1; NOT_SERVING = 2; SERVICE_UNKNOWN 
 let healthCheck: MethodDefinition<object, object> | undefined;
 
 /** The gRPC health checking protocol, without TLS. Never rejects. */
-export function probeGrpc(action: GRPCAction, podIP: string, timeoutMs: number): Promise<ProbeOutcome> {
+export function probeGrpc(
+  action: GRPCAction,
+  podIP: string,
+  timeout: AbortSignal,
+  seconds: number,
+): Promise<ProbeOutcome> {
   if (!podIP) return Promise.resolve(NO_ADDRESS);
   if (!healthCheck) {
     const service = loadProto('grpc.health.v1', healthProto)['grpc.health.v1.Health'];
@@ -252,20 +257,18 @@ export function probeGrpc(action: GRPCAction, podIP: string, timeoutMs: number):
     'grpc.use_local_subchannel_pool': 1,
   });
   return new Promise((resolve) => {
-    client.makeUnaryRequest(
+    const call = client.makeUnaryRequest(
       method.path,
       method.requestSerialize,
       method.responseDeserialize,
       { service: action.service ?? '' },
-      { deadline: Date.now() + timeoutMs },
       (error, answer?: { status?: string }) => {
         client.close();
         if (error) {
-          const seconds = timeoutMs / 1000;
           const why =
             error.code === 12
               ? 'error: this server does not implement the grpc health protocol (grpc.health.v1.Health)'
-              : error.code === 4
+              : error.code === 4 || timeout.aborted
                 ? `timeout: health rpc did not complete within ${seconds}s`
                 : error.code === 14
                   ? `timeout: failed to connect service ${JSON.stringify(address)} within ${seconds}s: ${error.details}`
@@ -281,5 +284,6 @@ export function probeGrpc(action: GRPCAction, podIP: string, timeoutMs: number):
         }
       },
     );
+    timeout.addEventListener('abort', () => call.cancel());
   });
 }

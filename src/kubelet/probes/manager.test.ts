@@ -226,14 +226,3 @@ it('expands variables in the command of an exec probe', async () => {
   await run({ exec: { command: ['check', '$(PORT)', '$$(PORT)', '$(date)'] } }, target);
   expect(commands).toEqual([['check', '80', '$(PORT)', '$(date)']]);
 });
-
-it.each([
-  [1_000, false],
-  [5_000, undefined],
-])('a liveness probe with a timeout of 1 s that fails after %i ms has the result %s', async (ms, result) => {
-  const run = () => clock.sleep(ms).then((): ProbeOutcome => ({ result: 'failure', message: 'timeout' }));
-  manager = new ProbeManager({ clock, random: () => 0, recorder: { event: vi.fn(), as: vi.fn() }, onChange() {}, run });
-  const id = start({ livenessProbe: { tcpSocket: { port: 80 }, timeoutSeconds: 1, failureThreshold: 1 } });
-  await clock.advance(6_000);
-  expect(manager.liveness(id)).toBe(result);
-});

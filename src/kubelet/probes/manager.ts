@@ -10,6 +10,7 @@ import type { ProbeMetrics } from '../metrics/probe-metrics.ts';
 import { expand } from '../util/expand.ts';
 import { type ExecRuntime, probeExec } from './exec.ts';
 import { type ProbeOutcome, probeGrpc, probeHttp, probeTcp } from './handlers.ts';
+import { withProbeTimeout } from './timeout.ts';
 
 export type ProbeType = 'startup' | 'liveness' | 'readiness';
 
@@ -204,11 +205,10 @@ class ProbeWorker {
   async #ask(): Promise<void> {
     const { clock, metrics } = this.#options;
     const askedAt = clock.now();
-    const answer = await this.#options
+    const outcome = await this.#options
       .run(this.#probe, this.#target)
       .catch((error: unknown): ProbeOutcome => ({ result: 'unknown', message: messageOf(error) }));
     if (this.#stopped) return;
-    const outcome = discountStall(this.#probe, answer, clock.now() - askedAt);
     const { pod, container } = this.#target;
     metrics?.observe(pod, container.name, this.#type, outcome.result, clock.now() - askedAt);
     this.#recordEvent(outcome);
@@ -245,16 +245,6 @@ class ProbeWorker {
   }
 }
 
-/** How much later than its timeout a probe may end before the agent counts as having stalled. */
-const STALL_MS = 250;
-
-/** After a stall, the agent's timers fire before it reads the responses that arrived in time. Exec probes are timed by the runtime. */
-function discountStall(probe: Probe, outcome: ProbeOutcome, elapsedMs: number): ProbeOutcome {
-  const lateMs = elapsedMs - (probe.timeoutSeconds ?? 1) * 1000;
-  if (probe.exec || outcome.result !== 'failure' || lateMs <= STALL_MS) return outcome;
-  return { result: 'unknown', message: `the node agent stalled during the probe: ${outcome.message}` };
-}
-
 /** 23 days. Node's timers overflow at 2^31 ms, and then fire at once. */
 const MAX_TIMEOUT_SECONDS = 2_000_000;
 
@@ -267,9 +257,11 @@ export function runProbe(cri: ExecRuntime, clock: Clock): RunProbe {
       const command = (probe.exec.command ?? []).map((word) => expand(word, env));
       return probeExec(cri, clock, containerId, command, timeoutMs);
     }
-    if (probe.httpGet) return probeHttp(probe.httpGet, podIP, container, timeoutMs);
-    if (probe.tcpSocket) return probeTcp(probe.tcpSocket, podIP, container, timeoutMs);
-    if (probe.grpc) return probeGrpc(probe.grpc, podIP, timeoutMs);
-    return { result: 'unknown', message: `missing probe handler for ${container.name}` };
+    return withProbeTimeout(clock, timeoutMs, async (timeout): Promise<ProbeOutcome> => {
+      if (probe.httpGet) return probeHttp(probe.httpGet, podIP, container, timeout);
+      if (probe.tcpSocket) return probeTcp(probe.tcpSocket, podIP, container, timeout);
+      if (probe.grpc) return probeGrpc(probe.grpc, podIP, timeout, timeoutMs / 1000);
+      return { result: 'unknown', message: `missing probe handler for ${container.name}` };
+    });
   };
 }
