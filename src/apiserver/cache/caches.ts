@@ -17,6 +17,8 @@ const ROOT = '/registry/';
 const FRESHNESS_WAIT_MS = 3000;
 /** Maximum number of reads that wait for a revision. */
 const MAX_WAITING = 10_000;
+/** Events stay in the rings for one to two of these. Size limits alone would let a quiet server grow for hours. */
+export const RING_EXPIRY_MS = 120_000;
 
 /**
  * The watch caches of all resources. One store watch feeds them all, so they share one revision. Each is loaded on
@@ -33,6 +35,8 @@ export class WatchCaches {
   #revision = 0;
   /** An upper bound: rings of dropped caches count until the next trim. */
   #ringBytes = 0;
+  /** When the rings were last expired, and the revision then. */
+  #expired = { at: 0, revision: 0 };
   #started: Promise<void> | undefined;
   #handle: WatchHandle | undefined;
   #closed = false;
@@ -145,6 +149,18 @@ export class WatchCaches {
       last = change.revision;
     }
     this.#advance(last);
+    this.#expireRings();
+  }
+
+  #expireRings(): void {
+    const now = this.#clock.now();
+    if (Math.abs(now - this.#expired.at) < RING_EXPIRY_MS) return;
+    this.#ringBytes = 0;
+    for (const { ring } of this.#caches.values()) {
+      ring.expire(this.#expired.revision);
+      this.#ringBytes += ring.bytes;
+    }
+    this.#expired = { at: now, revision: this.#revision };
   }
 
   #apply(cache: WatchCache, change: Change): void {

@@ -2,6 +2,8 @@ import { SizedQueue } from '../../utils/collections/sized-queue.ts';
 import type { CacheEvent } from './event.ts';
 
 const MAX_RING_EVENTS = 4096;
+/** Kept at any age, as in Kubernetes, so that watches of a quiet resource resume after a long break. */
+export const MIN_RING_EVENTS = 100;
 export const MAX_RING_BYTES = 8 * 1024 * 1024;
 /** For the rings of all resources together: a cluster may have thousands of custom resource definitions. */
 export const MAX_TOTAL_RING_BYTES = 32 * 1024 * 1024;
@@ -29,6 +31,12 @@ export class EventRing {
     while (this.#events.length > MAX_RING_EVENTS || this.bytes > maxBytes) {
       this.#floor = this.#events.shift()?.revision ?? this.#floor;
     }
+  }
+
+  /** Drops the events up to the revision, except for the newest MIN_RING_EVENTS. */
+  expire(revision: number): void {
+    const keep = Math.max(MIN_RING_EVENTS, this.#events.tail((event) => event.revision > revision).length);
+    while (this.#events.length > keep) this.#floor = this.#events.shift()?.revision ?? this.#floor;
   }
 
   /** Events after the revision, oldest first; undefined when some of them were dropped. */

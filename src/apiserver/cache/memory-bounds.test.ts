@@ -5,8 +5,8 @@ import { MemoryStore } from '../../store/memory.ts';
 import { FakeClock, settle } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { collectGarbage } from '../../utils/memory/process-memory.ts';
-import { WatchCaches } from './caches.ts';
-import { MAX_RING_BYTES, MAX_TOTAL_RING_BYTES } from './event-ring.ts';
+import { RING_EXPIRY_MS, WatchCaches } from './caches.ts';
+import { MAX_RING_BYTES, MAX_TOTAL_RING_BYTES, MIN_RING_EVENTS } from './event-ring.ts';
 import { MAX_QUEUED_BYTES } from './watcher.ts';
 
 const MIB = 2 ** 20;
@@ -83,4 +83,25 @@ test('event rings are bounded each and together', async () => {
     rings.push(ring);
   }
   expect(rings.reduce((sum, { bytes }) => sum + bytes, 0)).toBeLessThanOrEqual(MAX_TOTAL_RING_BYTES);
+});
+
+test('event rings level off under slow, steady writes, also those of other resources', async () => {
+  const clock = new FakeClock();
+  const store = new MemoryStore({ clock });
+  const caches = new WatchCaches({ store, clock, log: silent });
+  const value = Buffer.from(JSON.stringify({ metadata: { name: 'a' } }));
+  const put = (kind: string) => store.txn([{ type: 'put', key: `/registry/${kind}/a`, value }]);
+  const load = (kind: string) => caches.of({ prefix: `/registry/${kind}/`, strategy: {}, data: { namespaced: false } });
+  const [busy, quiet] = [await load('busy'), await load('quiet')];
+  for (let i = 0; i < 2 * MIN_RING_EVENTS; i++) await put('quiet');
+  const eventBytes = quiet.ring.bytes / (2 * MIN_RING_EVENTS);
+  const revisions = [];
+  for (let interval = 0; interval < 6; interval++) {
+    await clock.advance(RING_EXPIRY_MS);
+    revisions.push(caches.revision);
+    for (let i = 0; i < 150; i++) await put('busy');
+  }
+  expect(revisions.map((revision) => busy.since(revision)?.length).slice(3)).toEqual([undefined, undefined, 150]);
+  expect(busy.since((revisions[4] ?? 0) + 1)).toHaveLength(299);
+  expect(quiet.ring.bytes / eventBytes).toBeCloseTo(MIN_RING_EVENTS, -1);
 });
