@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { reportWrite, startHeapTuner } from './heap-tuner.ts';
+import { FakeClock } from '../async/clock.ts';
+import { checkHeapPeriodically, reportWrite, startHeapTuner } from './heap-tuner.ts';
 
 /** Returns a function that writes with these sizes in MB, and returns what the tuner did. */
 function setUp(isWarm = true, hasMaglev = true) {
@@ -56,4 +57,19 @@ test('makes collections proportional to a large heap, once', () => {
 test('trims when freed memory piles up, and not again if that did not help', () => {
   const write = setUp();
   expect([60, 90, 90].map((unaccounted) => write({ unaccounted }))).toEqual([[], ['trim'], []]);
+});
+
+test('tunes a process that reports no writes', async () => {
+  const flags: string[] = [];
+  let youngBytes = 2e6;
+  const size = () => 30e6;
+  const sizes = { youngBytes: () => youngBytes, heapUsedBytes: size, allocatedBytes: size, residentBytes: size };
+  onTestFinished(startHeapTuner({ ...sizes, hasMaglev: false, trim() {}, setFlag: (flag) => flags.push(flag) }).stop);
+  const clock = new FakeClock();
+  checkHeapPeriodically(clock);
+  await clock.advance(10_000);
+  expect(flags.splice(0)).toEqual(['--no-parallel-scavenge', '--heap-growing-percent=40']);
+  youngBytes = 32e6;
+  await clock.advance(10_000);
+  expect(flags).toEqual(['--semi-space-growth-factor=1']);
 });

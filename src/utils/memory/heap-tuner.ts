@@ -1,10 +1,11 @@
 import { channel } from 'node:diagnostics_channel';
-import type { Timer } from '../async/clock.ts';
+import type { Clock, Timer } from '../async/clock.ts';
 
 const MIB = 1024 * 1024;
 const CHECK_AFTER_BYTES = 2 * MIB;
 /** More than a new cluster writes as it starts. */
 const FIRST_CHECK_AFTER_BYTES = MIB / 2;
+const CHECK_INTERVAL_MS = 10_000;
 /** Both semi-spaces. Twice this is no faster. */
 const MAX_YOUNG_BYTES = 24 * MIB;
 const LARGE_HEAP_BYTES = 192 * MIB;
@@ -20,6 +21,14 @@ export function reportWrite(bytes: number, replaces: boolean): void {
   if (untilCheck > 0) return;
   untilCheck = CHECK_AFTER_BYTES;
   writes.publish(replaces);
+}
+
+/** For a process without a watch cache: it reports no writes, but its calls and probes leave garbage all the time. */
+export function checkHeapPeriodically(clock: Clock): void {
+  clock.after(CHECK_INTERVAL_MS, () => {
+    writes.publish(true);
+    checkHeapPeriodically(clock);
+  });
 }
 
 /** Calls `listener` before each check of a tuner that starts later. A check may change V8's flags. */
