@@ -66,7 +66,7 @@ export class ConntrackCleaner {
   readonly #run: Run;
   readonly #family: IPFamily;
   readonly #byOwner = new Map<string, UdpFrontends>();
-  #pending: UdpFrontends = new Map();
+  readonly #pending: UdpFrontends = new Map();
 
   constructor(run: Run, family: IPFamily) {
     this.#family = family;
@@ -75,25 +75,26 @@ export class ConntrackCleaner {
 
   /** Records an owner's frontends, for the next `clean`, once their rules are in the kernel. */
   update(owner: string, frontends: UdpFrontends): void {
-    for (const key of this.#byOwner.get(owner)?.keys() ?? []) {
-      // Another owner may have taken it over in the same transaction.
-      if (!this.#pending.has(key)) this.#pending.set(key, new Set());
+    for (const [key, old] of this.#byOwner.get(owner) ?? []) {
+      // Another owner may have taken it over.
+      if ((this.#pending.get(key) ?? old) === old) this.#pending.set(key, new Set());
     }
     for (const [key, targets] of frontends) this.#pending.set(key, targets);
     if (frontends.size > 0) this.#byOwner.set(owner, frontends);
     else this.#byOwner.delete(owner);
   }
 
-  /** After a failure the work stays pending. */
+  /** After a failure the work stays pending. So do updates that arrive meanwhile, which the listing may predate. */
   async clean(clusterCIDRs: readonly string[]): Promise<void> {
     if (this.#pending.size === 0) return;
+    const started = new Map(this.#pending);
     const listing = await this.#run('conntrack', ['-L', '-f', this.#family.toLowerCase(), '-p', 'udp']);
     const own = listing === '' ? '' : await this.#run('ip', ['-o', 'address', 'show']);
     const addresses = new Set(own.match(/(?<= inet6? )[\da-f.:]+/g));
     for (const filter of staleFlows(listing, this.#pending, { addresses, clusterCIDRs })) {
       await deleteFlows(this.#run, ['-p', 'udp', ...filter.split(' ')]);
     }
-    this.#pending = new Map();
+    for (const [key, targets] of started) if (this.#pending.get(key) === targets) this.#pending.delete(key);
   }
 }
 

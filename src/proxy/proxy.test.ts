@@ -64,6 +64,7 @@ const recorder: EventRecorder = {
 
 function start(options: Partial<ProxyOptions> = {}): RunningProxy {
   return startProxy({
+    run,
     ...options,
     recorder,
     canRewritePackets: true,
@@ -76,7 +77,6 @@ function start(options: Partial<ProxyOptions> = {}): RunningProxy {
     clock,
     log: silent,
     nft,
-    run,
   });
 }
 
@@ -268,6 +268,50 @@ describe('the proxy', () => {
       // Left the node without masquerading.
       'conntrack -D -p udp --orig-dst 192.0.2.99 --orig-port-dst 514 --reply-src 192.0.2.99 --reply-port-src 514 --reply-dst 10.244.0.9',
     ]);
+  });
+
+  describe('while conntrack is slow', () => {
+    const ports = [{ protocol: 'UDP', port: 53, targetPort: 53 }] as const;
+    const setEndpoint = async (ip: string) => {
+      cluster.put(endpointslices, makeSlice('dns', [{ ip }], { ports: [{ name: '', protocol: 'UDP', port: 53 }] }));
+      await clock.advance(10);
+    };
+    const flow = (server: string) =>
+      `udp 17 29 src=10.244.0.9 dst=10.96.0.10 sport=4000 dport=53 src=${server} dst=10.244.0.9 sport=53 dport=4000\n`;
+    const deleted = () => commands.flatMap((command) => /^conntrack -D .*--reply-src (\S+)/.exec(command)?.[1] ?? []);
+
+    beforeEach(async () => {
+      cluster.put(services, makeService('dns', { clusterIP: '10.96.0.10', ports }));
+      const slow: Run = async (command, ...rest) => {
+        if (command === 'conntrack') await clock.sleep(20_000);
+        if (failing) throw new CommandError('conntrack: no', 1);
+        return run(command, ...rest);
+      };
+      await synced({ run: slow });
+      await setEndpoint('10.244.0.1');
+    });
+
+    test('endpoint changes reach the kernel at once', async () => {
+      await setEndpoint('10.244.0.2');
+      expect(scripts.at(-1)).toContain('10.244.0.2');
+    });
+
+    test('flows to an endpoint that was added meanwhile stay', async () => {
+      await clock.advance(20_000);
+      await setEndpoint('10.244.0.2');
+      flows = flow('10.244.0.1') + flow('10.244.0.2');
+      await clock.advance(200_000);
+      expect(new Set(deleted())).toEqual(new Set(['10.244.0.1']));
+    });
+
+    test('a failed cleanup is retried', async () => {
+      flows = flow('10.244.0.7');
+      failing = true;
+      await clock.advance(50_000);
+      failing = false;
+      await clock.advance(50_000);
+      expect(deleted()).toEqual(['10.244.0.7']);
+    });
   });
 
   test('a resync requested during a full sync is not lost', async () => {

@@ -5,6 +5,7 @@ import { SERVICE_INDEX, serviceOfSlice } from '../api/helpers/service-slices.ts'
 import type { Informer, InformerFactory } from '../client/informer.ts';
 import type { EventRecorder } from '../client/recorder.ts';
 import { keyOf } from '../client/store.ts';
+import { SyncLoop } from '../client/sync-loop.ts';
 import type { PortAnswer, PortRequest } from '../component-base/addon.ts';
 import type { HostPort } from '../dataplane/host-ports.ts';
 import { TRANSACTION_MARKER } from '../dataplane/names.ts';
@@ -93,6 +94,8 @@ class ServiceProxy implements RunningProxy {
   readonly #published: PublishedPorts;
   readonly #inputs: Promise<unknown>;
   readonly #tables: readonly FamilyTable[];
+  /** Apart from the transactions: it runs a program per stale flow, and endpoint changes must not wait for that. */
+  readonly #conntrack: SyncLoop;
   readonly #services: Informer<Service>;
   readonly #slices: Informer<EndpointSlice>;
   readonly #unsubscribe: (() => void)[];
@@ -119,6 +122,9 @@ class ServiceProxy implements RunningProxy {
     this.#nft = options.nft ?? createNft(options.run);
     const families = familiesOf(options.serviceCIDRs);
     this.#tables = families.map((family) => new FamilyTable(family, options, this.#nodeRules, options.run ?? run));
+    this.#conntrack = new SyncLoop('conntrack', options, () => this.#cleanConntrack(), {
+      failure: 'failed to delete stale UDP conntrack entries, retrying',
+    });
     this.metrics = new ProxyMetrics(families, clock);
     this.#healthChecks = new HealthCheckServers(options.nodeIPs, {
       clock,
@@ -185,6 +191,7 @@ class ServiceProxy implements RunningProxy {
     this.#check?.stop();
     this.#listenersPoll?.stop();
     await this.#running;
+    await this.#conntrack.stop();
     this.#healthChecks.close();
   }
 
@@ -292,7 +299,7 @@ class ServiceProxy implements RunningProxy {
       this.#healthChecks.setAddresses(this.#options.nodeIPs);
       for (const key of dirty) this.#updateHealthCheck(key);
       this.#scheduleChecks();
-      if (!(await this.#cleanConntrack())) return LAST_RETRY_MS;
+      this.#conntrack.trigger();
       return this.#tables.some(({ model }) => model.hasGarbage) ? GARBAGE_MS : undefined;
     } catch (error) {
       const delay = this.#retryMs;
@@ -305,14 +312,8 @@ class ServiceProxy implements RunningProxy {
     }
   }
 
-  async #cleanConntrack(): Promise<boolean> {
-    try {
-      for (const { conntrack } of this.#tables) await conntrack.clean(this.#options.clusterCIDRs);
-      return true;
-    } catch (error) {
-      this.#options.log.warn({ err: error }, 'failed to delete stale UDP conntrack entries, retrying');
-      return false;
-    }
+  async #cleanConntrack(): Promise<void> {
+    for (const { conntrack } of this.#tables) await conntrack.clean(this.#options.clusterCIDRs);
   }
 
   async #apply(plans: readonly Plan[]): Promise<void> {
