@@ -1,4 +1,5 @@
 // client.ts URL INTERVAL_MS: requests URL over new connections until standard input ends. Prints an Outcome a line.
+import { createSocket } from 'node:dgram';
 import { get } from 'node:http';
 
 export interface Outcome {
@@ -11,7 +12,14 @@ export interface Outcome {
 const TIMEOUT_MS = 5000;
 const [url = '', intervalMs] = process.argv.slice(2);
 
+/** Nothing listens there, but the datagram leaves a conntrack entry that the proxy must delete after a rollout. */
+function sendDatagram(): void {
+  const socket = createSocket('udp4').on('error', () => {});
+  socket.send('', 80, new URL(url).hostname, () => socket.close());
+}
+
 function request(): void {
+  if (new URL(url).port === '') sendDatagram();
   const startedAt = Date.now();
   let sourcePort: number | undefined;
   let phase = 'connect';

@@ -19,9 +19,12 @@ const server = (periodSeconds: number) => ({
 
 const [selector, port] = [{ app: 'web' }, { port: 80, targetPort: 8080 }];
 
+/** Makes the proxy run conntrack after each change. */
+const udpPort = { name: 'udp', protocol: 'UDP', port: 80 };
+
 /** The proxy writes different rules for a Service with a node port. */
 export const webServices = [
-  { metadata: { name: 'web' }, spec: { selector, ports: [port] } },
+  { metadata: { name: 'web' }, spec: { selector, ports: [{ ...port, name: 'http' }, udpPort] } },
   {
     metadata: { name: 'web-external' },
     spec: { type: 'NodePort', selector, ports: [{ ...port, nodePort: NODE_PORT }] },
