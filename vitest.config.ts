@@ -13,7 +13,7 @@ export default defineConfig({
       'src/**/*.test.ts',
       'scripts/**/*.test.ts',
       'examples/**/*.test.ts',
-      'test/{attacks,conformance,differential,durability,etcd-faults,growth,integration,network-policy,scheduler-faults,simulation}/**/*.test.ts',
+      'test/{attacks,conformance,differential,durability,etcd-faults,growth,integration,network-policy,node-stress,scheduler-faults,simulation}/**/*.test.ts',
     ],
     exclude: ['**/*.reference.test.ts', '**/node_modules/**'],
     setupFiles: ['test/support/seed.ts'],
