@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 
@@ -8,6 +8,9 @@ const LINK = /\]\((?![a-z]+:)([^)#\s]*)(?:#([^)\s]+))?\)/g;
 const REPOSITORY_PATH = /(?<![\w./-])(?:src|test|docs)\/[\w./*{<-]*/g;
 /** Globs and placeholders, as in `src/api/GROUP/VERSION.ts`. */
 const PATTERN = /[*{<]|\/(?!README)[A-Z]{2,}/;
+
+/** A source file in backticks, or a folder that starts a table row or list item. Placeholders have capitals. */
+const SOURCE_NAME = /`([a-z0-9./-]+\.tsx?)`|^[|-] `([a-z0-9./-]+\/)`/gm;
 
 /** The anchors that GitHub generates for a file's headings. */
 function anchorsOf(file: string): string[] {
@@ -37,6 +40,31 @@ function brokenReferences(file: string, text: string): string[] {
     return problems.map((problem) => `${file}:${index + 1}: ${problem}`);
   });
 }
+
+/** A name may be anywhere below the README's folder, or relative to it, its parent, src or the root. */
+function missingSources(readme: string, text: string): string[] {
+  const folder = join(root, dirname(readme));
+  const below = readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((path) => `/${path}`);
+  const exists = (name: string) =>
+    below.some((path) => path.endsWith(`/${name.replace(/\/$/, '')}`)) ||
+    [folder, dirname(folder), join(root, 'src'), root].some((base) => existsSync(join(base, name)));
+  const names = [...text.matchAll(SOURCE_NAME)].map(([, file, subfolder = '']) => file ?? subfolder);
+  return names.filter((name) => !exists(name)).map((name) => `${readme}: no ${name}`);
+}
+
+test('reports files and folders that a folder README names but lacks', () => {
+  const text = '| `server/` | `components.ts`, `gone.ts`, `NAME.ts` |\n- `gone/`: `../utils/log.ts`';
+  expect(missingSources('src/cluster/README.md', text)).toEqual([
+    'src/cluster/README.md: no gone.ts',
+    'src/cluster/README.md: no gone/',
+  ]);
+});
+
+test('the READMEs in src name only files and folders that exist', () => {
+  const readmes = globSync('src/**/README.md', { cwd: root });
+  expect(readmes).toContain('src/cluster/README.md');
+  expect(readmes.flatMap((file) => missingSources(file, readFileSync(join(root, file), 'utf8')))).toEqual([]);
+});
 
 test('reports broken links, anchors and paths, and skips URLs and placeholders', () => {
   const text = [
