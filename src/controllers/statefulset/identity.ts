@@ -31,6 +31,12 @@ export function isInRange(set: StatefulSet, ordinal: number): boolean {
 export const claimName = (set: StatefulSet, template: string, ordinal: number): string =>
   `${template}-${podNameOf(set, ordinal)}`;
 
+/** The keys of a set's claims, without "-ORDINAL". */
+export const claimPrefixes = ({ metadata, spec }: StatefulSet): string[] =>
+  (spec.volumeClaimTemplates ?? []).map(
+    (template) => `${metadata.namespace}/${template.metadata.name}-${metadata.name}`,
+  );
+
 export const revisionOf = (pod: Pod): string => pod.metadata.labels?.[REVISION_LABEL] ?? '';
 
 const identityLabels = (set: StatefulSet, ordinal: number) => ({

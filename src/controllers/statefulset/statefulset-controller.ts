@@ -1,5 +1,5 @@
 import { type ControllerRevision, controllerrevisions, type StatefulSet, statefulsets } from '../../api/apps/v1.gen.ts';
-import { type Pod, persistentvolumeclaims, pods } from '../../api/core/v1.gen.ts';
+import { type PersistentVolumeClaim, type Pod, persistentvolumeclaims, pods } from '../../api/core/v1.gen.ts';
 import { isPodActive, isPodReady, untilNextAvailable } from '../../api/helpers/pod-status.ts';
 import { isAlreadyExists, isNamespaceTerminating, isNotFound } from '../../api/machinery/errors.ts';
 import { labelSelector } from '../../api/machinery/labels.ts';
@@ -22,12 +22,13 @@ import { writeStatus } from '../shared/write-status.ts';
 import { WriteTracker } from '../shared/write-tracker.ts';
 import { Claims } from './claims.ts';
 import { Frontiers, narrowedTo } from './frontier.ts';
-import { missingLabels, newPod, ordinalOf, podNameOf, usesCurrentRevision } from './identity.ts';
+import { claimPrefixes, missingLabels, newPod, ordinalOf, podNameOf, usesCurrentRevision } from './identity.ts';
 import { membersOf, plan } from './plan.ts';
 import { cleanUpRevisions, type Revisions, syncRevisions } from './revisions.ts';
 import { calculateStatus, sameStatus } from './status.ts';
 
 const WORKERS = 5;
+const BY_CLAIM_PREFIX = 'claim-prefix';
 /** Starting a frontier checks all claims without yielding. A set with more takes the time-sliced pass. */
 const MAX_CLAIMS_CHECKED_AT_ONCE = 20_000;
 
@@ -59,7 +60,7 @@ class StatefulSetController {
   constructor(context: ControllerContext) {
     const { client, informers } = context;
     this.#context = { ...context, recorder: context.recorder.as('statefulset-controller') };
-    this.#sets = informers.informer(statefulsets);
+    this.#sets = informers.informer(statefulsets).addIndex(BY_CLAIM_PREFIX, claimPrefixes);
     this.#pods = indexByController(informers.informer(pods));
     this.#revisions = indexByController(informers.informer(controllerrevisions));
     const claims = informers.informer(persistentvolumeclaims);
@@ -74,7 +75,13 @@ class StatefulSetController {
     const expectations = new Expectations(clock);
     const observe = (deleted: boolean) => (pod: Pod) => this.#frontiers.observe(pod, deleted, clock.now());
     const [changed, deleted] = [observe(false), observe(true)];
+    // A pending pod needs a deleted claim created again, and a new pod waits for its predecessor's claim to go.
+    const onClaimDeleted = (claim: PersistentVolumeClaim) => {
+      const key = keyOf(claim);
+      for (const set of this.#sets.store.byIndex(BY_CLAIM_PREFIX, key.slice(0, key.lastIndexOf('-')))) wake(set);
+    };
     return [
+      this.#context.informers.informer(persistentvolumeclaims).addHandler({ onDelete: onClaimDeleted }),
       this.#pods.addHandler({ onAdd: changed, onUpdate: (_, pod) => changed(pod), onDelete: deleted }),
       this.#sets.addHandler({ onAdd: wake, onUpdate: (_, set) => wake(set), onDelete: wake }),
       observePods({
