@@ -31,6 +31,8 @@ export interface SimulatedPodsOptions {
 /** Per-pod state that is not in the pod's status. */
 interface PodRecord extends PodPlacement {
   readonly admitted: AdmittedPods;
+  /** Empty until it starts. */
+  podIP: string;
   /** Start of the current stage, in milliseconds since the epoch. The status has only whole seconds. */
   since: number;
   /** Its node had an outage while it ran. */
@@ -55,6 +57,8 @@ export class SimulatedPods {
   readonly #admitted = new Map<string, AdmittedPods>();
   readonly #removeHandlers: readonly (() => void)[];
   readonly #controller: RunningController;
+  /** Includes those that an earlier simulation gave out. */
+  readonly #addressesInUse = new Set<string>();
   #addresses = 0;
 
   constructor(options: SimulatedPodsOptions) {
@@ -102,6 +106,7 @@ export class SimulatedPods {
   #observe(before: Pod | undefined, pod: Pod): void {
     const record = this.#records.get(pod.metadata.uid) ?? this.#remember(pod);
     if (!record) return;
+    if (pod.status.podIP && pod.status.podIP !== record.podIP) this.#assignAddress(record, pod.status.podIP);
     const stage = stageOf(pod);
     if (before && stageOf(before) !== stage) record.since = this.#options.clock.now();
     if (stage === 'ended') record.admitted.release(pod);
@@ -125,7 +130,7 @@ export class SimulatedPods {
     const record = {
       admitted,
       hostIP: node.address,
-      podIP: podAddress(this.#addresses++),
+      podIP: '',
       since: startedAt ? Date.parse(startedAt) : this.#options.clock.now(),
       wasLost: status.phase === 'Running',
       refusal: undefined,
@@ -135,10 +140,18 @@ export class SimulatedPods {
   }
 
   #forget(pod: Pod): void {
-    this.#records.get(pod.metadata.uid)?.admitted.release(pod);
+    const record = this.#records.get(pod.metadata.uid);
+    record?.admitted.release(pod);
+    this.#addressesInUse.delete(record?.podIP ?? '');
     this.#records.delete(pod.metadata.uid);
     this.#resizes.forget(pod);
     for (const key of this.#resizes.othersThan(pod)) this.#queue.add(key);
+  }
+
+  #assignAddress(record: PodRecord, address: string): void {
+    this.#addressesInUse.delete(record.podIP);
+    this.#addressesInUse.add(address);
+    record.podIP = address;
   }
 
   #nodeOf({ spec }: Pod): Node | undefined {
@@ -157,6 +170,10 @@ export class SimulatedPods {
       record.refusal ??= record.admitted.admit(pod, node);
       if (record.refusal) return { do: 'status', status: rejected(pod, record.refusal, now) };
     }
+    while (!record.podIP) {
+      const address = podAddress(this.#addresses++);
+      if (!this.#addressesInUse.has(address)) this.#assignAddress(record, address);
+    }
     return (
       (record.wasLost && recoverPod(pod, now)) ||
       this.#resizes.step(pod, now) ||
@@ -165,6 +182,8 @@ export class SimulatedPods {
   }
 
   async #reconcile(key: string): Promise<void> {
+    // Until then, the addresses and resources of running pods are unknown.
+    if (!this.#pods.synced) await this.#pods.hasSynced;
     const { namespace, name } = splitKey(key);
     const pod = this.#pods.store.get(namespace, name);
     const record = pod && this.#records.get(pod.metadata.uid);
