@@ -23,6 +23,7 @@ import {
 } from './graph.ts';
 import { Monitors } from './monitors.ts';
 import { type OwnerState, planCollection } from './plan.ts';
+import { UncachedDependents } from './uncached-dependents.ts';
 
 const WORKERS = 20;
 /** Retry interval for an object that exists but is not in its informer yet. */
@@ -68,6 +69,7 @@ class GarbageCollector {
   readonly #graph: Graph;
   readonly #monitors: Monitors;
   readonly #absent = new AbsentOwners();
+  readonly #uncached = new UncachedDependents((namespace) => this.#monitors.uncached(namespace));
   /** End of each object's grace period, by key. */
   readonly #graces = new Map<string, number>();
 
@@ -78,7 +80,10 @@ class GarbageCollector {
     this.#graph = new Graph(
       {
         attemptToDelete: (key) => deletions.add(key),
-        attemptToOrphan: (key) => orphans.add(key),
+        attemptToOrphan: (key) => {
+          this.#uncached.request(key);
+          orphans.add(key);
+        },
         absent: (key) => this.#absent.add(key),
       },
       {
@@ -148,10 +153,13 @@ class GarbageCollector {
   /** Removes an owner from its dependents, then its orphan finalizer. */
   async orphan(key: string): Promise<void> {
     const node = this.#graph.get(key);
-    if (!node) return;
-    const { uid } = node.identity;
-    await runAll(this.#graph.dependentsOf(node), (dependent) => this.#dropOwners(dependent.identity, new Set([uid])));
-    await this.#dropFinalizer(node.identity, ORPHAN);
+    if (node) {
+      const uncached = await this.#uncached.of(key, node.identity);
+      const dependents = [...uncached, ...this.#graph.dependentsOf(node).map(({ identity }) => identity)];
+      await runAll(dependents, (dependent) => this.#dropOwners(dependent, new Set([node.identity.uid])));
+      await this.#dropFinalizer(node.identity, ORPHAN);
+    }
+    this.#uncached.forget(key);
   }
 
   async #waitForDependents(node: Node): Promise<void> {

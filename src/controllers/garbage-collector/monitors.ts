@@ -1,6 +1,8 @@
+import { unlessNotFound } from '../../api/machinery/errors.ts';
 import type { KubeObject } from '../../api/machinery/resource.ts';
 import { Informer, type ResourceEventHandler } from '../../client/informer.ts';
 import type { CatalogEntry, ResourceCatalog } from '../../component-base/resource-catalog.ts';
+import { timeSlices } from '../../utils/async/time-slices.ts';
 import type { ControllerContext } from '../shared/context.ts';
 
 interface Monitor {
@@ -56,6 +58,26 @@ export class Monitors {
 
   informer(type: CatalogEntry): Informer<KubeObject> | undefined {
     return this.#monitors.get(nameOf(type))?.informer;
+  }
+
+  /** Lists a namespace ("": everything), and returns the objects with owners whose version is not the cached one. */
+  async uncached(namespace: string): Promise<KubeObject[]> {
+    const found: KubeObject[] = [];
+    for (const { type, informer } of [...this.#monitors.values()]) {
+      if (namespace && !type.namespaced) continue;
+      if (timeSlices.over) await timeSlices.enter();
+      const list = await this.#context.client
+        .resource(type)
+        .list(namespace, { metadataOnly: true })
+        // A custom resource that has never been readable must not block the collector.
+        .catch((error: unknown) => (informer.synced ? unlessNotFound(error) : undefined));
+      for (const object of list?.items ?? []) {
+        const { namespace = '', name, resourceVersion, ownerReferences } = object.metadata;
+        if (ownerReferences && informer.store.get(namespace, name)?.metadata.resourceVersion !== resourceVersion)
+          found.push(object);
+      }
+    }
+    return found;
   }
 
   stop(): void {
