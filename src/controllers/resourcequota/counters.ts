@@ -64,6 +64,15 @@ export class Counters {
     return informer?.synced ? informer.store.list(namespace) : undefined;
   }
 
+  /** Like `objects`, but from the API server. */
+  async liveObjects(resource: GroupResource, namespace: string): Promise<readonly KubeObject[] | undefined> {
+    const name = groupResourceName(resource);
+    const type = this.#counters.get(name)?.type;
+    return (
+      type && (await this.#context.client.resource(type).list(namespace, { metadataOnly: !whole.has(name) })).items
+    );
+  }
+
   stop(): void {
     for (const { stop } of this.#counters.values()) stop();
     this.#counters.clear();

@@ -28,7 +28,7 @@ export function startResourceQuotaController(context: ControllerContext): Contro
   const catalog = new ResourceCatalog(context);
   /** By the quotas' uids. */
   const charges = new Map<string, PendingCharges>();
-  let objectsOf: Counters['objects'] = () => undefined;
+  let source: Counters | undefined;
 
   function chargesOf({ metadata: { uid } }: ResourceQuota): PendingCharges {
     const known = charges.get(uid);
@@ -70,7 +70,7 @@ export function startResourceQuotaController(context: ControllerContext): Contro
         for (const quota of counting(resource)) queue.add(keyOf(quota));
       },
     );
-    objectsOf = (resource, namespace) => counters.objects(resource, namespace);
+    source = counters;
 
     const wanted = () => {
       const resources = new Map<string, GroupResource>();
@@ -119,10 +119,18 @@ export function startResourceQuotaController(context: ControllerContext): Contro
       if (hard[limited] !== undefined) used[limited] = quantity;
     }
     for (const resource of resourcesOf(quota)) {
-      const objects = objectsOf(resource, namespace);
+      const objects = source?.objects(resource, namespace);
       if (!objects) continue;
       queue.pause(key, statusSyncInterval(objects.length));
-      const counted = totalUsage(quota.spec, resource, objects, now);
+      let counted = totalUsage(quota.spec, resource, objects, now);
+      const frees = ([limited, quantity]: [string, string]) =>
+        compareQuantities(corrected(used[limited], quantity, pending[limited]), used[limited] ?? '0') < 0;
+      // A cache that lags by more than a charge lasts, or has just been filled, would free quota that is in use.
+      if (Object.entries(counted).some(frees)) {
+        const live = await source?.liveObjects(resource, namespace);
+        if (!live) continue;
+        counted = totalUsage(quota.spec, resource, live, now);
+      }
       for (const [limited, quantity] of Object.entries(counted)) {
         used[limited] = corrected(used[limited], quantity, pending[limited]);
       }
