@@ -4,7 +4,17 @@ import { join } from 'node:path';
 import { printScale, printWorkloads } from './scheduler.ts';
 
 /** Benchmarks that are programs of the same name in this folder. */
-const programs = ['rollouts', 'driver', 'federation', 'grid', 'ingress', 'network-policy', 'overload', 'proxy'];
+const programs = [
+  'rollouts',
+  'driver',
+  'federation',
+  'grid',
+  'ingress',
+  'network-policy',
+  'overload',
+  'proxy',
+  'simulator',
+];
 
 function run(program: string, args: readonly string[]): never {
   const { status } = spawnSync(process.execPath, [join(import.meta.dirname, program), ...args], { stdio: 'inherit' });

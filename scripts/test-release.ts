@@ -31,6 +31,7 @@ const programs: Readonly<Record<string, readonly string[]>> = {
   fuzz: offline(node('fuzz', '100000', seed)),
   growth: offline(node('growth', '--items', '3000', '--sample', '1000', '--seed', seed)),
   durability: node('durability', '1000', seed),
+  simulator: node('simulation', '--first', seed, '--seeds', '2000'),
   kills: node('kills', '100', seed),
   'etcd-faults': node('etcd-faults', '--seed', seed),
   'node-faults': node('node-faults', '100', seed),

@@ -165,7 +165,8 @@ export class Connection implements Client {
       else for (const deliver of queue.splice(0)) if (isOpen) deliver();
     };
     const enqueue = (deliver: () => void) => {
-      if (isOpen && queue.push(deliver) === 1) from.after(this.#latency(), flush);
+      if (isOpen && queue.push(deliver) === 1)
+        from.after(this.#latency() + (process.watchLag.get(resource) ?? 0), flush);
     };
     const watch: OpenWatch = { resource, route: this.#route, abort: end };
     const broken = () => new NoResponseError('the connection to the API server broke');

@@ -3,10 +3,10 @@ import { messageOf } from '../utils/errors/message-of.ts';
 import { SimulatedCluster } from './cluster.ts';
 import type { ClusterState } from './cluster-state.ts';
 import type { ControllerTest, FaultName, SimulateFaultsOptions, StateCheck } from './controller-test.ts';
-import { atWrite, backups, clockStep, crash, lostNode, partition, staleCache } from './faults.ts';
+import { atWrite, backups, clockStep, crash, lostNode, partition, pause, staleCache } from './faults.ts';
 import { Machine, SimulatedProcess } from './process.ts';
 import type { Random } from './random.ts';
-import { type Plan, type Scenario, type Step, withPause } from './scenario.ts';
+import type { Plan, Scenario, Step } from './scenario.ts';
 import type { World } from './world.ts';
 
 type Options = Required<Pick<SimulateFaultsOptions, 'actions' | 'faults' | 'replicas' | 'nodes'>> &
@@ -47,10 +47,7 @@ export const controllerScenario =
       const own = random.fork(i);
       const before = options.faults.length > 0 && own.chance(0.6) ? [faults[own.pick(options.faults)](own)] : [];
       const action = actionStep(cluster, test, own.pick(names), own.fork('picks'));
-      return [
-        ...before.map((fault) => withPause(fault, 0)),
-        withPause(action, own.pick([0, 5, 20, 100, 3000, 20_000])),
-      ];
+      return [...before, action, ...pause(world, own.pick([0, 5, 20, 100, 3000, 20_000]))];
     }).flat();
     const { allowEndlessWrites } = options;
     return { steps, allowEndlessWrites, pending: () => problemOf(world, test.eventually, cluster.state) };

@@ -3,11 +3,16 @@ import { errors } from '../api/machinery/errors.ts';
 import { NoResponseError } from '../client/no-response-error.ts';
 import type { KeyValue } from '../store/store.ts';
 import type { SimulatedCluster } from './cluster.ts';
-import type { Machine, SimulatedProcess, WriteFate, WriteFault } from './process.ts';
+import type { SimulatedProcess, WriteFate, WriteFault } from './process.ts';
 import type { Random } from './random.ts';
 import type { Step } from './scenario.ts';
+import type { World } from './world.ts';
 
 export const seconds = (ms: number): string => `${ms / 1000} s`;
+
+/** No step for 0. */
+export const pause = ({ time }: World, ms: number): Step[] =>
+  ms > 0 ? [{ description: `wait ${seconds(ms)}`, run: () => time.sleep(ms) }] : [];
 
 /** Gives the `nth` write from now a fate. Only writes whose description contains `filter` count. */
 export function atWrite(process: SimulatedProcess, fate: WriteFate, nth: number, filter = ''): Step {
@@ -79,6 +84,15 @@ export function staleCache(
   };
 }
 
+/** Delays every watch event of a resource, until the faults end. */
+export const slowWatch = (process: SimulatedProcess, resource: string, ms: number): Step => ({
+  description: `${process.name} sees changes of ${resource} up to ${seconds(ms)} late from now on`,
+  run() {
+    process.watchLag.set(resource, ms);
+    process.world.repairAfter(Number.POSITIVE_INFINITY, () => process.watchLag.delete(resource));
+  },
+});
+
 export const partition = (process: SimulatedProcess, ms: number): Step => ({
   description: `${process.name} cannot reach an API server for ${seconds(ms)}`,
   run() {
@@ -112,7 +126,7 @@ export const lostNode = (cluster: SimulatedCluster, node: string, ms: number): S
 export const clockStep = (process: SimulatedProcess, byMs: number, ms: number): Step => ({
   description: `the clock of ${process.machine.name} is ${seconds(Math.abs(byMs))} ${byMs < 0 ? 'behind' : 'ahead'} for ${seconds(ms)}`,
   run() {
-    const machine: Machine = process.machine;
+    const { machine } = process;
     machine.offset += byMs;
     process.world.repairAfter(ms, () => {
       machine.offset -= byMs;

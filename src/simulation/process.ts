@@ -76,6 +76,8 @@ export class SimulatedProcess {
   readonly watches = new Set<OpenWatch>();
   /** The resources whose watch events are held back, with the time of their release. */
   readonly heldUntil = new Map<string, number>();
+  /** By resource: how long the first of a batch of watch events waits. */
+  readonly watchLag = new Map<string, number>();
   /** While positive, no request gets through. */
   partitions = 0;
   /** The cause of its latest failed start. */

@@ -1,6 +1,5 @@
 import { ApiError } from '../api/machinery/errors.ts';
 import { NoResponseError } from '../client/no-response-error.ts';
-import { seconds } from './faults.ts';
 import type { Plan, Scenario } from './scenario.ts';
 import { describeWrite } from './trace.ts';
 import { type Violation, World } from './world.ts';
@@ -42,8 +41,7 @@ export async function runSeed(scenario: Scenario, options: RunOptions): Promise<
     for (const [index, step] of plan.steps.entries()) {
       if (options.steps && !options.steps.includes(index)) continue;
       let outcome = '';
-      const pause = step.pauseMs >= 1000 ? `; wait ${seconds(step.pauseMs)}` : '';
-      begun.push({ index, describe: () => `${step.description}${outcome}${pause}` });
+      begun.push({ index, describe: () => `${step.description}${outcome}` });
       const timeout = world.time.after(STEP_TIMEOUT_MS, () => world.fail('steps end', `step ${index} hangs`));
       world.trace?.(`STEP ${index}`);
       try {
@@ -55,7 +53,6 @@ export async function runSeed(scenario: Scenario, options: RunOptions): Promise<
       }
       timeout.stop();
       world.trace?.(`STEP ${index}: ${step.description}${outcome}`);
-      await world.time.sleep(step.pauseMs);
     }
     await world.time.sleep(LAST_PAUSE_MS);
     world.trace?.('FAULTS END');

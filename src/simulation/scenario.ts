@@ -10,7 +10,7 @@ export interface Step {
 /** What one seed does once its clusters have started. */
 export interface Plan {
   /** They must not depend on each other, because shrinking leaves some out. */
-  readonly steps: readonly (Step & { readonly pauseMs: number })[];
+  readonly steps: readonly Step[];
   /** Polled once all faults are repaired. Why the end state has not been reached; undefined once it has. */
   pending(): Promise<string | undefined> | string | undefined;
   /** Whether writes may go on in the end state. */
@@ -19,11 +19,3 @@ export interface Plan {
 
 /** Starts clusters in the world, adds invariants, and generates the steps from `world.random`. */
 export type Scenario = (world: World) => Promise<Plan>;
-
-export const withPause = (step: Step, pauseMs: number): Plan['steps'][number] => ({
-  get description() {
-    return step.description;
-  },
-  run: () => step.run(),
-  pauseMs,
-});

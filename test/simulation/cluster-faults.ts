@@ -7,33 +7,39 @@ import {
   leaderChange,
   lostNode,
   partition,
+  slowWatch,
   staleCache,
 } from '../../src/simulation/faults.ts';
 import type { WriteFate } from '../../src/simulation/process.ts';
 import type { Random } from '../../src/simulation/random.ts';
-import type { StepGenerator } from './feature.ts';
+import type { Step } from '../../src/simulation/scenario.ts';
 
-/** Faults for Skiff's own components, aimed at the resources that the seed's workload uses. */
-export function clusterFaults(cluster: SimulatedCluster, resources: readonly string[]): StepGenerator[] {
-  const { controllers, apiServer, kubelets } = cluster;
-  const someClient = (random: Random) => (random.chance(0.85) ? random.pick(controllers) : kubelets);
-  const someFate = (random: Random) => random.pick<WriteFate>(['crash', 'response lost', 'response lost', 'refused']);
-  const stale: StepGenerator = (random) => {
-    const resource = random.pick(resources);
-    return staleCache(someClient(random), () => resource, random.pick([300, 5000, 30_000]), random.chance(0.3));
-  };
-  return [
-    (random) => atWrite(someClient(random), 'crash', random.int(1, 12)),
-    (random) => atWrite(someClient(random), someFate(random), random.int(1, 4), ` ${random.pick(resources)}`),
-    (random) => atWrite(apiServer, someFate(random), random.int(1, 8)),
-    (random) => flakyWrites(random.pick([someClient(random), apiServer]), random.pick([1000, 10_000]), random),
-    stale,
-    stale,
-    (random) =>
-      controllers.length > 1
-        ? leaderChange(cluster, random.pick(['kube-controller-manager', 'kube-scheduler']))
-        : random.pick([partition, crash])(someClient(random), random.pick([2000, 20_000])),
-    (random) => lostNode(cluster, random.pick(cluster.nodeNames), random.pick([70_000, 400_000])),
-    (random) => clockStep(random.pick([apiServer, kubelets]), random.pick([-120_000, -5000, 5000, 600_000]), 30_000),
-  ];
-}
+/** `resource` is one that the next action involves. */
+type FaultGenerator = (cluster: SimulatedCluster, resource: string, random: Random) => Step;
+
+const someClient = ({ controllers, kubelets }: SimulatedCluster, random: Random) =>
+  random.chance(0.85) ? random.pick(controllers) : kubelets;
+const someFate = (random: Random) => random.pick<WriteFate>(['crash', 'response lost', 'response lost', 'refused']);
+
+const stale: FaultGenerator = (cluster, resource, random) =>
+  staleCache(someClient(cluster, random), () => resource, random.pick([300, 5000, 30_000]), random.chance(0.3));
+
+/** The faults of Skiff's own components. */
+export const clusterFaults: readonly FaultGenerator[] = [
+  (cluster, _, random) => atWrite(someClient(cluster, random), 'crash', random.int(1, 12)),
+  (cluster, resource, random) =>
+    atWrite(someClient(cluster, random), someFate(random), random.int(1, 4), ` ${resource}`),
+  ({ apiServer }, _, random) => atWrite(apiServer, someFate(random), random.int(1, 8)),
+  (cluster, _, random) =>
+    flakyWrites(random.pick([someClient(cluster, random), cluster.apiServer]), random.pick([1000, 10_000]), random),
+  stale,
+  stale,
+  (cluster, resource, random) => slowWatch(someClient(cluster, random), resource, random.pick([50, 1000, 5000])),
+  (cluster, _, random) =>
+    cluster.controllers.length > 1
+      ? leaderChange(cluster, random.pick(['kube-controller-manager', 'kube-scheduler']))
+      : random.pick([partition, crash])(someClient(cluster, random), random.pick([2000, 20_000])),
+  (cluster, _, random) => lostNode(cluster, random.pick(cluster.nodeNames), random.pick([70_000, 400_000])),
+  ({ apiServer, kubelets }, _, random) =>
+    clockStep(random.pick([apiServer, kubelets]), random.pick([-120_000, -5000, 5000, 600_000]), 30_000),
+];

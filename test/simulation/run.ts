@@ -32,6 +32,7 @@ async function search(first: number, count: number): Promise<boolean> {
       throw new Error(`the scenario of seed ${seed} failed`, { cause });
     });
     writes += result.writes;
+    if (seed % 100 === 0) console.error(`reached seed ${seed}`);
     if (!result.violation) continue;
     failures++;
     if (!values['keep-going']) {

@@ -2,15 +2,13 @@ import { namespaces, nodes } from '../../src/api/core/v1.gen.ts';
 import { ApiError } from '../../src/api/machinery/errors.ts';
 import { NoResponseError } from '../../src/client/no-response-error.ts';
 import { type ClusterOptions, SimulatedCluster } from '../../src/simulation/cluster.ts';
-import { backups } from '../../src/simulation/faults.ts';
+import { backups, pause } from '../../src/simulation/faults.ts';
 import type { Random } from '../../src/simulation/random.ts';
-import { type Plan, type Scenario, withPause } from '../../src/simulation/scenario.ts';
+import type { Plan, Scenario } from '../../src/simulation/scenario.ts';
 import type { World } from '../../src/simulation/world.ts';
 import { clusterFaults } from './cluster-faults.ts';
 import { type Feature, NAMESPACE, type StartFeature } from './feature.ts';
-import { addressInvariant, capacityInvariant } from './invariants/allocation.ts';
-import { identityInvariant, jobInvariant } from './invariants/at-most-once.ts';
-import { dataInvariants } from './invariants/data.ts';
+import { addInvariants } from './invariants/all.ts';
 import { leftovers } from './invariants/leftovers.ts';
 import { drains } from './workloads/drains.ts';
 import { federation, federationAddon, Site } from './workloads/federation.ts';
@@ -54,8 +52,7 @@ export const skiffScenario: Scenario = async (world) => {
     }),
   });
   const clusters = [cluster, ...sites.map((site) => site.cluster)];
-  for (const one of clusters)
-    for (const add of [dataInvariants, identityInvariant, jobInvariant, addressInvariant, capacityInvariant]) add(one);
+  for (const one of clusters) addInvariants(one);
   await cluster.client.resource(namespaces).create('', { metadata: { name: NAMESPACE } });
   await world.time.sleep(100);
 
@@ -94,28 +91,30 @@ function stepsOf(
   restores: boolean,
   random: Random,
 ): Plan['steps'] {
-  const all = clusterFaults(
-    cluster,
-    features.flatMap(({ resources }) => resources),
-  );
-  const faults = Array.from({ length: 4 }, () => random.pick(all));
-  const generators = [
-    ...features.flatMap(({ first }) => first),
-    ...Array.from({ length: ACTIONS }, () => random.pick(random.pick(features).actions)),
+  const { world } = cluster;
+  const kinds = Array.from({ length: 4 }, () => random.pick(clusterFaults));
+  const actions = [
+    ...features.flatMap((feature) => feature.first.map((action) => ({ feature, action }))),
+    ...Array.from({ length: ACTIONS }, () => random.pick(features)).map((feature) => ({
+      feature,
+      action: random.pick(feature.actions),
+    })),
   ];
-  const steps = generators.flatMap((action, i) => {
+  const steps = actions.flatMap(({ feature, action }, i) => {
     const own = random.fork(i);
-    const before = own.chance(0.35)
-      ? [withPause(own.pick(faults)(own.fork('fault')), own.pick([0, 0, 0, 10_000]))]
-      : [];
-    return [...before, withPause(action(own.fork('action')), own.pick([0, 10, 30, 100, 1000, 3000, 3000, 10_000]))];
+    const fault = own.pick(kinds)(cluster, own.pick(feature.resources), own.fork('fault'));
+    return [
+      ...(own.chance(0.45) ? [fault, ...pause(world, own.pick([0, 0, 0, 0, 0, 0, 15_000, 60_000]))] : []),
+      action(own.fork('action')),
+      ...pause(world, own.pick([0, 10, 30, 100, 1000, 3000, 3000, 10_000])),
+    ];
   });
+  // Long enough for pods to be evicted from a lost node.
+  if (random.chance(0.15)) steps.push(...pause(world, 400_000));
   if (!restores) return steps;
   const { backUp, restore } = backups(cluster);
   const at = random.int(0, steps.length / 2);
-  return steps
-    .toSpliced(random.int(at + 1, steps.length), 0, withPause(restore, 3000))
-    .toSpliced(at, 0, withPause(backUp, 0));
+  return steps.toSpliced(random.int(at + 1, steps.length), 0, restore, ...pause(world, 3000)).toSpliced(at, 0, backUp);
 }
 
 /** Lets every pod run, so that the end state does not depend on which pods won. */

@@ -1,5 +1,5 @@
 import { jobs } from '../../../src/api/batch/v1.gen.ts';
-import { type Pod, pods } from '../../../src/api/core/v1.gen.ts';
+import { pods } from '../../../src/api/core/v1.gen.ts';
 import { controllerOf } from '../../../src/api/machinery/owner-references.ts';
 import { keyOf } from '../../../src/client/store.ts';
 import type { SimulatedCluster } from '../../../src/simulation/cluster.ts';
@@ -33,18 +33,29 @@ const contains = (intervals: string | undefined, index: number): boolean =>
     return first <= index && index <= last;
   });
 
-/** No pod is created for an index that its Job has recorded as complete, or for a Job that has all its completions. */
+/**
+ * No pod is created for an index that has succeeded, or for a Job that has all its completions. A suspension does not
+ * count the pods that it stops, so after one only the Job's status says what has succeeded.
+ */
 export function jobInvariant({ observers, state, world }: SimulatedCluster): void {
-  function isFinishedWork(pod: Pod): boolean {
-    const job = state.byUid(controllerOf(pod)?.uid ?? '');
-    if (!isOfType(jobs, job)) return false;
-    const index = Number(pod.metadata.annotations?.['batch.kubernetes.io/job-completion-index']);
-    return contains(job.status.completedIndexes, index) || (job.status.succeeded ?? 0) >= (job.spec.completions ?? 1);
-  }
+  const succeeded = new Set<string>();
+  const suspended = new Set<string>();
   observers.push({
     onWrite({ before, after }) {
-      if (!before && isOfType(pods, after) && isFinishedWork(after))
+      if (isOfType(jobs, after) && after.spec.suspend) suspended.add(after.metadata.uid);
+      if (!isOfType(pods, after)) return;
+      const job = state.byUid(controllerOf(after)?.uid ?? '');
+      if (!isOfType(jobs, job)) return;
+      const index = Number(after.metadata.annotations?.['batch.kubernetes.io/job-completion-index']);
+      const key = `${job.metadata.uid} ${index}`;
+      if (index >= 0 && after.status.phase === 'Succeeded' && !after.metadata.deletionTimestamp) succeeded.add(key);
+      const isFinished =
+        (succeeded.has(key) && !suspended.has(job.metadata.uid)) ||
+        contains(job.status.completedIndexes, index) ||
+        (job.status.succeeded ?? 0) >= (job.spec.completions ?? 1);
+      if (!before && isFinished)
         world.fail('no finished Job index runs twice', `Pod ${keyOf(after)} repeats finished work`);
     },
+    onRestore: () => succeeded.clear(),
   });
 }

@@ -12,7 +12,7 @@ import { deployments, statefulsets } from '../../../src/api/apps/v1.gen.ts';
 import { jobs } from '../../../src/api/batch/v1.gen.ts';
 import { clusterprofiles } from '../../../src/api/contracts/federation/cluster-profile.ts';
 import { propagationpolicies } from '../../../src/api/contracts/federation/policies.ts';
-import { namespaces, persistentvolumeclaims } from '../../../src/api/core/v1.gen.ts';
+import { namespaces, persistentvolumeclaims, pods } from '../../../src/api/core/v1.gen.ts';
 import type { ResourceType } from '../../../src/api/machinery/resource.ts';
 import { NoResponseError } from '../../../src/client/no-response-error.ts';
 import type { Addon } from '../../../src/component-base/addon.ts';
@@ -209,6 +209,10 @@ export async function federation(hub: SimulatedCluster, sites: readonly Site[], 
     async finish() {
       if (wasDisabled) await command(enable());
       wasDisabled = false;
+      // A deleted claim stays until its pods go.
+      for (const { cluster } of sites)
+        if (cluster.state.get(persistentvolumeclaims, FLEET, 'files')?.metadata.deletionTimestamp)
+          await cluster.client.resource(pods).deleteCollection(FLEET, { labelSelector: 'app=app' });
       for (const site of sites)
         if (!state.get(clusterprofiles, HUB_NAMESPACE, site.cluster.name)) await command(join(site));
     },

@@ -1,0 +1,58 @@
+// npm run bench -- simulator: the CPU time of one simulated hour of a 20-node cluster. See README.md.
+import { deployments } from '../src/api/apps/v1.gen.ts';
+import { jobs } from '../src/api/batch/v1.gen.ts';
+import { namespaces, services } from '../src/api/core/v1.gen.ts';
+import { SimulatedCluster } from '../src/simulation/cluster.ts';
+import { crash, lostNode, pause } from '../src/simulation/faults.ts';
+import { runSeed } from '../src/simulation/run.ts';
+import type { Scenario } from '../src/simulation/scenario.ts';
+import { apply, NAMESPACE, podTemplate, step } from '../test/simulation/feature.ts';
+import { addInvariants } from '../test/simulation/invariants/all.ts';
+import { leftovers } from '../test/simulation/invariants/leftovers.ts';
+
+const NODES = 20;
+const APPS = 20;
+const REPLICAS = 5;
+const RUNS = 3;
+
+const hour: Scenario = async (world) => {
+  const cluster = await SimulatedCluster.start(world, {
+    name: 'main',
+    simulation: {
+      nodeGroups: [{ name: 'node', count: NODES }],
+      podStages: [{ startup: '1s..3s', run: '10s..30s', termination: '1s..3s' }],
+    },
+  });
+  addInvariants(cluster);
+  const { client } = cluster;
+  const deploy = (name: string, image: string) => {
+    const spec = { replicas: REPLICAS, selector: { matchLabels: { app: name } }, template: podTemplate(name, image) };
+    return apply(client, deployments, NAMESPACE, { metadata: { name }, spec });
+  };
+  await client.resource(namespaces).create('', { metadata: { name: NAMESPACE } });
+  for (let i = 0; i < APPS; i++) {
+    const name = `app-${i}`;
+    await deploy(name, 'v1');
+    await apply(client, services, NAMESPACE, {
+      metadata: { name },
+      spec: { selector: { app: name }, ports: [{ port: 80 }] },
+    });
+  }
+  const job = { ttlSecondsAfterFinished: 300, template: podTemplate('job', 'v1', { restartPolicy: 'Never' }) };
+  const steps = Array.from({ length: 60 }, (_, minute) => [
+    step('run a Job', () => client.resource(jobs).create(NAMESPACE, { metadata: { generateName: 'job-' }, spec: job })),
+    ...(minute % 3 === 0 ? [step('roll out', () => deploy(`app-${minute / 3}`, 'v2'))] : []),
+    ...(minute === 20 ? [lostNode(cluster, 'node-0', 600_000)] : []),
+    ...(minute === 40 ? [crash(cluster.apiServer, 5000)] : []),
+    ...pause(world, 60_000),
+  ]).flat();
+  return { steps, pending: () => [...leftovers(cluster)][0] };
+};
+
+for (let run = 1; run <= RUNS; run++) {
+  const before = process.cpuUsage();
+  const { violation, writes } = await runSeed(hour, { seed: run });
+  if (violation) throw new Error(`${violation.invariant}: ${violation.message}`);
+  const { user, system } = process.cpuUsage(before);
+  console.log(`run ${run}: ${((user + system) / 1e6).toFixed(1)} s of CPU, ${writes} writes besides Leases and Events`);
+}

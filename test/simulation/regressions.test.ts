@@ -1,0 +1,97 @@
+// Faults that the simulator has found, spelled out, because a seed's steps change with the code.
+import { expect, test } from 'vitest';
+import { statefulsets } from '../../src/api/apps/v1.gen.ts';
+import { namespaces, persistentvolumeclaims, pods, resourcequotas } from '../../src/api/core/v1.gen.ts';
+import { type ClusterOptions, SimulatedCluster } from '../../src/simulation/cluster.ts';
+import { staleCache } from '../../src/simulation/faults.ts';
+import { runSeed } from '../../src/simulation/run.ts';
+import { apply, claimSpec, NAMESPACE, podTemplate } from './feature.ts';
+import { addInvariants } from './invariants/all.ts';
+
+/** Runs `script` in a cluster with one node, under the general invariants. */
+async function simulate(script: (cluster: SimulatedCluster) => Promise<void>, options: Partial<ClusterOptions> = {}) {
+  const scenario = async (world: SimulatedCluster['world']) => {
+    const simulation = { nodeGroups: [{ name: 'node', count: 1 }] };
+    const cluster = await SimulatedCluster.start(world, { name: 'main', simulation, ...options });
+    addInvariants(cluster);
+    await cluster.client.resource(namespaces).create('', { metadata: { name: NAMESPACE } });
+    await wait(cluster, 1);
+    await script(cluster);
+    return { steps: [], pending: () => undefined };
+  };
+  expect((await runSeed(scenario, { seed: 1 })).violation).toBeUndefined();
+}
+
+const wait = ({ world }: SimulatedCluster, seconds: number) => world.time.sleep(seconds * 1000);
+
+function holdBack({ controllers }: SimulatedCluster, resource: string, seconds: number): void {
+  for (const process of controllers) staleCache(process, () => resource, seconds * 1000, false).run();
+}
+
+const createPod = ({ client }: SimulatedCluster, name: string) =>
+  client.resource(pods).create(NAMESPACE, { ...podTemplate(name), metadata: { name } });
+
+const applyDatabase = ({ client }: SimulatedCluster, spec: object = {}) =>
+  apply(client, statefulsets, NAMESPACE, {
+    metadata: { name: 'db' },
+    spec: {
+      selector: { matchLabels: { app: 'db' } },
+      template: podTemplate('db'),
+      volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claimSpec }],
+      ...spec,
+    },
+  });
+
+test("a StatefulSet creates a pending pod's claim again after its deletion", () =>
+  simulate(async (cluster) => {
+    await applyDatabase(cluster, { template: podTemplate('db', 'v1', { schedulerName: 'none' }) });
+    await wait(cluster, 5);
+    const claim = () => cluster.state.get(persistentvolumeclaims, NAMESPACE, 'data-db-0')?.metadata.uid;
+    const first = claim();
+    await cluster.client.resource(persistentvolumeclaims).delete(NAMESPACE, 'data-db-0');
+    await wait(cluster, 5);
+    expect(claim()).toBeDefined();
+    expect(claim()).not.toBe(first);
+  }));
+
+test('restarted simulated nodes do not give out the address of a running pod', () =>
+  simulate(async (cluster) => {
+    for (const name of ['a', 'b']) await createPod(cluster, name);
+    await wait(cluster, 1);
+    await cluster.client.resource(pods).delete(NAMESPACE, 'a');
+    await wait(cluster, 1);
+    cluster.kubelets.crash();
+    await wait(cluster, 5);
+    for (const name of ['c', 'd']) await createPod(cluster, name);
+    await wait(cluster, 1);
+    const addresses = cluster.state.list(pods).flatMap(({ status }) => status.podIP ?? []);
+    expect(new Set(addresses).size).toBe(3);
+  }));
+
+test('an orphan deletion keeps a dependent that the garbage collector has not seen yet', () =>
+  simulate(async (cluster) => {
+    holdBack(cluster, 'persistentvolumeclaims', 10);
+    await applyDatabase(cluster, { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' } });
+    await wait(cluster, 1);
+    await cluster.client.resource(statefulsets).delete(NAMESPACE, 'db', { propagationPolicy: 'Orphan' });
+    await wait(cluster, 30);
+    expect(cluster.state.list(statefulsets)).toEqual([]);
+    const { metadata } = cluster.state.get(persistentvolumeclaims, NAMESPACE, 'data-db-0') ?? expect.unreachable();
+    expect([metadata.deletionTimestamp, metadata.ownerReferences]).toEqual([undefined, undefined]);
+  }));
+
+test("a quota's usage is not lowered to the count of a stale cache", () =>
+  simulate(async (cluster) => {
+    const quota = { metadata: { name: 'quota' }, spec: { hard: { pods: '1' } } };
+    await cluster.client.resource(resourcequotas).create(NAMESPACE, quota);
+    await wait(cluster, 1);
+    holdBack(cluster, 'pods', 400);
+    await createPod(cluster, 'a');
+    for (const seconds of [5, 350]) {
+      await wait(cluster, seconds);
+      await expect(createPod(cluster, 'b')).rejects.toThrow('exceeded quota');
+    }
+    await cluster.client.resource(pods).delete(NAMESPACE, 'a');
+    await wait(cluster, 60);
+    await createPod(cluster, 'b');
+  }));
