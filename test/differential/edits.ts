@@ -155,7 +155,9 @@ export class Editor {
       ({ name }) => !isMetadata || name === 'labels' || name === 'annotations',
     );
     // The model marks these as optional, but they rarely are.
-    const chosen = fields.filter(({ required, name }) => required || /^(name|type|key|image)$/.test(name));
+    const chosen = fields.filter(
+      ({ required, name }) => required || /^(name|type|key|image|operations|apiGroups|apiVersions)$/.test(name),
+    );
     const optional = fields.filter((field) => !chosen.includes(field));
     for (let n = depth > 3 ? 0 : this.#chance.pick([0, 1, 1, 1, 2]); n > 0 && optional.length > 0; n--) {
       chosen.push(this.#chance.pick(optional));

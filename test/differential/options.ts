@@ -13,9 +13,9 @@ function choose<T>(chance: Chance, choices: Choices<T>): Record<string, T> {
 
 export const writeOptions = (chance: Chance) =>
   choose<string>(chance, {
-    fieldManager: [2, ...'abababababababababababab', '', 'm'.repeat(129), '\u0001'],
-    fieldValidation: [5, 'Strict', 'Strict', 'Strict', 'Strict', 'Warn', 'Warn', 'Ignore', 'Ignore', 'strict'],
-    force: [150, 'true', 'false'],
+    fieldManager: [2, ...'ab'.repeat(60), '', 'm'.repeat(129), '\u0001'],
+    fieldValidation: [5, ...'Strict Strict Warn Ignore '.repeat(8).split(' '), 'strict'],
+    force: [400, 'true', 'false'],
   });
 
 export const applyOptions = (chance: Chance, fieldManager: string) => ({

@@ -31,6 +31,13 @@ const focusOf: Readonly<Record<string, RegExp>> = {
 const withQuery = (path: string, query: Record<string, string>, dryRun = false): string =>
   `${path}?${new URLSearchParams({ ...query, ...(dryRun && { dryRun: 'All' }) })}`.replace(/\?$/, '');
 
+/** A create ignores these, but most later requests would fail on them. */
+const withoutSystemFields = (object: unknown): unknown =>
+  ['uid', 'resourceVersion', 'deletionTimestamp', 'deletionGracePeriodSeconds'].reduce(
+    (rest, name) => withValue(rest, ['metadata', name], undefined),
+    object,
+  );
+
 /** What the scenarios of a kind learn from the peer's responses. */
 export class Experience {
   /** Accepted objects. Later scenarios build on them, so objects grow richer during a run. */
@@ -88,7 +95,9 @@ export class Scenario {
     for (let n = this.#chance.pick([1, 1, 1, 1, 1, 2]); n > 0; n--) object = editor.edit(object, focus);
     for (let repairs = 0, failed = ''; ; repairs++) {
       const response: Response = yield toRequest(object);
-      const causes = causesOf(response).filter(({ message }) => !/immutable|may not change|updates to/.test(message));
+      const causes = causesOf(response).filter(
+        ({ message }) => !/immutable|(not|t) (be )?(change|update)|updates to/.test(message),
+      );
       const fields = causes.map(({ field }) => field).join();
       if (response.code !== 422 || fields === '' || fields === failed || repairs === 2) {
         editor.learn(response.code < 300);
@@ -108,7 +117,7 @@ export class Scenario {
     for (let n = 0; n < CREATES; n++) {
       const accepted = yield* this.#attempt(this.#kind, object, NOT_STATUS, (body) => this.#create(body, true));
       if (accepted?.response.warnings.every((text) => !text.includes('unknown field')))
-        object = accepted.object;
+        object = withoutSystemFields(accepted.object);
     }
     const field = chance.pick(['name', 'name', 'namespace']);
     const renamed = withValue(object, ['metadata', field], chance.pick(oddValues.string ?? []));
@@ -122,7 +131,7 @@ export class Scenario {
   *#otherVolumeSources(): Requests {
     const bare = withValue(this.#kind.template, ['spec', 'hostPath'], undefined);
     const accepted = yield* this.#attempt(this.#kind, bare, /^spec\.\w+$/, (body) => this.#create(body, true));
-    if (accepted) this.#corpus.push(accepted.object);
+    if (accepted) this.#corpus.push(withoutSystemFields(accepted.object));
   }
 
   #create(body: unknown, dryRun: boolean): Request {

@@ -13,6 +13,7 @@ const byField: readonly (readonly [pattern: string, values: Values])[] = [
   ['.resourceVersion', ['1']],
   ['.apiVersion', words('v1 v1 apps/v1 example.com/v1')],
   ['.(apiVersions|\\w+ReviewVersions)', words('v1 v1 v1beta1')],
+  ['(RoleRef|Subject).apiGroup', ['rbac.authorization.k8s.io', '']],
   ['.(apiGroups?|group)', ['', 'apps', 'example.com', 'rbac.authorization.k8s.io', '*']],
   ['Subject.kind', words('User Group ServiceAccount')],
   ['RoleRef.kind', words('Role ClusterRole')],
@@ -20,7 +21,8 @@ const byField: readonly (readonly [pattern: string, values: Values])[] = [
   ['.verbs?', words('get list *')],
   ['.nonResourceURLs', words('/a /a/* *')],
   ['ResourceFieldSelector.resource', words('limits.cpu requests.memory limits.hugepages-2Mi')],
-  ['.resources?', words('pods secrets pods/log * */* */status')],
+  ['ParentReference.resource', words('gateways services')],
+  ['.resources?', words('pods pods secrets secrets pods/log * */* */status')],
   [
     'ObjectFieldSelector.fieldPath',
     words("metadata.name metadata.labels metadata.labels['a'] spec.nodeName status.podIPs"),
