@@ -29,6 +29,7 @@ const offline = (command: string[]) => [
 
 const programs: Readonly<Record<string, readonly string[]>> = {
   fuzz: offline(node('fuzz', '100000', seed)),
+  differential: offline(node('differential', '--peer', process.env.KUBERNETES_PEER ?? '', '--seed', seed)),
   growth: offline(node('growth', '--items', '3000', '--sample', '1000', '--seed', seed)),
   durability: node('durability', '1000', seed),
   simulator: node('simulation', '--first', seed, '--seeds', '2000'),
@@ -57,6 +58,8 @@ for (const { part, name, filters } of parts) {
   const config = suites[name];
   const [command = '', ...args] = programs[name] ?? [];
   if (config) run.vitest(config, filters);
+  else if (name === 'differential' && !process.env.KUBERNETES_PEER)
+    run.skip('differential: set KUBERNETES_PEER to a directory with kube-apiserver and etcd');
   else run.program(name, command, args);
 }
 console.log(`\nThe seed was ${seed}.`);
