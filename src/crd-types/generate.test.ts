@@ -147,6 +147,7 @@ ${refused.map((field, i) => `// @ts-expect-error\nexport const bad${i}: Partial<
 test.each([
   ['type: integer,', 'type: int,', /^crd\.yaml:25: .*widgets\.example\.com: .*size\.type must be object, array/],
   ['k8s.io/v1', 'k8s.io/v1beta1', /^crd\.yaml:1: .*must be apiextensions\.k8s\.io\/v1/],
+  ['required: [size]', 'require: [size]', /^crd\.yaml:23: .*require is not a schema keyword/],
   ['served: true', 'served: false', /has no served version/],
   ['Namespaced', 'namespaced', /^crd\.yaml:7: .*must be Namespaced or Cluster/],
   ['required: [size]', 'required: size', /^crd\.yaml:23: .*required must be a list/],

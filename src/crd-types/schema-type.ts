@@ -1,3 +1,4 @@
+import { model } from '../api/model.ts';
 import { isJsonObject } from '../schema/json/json.ts';
 import { docComment, propertyName, stringLiteral } from './source-text.ts';
 
@@ -21,6 +22,15 @@ export function objectAt(value: unknown, field: string): Schema {
   return value;
 }
 
+/** A misspelt keyword would give a wrong type. */
+function schemaAt(value: unknown, field: string): Schema {
+  const schema = objectAt(value, field);
+  const keywords = model.type('apiextensions/v1.JSONSchemaProps').fields;
+  const unknown = Object.keys(schema).find((key) => !keywords.has(key));
+  if (unknown === undefined) return schema;
+  throw new CrdError(`${field}.${unknown}`, 'is not a schema keyword: check its spelling and indentation');
+}
+
 export function listAt(value: unknown, field: string): readonly unknown[] {
   if (!Array.isArray(value)) throw new CrdError(field, 'must be a list');
   return value;
@@ -28,7 +38,7 @@ export function listAt(value: unknown, field: string): readonly unknown[] {
 
 /** The body of a custom resource's interface. `head` declares apiVersion and kind. */
 export const resourceBody = (schema: unknown, field: string, head: readonly string[]): string =>
-  block([...head, ...members(objectAt(schema, field), field, 0, true)]);
+  block([...head, ...members(schemaAt(schema, field), field, 0, true)]);
 
 /**
  * The type of the values that a structural schema allows, as the API server returns them.
@@ -36,7 +46,7 @@ export const resourceBody = (schema: unknown, field: string, head: readonly stri
  */
 function alternatives(value: unknown, field: string, depth: number): string[] {
   if (depth > MAX_DEPTH) throw new CrdError(field, `is nested more than ${MAX_DEPTH} levels deep`);
-  const schema = objectAt(value, field);
+  const schema = schemaAt(value, field);
   const literals = listAt(schema.enum ?? [], `${field}.enum`)
     .filter((one) => one !== null)
     .map(literal);
