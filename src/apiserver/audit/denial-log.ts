@@ -111,7 +111,7 @@ function eventOf(
     responseObject: undefined,
     received: now,
     at: now,
-    annotations: { ...noted, ...told(error, refusal), ...impersonation(exchange) },
+    annotations: { ...noted, ...reasonAnnotations(error, refusal), ...impersonation(exchange) },
   };
 }
 
@@ -120,7 +120,7 @@ function impersonation({ headers }: Exchange): Record<string, string> {
   return wanted ? { [denialAnnotations.impersonates]: String(wanted) } : {};
 }
 
-function told(error: ApiError, refusal: Denial | undefined): Record<string, string> {
+function reasonAnnotations(error: ApiError, refusal: Denial | undefined): Record<string, string> {
   const { by, plugin, why, asked, flowSchema, priorityLevel } = denialAnnotations;
   switch (refusal?.by) {
     case 'authenticator':

@@ -220,7 +220,7 @@ export class CrdController {
     const { metadata, spec } = definition;
     const now = this.#clock.now();
     let { status } = definition;
-    const say = (condition: Condition) => {
+    const applyCondition = (condition: Condition) => {
       if (hasCondition(status.conditions, condition)) return;
       status = { ...status, conditions: setCondition(status.conditions, condition, now) };
     };
@@ -231,7 +231,7 @@ export class CrdController {
         .filter((names) => names !== undefined);
       const { names, condition } = acceptNames(definition, [...others, status.acceptedNames]);
       if (!deepEqual(names, status.acceptedNames)) status = { ...status, acceptedNames: names };
-      say(condition);
+      applyCondition(condition);
       this.#claim(metadata.name, names);
     }
     const established = findCondition(definition.status.conditions, 'Established');
@@ -239,17 +239,17 @@ export class CrdController {
     if (established?.status !== 'True') {
       if (!accepted) {
         const message = 'not all names are accepted';
-        if (!established) say({ type: 'Established', status: 'False', reason: 'NotAccepted', message });
+        if (!established) applyCondition({ type: 'Established', status: 'False', reason: 'NotAccepted', message });
       } else if (!hasValidBundle(spec.conversion?.webhook?.clientConfig)) {
         const message = 'The conversion webhook CABundle is invalid';
-        say({ type: 'Established', status: 'False', reason: 'InvalidCABundle', message });
+        applyCondition({ type: 'Established', status: 'False', reason: 'InvalidCABundle', message });
       } else {
         const message = 'the initial names have been accepted';
-        say({ type: 'Established', status: 'True', reason: 'InitialNamesAccepted', message });
+        applyCondition({ type: 'Established', status: 'True', reason: 'InitialNamesAccepted', message });
       }
     }
     const approval = approvalOf(definition);
-    if (approval) say(approval);
+    if (approval) applyCondition(approval);
     return status;
   }
 
@@ -301,7 +301,7 @@ export class CrdController {
       reason,
       message,
     });
-    const said = async (
+    const writeCondition = async (
       from: CustomResourceDefinition,
       condition: Condition,
       finalizers = from.metadata.finalizers,
@@ -314,7 +314,9 @@ export class CrdController {
       });
     };
     const begun = terminating('True', 'InstanceDeletionInProgress', 'CustomResource deletion is in progress');
-    const current = hasCondition(definition.status.conditions, begun) ? definition : await said(definition, begun);
+    const current = hasCondition(definition.status.conditions, begun)
+      ? definition
+      : await writeCondition(definition, begun);
     const known = this.#known.get(definition.metadata.name);
     let done = terminating('False', 'NeverEstablished', 'resource was never established');
     if (isTrue(definition, 'Established')) {
@@ -325,7 +327,7 @@ export class CrdController {
     if (signal.aborted) return;
     const latest = this.#read(definition.metadata.name) ?? current;
     const finalizers = (latest.metadata.finalizers ?? []).filter((finalizer) => finalizer !== CLEANUP_FINALIZER);
-    await said(latest, done, finalizers);
+    await writeCondition(latest, done, finalizers);
   }
 }
 

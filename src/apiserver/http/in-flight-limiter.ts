@@ -73,7 +73,7 @@ export class InFlightLimiter {
 
   #onFinished(): void {
     if (this.#drained.length === 0 || this.#usual.size + this.#short.size > 0) return;
-    for (const tell of this.#drained.splice(0)) tell();
+    for (const notify of this.#drained.splice(0)) notify();
   }
 
   readonly #sweep = (): void => {

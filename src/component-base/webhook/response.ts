@@ -55,13 +55,13 @@ function failure(value: unknown): { readonly message: string; readonly code: num
 
 /** client-go's message for an error response. */
 function refusal(status: number, type: string, body: Buffer): string {
-  let said: unknown;
+  let decodedBody: unknown;
   try {
-    said = parseJson(body.toString());
+    decodedBody = parseJson(body.toString());
   } catch {
     // Not JSON; may be plain text.
   }
-  const statusError = failure(said);
+  const statusError = failure(decodedBody);
   if (statusError) return statusError.message;
   const isText = type === '' || type.trim().toLowerCase().startsWith('text/');
   const text = isText ? body.subarray(0, MAX_TEXT).toString().trim() : 'unknown';

@@ -102,7 +102,7 @@ class ReplicaController<T extends KubeObject> {
         queue,
         expectations: this.#expectations,
         selectorOf,
-        isNoNews: hasSameTallyKey,
+        isIrrelevantUpdate: hasSameTallyKey,
         isSettled: (set) =>
           countControlledBy(this.pods, set) === this.#kind.replicas(set).spec.replicas &&
           podTallyOf(this.pods, set).every(({ one }) => isPodReady(one)),

@@ -22,7 +22,7 @@ export interface ObservePodsOptions<O extends KubeObject> {
   readonly expectations: Expectations;
   readonly selectorOf: (owner: O) => LabelSelector | undefined;
   /** Whether a pod update is irrelevant to its owner. Default: never. */
-  readonly isNoNews?: (before: Pod, pod: Pod) => boolean;
+  readonly isIrrelevantUpdate?: (before: Pod, pod: Pod) => boolean;
   /** Whether the owner's pods are all in the desired state, so that batching events gains nothing. Default: never. */
   readonly isSettled?: (owner: O) => boolean;
 }
@@ -32,7 +32,7 @@ export interface ObservePodsOptions<O extends KubeObject> {
  * that removes the handler.
  */
 export function observePods<O extends KubeObject>(options: ObservePodsOptions<O>): () => void {
-  const { pods, owners, queue, expectations, selectorOf, isNoNews, isSettled } = options;
+  const { pods, owners, queue, expectations, selectorOf, isIrrelevantUpdate, isSettled } = options;
 
   const ownerOf = (pod: Pod) => resolveControllerRef(owners, pod.metadata.namespace ?? '', controllerOf(pod));
 
@@ -68,7 +68,7 @@ export function observePods<O extends KubeObject>(options: ObservePodsOptions<O>
     },
     onUpdate: (before, pod) => {
       // Fast path: most clusters have no owners of most kinds.
-      if (owners.store.size === 0 || isNoNews?.(before, pod)) return;
+      if (owners.store.size === 0 || isIrrelevantUpdate?.(before, pod)) return;
       const changedHands = controllerOf(before)?.uid !== controllerOf(pod)?.uid;
       if (changedHands) {
         const previous = ownerOf(before);

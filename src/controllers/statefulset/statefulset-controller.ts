@@ -90,7 +90,7 @@ class StatefulSetController {
         queue,
         expectations,
         selectorOf: (set) => set.spec.selector,
-        isNoNews: (before, pod) => before.status.phase === pod.status.phase && hasSameTallyKey(before, pod),
+        isIrrelevantUpdate: (before, pod) => before.status.phase === pod.status.phase && hasSameTallyKey(before, pod),
         // With a frontier a pass is cheap, so there is no reason to batch events.
         isSettled: (set) => this.#frontiers.has(set),
       }),

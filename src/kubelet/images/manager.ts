@@ -78,7 +78,7 @@ export class ImageManager {
     const { cri, clock, pullRecords, pullSecrets } = this.#options;
     const allowed = getOrCreate(this.#allowed, podUid(pod), () => new Set<string>());
     const name = container.image ?? '';
-    const tell = (type: 'Normal' | 'Warning', reason: string, message: string) =>
+    const emitEvent = (type: 'Normal' | 'Warning', reason: string, message: string) =>
       this.#recordEvent(pod, container, type, reason, message);
 
     let image: string;
@@ -87,7 +87,7 @@ export class ImageManager {
     } catch (error) {
       const why = `couldn't parse image name ${JSON.stringify(name)}: ${(error as Error).message}`;
       const message = `Failed to apply default image tag ${JSON.stringify(name)}: ${why}`;
-      tell('Warning', 'InspectFailed', message);
+      emitEvent('Warning', 'InspectFailed', message);
       throw new ImageError('InvalidImageName', message);
     }
     const policy = container.imagePullPolicy ?? (image.endsWith(':latest') ? 'Always' : 'IfNotPresent');
@@ -102,17 +102,17 @@ export class ImageManager {
         allowed.add(present.id);
     } catch (error) {
       const message = `Failed to inspect image ${JSON.stringify(image)}: ${rpcMessage(error)}`;
-      tell('Warning', 'InspectFailed', message);
+      emitEvent('Warning', 'InspectFailed', message);
       throw new ImageError('ImageInspectError', message);
     }
     if (present && allowed.has(present.id)) {
       const words = `Container image ${JSON.stringify(name)} already present on machine and can be accessed by the pod`;
-      tell('Normal', 'Pulled', words);
+      emitEvent('Normal', 'Pulled', words);
       return present;
     }
     if (policy === 'Never') {
       const message = `Container image ${JSON.stringify(name)} is not present with pull policy of Never`;
-      tell('Warning', 'ErrImageNeverPull', message);
+      emitEvent('Warning', 'ErrImageNeverPull', message);
       throw new ImageError('ErrImageNeverPull', message);
     }
 
@@ -120,18 +120,18 @@ export class ImageManager {
     const wait = this.#backoff.remainingSinceUpdate(key);
     if (wait > 0) {
       const message = `Back-off pulling image ${JSON.stringify(name)}`;
-      tell('Normal', 'BackOff', message);
+      emitEvent('Normal', 'BackOff', message);
       throw new ImageError('ImagePullBackOff', message, wait);
     }
-    tell('Normal', 'Pulling', `Pulling image ${JSON.stringify(name)}`);
+    emitEvent('Normal', 'Pulling', `Pulling image ${JSON.stringify(name)}`);
     const asked = clock.now();
     try {
       const stalled = `Pulling image ${JSON.stringify(name)} has made no progress for ${STALL_MS / 1000}s; check its registry`;
-      const onStall = () => tell('Warning', 'PullStalled', stalled);
+      const onStall = () => emitEvent('Warning', 'PullStalled', stalled);
       const { found, started } = await this.#pull(image, await credentials(), sandbox, onStall);
       allowed.add(found.id);
       const took = `${goMilliseconds(clock.now() - started)} (${goMilliseconds(clock.now() - asked)} including waiting)`;
-      tell(
+      emitEvent(
         'Normal',
         'Pulled',
         `Successfully pulled image ${JSON.stringify(name)} in ${took}. Image size: ${found.size} bytes.`,
@@ -140,8 +140,8 @@ export class ImageManager {
       return found;
     } catch (error) {
       const why = rpcMessage(error);
-      tell('Warning', 'Failed', `Failed to pull image ${JSON.stringify(name)}: ${why}`);
-      tell('Warning', 'Failed', 'Error: ErrImagePull');
+      emitEvent('Warning', 'Failed', `Failed to pull image ${JSON.stringify(name)}: ${why}`);
+      emitEvent('Warning', 'Failed', 'Error: ErrImagePull');
       this.#backoff.next(key, clock.now());
       throw new ImageError('ErrImagePull', why, this.#backoff.remainingSinceUpdate(key));
     }
