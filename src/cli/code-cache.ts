@@ -10,21 +10,21 @@ const MAX_FILES = 32;
 
 export interface CachedScript {
   readonly script: Script;
-  /** Keeps all that V8 has compiled of the script by now, for the next start. Absent where this start had such code. */
+  /** Saves the script's code cache for the next start. Undefined if this start used a cache. */
   readonly save: (() => void) | undefined;
 }
 
 /**
- * Compiles a file, with the code that an earlier run has kept in `directory`. Node's own compile cache is taken before
- * the program runs, and so lacks the thousands of functions that a start calls. Each `use` has a cache of its own. One
- * that cannot be read, trusted or written only costs time.
+ * Compiles a file with the V8 code cache that an earlier run saved in `directory`. Node's own compile cache is taken
+ * before the program runs, so it lacks the thousands of functions called at startup. Each `use` has its own cache. An
+ * unreadable, untrusted or unwritable cache only costs time.
  */
 export function compileCached(filename: string, directory: string, use: string): CachedScript {
   const { mtimeMs, ctimeMs, size } = statSync(filename);
   const source = readFileSync(filename, 'utf8');
   if (!isPrivate(directory)) return { script: new Script(source, { filename }), save: undefined };
   const file = join(directory, `${use}-${crc32([filename, process.version, ...process.execArgv].join()).toString(16)}`);
-  // V8 compares nothing of the source but its length, and runs damaged code.
+  // V8 checks only the source's length, and would run a corrupt cache.
   const checksum = (code: Buffer) => crc32(code, crc32(`${mtimeMs} ${ctimeMs} ${size}`));
   const cachedData = read(file, checksum);
   const script = new Script(source, { filename, cachedData });
@@ -32,7 +32,7 @@ export function compileCached(filename: string, directory: string, use: string):
   return { script, save: isCached ? undefined : () => write(file, script.createCachedData(), checksum) };
 }
 
-/** Whoever can write there runs code as this user. */
+/** Write access to the cache allows running code as this user. */
 function isPrivate(directory: string): boolean {
   try {
     makeDirectorySync(directory, 0o700);

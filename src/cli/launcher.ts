@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { beforeTuning } from '../utils/memory/heap-tuner.ts';
 import { compileCached } from './code-cache.ts';
 
-/** By then a server has answered its first requests, whose code the next start needs too. */
+/** Long enough for a server to handle its first requests, so that their code is cached too. */
 const SAVE_AFTER_MS = 1000;
 
 // program.js lacks the code of the other bundles, so "skiff -- server" must not reach it.

@@ -1,4 +1,4 @@
-// The command from its sources, without a build: node src/cli/main.ts. The built one begins with launcher.ts.
+// Runs the CLI from source: node src/cli/main.ts. The built CLI's entry point is launcher.ts.
 import { enableCompileCache } from 'node:module';
 
 enableCompileCache();

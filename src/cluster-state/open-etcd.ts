@@ -50,7 +50,7 @@ export function etcdOptions(flags: EtcdFlags, context: Context): EtcdOptions {
 /** Writes nothing. `historyMs: 0` also keeps the compactor from writing later. */
 export async function openEtcd(flags: EtcdFlags, context: Context): Promise<EtcdStore> {
   const options = etcdOptions(flags, context);
-  // gRPC is loaded only where it is needed.
+  // Load gRPC only when etcd is used.
   const { EtcdStore } = await import('../store/etcd/etcd-store.ts');
   return EtcdStore.open(options);
 }

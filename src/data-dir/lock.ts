@@ -38,7 +38,7 @@ export async function withLock<T>(
   }
 }
 
-/** The lock belongs to the open directory, which flock(1) shares with this process, and stays when flock ends. */
+/** The lock belongs to the open file description, which flock(1) shares with this process, so it outlives flock. */
 function flock(directory: number, flags: readonly string[]): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const child = spawn('flock', ['--exclusive', ...flags, '3'], { stdio: ['ignore', 'ignore', 'inherit', directory] });

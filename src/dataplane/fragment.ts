@@ -1,11 +1,11 @@
 /**
- * A piece of an nftables table that belongs to one owner (a service, or the base). Values are nft's own language.
- * `elements` are keyed by `elementKey(set or map, element)`; the value is "" for an element of a set.
+ * The part of an nftables table that belongs to one owner (a Service, or the base rules). Values are in nft syntax.
+ * `elements` are keyed by `elementKey(set or map, element)`; the value is "" for a set element.
  */
 export interface Fragment {
-  /** Name to what follows it in braces: type, hook and priority; "" for a chain that is only jumped to. */
+  /** Chains by name. A base chain declares its type, hook and priority; a regular chain has "" for them. */
   readonly chains: ReadonlyMap<string, Chain>;
-  /** Name to the declaration of sets and maps. */
+  /** Set and map declarations by name. */
   readonly sets: ReadonlyMap<string, SetDeclaration>;
   readonly elements: ReadonlyMap<string, string>;
 }
@@ -19,7 +19,7 @@ export interface SetDeclaration {
   readonly kind: 'set' | 'map';
   /** "type ipv4_addr; flags dynamic,timeout;" */
   readonly body: string;
-  /** Its elements come from packets and outlive changes of the rules. */
+  /** Its elements are added by packets and survive rule updates. */
   readonly dynamic?: boolean;
 }
 

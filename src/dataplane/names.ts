@@ -9,8 +9,8 @@ export interface KernelNames {
 }
 
 /**
- * `clusterId` is "" for a machine's only cluster; others are told apart by up to 6 letters and digits.
- * Throws for an id that would not fit an interface name.
+ * `clusterId` is "" for a machine's only cluster, otherwise up to 6 letters and digits. Throws for an ID that would not
+ * fit in an interface name.
  */
 export function kernelNames(clusterId = ''): KernelNames {
   if (!/^[a-z0-9]{0,6}$/.test(clusterId)) {

@@ -1,13 +1,13 @@
 import { CommandError, type Run, run } from '../utils/process/run.ts';
 import type { TableListing } from './table.ts';
 
-/** The kernel's packet filter, as far as the proxy needs it. */
+/** The nftables operations that the proxy needs. */
 export interface Nft {
-  /** Applies a script as one transaction: all of it or nothing. */
+  /** Applies a script as one atomic transaction. */
   apply(script: string): Promise<void>;
-  /** What a table ("ip skiff") holds; undefined when there is no such table. */
+  /** Lists a table ("ip skiff"); undefined if it does not exist. */
   list(table: string): Promise<TableListing | undefined>;
-  /** Whether a chain is there and has rules. */
+  /** Whether a chain exists and has rules. */
   hasRules(table: string, chain: string): Promise<boolean>;
 }
 

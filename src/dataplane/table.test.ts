@@ -40,7 +40,7 @@ describe('TableModel', () => {
     expect(step(model, { a: two })).toEqual(['flush chain c', 'add rule c r2', 'add element map { l : goto c }']);
     expect(step(model, { a: undefined })).toEqual(['delete element map { k, l }', 'flush chain c']);
     expect(model.hasGarbage).toBe(true);
-    // Deleted when nothing can refer to them any more, before anything of the same name comes back.
+    // Deleted once unreferenced, and before the name is reused.
     expect(step(model, { a: one }).slice(0, 4)).toEqual([
       'delete chain c',
       'delete set s',

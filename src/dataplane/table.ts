@@ -1,13 +1,13 @@
 import { atOnce, type Steps } from '../utils/async/turns.ts';
 import type { Fragment } from './fragment.ts';
 
-/** The names in a table as the kernel has it. */
+/** The chains, sets and maps of a table in the kernel. */
 export interface TableListing {
   readonly chains: readonly string[];
   readonly sets: readonly { readonly kind: 'set' | 'map'; readonly name: string }[];
 }
 
-/** A change of the table: text for `nft -f -`, and what to call once the kernel has taken it. */
+/** A table update: the script for `nft -f -`, and a callback for when it has been applied. */
 export interface Plan {
   /** "" when there is nothing to do. */
   readonly text: string;
@@ -101,8 +101,8 @@ export class TableModel {
   }
 
   /**
-   * The transaction that makes the kernel's table, of which `existing` is there, hold exactly the model with `changes`.
-   * Connections notice nothing: it is atomic, and sets that remember clients keep what they remember.
+   * The transaction that replaces the kernel's table, `existing`, with the model plus `changes`. It does not disturb
+   * connections: it is atomic, and session affinity sets keep their elements.
    */
   replace(changes: ReadonlyMap<string, Fragment | undefined>, existing: TableListing | undefined): Plan {
     return atOnce(this.replaceInSteps(changes, existing));
@@ -160,7 +160,7 @@ function sameRules(a: readonly string[], b: readonly string[]): boolean {
   return a.length === b.length && a.every((rule, i) => rule === b[i]);
 }
 
-/** Statements in the order in which references allow them: what is pointed at first, what points last. */
+/** Orders statements so that an object is created before anything refers to it. */
 class Script {
   readonly empty: string[] = [];
   readonly #prefix: string;

@@ -30,7 +30,7 @@ export async function announce(addresses: readonly string[], execute: Run): Prom
   if (pairs.length > 0) await execute(process.execPath, ['-e', program, JSON.stringify(pairs)]);
 }
 
-/** An address of the subnet that is not taken, as far as this machine knows; the last ones are rarely used. */
+/** An address in the subnet that is not known to be taken. The highest ones are rarely used. */
 function unusedAddress(subnet: string, taken: ReadonlySet<string>): string | undefined {
   const size = 2 ** (32 - Number(subnet.split('/')[1]));
   for (let n = size - 2; n > 0; n--) {

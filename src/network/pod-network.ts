@@ -37,7 +37,7 @@ export interface PodNetworkOptions {
   readonly run: Run;
   /** A pod's veth is gone: its sandbox was stopped, or another program deleted the link. */
   readonly onPodLinkLost?: (address: string) => void;
-  /** Other than /proc/sys in tests only. */
+  /** Overrides /proc/sys in tests. */
   readonly sysctlRoot?: string;
 }
 

@@ -8,7 +8,7 @@ export class Sysctls {
   readonly #file: string;
   readonly #root: string;
 
-  /** `root` is other than /proc/sys in tests only. */
+  /** `root` overrides /proc/sys in tests. */
   constructor(stateDir: string, root = '/proc/sys') {
     this.#file = join(stateDir, 'sysctls.json');
     this.#root = root;
@@ -48,7 +48,7 @@ export class Sysctls {
   async saved(): Promise<Map<string, string>> {
     const saved = new Map<string, string>();
     for (const [name, value] of Object.entries(await readStateFile(this.#file))) {
-      // The file is our own, but it decides what is written below /proc/sys.
+      // Validate the saved names, because they determine what is written under /proc/sys.
       if (/^net(\/\w[\w.-]*)+$/.test(name) && typeof value === 'string') saved.set(name, value);
     }
     return saved;

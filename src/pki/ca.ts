@@ -15,23 +15,23 @@ import { checkCa, parsePrivateKey } from './pki-check.ts';
 
 const CA_LIFETIME_MS = 3650 * 86_400_000;
 
-/** An authority that signs, and what others need to believe it. */
+/** A signing CA, with the certificates needed to verify it. */
 export interface Signer {
   readonly pair: KeyPair;
   readonly certificate: X509Certificate;
-  /** PEM: itself, and those before it that are still trusted. */
+  /** PEM: this CA, and previous CAs that are still trusted. */
   readonly bundle: string;
-  /** PEM: itself, signed by the one before it, for those who know no other; "" where there is none. */
+  /** PEM: this CA cross-signed by the previous one, for peers that trust only that one; "" if there is none. */
   readonly chain: string;
-  /** Parsed when something is to be signed: at most starts nothing is. */
+  /** Parsed lazily, since most starts sign nothing. */
   readonly authority: () => CertificateAuthority;
 }
 
-/*
- * An authority is replaced in steps, each of which may be the last before a power cut. Its successor lies ready as
- * FILE-next; the authority signs it (FILE-cross) and is kept as FILE-previous; the successor takes its place. From then
- * on both are trusted, everything new is signed by the successor, and shown together with FILE-cross, by which those who
- * know only the one before believe it. `finishRotation` ends that.
+/**
+ * CA rotation proceeds in steps, each of which is crash-safe. The new CA is written as FILE-next. The old CA
+ * cross-signs it (FILE-cross) and is kept as FILE-previous, then the new CA takes its place. Until `finishRotation`,
+ * both are trusted, and new certificates are signed by the new CA and presented with FILE-cross, so that peers that
+ * trust only the old CA can verify them.
  */
 const names = (dir: string, file: string) => ({
   asked: join(dir, `${file}.rotate`),
@@ -43,7 +43,10 @@ const names = (dir: string, file: string) => ({
   cross: join(dir, `${file}-cross.crt`),
 });
 
-/** Asks for a new authority: the server makes it at once where it runs, else when it starts. Throws where the last is not over. */
+/**
+ * Requests a CA rotation, which the server performs now or at its next start. Throws if the previous rotation is
+ * unfinished.
+ */
 export function requestRotation(dir: string, file: string): void {
   const { asked, cert, previous } = names(dir, file);
   if (!existsSync(cert)) throw new Error(`${cert} does not exist yet: it is created when the cluster starts.`);
@@ -63,10 +66,13 @@ export function isRotationRequested(dir: string, file: string): boolean {
   return existsSync(names(dir, file).asked);
 }
 
-/** Trusts the newest authority alone. Whoever shows, or knows, nothing but the one before it is shut out from now on. */
+/**
+ * Trusts only the newest CA. Peers that present certificates of the previous CA, or trust only it, can no longer
+ * connect.
+ */
 export function finishRotation(dir: string, file: string): void {
   const { previous, cross } = names(dir, file);
-  // In this order: what is not trusted any more must not be shown.
+  // Stop presenting the cross-signed certificate before its issuer loses trust.
   rmSync(cross, { force: true });
   rmSync(previous, { force: true });
 }
@@ -97,7 +103,7 @@ export function loadSigner(dir: string, file: string, commonName: string, now: n
   };
 }
 
-/** Puts FILE-next in the place of FILE. Ends what was begun before, wherever that was left. */
+/** Replaces FILE with FILE-next. Resumes an interrupted rotation at any step. */
 function replace(dir: string, file: string, now: number): void {
   const { cert, key, nextCert, nextKey, previous, cross } = names(dir, file);
   if (existsSync(nextKey)) {
@@ -114,7 +120,7 @@ function replace(dir: string, file: string, now: number): void {
   renameSync(nextCert, cert);
 }
 
-/** What crosses over to the authority, if it is for this one: after a crash between two steps it may be for none. */
+/** The cross-signed certificate, if it matches this CA. After a crash between two steps it may not. */
 function chainFor(cert: string, cross: string | undefined, now: number): string {
   if (cross === undefined || hasExpired(cross, now)) return '';
   const [one, other] = [new X509Certificate(cert), new X509Certificate(cross)];

@@ -19,9 +19,9 @@ const day = 24 * hour;
 const names = { hostnames: ['box'], ips: [] };
 let dataDir: string;
 let dir: string;
-/** So far back that what is made first is still good now, and what is made later is good already. */
+/** Set far enough back that both the first and the renewed certificates are valid in real time. */
 let fake: FakeClock;
-/** What `fake` does not show of the time: days that nobody counted hour by hour. */
+/** Time added to `fake` without firing its hourly timers. */
 let skipped: number;
 let keeper: CertificateRenewer;
 beforeEach(() => {

@@ -4,9 +4,9 @@ import type { Clock, Timer } from '../utils/async/clock.ts';
 import type { Logger } from '../utils/log.ts';
 import { type CertificateNames, type ClusterCertificates, ensureCertificates } from './certificates.ts';
 
-/** However little the system tells of changed files. Milliseconds. */
+/** Polling interval in milliseconds, in case file system events are missed. */
 const INTERVAL = 3_600_000;
-/** Several events of one change are one. Milliseconds. */
+/** Debounce for file system events, in milliseconds. */
 const PAUSE = 50;
 
 export interface CertificateRenewerOptions {
@@ -17,8 +17,8 @@ export interface CertificateRenewerOptions {
 }
 
 /**
- * The cluster's certificates, kept good: looked at when their directory changes (`skiff certs rotate`) and once an hour,
- * made anew long before they end, and told to whoever uses them.
+ * Renews the cluster's certificates well before they expire, and notifies listeners. Checks hourly and whenever their
+ * directory changes (`skiff certs rotate`).
  */
 export class CertificateRenewer {
   #options: CertificateRenewerOptions;
@@ -28,7 +28,7 @@ export class CertificateRenewer {
   #timer: Timer;
   #soon: Timer | undefined;
 
-  /** Throws where an authority is damaged or its time is over. */
+  /** Throws if a CA is corrupt or expired. */
   constructor(options: CertificateRenewerOptions) {
     this.#options = options;
     const { clock, dir, names } = options;
@@ -41,7 +41,7 @@ export class CertificateRenewer {
           this.check();
         });
       });
-      // Where the directory goes away, or the system has no watches left, there is still the clock.
+      // Fall back to polling if the directory is removed or inotify watches run out.
       this.#watcher.on('error', () => this.#watcher?.close());
     } catch {
       this.#watcher = undefined;
@@ -62,7 +62,7 @@ export class CertificateRenewer {
     this.check();
   }
 
-  /** Looks now. What cannot be read is logged, and what was stays in force. */
+  /** Checks now. On a read error, logs it and keeps the current certificates. */
   check(): void {
     const { dir, names, clock, log } = this.#options;
     try {

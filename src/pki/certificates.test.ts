@@ -84,7 +84,7 @@ test('a damaged leaf is made anew, a damaged authority is an error', () => {
 
 describe('a new authority', () => {
   const verifies = (leaf: string, ca: string) => new X509Certificate(leaf).verify(new X509Certificate(ca).publicKey);
-  /** What a client that trusts `ca` alone makes of a chain. */
+  /** Whether a client that trusts only `ca` accepts the chain. */
   const believes = (chain: string, ca: string): boolean => {
     const certificates = chain.match(/-----BEGIN[^-]+-----[^-]+-----END[^-]+-----\n/g) ?? [];
     const root = new X509Certificate(ca);
@@ -122,7 +122,7 @@ describe('a new authority', () => {
     const first = ensureCertificates(dir, names);
     requestRotation(dir, 'ca');
     const second = ensureCertificates(dir, names);
-    // As it was before the last step, and before the two last.
+    // Recreate the state before the last step, and before the last two.
     for (const moved of [['crt'], ['crt', 'key']]) {
       for (const ext of moved) renameSync(join(dir, `ca.${ext}`), join(dir, `ca-next.${ext}`));
       if (moved.includes('key')) writeFileSync(join(dir, 'ca.key'), first.ca.key);

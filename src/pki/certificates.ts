@@ -18,7 +18,7 @@ export const API_SERVER_COMMON_NAME = 'kube-apiserver';
 
 const day = 86_400_000;
 const leafLifetime = 365 * day;
-/** A leaf is made anew when less than this is left of it. */
+/** A leaf certificate is renewed this long before it expires. */
 const renewBefore = 90 * day;
 
 export interface CertificateNames {
@@ -26,32 +26,32 @@ export interface CertificateNames {
   readonly hostnames: readonly string[];
   /** Besides 127.0.0.1 and ::1; the kubernetes service's IP belongs here. */
   readonly ips: readonly string[];
-  /** Makes a node's client and serving certificates too. */
+  /** Also issues a node's client and serving certificates. */
   readonly node?: { readonly name: string; readonly ips: readonly string[] };
   /** DNS domain of the cluster; default "cluster.local". */
   readonly clusterDomain?: string;
 }
 
-/** What a control plane needs to prove who it is, after https://kubernetes.io/docs/setup/best-practices/certificates/. */
+/** The control plane's PKI, following https://kubernetes.io/docs/setup/best-practices/certificates/. */
 export interface ClusterCertificates {
   /** Signs everything below but the front proxy's client. */
   readonly ca: KeyPair;
-  /** PEM: `ca`, and those before it that are still trusted. */
+  /** PEM: `ca`, and previous CAs that are still trusted. */
   readonly caBundle: string;
-  /** The API server's own. */
+  /** The API server's serving certificate. */
   readonly serving: KeyPair;
-  /** Shows that a request comes from the aggregating API server (requestheader-client-ca). */
+  /** The CA that authenticates the aggregator to extension API servers (requestheader-client-ca). */
   readonly frontProxyCa: KeyPair;
   readonly frontProxyClient: KeyPair;
   /** Member of system:masters. */
   readonly admin: KeyPair;
   readonly controllerManager: KeyPair;
   readonly scheduler: KeyPair;
-  /** Every node's service proxy, name server and routes. */
+  /** Shared by every node's service proxy, DNS server and route controller. */
   readonly proxy: KeyPair;
-  /** With which the API server calls kubelets. */
+  /** The API server's client certificate for kubelets. */
   readonly kubeletClient: KeyPair;
-  /** The node's, where `names.node` was given. */
+  /** Present if `names.node` was given. */
   readonly node?: { readonly client: KeyPair; readonly serving: KeyPair };
   /** PEM private key that signs service account tokens. */
   readonly serviceAccountKey: string;
@@ -77,7 +77,7 @@ export function ensureCertificates(
 ): ClusterCertificates {
   if (existing && !existsSync(dir)) throw new PkiDamagedError(join(dir, 'ca.crt'), 'is missing');
   makeDirectorySync(dir, 0o700);
-  // A change of mode is an event for who watches the directory, even where it changes nothing.
+  // Even a no-op chmod triggers the directory's watchers.
   if ((statSync(dir).mode & 0o777) !== 0o700) chmodSync(dir, 0o700);
   const now = clock.now();
   if (!existing && !hasIssuedLeaves(dir)) createSigningKeys(dir, now);
@@ -120,7 +120,7 @@ export function ensureCertificates(
   };
 }
 
-/** Hosts and addresses that the API server serves under. */
+/** The subject alternative names of the API server's certificate. */
 export function apiServerNames({ hostnames, ips, clusterDomain = DEFAULT_CLUSTER_DOMAIN }: CertificateNames): {
   readonly dns: readonly string[];
   readonly ips: readonly string[];
@@ -163,7 +163,7 @@ function ensureLeaf(
   return withChain(writePair(dir, file, { cert, key: privateKeyPem(privateKey) }), signer);
 }
 
-/** What is shown to others, who may not know the newest authority yet. */
+/** Appends the cross-signed CA, for peers that do not trust the newest CA yet. */
 const withChain = ({ cert, key }: KeyPair, signer: Signer): KeyPair => ({ cert: `${cert}${signer.chain}`, key });
 
 /** A leaf can always be reissued, so a damaged one counts as absent. */
@@ -182,7 +182,7 @@ function readLeaf(dir: string, file: string, log: Logger | undefined): KeyPair |
 function isCurrent(pair: KeyPair, wanted: Leaf, signer: Signer, now: number): boolean {
   const certificate = new X509Certificate(pair.cert);
   const end = certificate.validToDate.getTime();
-  // Near the authority's own end nothing longer can be had.
+  // Renewal cannot extend a certificate beyond its CA's expiry.
   if (end - now < renewBefore && end < signer.certificate.validToDate.getTime()) return false;
   if (end <= now || !certificate.checkIssued(signer.certificate) || !certificate.verify(signer.certificate.publicKey))
     return false;

@@ -6,23 +6,23 @@ import { clusterPaths } from '../data-dir/paths.ts';
 import { finishRotation, isRotating, isRotationRequested, requestRotation } from './ca.ts';
 
 const day = 86_400_000;
-/** How long a server that runs is waited for, and how often it is looked for. Milliseconds. */
+/** Timeout and polling interval when waiting for a running server. */
 const SERVER_TIMEOUT_MS = 5_000;
 const POLL_INTERVAL_MS = 50;
 
 export interface CertificateStatus {
-  /** What `skiff certs rotate` calls it. */
+  /** Its name in `skiff certs rotate`. */
   readonly name: string;
   readonly subject: string;
   readonly signedBy: string;
   /** Milliseconds since the epoch. */
   readonly expires: number;
-  /** Whole days until then. */
+  /** Whole days until it expires. */
   readonly daysLeft: number;
   readonly isAuthority: boolean;
 }
 
-/** Every certificate of the cluster on this machine, authorities first. Throws where there is no cluster. */
+/** The cluster's certificates on this machine, CAs first. Throws if there is no cluster. */
 export function certificateStatus(dataDir: string, now: number): CertificateStatus[] {
   const { certificates: dir, kubeletCertificates } = clusterPaths(dataDir);
   const own = files(dir)
@@ -65,12 +65,12 @@ function describe(path: string, name: string, now: number): CertificateStatus {
 
 const oneLine = (name: string | undefined) => (name ?? '').replaceAll('\n', ',');
 
-/** What became of a wish: the server that runs has fulfilled it, or one that starts will. */
+/** Whether the running server has rotated, or the rotation waits for the next start. */
 export type RotationOutcome = 'done' | 'at-next-start';
 
 /**
- * Has certificates made anew; none named: all but the authorities. The one before stays good until it ends: this is no
- * revocation. Throws for names that are none of a certificate that can be renewed.
+ * Reissues the named certificates, by default all but the CAs. The old ones are not revoked and stay valid until they
+ * expire. Throws for a name that is not a renewable certificate.
  */
 export async function rotateCertificates(dataDir: string, names: readonly string[]): Promise<RotationOutcome> {
   const { certificates: dir } = clusterPaths(dataDir);
@@ -87,19 +87,19 @@ export async function rotateCertificates(dataDir: string, names: readonly string
     throw new Error(`Unknown certificate "${name}": choose one of ${leaves.join(', ')}.`);
   }
   const chosen = (names.length > 0 ? names : leaves).map((name) => join(dir, `${name}.crt`));
-  // A certificate that is missing is made, by the server that runs or the next.
+  // The server reissues a missing certificate, now or at its next start.
   for (const path of chosen) rmSync(path, { force: true });
   return eventually(() => chosen.every((path) => exists(path)));
 }
 
-/** Has a new authority made, which signs everything from now on, while the one before is still trusted. */
+/** Requests a new CA, which signs all new certificates while the previous one is still trusted. */
 export function rotateCa(dataDir: string): Promise<RotationOutcome> {
   const { certificates: dir } = clusterPaths(dataDir);
   requestRotation(dir, 'ca');
   return eventually(() => !isRotationRequested(dir, 'ca'));
 }
 
-/** Ends the trust in the authority before this one. Throws where there is none. */
+/** Stops trusting the previous CA. Throws if there is none. */
 export function finishCaRotation(dataDir: string): void {
   const { certificates: dir } = clusterPaths(dataDir);
   if (!isRotating(dir, 'ca')) throw new Error('No CA rotation is in progress.');

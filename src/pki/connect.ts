@@ -11,7 +11,7 @@ export function connect(kubeconfigFile: string, userAgent: string): Client {
   return createHttpClient({ config: loadKubeconfig(kubeconfigFile), userAgent, clock: realClock });
 }
 
-/** The same for commands that have --kubeconfig. Throws a ConfigurationError that says what to do. */
+/** Like `connect`, for commands with --kubeconfig. Throws a ConfigurationError with a remedy. */
 export function connectFromFlag(kubeconfigFile: string, userAgent: string): Client {
   try {
     return connect(kubeconfigFile, userAgent);

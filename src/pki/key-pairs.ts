@@ -6,10 +6,10 @@ import { messageOf } from '../utils/errors/message-of.ts';
 import type { KeyPair } from '../utils/x509/x509.ts';
 import type { ReadPkiFile } from './pki-check.ts';
 
-/** Certificates begin a little in the past, for clients whose clock is behind. Milliseconds. */
+/** Backdating tolerates clock skew on clients. */
 export const BACKDATE_MS = 5 * 60_000;
 
-/** Undefined where the file is not there. */
+/** Undefined if the file does not exist. */
 export function read(path: string): string | undefined {
   try {
     return readFileSync(path, 'utf8');
@@ -32,8 +32,7 @@ export function write(path: string, text: string): void {
 }
 
 /**
- * FILE.crt and FILE.key. The key is written before its certificate, so a certificate without a key means that somebody
- * removed the key, and that is an error.
+ * Reads FILE.crt and FILE.key. The key is written first, so a certificate without one is an error: the key was removed.
  */
 export function readPair(dir: string, file: string): KeyPair | undefined {
   const cert = read(join(dir, `${file}.crt`));
@@ -49,7 +48,7 @@ export function writePair(dir: string, file: string, pair: KeyPair): KeyPair {
   return pair;
 }
 
-/** Whether a certificate and a key belong together. Throws where either is none. */
+/** Whether a certificate matches a key. Throws if either is malformed. */
 export function matches(pair: KeyPair): boolean {
   return new X509Certificate(pair.cert).checkPrivateKey(createPrivateKey(pair.key));
 }

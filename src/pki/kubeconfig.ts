@@ -18,15 +18,15 @@ import { replaceFile } from '../utils/fs/replace-file.ts';
 import { fileProblem, hasInvalidBytes, INVALID_BYTES, readBounded } from '../utils/fs/text-file.ts';
 import type { KeyPair } from '../utils/x509/x509.ts';
 
-/** Who a kubeconfig lets its holder be, and where. */
+/** The cluster, user and context of one kubeconfig entry. */
 export interface KubeconfigEntry {
   /** Name of the context, the cluster and the user. */
   readonly name: string;
   /** "https://127.0.0.1:6443" */
   readonly server: string;
-  /** PEM of the authority that signed the server's certificate. */
+  /** PEM of the CA that signed the server's certificate. */
   readonly certificateAuthority: string;
-  /** Name to ask the server for, where it serves others under its address. */
+  /** The TLS server name (SNI), for a server that has several certificates on one address. */
   readonly serverName?: string;
   readonly credentials:
     | { readonly certificate: KeyPair }
@@ -84,9 +84,8 @@ export function buildKubeconfig(entry: KubeconfigEntry): string {
 }
 
 /**
- * Puts the entry's context, cluster and user into an existing kubeconfig and makes the context current. Whatever else
- * the file holds (other entries, comments, extensions, the namespace that people chose for the context) stays as it is.
- * Throws where `text` is not a kubeconfig.
+ * Merges the entry's context, cluster and user into a kubeconfig and makes the context current. Preserves other
+ * entries, comments, extensions and the context's namespace. Throws if `text` is not a kubeconfig.
  */
 export function mergeKubeconfig(text: string, entry: KubeconfigEntry): string {
   if (text.trim() === '') return buildKubeconfig(entry);
@@ -104,7 +103,7 @@ export function mergeKubeconfig(text: string, entry: KubeconfigEntry): string {
   return print();
 }
 
-/** The inverse of `mergeKubeconfig`. Leaves no context current where the removed one was. */
+/** The inverse of `mergeKubeconfig`. Unsets current-context if it was the removed one. */
 export function removeFromKubeconfig(text: string, name: string): string {
   if (text.trim() === '') return text;
   const { document, print } = parseConfig(text);
@@ -165,12 +164,12 @@ function indexOf(list: YAMLSeq, name: string): number {
   return list.items.findIndex((item): item is YAMLMap => isMap(item) && item.get('name') === name);
 }
 
-/** Rewrites a kubeconfig file through `change`, all or nothing, with mode 0600; "" stands for a file that is not there. */
+/** Atomically rewrites a kubeconfig file with mode 0600. `change` gets "" for a missing file. */
 export function updateKubeconfigFile(path: string, change: (text: string) => string): void {
   let target = path;
   let text = '';
   try {
-    // People keep ~/.kube/config as a link; replace what it points at.
+    // ~/.kube/config is often a symlink; replace its target.
     target = realpathSync(path);
     text = readBounded(target, MAX_KUBECONFIG_BYTES);
   } catch (error) {

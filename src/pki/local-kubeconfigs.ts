@@ -4,7 +4,7 @@ import type { ClusterCertificates } from './certificates.ts';
 import { buildKubeconfig } from './kubeconfig.ts';
 import { type Listener, localEndpoint } from './local-access.ts';
 
-/** Writes the kubeconfigs that lie in the data directory: for the administrator, and the parts of a node on this machine. */
+/** Writes the data directory's kubeconfigs, for the administrator and the local node's components. */
 export function writeLocalKubeconfigs(
   paths: ClusterPaths,
   certificates: ClusterCertificates,

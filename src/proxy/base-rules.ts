@@ -56,7 +56,7 @@ export function baseFragment(family: IPFamily, node: NodeInfo): Fragment {
   chain('mark-for-masquerade', [`meta mark set meta mark or ${MASQUERADE_MARK}`]);
   chain('mark-cluster-traffic', [`ct mark set ct mark or ${CLUSTER_TRAFFIC_MARK}`]);
   chain('masquerading', [
-    // A pod that reached itself through a service must see an address other than its own.
+    // Masquerade hairpin traffic, so that a pod does not see its own address as the source.
     `${ip} saddr . ${ip} daddr @hairpin masquerade fully-random`,
     ...(podRange && !node.externalPodNetwork
       ? [`${ip} saddr ${podRange} ${ip} daddr != { ${podRange}, ${multicast} } masquerade fully-random`]

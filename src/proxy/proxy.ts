@@ -41,7 +41,7 @@ export interface ProxyOptions extends NodeInfo {
 }
 
 export interface RunningProxy {
-  /** Resolves when the rules for everything the informers knew at their first list are in the kernel. */
+  /** Resolves when the rules for the informers' initial lists are in the kernel. */
   readonly synced: Promise<void>;
   readonly metrics: ProxyMetrics;
   /** Whether a full sync is running or has just ended. On a large table its events overflow `nft monitor`. */
@@ -63,7 +63,7 @@ export interface RunningProxy {
 
 type NodeChange = Partial<Pick<NodeInfo, 'nodeIPs' | 'zone' | 'serviceCIDRs' | 'dns'>>;
 
-/** Changes that come within this time go into one transaction. */
+/** Changes within this interval are batched into one transaction. */
 const MIN_SYNC_MS = 10;
 const FIRST_RETRY_MS = 1000;
 const LAST_RETRY_MS = 8000;
@@ -258,7 +258,7 @@ class ServiceProxy implements RunningProxy {
     this.#schedule(MIN_SYNC_MS);
   }
 
-  /** Syncs in `ms` milliseconds at the latest, but not before the time to wait after a failure is over. */
+  /** Schedules a sync within `ms`, but not before the failure backoff ends. */
   #schedule(ms: number): void {
     if (this.#stopped || !this.#listed || this.#running) return;
     const { clock } = this.#options;
@@ -277,7 +277,7 @@ class ServiceProxy implements RunningProxy {
     });
   }
 
-  /** One transaction for all that changed. Returns after how many milliseconds to go on, if there is more to do. */
+  /** Applies all changes in one transaction. Returns the delay in ms until the next sync, if work remains. */
   async #sync(): Promise<number | undefined> {
     const { log, clock } = this.#options;
     const dirty = this.#dirty;

@@ -24,7 +24,7 @@ function rulesOf(service: Service, slices: readonly EndpointSlice[], family: 'IP
 const make = (spec: Partial<ServiceSpec>, endpoints: readonly EndpointDraft[], rest: Partial<Service> = {}) =>
   rulesOf(makeService('web', spec, rest), [makeSlice('web', endpoints)]);
 
-/** Where an element of a map leads: the rules of that chain, or the verdict. */
+/** Resolves a map element to the rules of its target chain, or to its verdict. */
 function lead(fragment: Fragment, map: string, element: string): readonly string[] | string | undefined {
   const verdict = fragment.elements.get(elementKey(map, element));
   const chain = verdict?.startsWith('goto ') ? fragment.chains.get(verdict.slice(5)) : undefined;
@@ -229,7 +229,7 @@ describe('from outside', () => {
         metadata: { ...metadata, annotations: { [LOAD_BALANCER_NODE_ANNOTATION]: holder } },
       });
     expect(held('here').elements.has(elementKey('held-ips', '198.51.100.8'))).toBe(true);
-    // The nodes' own addresses have more to do.
+    // A node's own addresses also serve the host's ports.
     expect(held('').elements.has(elementKey('held-ips', '198.51.100.8'))).toBe(false);
   });
 

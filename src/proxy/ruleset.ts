@@ -149,7 +149,7 @@ class FragmentBuilder implements ServiceFragment {
     this.elements.set(elementKey(set, element), value);
   }
 
-  /** A chain that sends a connection to one of `endpoints`, each as likely as the others. */
+  /** A chain that sends a connection to one of `endpoints`, with equal probability. */
   #endpoints(chainName: string, port: ServicePortInfo, endpoints: readonly ProxyEndpoint[]): void {
     const { ip } = this.#syntax;
     if (port.affinitySeconds === 0) {

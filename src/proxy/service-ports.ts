@@ -34,7 +34,7 @@ export interface ServicePortInfo {
   readonly balanced: boolean;
   /** A node holds the load balancer's addresses, which are not the node's own. */
   readonly held: boolean;
-  /** Empty: any. Those of the family only. */
+  /** Only CIDRs of this IP family. Empty allows any source. */
   readonly sourceRanges: readonly string[];
   readonly internalLocal: boolean;
   readonly externalLocal: boolean;
@@ -98,7 +98,7 @@ export function servicePorts(
     service: `${metadata.namespace}/${metadata.name}`,
     clusterIP,
     externalIPs: ofFamily(spec.externalIPs ?? []),
-    // ipMode Proxy: the balancer sends to node ports, its own address must not be caught (KEP-1860).
+    // With ipMode Proxy the load balancer targets node ports, so its IP must not be intercepted (KEP-1860).
     loadBalancerIPs: isBalancer
       ? ofFamily(ingress.map((entry) => (entry.ipMode === 'Proxy' ? undefined : entry.ip)))
       : [],

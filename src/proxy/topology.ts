@@ -5,7 +5,7 @@ export interface CategorizedEndpoints {
   readonly cluster: readonly ProxyEndpoint[];
   /** For traffic under policy Local. */
   readonly local: readonly ProxyEndpoint[];
-  /** Some endpoint somewhere in the cluster takes traffic, though perhaps none for this node. */
+  /** Whether any endpoint in the cluster can serve traffic, even if this node can use none. */
   readonly any: boolean;
 }
 
@@ -16,8 +16,8 @@ export interface NodeTopology {
 }
 
 /**
- * Which endpoints get traffic: the ready ones, near ones first where the service asks for it (traffic distribution,
- * KEP-3015), else those that terminate but still serve (KEP-1669).
+ * Selects ready endpoints, preferring close ones under trafficDistribution (KEP-3015). Falls back to endpoints that are
+ * terminating but still serving (KEP-1669).
  */
 export function categorizeEndpoints(port: ServicePortInfo, node: NodeTopology): CategorizedEndpoints {
   const ready = port.endpoints.filter((endpoint) => endpoint.ready);

@@ -11,7 +11,7 @@ import { preventCoreDumps } from '../utils/process/core-dumps.ts';
 /** Shutdown timeout. Exiting after it is safe, because all state is on disk. */
 export const STOP_MS = 15_000;
 
-/** EX_CONFIG of sysexits.h: what is wrong is in the configuration, and starting again does not help. */
+/** EX_CONFIG of sysexits.h: a configuration error, which a restart does not fix. */
 const badConfiguration = 78;
 
 /** Runs a component in the foreground until a signal asks it to stop; a second signal ends it at once. */
@@ -24,7 +24,7 @@ export async function runComponent(
   const log = createLogger({ name, level });
   if (!preventCoreDumps())
     log.warn('cannot turn off core dumps, which may hold secrets: install prlimit, and set a hard core limit above 0');
-  // Libraries write there, too; a full disk under it is no reason to end.
+  // Libraries also write to these streams. A write error, such as a full disk, must not end the process.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
   process.on('uncaughtException', (error) => {
     // In-memory state may be inconsistent; the supervisor restarts from what is on disk.

@@ -57,15 +57,15 @@ export interface TestClusterOptions extends Pick<NodeGroup, 'capacity' | 'labels
   readonly schedulerConfig?: string;
   /** Serve HTTPS on a free port of 127.0.0.1 too, for clients in other processes and other languages. */
   readonly https?: boolean;
-  /** A `FakeClock` makes time stand still until the test turns it; default: real time. */
+  /** With a `FakeClock`, time passes only when the test advances it. Default: real time. */
   readonly clock?: Clock;
-  /** Features that are off by themselves; the versions of the API that they bring are served, too. */
+  /** Feature gates to enable. Their API versions are served too. */
   readonly featureGates?: readonly FeatureGate[];
   /** Add-ons to enable, such as "federation". Only their control plane parts run. */
   readonly addons?: readonly string[];
   /** Default: nothing is logged. */
   readonly log?: Logger;
-  /** In [0, 1): give a seeded one for a run that repeats exactly. */
+  /** In [0, 1). Pass a seeded generator for a reproducible run. */
   readonly random?: () => number;
 }
 
@@ -81,7 +81,7 @@ export interface TestCluster {
   readonly nodes: SimulatedNodes;
   /** Set with `https`. */
   readonly https: { readonly url: string; readonly kubeconfig: string } | undefined;
-  /** Makes a namespace of its own for a test and waits until pods can be created in it. Answers with its name. */
+  /** Creates a namespace for a test, waits until pods can be created in it, and returns its name. */
   createNamespace(prefix?: string): Promise<string>;
   /** Deletes a namespace and everything in it, and waits until it is gone. */
   deleteNamespace(name: string): Promise<void>;
@@ -261,7 +261,7 @@ function addonNamed(name: string): Addon {
   throw new Error(`addons: there is no add-on "${name}"; choose from ${usable.map((one) => one.name).join(', ')}`);
 }
 
-/** Waits for something that a watch sees; `start` gets what to call then, and answers with how to end the watch. */
+/** Waits for a watch to observe something. `start` receives the completion callback and returns a stop function. */
 async function until(start: (done: () => void) => () => void): Promise<void> {
   let stop: (() => void) | undefined;
   await new Promise<void>((resolve) => {

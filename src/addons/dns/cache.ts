@@ -14,7 +14,7 @@ interface Entry extends CachedAnswer {
 /** As in kubeadm's Corefile ("cache 30"). */
 const MAX_SECONDS = 30;
 
-/** Upstreams' answers for as long as they are good, bounded in number and bytes; the longest unused goes first. */
+/** LRU cache of upstream responses, kept for their TTL and bounded in entries and bytes. */
 export class AnswerCache {
   readonly #clock: Clock;
   readonly #mostEntries: number;
@@ -33,7 +33,7 @@ export class AnswerCache {
     return this.#entries.size;
   }
 
-  /** `ageSeconds`: to be taken off the times to live. */
+  /** The caller subtracts `ageSeconds` from the TTLs. */
   get(key: string): (CachedAnswer & { readonly ageSeconds: number }) | undefined {
     const entry = this.#entries.get(key);
     if (!entry) return undefined;

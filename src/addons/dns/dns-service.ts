@@ -10,7 +10,7 @@ export interface DnsServiceOptions {
   /** The cluster's DNS address, e.g. 10.96.0.10. */
   readonly clusterIP: string;
   readonly nodeName: string;
-  /** Where this node's server listens: an address that other nodes reach, not of the node's loopback or link. */
+  /** This node's DNS server address. Other nodes must reach it, so it is neither loopback nor link-local. */
   readonly address: string;
   readonly port: number;
   /** Default true. While false, the node's pods use other nodes' servers. */
@@ -26,7 +26,7 @@ const PORTS = [
   { name: 'dns-tcp', protocol: 'TCP' },
 ] as const;
 
-/** Name of a node's slice of the DNS service. */
+/** The name of a node's EndpointSlice for kube-dns. */
 function dnsSliceName(nodeName: string): string {
   return `${SERVICE}-${nodeName}`;
 }
@@ -43,9 +43,9 @@ export function nodeOfDnsSlice({ metadata: { namespace, name } }: EndpointSlice)
 }
 
 /**
- * Makes kube-system/kube-dns, where it is missing, and this node's slice of it. The service has no selector: every node
- * runs a server and keeps a slice with it; the hint says that the node's own pods should use it (KEP-3015), and when
- * it is gone they use another node's. Idempotent; call it again when the address changed.
+ * Creates the kube-system/kube-dns Service if it is missing, and this node's EndpointSlice. The Service has no
+ * selector: each node runs a server and maintains its own slice. A node hint (KEP-3015) sends pods to the local server,
+ * and they fall back to another node's. Idempotent; call it again when the address changes.
  */
 export async function ensureDnsService(client: Client, options: DnsServiceOptions): Promise<void> {
   const { ready = true } = options;
@@ -68,7 +68,7 @@ export async function ensureDnsService(client: Client, options: DnsServiceOption
     try {
       await client.resource(services).create(NAMESPACE, service);
     } catch (error) {
-      // Another node was faster. The complaint need not be AlreadyExists: its address, taken by now, is looked at first.
+      // Another node may have created it first. The error need not be AlreadyExists: the cluster IP is checked first.
       if (!(await serviceExists(client))) throw error;
     }
   }
@@ -114,7 +114,7 @@ async function serviceExists(client: Client): Promise<boolean> {
   }
 }
 
-/** Takes this node's server out of the service; the service stays for the others. */
+/** Deletes this node's EndpointSlice. The Service stays for the other nodes. */
 export async function removeDnsEndpoint(client: Client, nodeName: string): Promise<void> {
   try {
     await client.resource(endpointslices).delete(NAMESPACE, dnsSliceName(nodeName));

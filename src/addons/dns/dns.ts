@@ -19,7 +19,7 @@ export interface DnsOptions {
   readonly informers: InformerFactory;
   /** "cluster.local" */
   readonly clusterDomain: string;
-  /** Where to listen, on UDP and TCP each. Port 0: any. */
+  /** Listen addresses, each for UDP and TCP. Port 0 picks a free port. */
   readonly bind: readonly { readonly address: string; readonly port: number }[];
   /** Who is asked for other names; absent: the name servers of `resolvConf`, as they change. */
   readonly upstreams?: readonly Upstream[];
@@ -27,19 +27,19 @@ export interface DnsOptions {
   readonly resolvConf?: string;
   /** Addresses of the kube-dns service: the zone's name server, and never an upstream. */
   readonly serviceIPs?: readonly string[];
-  /** Ranges of the cluster's own addresses, whose reverse names are not asked for outside. */
+  /** The cluster's CIDRs. Reverse lookups in them are not forwarded. */
   readonly ranges?: readonly string[];
   readonly clock: Clock;
   readonly log: Logger;
   readonly metrics?: Registry;
   readonly udp?: Exchange;
   readonly tcp?: Exchange;
-  /** From 0 up to 1; absent: unpredictable. */
+  /** In [0, 1); unpredictable by default. */
   readonly random?: () => number;
 }
 
 export interface DnsServer {
-  /** Where it listens, in the order of `bind`. */
+  /** The bound addresses, in the order of `bind`. */
   readonly addresses: readonly { readonly address: string; readonly port: number }[];
   configure(config: DnsConfig): void;
   stop(): Promise<void>;
@@ -51,8 +51,8 @@ function unpredictable(): number {
 }
 
 /**
- * The node's name server: the cluster's names from the informers, others from upstream. Waits until services are known,
- * since an empty zone would deny names that are there. Rejects when an address cannot be bound.
+ * Starts the node's DNS server, which answers cluster names from informers and forwards the rest. Waits for Services to
+ * sync, since an empty zone would return NXDOMAIN for existing names. Rejects if an address cannot be bound.
  */
 export async function startDns(options: DnsOptions): Promise<DnsServer> {
   const { log, clock, informers } = options;

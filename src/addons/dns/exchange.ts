@@ -3,9 +3,9 @@ import { connect, isIPv6 } from 'node:net';
 import type { Upstream } from '../../utils/net/resolv-conf.ts';
 
 /**
- * Sends a message to a server and gives its answers to `accept` until that takes one. Rejects when the signal aborts or
- * the server cannot be reached. Each UDP exchange has a socket, and so a random port, of its own: together with the
- * random identity that is what makes forged answers miss (RFC 5452).
+ * Sends a query and passes responses to `accept` until it accepts one. Rejects on abort or if the server is
+ * unreachable. Each UDP exchange has its own socket: the random source port and query ID defeat spoofed responses (RFC
+ * 5452).
  */
 export type Exchange = <T>(
   upstream: Upstream,

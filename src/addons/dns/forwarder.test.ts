@@ -19,7 +19,7 @@ interface Reply {
   readonly truncated?: boolean;
 }
 
-/** Upstreams whose replies a test decides; "silent" ones say nothing until the question is given up. */
+/** Fake upstreams with scripted replies. A "silent" one does not reply until the query is aborted. */
 function world(reply: (upstream: Upstream, transport: 'udp' | 'tcp') => Reply | 'silent') {
   const asked: string[] = [];
   const exchange =

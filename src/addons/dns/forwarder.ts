@@ -10,7 +10,7 @@ export interface ForwarderOptions {
   readonly upstreams: readonly Upstream[];
   readonly clock: Clock;
   readonly log: Logger;
-  /** From 0 up to 1. */
+  /** In [0, 1). */
   readonly random: () => number;
   /** Default: one of its own. */
   readonly cache?: AnswerCache;
@@ -20,15 +20,15 @@ export interface ForwarderOptions {
 
 export type Forwarded = CachedAnswer & { readonly ageSeconds: number };
 
-/** How long one upstream may take; the C library's resolver gives up after 5 s altogether. */
+/** Timeout per upstream; the libc resolver gives up after 5 s in total. */
 const ATTEMPT_MS = 2000;
 const MAX_ATTEMPTS = 3;
-/** An upstream that did not answer is asked last for this long. */
+/** An upstream that timed out is tried last for this long. */
 const SHUN_MS = 10_000;
 /** CoreDNS' max_concurrent in kubeadm's Corefile. */
 const MAX_IN_FLIGHT = 1000;
 
-/** Asks the servers of the world outside: cached, each question once at a time, the next server when one is silent. */
+/** Forwards queries upstream, with caching, deduplication of queries in flight, and failover on timeout. */
 export class Forwarder {
   readonly #options: ForwarderOptions;
   readonly #udp: Exchange;
@@ -48,10 +48,10 @@ export class Forwarder {
     this.#cache = options.cache ?? new AnswerCache(options.clock);
   }
 
-  /** Rejects when no upstream answers, or there is too much to do. */
+  /** Rejects if no upstream responds or too many queries are in flight. */
   async resolve(query: Query): Promise<Forwarded> {
     const question = Buffer.from(query.question.toString('latin1').toLowerCase(), 'latin1');
-    // The type and class are no letters, whatever lower case made of them.
+    // Restore the type and class bytes, which lowercasing may have changed.
     query.question.copy(question, question.length - 4, question.length - 4);
     const key = `${question.toString('latin1')}${query.edns?.dnssecOk ? 'D' : ''}${query.checkingDisabled ? 'C' : ''}`;
     const cached = this.#cache.get(key);
@@ -78,17 +78,17 @@ export class Forwarder {
     this.#excluded.clear();
   }
 
-  /** Never asks an upstream again: its questions come back to us. */
+  /** Permanently excludes an upstream that forms a forwarding loop. */
   exclude(upstream: Upstream): void {
     this.#excluded.add(upstream);
   }
 
-  /** Asks one upstream and does not care what it says. */
+  /** Sends a query to one upstream and ignores the response. */
   async probe(upstream: Upstream, query: Query): Promise<void> {
     try {
       await this.#attempt(upstream, query);
     } catch {
-      // That it is silent shows when it is needed.
+      // Real queries detect an unresponsive upstream.
     }
   }
 

@@ -12,7 +12,7 @@ export class Resolver {
   readonly #zone: Pick<ClusterZone, 'answer'>;
   readonly #forwarder: Pick<Forwarder, 'resolve'>;
   readonly #log: Logger;
-  /** Told of every question for a name below this label of the cluster's domain. */
+  /** Called for each query that is a loop detection probe. */
   readonly #onProbe: (label: string) => void;
 
   constructor(
@@ -28,8 +28,8 @@ export class Resolver {
   }
 
   /**
-   * Never throws or rejects, whatever the message is. A Buffer when the answer is known, a promise when it has to be
-   * asked for, undefined when there is nothing to say.
+   * Never throws or rejects. Returns a Buffer for an immediate response, a promise for a forwarded query, and undefined
+   * if the message gets no response.
    */
   respond(message: Buffer, transport: 'udp' | 'tcp'): Buffer | Promise<Buffer> | undefined {
     const parsed = parseQuery(message);
@@ -39,7 +39,7 @@ export class Resolver {
     const limit = transport === 'udp' ? query.udpSize : 0xffff;
     if (query.edns && query.edns.version > 0) return this.#plain(query, RCODE.BADVERS, limit);
     if (query.class !== IN) return this.#plain(query, RCODE.REFUSED, limit);
-    // Zone transfers, and ANY, which serves nobody but reflection attacks (RFC 8482).
+    // Zone transfers, and ANY, which is mainly used for reflection attacks (RFC 8482).
     if (query.type >= 251 && query.type <= 255) return this.#plain(query, RCODE.NOTIMP, limit);
     const configured = this.hosts.answer(query.labels, query.type);
     if (configured) return encodeResponse(query, configured, limit);
@@ -61,7 +61,7 @@ export class Resolver {
     }
   }
 
-  /** An external name: our alias, and what the outside says about its target. */
+  /** Resolves an ExternalName: the CNAME, followed by the upstream's records for its target. */
   async #follow(query: Query, own: ZoneAnswer, alias: string, limit: number): Promise<Buffer> {
     const labels = alias.split('.');
     const configured = this.hosts.answer(labels, query.type);
@@ -91,7 +91,7 @@ export class Resolver {
   }
 }
 
-/** A question in the form in which clients' questions come, for asking upstreams on our own account. */
+/** Builds a query that the resolver itself sends upstream. */
 export function makeQuery(labels: readonly string[], type: number = TYPE.A): Query {
   const question = encodeQuestion(labels, type);
   return {

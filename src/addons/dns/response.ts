@@ -38,8 +38,8 @@ export interface Response {
 const NO_OPT = Buffer.alloc(0);
 
 /**
- * The answer in at most `limit` bytes: records that do not fit are left out, and missing answers are announced by the
- * TC bit (RFC 2181, section 9), so that old resolvers still get some and new ones ask over TCP.
+ * Encodes a response in at most `limit` bytes. Records that do not fit are dropped, and dropped answers set the TC bit
+ * (RFC 2181, section 9), so that old resolvers still get some and others retry over TCP.
  */
 export function encodeResponse(query: Query, response: Response, limit: number): Buffer {
   const opt = query.edns ? optRecord(query.edns.dnssecOk, response.rcode >> 4) : NO_OPT;
@@ -62,7 +62,7 @@ export function encodeResponse(query: Query, response: Response, limit: number):
   return message;
 }
 
-/** A header that says no, for messages whose question could not be read. */
+/** A header-only error response, for a message whose question cannot be parsed. */
 export function encodeRefusal(refusal: {
   readonly id: number;
   readonly opcode: number;
@@ -81,7 +81,7 @@ const scratch = Buffer.allocUnsafeSlow(0xffff + MAX_RECORD_BYTES);
 class Writer {
   readonly #buffer = scratch;
   readonly #limit: number;
-  /** Where names, and ends of names, are already written. */
+  /** Offsets of the names and suffixes already written, for name compression. */
   readonly #names = new Map<string, number>();
   #at: number;
   #full = false;

@@ -21,7 +21,7 @@ import { ClusterZone } from './zone.ts';
 
 const cluster = new FakeCluster(realClock);
 const NAME = 'web.default.svc.cluster.local';
-/** A second server, which plays the world outside: it knows one name of a zone of its own. */
+/** A second server acts as the upstream, with one name in its own zone. */
 const outside = new FakeCluster(realClock);
 let world: DnsServer;
 let server: DnsServer;
@@ -142,7 +142,7 @@ test('refuses what it does not do', async () => {
   const base = { type: 'query', id: 1, flags: 0x100 } as const;
   expect(await send({ ...base, questions: [{ type: 'A', name: NAME, class: 'CH' }] })).toBe(5);
   expect(await send({ ...base, questions: [{ type: 'AXFR', name: 'cluster.local' }] })).toBe(4);
-  // ANY, which the encoder does not know: the type stands before the class, at the end.
+  // The encoder lacks ANY, so overwrite the type, which precedes the class at the end.
   const any = (bytes: Buffer) => void bytes.writeUInt16BE(255, bytes.length - 4);
   expect(await send({ ...base, questions: [{ type: 'A', name: NAME }] }, any)).toBe(4);
   expect(await send({ ...base, questions: [] })).toBe(1);
@@ -200,7 +200,7 @@ test('an upstream that sends questions back is found out', async () => {
   const errors: unknown[] = [];
   const log = silent.child({}, { level: 'error' });
   log.error = (object: unknown) => void errors.push(object);
-  // A forwarder in between, as a resolver on the machine that was pointed at the cluster would be.
+  // An intermediate forwarder, like a host resolver that points back at the cluster.
   const between = createSocket('udp4');
   const back = createSocket('udp4');
   between.on('message', (message) => back.send(message, port, '127.0.0.1'));

@@ -8,19 +8,19 @@ type Responder = Pick<Resolver, 'respond'>;
 
 export interface Listener {
   readonly address: string;
-  /** The port in use, also when 0 was asked for. */
+  /** The bound port, even if 0 was requested. */
   readonly port: number;
   close(): Promise<void>;
 }
 
-/** In all, and of one pod: it may keep them for as long as it likes. */
+/** TCP connection limits, in total and per client, since a pod can hold connections open indefinitely. */
 const limits = { connections: 256, connectionsPerAddress: 32 };
-/** Questions of one connection that wait for their answers; more are not read before. */
+/** Maximum pending queries per connection. Reading pauses at this limit. */
 const MAX_PIPELINED = 32;
 /** Absorbs bursts; the kernel caps it at net.core.rmem_max. */
 const RECEIVE_BUFFER_BYTES = 1024 * 1024;
 const IDLE_MS = 10_000;
-/** UDP questions that wait for an answer from outside; more are dropped, as a full socket would. */
+/** Maximum UDP queries waiting for an upstream. Further ones are dropped, as with a full socket buffer. */
 const MAX_WAITING = 4000;
 
 /** Listens on UDP and TCP at the same address and port. Rejects when one of them is taken. */
@@ -87,7 +87,7 @@ async function listenUdp(resolver: Responder, address: string, port: number, log
     if (from.port === 0) return;
     const answer = resolver.respond(message, 'udp');
     if (!answer) return;
-    // An answer that cannot be sent is as lost as any datagram; the client asks again.
+    // A failed send is like any lost datagram: the client retries.
     const send = (bytes: Buffer) => open && udp.send(bytes, from.port, from.address);
     if (Buffer.isBuffer(answer)) {
       send(answer);
@@ -99,7 +99,7 @@ async function listenUdp(resolver: Responder, address: string, port: number, log
   return udp;
 }
 
-/** Messages with two bytes of length in front, answered as they become known (RFC 7766). */
+/** Serves length-prefixed messages. Responses may be out of order (RFC 7766). */
 function serveConnection(socket: Socket, resolver: Responder): void {
   let received = Buffer.alloc(0);
   let pending = 0;
@@ -132,7 +132,7 @@ function serveConnection(socket: Socket, resolver: Responder): void {
         drain();
       });
     }
-    // Who does not read answers, or asks faster than they come, is not read from.
+    // Backpressure for a client that does not read responses or pipelines too many queries.
     if (pending >= MAX_PIPELINED || socket.writableNeedDrain) socket.pause();
     else socket.resume();
   };

@@ -12,34 +12,34 @@ export const RD = 0x0100;
 export const RA = 0x0080;
 export const CD = 0x0010;
 const DO = 0x8000;
-/** What we say we can take, and never exceed: fits every path without fragments (DNS flag day 2020). */
+/** The advertised and maximum UDP payload size, which avoids fragmentation (DNS flag day 2020). */
 const EDNS_SIZE = 1232;
 const PLAIN_SIZE = 512;
 
-/** A question as it came, with what an answer to it depends on. */
+/** A parsed query, with the fields that affect its response. */
 export interface Query {
   readonly id: number;
   readonly opcode: number;
   readonly recursionDesired: boolean;
   readonly checkingDisabled: boolean;
-  /** Lower case, from the most specific to the root. One character a byte. */
+  /** Lowercase, most specific first. Each character is one byte. */
   readonly labels: readonly string[];
   readonly type: number;
   readonly class: number;
-  /** The question section exactly as it came: clients check that letter case comes back (draft 0x20). */
+  /** The raw question section: clients check that the response preserves its case (draft 0x20). */
   readonly question: Buffer;
   readonly edns?: { readonly version: number; readonly dnssecOk: boolean };
-  /** The longest answer the client takes over UDP, in bytes. */
+  /** The client's maximum UDP response size in bytes. */
   readonly udpSize: number;
 }
 
-/** A message that is no proper query: to be answered with `rcode`, or not at all. */
+/** An invalid query gets an `rcode` response, or none. */
 export type ParsedQuery =
   | { readonly query: Query }
   | { readonly refusal: { readonly id: number; readonly opcode: number; readonly rcode: Rcode } }
   | undefined;
 
-/** Never throws. Answers, and what is too short to have an identity, give undefined, so that nobody can start a loop. */
+/** Never throws. Returns undefined for responses and for messages shorter than a header, to prevent reply loops. */
 export function parseQuery(message: Buffer): ParsedQuery {
   if (message.length < HEADER) return undefined;
   const id = message.readUInt16BE(0);
@@ -71,7 +71,7 @@ export function parseQuery(message: Buffer): ParsedQuery {
     const record = readRecord(message, at);
     if (!record) return refuse(RCODE.FORMERR);
     if (record.type === TYPE.OPT) {
-      // Two of them, or one that has a name, are errors (RFC 6891, 6.1.1).
+      // A second OPT record, or one with a name, is an error (RFC 6891, 6.1.1).
       if (edns || message[at] !== 0) return refuse(RCODE.FORMERR);
       edns = {
         version: message.readUInt8(record.ttlAt + 1),
@@ -105,7 +105,7 @@ interface RawRecord {
   readonly end: number;
 }
 
-/** The offset after a name, which a pointer may end; undefined when it runs over the end. */
+/** The offset after a name, which may end in a compression pointer; undefined if it overruns the message. */
 function skipName(message: Buffer, from: number): number | undefined {
   for (let at = from; ; ) {
     const length = message[at];
@@ -126,21 +126,21 @@ function readRecord(message: Buffer, from: number): RawRecord | undefined {
   return { type: message.readUInt16BE(at), class: message.readUInt16BE(at + 2), ttlAt: at + 4, dataAt, end };
 }
 
-/** What a cache must know of an answer. */
+/** The parts of a response that the cache needs. */
 export interface AnswerShape {
   readonly rcode: number;
   readonly truncated: boolean;
   /** End of the question section. */
   readonly questionEnd: number;
   readonly ttlOffsets: readonly number[];
-  /** Seconds for which the whole answer is good: least TTL, or what the SOA allows for a negative one; 0: do not keep. */
+  /** Cache lifetime in seconds: the lowest TTL, or the SOA's for a negative response. 0 means not cacheable. */
   readonly ttl: number;
   /** The OPT record, when it comes last and can be cut off. */
   readonly opt?: { readonly from: number; readonly end: number };
   readonly lastIsOpt: boolean;
 }
 
-/** Reads an upstream's answer to `query` with identity `id`; undefined when it is not one. Never throws. */
+/** Parses an upstream response; undefined if it does not match `id` and `question`. Never throws. */
 export function readAnswer(message: Buffer, id: number, question: Buffer): AnswerShape | undefined {
   if (message.length < HEADER + question.length || message.readUInt16BE(0) !== id) return undefined;
   const flags = message.readUInt16BE(2);
@@ -157,7 +157,7 @@ export function readAnswer(message: Buffer, id: number, question: Buffer): Answe
   for (const [section, count] of counts.entries()) {
     for (let i = 0; i < count; i++) {
       const record = readRecord(message, at);
-      // A truncated answer may end anywhere; it is asked for again over TCP.
+      // A truncated response may end anywhere; the query is retried over TCP.
       if (!record)
         return truncated
           ? { rcode: flags & 15, truncated, questionEnd, ttlOffsets: [], ttl: 0, lastIsOpt: false }
@@ -187,7 +187,7 @@ function sameQuestion(a: Buffer, b: Buffer): boolean {
   return a.length === b.length && a.toString('latin1').toLowerCase() === b.toString('latin1').toLowerCase();
 }
 
-/** A cached or fresh upstream answer as this client wants it: its identity and letters, less time to live, its size. */
+/** Adapts an upstream response to a client's query: ID, letter case, reduced TTLs and size limit. */
 export function adaptAnswer(
   message: Buffer,
   shape: AnswerShape,
@@ -211,7 +211,7 @@ export function adaptAnswer(
   return short;
 }
 
-/** The question of a query, in lower case, as a message to an upstream. */
+/** Encodes a query for an upstream, with the question in lowercase. */
 export function encodeQuery(id: number, query: Pick<Query, 'question' | 'checkingDisabled' | 'edns'>): Buffer {
   const head = Buffer.alloc(HEADER);
   head.writeUInt16BE(id, 0);
@@ -221,7 +221,7 @@ export function encodeQuery(id: number, query: Pick<Query, 'question' | 'checkin
   return Buffer.concat([head, query.question, optRecord(query.edns?.dnssecOk ?? false, 0)]);
 }
 
-/** What ends every message of ours to who speaks EDNS (RFC 6891). */
+/** The OPT record that ends each message to an EDNS peer (RFC 6891). */
 export function optRecord(dnssecOk: boolean, extendedRcode: number): Buffer {
   const record = Buffer.alloc(11);
   record.writeUInt16BE(TYPE.OPT, 1);

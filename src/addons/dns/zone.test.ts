@@ -160,7 +160,7 @@ describe('names of the specification', () => {
     ['10-244-0-5.default.pod.cluster.local', 'AAAA', [NODATA]],
     ['fd00-244--5.default.pod.cluster.local', 'AAAA', ['fd00-244--5.default.pod.cluster.local 30 AAAA fd00:244::5']],
     ['nonsense.default.pod.cluster.local', 'A', [NXDOMAIN]],
-    // the zone itself, and names between
+    // the zone apex, and empty non-terminals
     ['cluster.local', 'NS', ['cluster.local 30 NS ns.dns.cluster.local']],
     ['cluster.local', 'SOA', ['SOA']],
     ['cluster.local', 'A', [NODATA]],
@@ -169,7 +169,7 @@ describe('names of the specification', () => {
     [svc, 'A', [NODATA]],
     ['nowhere.svc.cluster.local', 'A', [NXDOMAIN]],
     [`nobody.${svc}`, 'A', [NXDOMAIN]],
-    // what search paths make of other names
+    // external names with a search domain appended
     [`example.com.${svc}`, 'A', [NXDOMAIN]],
     ['example.com.svc.cluster.local', 'A', [NXDOMAIN]],
     ['example.com.cluster.local', 'A', [NXDOMAIN]],

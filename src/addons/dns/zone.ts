@@ -16,19 +16,19 @@ export interface ZoneOptions {
   readonly clusterDomain: string;
   /** Serves imported Services (KEP-1645) instead of the cluster's own, and only while there are any. */
   readonly imports?: boolean;
-  /** Addresses that are the cluster's own; their unknown reverse names are answered here and not asked for outside. */
+  /** The cluster's CIDRs. Reverse lookups of unknown addresses in them are answered locally, not forwarded. */
   readonly ranges: readonly string[];
-  /** The DNS service's addresses, which the zone's NS record leads to. */
+  /** The DNS Service's IPs, which the zone's NS record resolves to. */
   readonly serverIPs: readonly string[];
   readonly random: () => number;
 }
 
-/** What the zone says to a question; `alias` must be followed where it leads out of the zone. */
+/** The zone's response. The caller must resolve `alias`, a CNAME target outside the zone. */
 export interface ZoneAnswer extends Response {
   readonly alias?: string;
 }
 
-/** kubeadm's CoreDNS gives 30 s; what follows pods has to be newer. */
+/** kubeadm's CoreDNS uses 30 s. Records of endpoints change more often and get the short TTL. */
 const TTL = 30;
 const SHORT_TTL = 5;
 const ADDRESS_INDEX = 'address';
@@ -54,7 +54,7 @@ interface EndpointView {
   readonly portLists: Set<readonly PortView[]>;
 }
 
-/** A service as names see it; made when first asked for, forgotten when one of its objects changes. */
+/** A Service's DNS data, built on first use and invalidated when one of its objects changes. */
 interface ServiceView {
   readonly name: string;
   readonly externalName?: string;
@@ -65,8 +65,8 @@ interface ServiceView {
 }
 
 /**
- * The names of services and pods, answered from what informers know (DNS-based service discovery, specification
- * 1.1.0: https://github.com/kubernetes/dns/blob/master/docs/specification.md; where it is silent, as CoreDNS does).
+ * Answers for Service and pod names from informers. Follows DNS-based service discovery 1.1.0, and CoreDNS for
+ * unspecified cases: https://github.com/kubernetes/dns/blob/master/docs/specification.md
  */
 export class ClusterZone {
   readonly #options: ZoneOptions;
@@ -113,7 +113,7 @@ export class ClusterZone {
     for (const unsubscribe of this.#unsubscribe) unsubscribe();
   }
 
-  /** Undefined: not a name of the cluster's, ask elsewhere. `labels` in lower case, most specific first. */
+  /** Undefined for a name outside the cluster, which is forwarded. `labels` are lowercase, most specific first. */
   answer(labels: readonly string[], type: number): ZoneAnswer | undefined {
     const inside = this.#inside(labels);
     const { imports, services } = this.#options;
@@ -172,7 +172,7 @@ export class ClusterZone {
     return positive([{ name, ttl: TTL, data: { type: 'NS', target } }], additionals);
   }
 
-  /** namespace, service, and then nothing, a host name, or protocol and port. */
+  /** `path` is the namespace and Service, optionally followed by a hostname, or by a protocol and port. */
   #service(path: readonly string[], name: string, type: number): ZoneAnswer {
     const [namespace, service, third, fourth] = path;
     if (namespace === undefined) return this.#negative();
@@ -295,7 +295,7 @@ export class ClusterZone {
     return positive([...targets].map((target) => ({ name, ttl, data: { type: 'PTR', target } })));
   }
 
-  /** Addresses of the asked-for family, starting anywhere, so that clients that take the first spread out. */
+  /** Addresses of the requested family, randomly rotated to spread clients that use the first. */
   #addresses(name: string, addresses: readonly string[], type: number, ttl: number): ZoneAnswer {
     const family = type === TYPE.A ? 'IPv4' : type === TYPE.AAAA ? 'IPv6' : undefined;
     const wanted = [...new Set(addresses)].filter((address) => familyOf(address) === family);
@@ -375,7 +375,7 @@ function clusterIPsOf({ spec }: Service): readonly string[] {
     .map(canonicalAddress);
 }
 
-/** Ready endpoints; "not ready" ones that are to be published come as ready. Each address once. */
+/** Ready endpoints, deduplicated by address. With publishNotReadyAddresses, the slices mark all as ready. */
 function endpointsOf(slices: readonly EndpointSlice[], imported: boolean): EndpointView[] {
   const found = new Map<string, EndpointView>();
   for (const slice of slices) {

@@ -3,7 +3,7 @@ import type { Count, NodeCount } from './usage.ts';
 
 type Field = 'cpuNanoseconds' | 'memoryBytes' | 'startedAt';
 
-/** The field that a metric says, and by how much its number is to be multiplied. */
+/** Each metric's target field and unit conversion factor. */
 const fields: ReadonlyMap<string, readonly [of: 'container' | 'node', field: Field, factor: number]> = new Map([
   ['container_cpu_usage_seconds_total', ['container', 'cpuNanoseconds', 1e9]],
   ['container_memory_working_set_bytes', ['container', 'memoryBytes', 1]],
@@ -18,7 +18,7 @@ const label = /(container|namespace|pod)="([^"]*)"/g;
 
 type Draft = { -readonly [K in keyof Count]?: Count[K] };
 
-/** Reads a kubelet's answer in Prometheus' text format. `now`: the time of what is told without one. */
+/** Parses a kubelet's Prometheus text response. `now` is used for samples without a timestamp. */
 export function parseCounts(text: string, now: number): NodeCount {
   const node: Draft = {};
   const pods = new Map<string, Map<string, Draft>>();
@@ -52,6 +52,6 @@ function containerOf(pods: Map<string, Map<string, Draft>>, labels: string): Dra
   return draft;
 }
 
-/** Containers that have ended are still told the start of. */
+/** The kubelet still reports a start time for terminated containers. */
 const isWhole = (draft: Draft): draft is Count =>
   draft.time !== undefined && draft.cpuNanoseconds !== undefined && draft.memoryBytes !== undefined;

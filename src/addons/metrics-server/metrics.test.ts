@@ -174,7 +174,7 @@ describe('an autoscaler', () => {
     });
   }
 
-  /** Lets time pass at the pace of the controller. */
+  /** Advances the clock at the controller's sync period. */
   const until = (wanted: () => Promise<boolean>) =>
     cluster.waitFor(async () => {
       if (await wanted()) return true;

@@ -13,8 +13,8 @@ const { group, version } = nodeMetrics;
 const SIMULATED_WINDOW_MS = 1_000;
 
 /**
- * Serves metrics.k8s.io, which `kubectl top` and autoscalers ask, as long as there are nodes to ask and no APIService says
- * that somebody else serves it: a metrics-server that is installed takes over, and this one comes back when it goes.
+ * Serves metrics.k8s.io for `kubectl top` and autoscalers while there are nodes to scrape and no APIService points
+ * elsewhere. An installed metrics-server takes over, and this one resumes when that is removed.
  * https://kubernetes.io/docs/tasks/debug/debug-cluster/resource-metrics-pipeline/
  */
 export function startMetrics(options: ServerAddonContext): Running {

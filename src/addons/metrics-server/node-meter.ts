@@ -2,16 +2,16 @@ import type { NodeUsage } from '../../component-base/resource-usage.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { type NodeCount, usageBetween } from './usage.ts';
 
-/** Who asks again within this time gets the same answer. */
+/** How long a result is cached. */
 const FRESH_MS = 10_000;
-/** An average over more than this says little of now. */
+/** An average over a longer window does not reflect current usage. */
 const MAX_WINDOW_MS = 60_000;
-/** Between two looks of which the first is of no use by itself. */
+/** The interval between two scrapes when there is no recent sample. */
 const SHORT_WINDOW_MS = 1_000;
 
 /**
- * What one node uses, measured when somebody asks: from the last look where that is not long ago, else from two looks a
- * second apart. While nobody asks, nothing happens.
+ * Measures a node's usage on demand: since the last sample if that is recent, otherwise from two samples a second
+ * apart. It never scrapes in the background.
  */
 export class NodeMeter {
   readonly #sample: () => Promise<NodeCount>;
@@ -24,7 +24,7 @@ export class NodeMeter {
     this.#clock = clock;
   }
 
-  /** Rejects where the node cannot be asked; that, too, is the answer for a while. */
+  /** Rejects if the node cannot be scraped. Failures are cached too. */
   usage(): Promise<NodeUsage> {
     const at = this.#clock.now();
     if (!this.#answer || at - this.#answer.at >= FRESH_MS) this.#answer = { at, usage: this.#measure() };

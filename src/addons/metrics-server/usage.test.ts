@@ -48,7 +48,7 @@ it('tells what is used between two looks, or since the start of what is new', ()
       ['young', { cpu: 5e8, memory: 1000, time: start + 10_000, window: 2000 }],
     ]),
   );
-  // One container of which nothing can be said yet: the pod is not known.
+  // A pod is omitted if one of its containers has no usable sample yet.
   expect(usageBetween(before, nodeOf(count(10, 15), { other: count(10, 1) })).pods.size).toBe(0);
 });
 

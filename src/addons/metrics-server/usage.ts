@@ -1,26 +1,26 @@
 import type { NodeUsage, Usage } from '../../component-base/resource-usage.ts';
 
-/** From what a node has counted at two times to what is used between them. */
+/** Computes usage rates from two samples of a node's counters. */
 
-/** A look at what a container or a node has used. */
+/** One sample of a container's or node's counters. */
 export interface Count {
   /** Milliseconds since the epoch. */
   readonly time: number;
-  /** Since it started. */
+  /** Cumulative since its start. */
   readonly cpuNanoseconds: number;
   readonly memoryBytes: number;
   /** Milliseconds since the epoch, where it is known. */
   readonly startedAt?: number;
 }
 
-/** A look at a node and all that runs on it. */
+/** One scrape of a node and its pods. */
 export interface NodeCount {
   readonly node: Count | undefined;
-  /** Containers by their names, by "namespace/name" of the pod. */
+  /** Keyed by the pod's "namespace/name", then by container name. */
   readonly pods: ReadonlyMap<string, ReadonlyMap<string, Count>>;
 }
 
-/** Since the first look, or since the start of what began after it. Undefined where that says nothing. */
+/** Usage since the previous sample, or since the start if that is later. Undefined if no rate can be computed. */
 function usageSince(before: Count | undefined, now: Count): Usage | undefined {
   const { startedAt } = now;
   const isNew = !before || (startedAt !== undefined && startedAt > before.time);

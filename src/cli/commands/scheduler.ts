@@ -5,7 +5,7 @@ import { booleanOption, logLevelOption } from '../../component-base/cli/values.t
 import { defaultDataDir } from '../../data-dir/paths.ts';
 import { featureGatesOption } from '../flags/features.ts';
 
-/** Flags carry kube-scheduler's names. */
+/** Flag names match kube-scheduler's. */
 export function schedulerCommand(): Command {
   return new Command('scheduler')
     .description('Run a standalone scheduler in the foreground')

@@ -25,7 +25,7 @@ export const schedulerConfigOption = [
   'KubeSchedulerConfiguration file, as for kube-scheduler --config',
 ] as const;
 
-/** Flags carry kube-apiserver's names where it has them. */
+/** Flag names match kube-apiserver's where it has an equivalent. */
 export function serverCommand(): Command {
   const command = new Command('server')
     .description('Run the control plane in the foreground: API server, controllers, scheduler')

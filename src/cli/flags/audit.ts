@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { parseMilliseconds, UsageError } from '../../component-base/cli/usage-error.ts';
 import { booleanOption } from '../../component-base/cli/values.ts';
 
-/** kube-apiserver's flags about auditing: AuditFlags of the API server, which checks their values. */
+/** kube-apiserver's audit flags. The API server validates them as AuditFlags. */
 export function addAuditFlags(command: Command): Command {
   command
     .optionsGroup('Audit:')

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { listOption, repeatedOption } from '../../component-base/cli/values.ts';
 
-/** kube-apiserver's flags about TLS: ServingFlags of the API server. */
+/** kube-apiserver's TLS flags, passed to the API server as ServingFlags. */
 export function addServingFlags(command: Command): Command {
   return command
     .optionsGroup('Serving:')

@@ -12,7 +12,7 @@ import { type Family, METRICS_TYPE, metricsText } from '../../utils/metrics.ts';
 import { createCertificate, generateKey, type KeyPair, privateKeyPem } from '../../utils/x509/x509.ts';
 
 export interface SchedulerServerOptions {
-  /** Undefined: all. */
+  /** Undefined listens on all addresses. */
   readonly address: string | undefined;
   readonly port: number;
   /** May create TokenReviews and SubjectAccessReviews. */
@@ -24,7 +24,10 @@ export interface SchedulerServerOptions {
 
 const HOUR = 3_600_000;
 
-/** Health for everybody, metrics for tokens that may get /metrics. Rejects with a ConfigurationError where it cannot listen. */
+/**
+ * Serves health checks without authentication, and metrics to tokens authorized for /metrics. Rejects with a
+ * ConfigurationError if it cannot listen.
+ */
 export async function startSchedulerServer(options: SchedulerServerOptions): Promise<{ stop(): Promise<void> }> {
   const { client, clock } = options;
   const auth = new ServerAuth({ client, clock });

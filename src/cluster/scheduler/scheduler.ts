@@ -19,20 +19,23 @@ import type { Logger } from '../../utils/log.ts';
 import { Registry } from '../../utils/metrics.ts';
 import { startSchedulerServer } from './scheduler-server.ts';
 
-/** The flags of `skiff scheduler`. They win over what the file says. */
+/** The flags of `skiff scheduler`. They override the configuration file. */
 export interface StandaloneSchedulerOptions extends Pick<FeatureFlags, 'featureGates'> {
   /** File with a KubeSchedulerConfiguration. */
   readonly config?: string;
   readonly kubeconfig?: string;
-  /** Has the kubeconfig where none is named. */
+  /** Provides the default kubeconfig. */
   readonly dataDir: string;
   readonly leaderElect?: boolean;
-  /** For health and metrics; absent or 0: none. */
+  /** Port for health checks and metrics; disabled if absent or 0. */
   readonly securePort?: number;
   readonly bindAddress?: string;
 }
 
-/** A scheduler apart from the server, over HTTP. Rejects with a ConfigurationError; a server that is away is waited for. */
+/**
+ * Runs a scheduler as a separate HTTP client of the API server, and waits while the server is unavailable. Rejects with
+ * a ConfigurationError.
+ */
 export async function startStandaloneScheduler(
   options: StandaloneSchedulerOptions,
   log: Logger,
@@ -52,17 +55,17 @@ export async function startStandaloneScheduler(
   const { leaderElect, ...lease } = file?.leaderElection ?? readLeaderElection({}, []);
   const isElected = options.leaderElect ?? leaderElect;
   let metrics = new Registry();
-  // A standby has no lists to wait for.
+  // A standby has no informers to sync.
   let isReady = isElected;
   const start = () => {
-    // Each term as leader counts anew, as a kube-scheduler does, which exits when it loses the lease.
+    // Reset metrics for each leadership term, like kube-scheduler, which exits when it loses the lease.
     metrics = new Registry();
     isReady = false;
     return startWithOwnInformers({ ...parts, ...(port && { metrics }) }, () => {
       isReady = true;
     });
   };
-  // What is wrong with a profile is said now, not when this one comes to lead.
+  // Report an invalid profile at startup, not when the lease is acquired.
   if (isElected || port) {
     await startScheduler({ ...parts, metrics, informers: new InformerFactory(client, parts) }).stop();
   }
@@ -73,7 +76,7 @@ export async function startStandaloneScheduler(
   const scheduler = isElected
     ? runWhileLeading({ ...lease, client, identity: `${hostname()}_${randomUUID()}`, clock, log }, start)
     : start();
-  // While the server is away there is no connection, and the clock's timers do not keep a process alive.
+  // Keep the process alive while disconnected: the clock's timers do not.
   const alive = setInterval(() => {}, 2 ** 30);
   return {
     async stop() {
@@ -87,8 +90,9 @@ export async function startStandaloneScheduler(
 }
 
 /**
- * A scheduler that begins with fresh lists. Informers that stood by through an outage may still be backing off when the
- * lease is won, and would not show what the last leader has bound. `onListed`: it waits for lists no more.
+ * Starts a scheduler with new informers. After an outage, a standby's informers could still be backing off when the
+ * lease is acquired, and would miss the previous leader's bindings. Calls `onListed` when it stops waiting for them to
+ * sync.
  */
 export function startWithOwnInformers(
   options: Omit<SchedulerOptions, 'informers'>,

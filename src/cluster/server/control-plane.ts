@@ -51,36 +51,35 @@ export interface ControlPlaneOptions {
   readonly log: Logger;
   /** PEM private key that signs service account tokens. */
   readonly serviceAccountKey: string;
-  /** What is served and done that is off by itself; default: nothing. */
+  /** Features and API versions to enable beyond the defaults. */
   readonly features?: Features;
   readonly authentication?: AuthenticationSettings;
   /** Default: see SecurityOptions. */
   readonly admission?: AdmissionSettings;
-  /** As --authorization-mode, where no files are needed: "Node,RBAC"; or all that flags can say. */
+  /** As --authorization-mode, for modes that need no files: "Node,RBAC". `authorization` has the full settings. */
   readonly authorizationMode?: string;
   readonly authorization?: AuthorizationSettings;
   readonly serviceClusterIpRange: string;
-  /** Whose certificates make users; extension API servers are told. Absent: whoever TLS trusts. */
+  /** The client CAs, also published to extension API servers. If absent, any certificate verified by TLS counts. */
   readonly trust?: ClientTrust;
-  /** Other API servers may use the store, too. */
+  /** Whether other API servers may share the store. */
   readonly shared?: boolean;
-  /** Who this server is to extension API servers. */
+  /** The client certificate for requests to extension API servers. */
   readonly frontProxyClient?: KeyPair;
   /** Routes calls of webhooks and extension API servers through node tunnels. */
   readonly podTunnel?: FindPodTunnel;
-  /** First and last. */
   readonly serviceNodePorts: readonly [first: number, last: number];
-  /** What API Priority and Fairness shares out; absent: there is none. */
+  /** Total seats for API Priority and Fairness, which is disabled if absent. */
   readonly seats?: number;
-  /** What is encrypted in the store; absent: nothing. */
+  /** Encryption at rest; disabled if absent. */
   readonly encryption?: Encryption;
-  /** Where what is done is counted; absent: it is not. */
+  /** Metrics are disabled if absent. */
   readonly registry?: Registry;
   /** In [0, 1); default Math.random. */
   readonly random?: () => number;
 }
 
-/** The API server below HTTP, with everything that guards it, ready to serve. */
+/** The API server without its HTTP layer, including authentication, authorization and admission. */
 export interface ControlPlane {
   readonly core: Core;
   readonly authenticate: Authenticate;
@@ -98,7 +97,7 @@ export interface ControlPlane {
   close(): Promise<void>;
 }
 
-/** Puts the API server's parts together over a store, and makes the objects that every cluster has. */
+/** Assembles the API server over a store and creates the bootstrap objects. */
 export async function createControlPlane(options: ControlPlaneOptions): Promise<ControlPlane> {
   const { clock, log, registry } = options;
   const random = options.random ?? Math.random;
@@ -145,7 +144,7 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
     metrics: registry,
     virtual: {
       ...security.virtual,
-      // Scheduler and controllers are of this very process.
+      // The scheduler and controllers run in this process.
       componentstatuses: componentStatuses({ scheduler: well, 'controller-manager': well, 'etcd-0': storeAnswers }),
     },
     services: {
@@ -200,7 +199,7 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
     fairness: fair?.fairness,
     endpoints: new Set(),
     authenticate: registry ? meterAuthenticate(security.authenticate, registry) : security.authenticate,
-    // The core asks again about resources, and counts what is allowed.
+    // The core authorizes resource requests again, and counts the allowed ones.
     authorizer: registry
       ? meterAuthorizer(security.authorizer, registry, ({ resource }, allowed) => !allowed || resource === '')
       : security.authorizer,

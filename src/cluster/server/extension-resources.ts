@@ -6,7 +6,7 @@ import { RemoteError } from '../../apiserver/aggregation/remote-server.ts';
 import { parseRequestInfo } from '../../apiserver/http/transport/request-info.ts';
 import type { ExtensionResources } from '../../controllers/shared/extensions.ts';
 
-/** Controllers' way to what extension API servers keep. */
+/** Gives controllers access to the resources of extension API servers. */
 export function extensionResources(aggregator: Aggregator): ExtensionResources {
   const byPriority = () => aggregator.versions().toSorted((a, b) => b.versionPriority - a.versionPriority);
   return {
@@ -51,7 +51,7 @@ export function extensionResources(aggregator: Aggregator): ExtensionResources {
   };
 }
 
-/** Of a Status. */
+/** The message of a Status. */
 const messageOf = (value: unknown): string | undefined =>
   typeof value === 'object' && value !== null && 'message' in value ? String(value.message).slice(0, 2048) : undefined;
 

@@ -17,8 +17,8 @@ export class ServerHealth {
   }
 
   /**
-   * In the order of kube-apiserver's report. What createControlPlane makes before there is a listener is finished by the
-   * time anybody can ask. https://kubernetes.io/docs/reference/using-api/health-checks/
+   * In the order of kube-apiserver's report. createControlPlane finishes its bootstrap before the listener starts.
+   * https://kubernetes.io/docs/reference/using-api/health-checks/
    */
   checks(store: Pick<Store, 'get'>, encryption?: Pick<Encryption, 'check'>): readonly HealthCheck[] {
     const unless = (good: boolean, problem: string) => (good ? undefined : problem);
@@ -32,7 +32,7 @@ export class ServerHealth {
         (error: unknown) => String(error),
       );
     const readyOnly = ['/healthz', '/livez'] as const;
-    // What is made before there is a listener, or with it, is finished for whoever can ask.
+    // These hooks finish before or with the listener, so their checks always pass.
     const done = (name: string): HealthCheck => ({ name: `poststarthook/${name}`, check: () => undefined });
     return [
       { name: 'log', check: () => undefined },
@@ -65,7 +65,7 @@ export class ServerHealth {
   }
 }
 
-/** Hooks that are finished when there is a listener, before and after the one that is not. */
+/** Hooks that always pass, listed before and after the one that can be pending. */
 const before = [
   'start-apiserver-admission-initializer',
   'generic-apiserver-start-informers',

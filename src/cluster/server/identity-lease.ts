@@ -14,14 +14,14 @@ const NAMESPACE = 'kube-system';
 export interface IdentityLeaseOptions {
   readonly client: Client;
   readonly hostname: string;
-  /** Tells this run of the server from others on the same machine. */
+  /** Distinguishes this server process from others on the same machine. */
   readonly instance: string;
   readonly clock: Clock;
   readonly log: Logger;
 }
 
 /**
- * Says in a Lease that this API server is there, so that others and people see which there are.
+ * Maintains this API server's identity Lease, which makes the running servers discoverable.
  * https://kubernetes.io/docs/concepts/architecture/leases/#api-server-identity
  */
 export function keepIdentityLease(options: IdentityLeaseOptions): { stop(): Promise<void> } {

@@ -23,11 +23,11 @@ function checkNotAnotherServer(node: string, { subject }: PeerCertificate): Erro
   );
 }
 
-/** Where kubelets listen, from their Node objects. */
+/** Finds kubelet addresses in Node objects. */
 export function kubeletConnector(options: {
   readonly node: (name: string) => Node | undefined;
   readonly tunnel: (node: string) => NodeTunnel | undefined;
-  /** Asked for each connection, for certificates are renewed. */
+  /** Called for each connection, because certificates are renewed. */
   readonly credentials: () => { readonly certificateAuthority: string; readonly client: KeyPair };
 }): NodeConnector {
   return {
@@ -35,7 +35,7 @@ export function kubeletConnector(options: {
       const node = options.node(name);
       if (!node) throw errors.notFound({ group: '', resource: 'nodes' }, name);
       const addresses = node.status.addresses ?? [];
-      // Not its host name, which often only the node itself knows.
+      // Avoid the hostname, which often resolves only on the node itself.
       const address = ['InternalIP', 'ExternalIP']
         .map((type) => addresses.find((a) => a.type === type)?.address)
         .find((a) => a !== undefined);

@@ -45,7 +45,7 @@ const read = async () => {
 };
 const well = ['ClusterIP 10.96.0.1 443:6443', ['192.0.2.1:6443'], ['192.0.2.1']];
 
-// By the names of Kubernetes' conformance tests.
+// Titles are those of Kubernetes' conformance tests.
 test.each([
   'API Server should provide secure master service',
   'API Server should have Endpoints and EndpointSlices pointing to API Server',

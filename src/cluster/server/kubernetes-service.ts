@@ -16,14 +16,13 @@ import type { Logger } from '../../utils/log.ts';
 const NAMESPACE = 'default';
 const NAME = 'kubernetes';
 
-/** Where the API server is. */
 export interface KubernetesServiceOptions {
   readonly clusterIP: string;
-  /** All API servers, in the same order whichever of them asks. */
+  /** All API servers, in the same order on every server. */
   readonly servers: () => Promise<readonly ServerAddress[]>;
 }
 
-/** Puts the Service `kubernetes` and its endpoints right again whenever somebody changes or deletes them. */
+/** Reconciles the `kubernetes` Service and its endpoints when they are changed or deleted. */
 export function startKubernetesServiceController(
   options: KubernetesServiceOptions & {
     readonly client: Client;
@@ -59,12 +58,10 @@ export function startKubernetesServiceController(
   };
 }
 
-/**
- * The Service `kubernetes` in `default`, by which pods reach the API servers, and where it leads.
- */
+/** Ensures the default/kubernetes Service, through which pods reach the API servers, and its endpoints. */
 export async function ensureKubernetesService(client: Client, options: KubernetesServiceOptions): Promise<void> {
   const servers = await options.servers();
-  // All listen on one port; where they do not, the first one's counts, so that none undoes what another has done.
+  // If the servers' ports differ, all use the first server's, so that they do not overwrite each other.
   const port = servers[0]?.port ?? 443;
   const addresses = servers.filter((server) => server.port === port).map(({ address }) => address);
   const ports: Service['spec']['ports'] = [{ name: 'https', port: 443, protocol: 'TCP', targetPort: port }];
@@ -119,7 +116,7 @@ export async function ensureKubernetesService(client: Client, options: Kubernete
   );
 }
 
-/** Creates the object, or changes the one that is there to what `amend` makes of it (undefined: it is right). */
+/** Creates the object, or updates it to the result of `amend`, which returns undefined if no change is needed. */
 async function ensure<T extends KubeObject>(
   api: ResourceClient<T>,
   namespace: string,

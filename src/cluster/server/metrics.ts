@@ -4,7 +4,7 @@ import type { WorkQueueMetrics } from '../../client/work-queue.ts';
 import { processMetrics } from '../../component-base/process-metrics.ts';
 import { type Family, type Histogram, header, labelText, type Registry, sample, Values } from '../../utils/metrics.ts';
 
-/** client-go's: from ten nanoseconds to ten seconds. */
+/** client-go's histogram buckets: 10 ns to 10 s. */
 const queueBounds = [1e-8, 1e-7, 1e-6, 1e-5, 1e-4, 0.001, 0.01, 0.1, 1, 10];
 
 /** The metrics of work queues under client-go's names. */
@@ -77,16 +77,15 @@ export class QueueMetrics implements WorkQueueMetrics, Family {
   }
 }
 
-/** Names of queues are the program's own. */
+/** Queue names are not user input, so they need no escaping. */
 const labelOf = (queue: string): string => `name="${queue}"`;
 
 export interface ServerState {
   readonly objects: Pick<CachedObjects, 'counts'>;
-  /** How large the store is. */
   readonly storeBytes?: () => number;
 }
 
-/** What a server says of itself on /metrics beside what is counted while it works. */
+/** Registers the metrics that are computed at scrape time. */
 export function registerServerMetrics(registry: Registry, state: ServerState): void {
   registry.add({
     render(lines) {
@@ -98,7 +97,7 @@ export function registerServerMetrics(registry: Registry, state: ServerState): v
   });
 }
 
-/** How many families there are, by what is promised of them; none is hidden or switched off. */
+/** Counts metric families by stability level. None is hidden or disabled. */
 function registered(lines: string[]): void {
   const levels = new Map<string, number>();
   for (const line of lines) {

@@ -21,7 +21,7 @@ interface Context {
 
 interface Driver {
   readonly store: Store;
-  /** Other API servers may use it, too. */
+  /** Whether other API servers may use the store too. */
   readonly shared: boolean;
   /** The size of the embedded store's file; 0 for etcd. */
   readonly bytes: () => number;

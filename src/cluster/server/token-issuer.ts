@@ -1,7 +1,7 @@
 import type { ServiceAccountTokens } from '../../apiserver/authentication/service-account-tokens.ts';
 import type { PathHandler } from '../../apiserver/http/request/path-router.ts';
 
-/** How others check this cluster's service account tokens (OpenID Connect discovery). */
+/** OpenID Connect discovery endpoints for verifying service account tokens. */
 export function tokenIssuerHandlers(
   tokens: ServiceAccountTokens,
   host: string | (() => string),

@@ -8,7 +8,7 @@ import { realClock } from '../../utils/async/clock.ts';
 import { createLogger } from '../../utils/log.ts';
 import { waitForServer } from './wait-for-server.ts';
 
-/** Plays nodes against a running cluster until a signal ends it; the Node objects stay, and turn NotReady. */
+/** Simulates nodes against a running cluster until a signal arrives. The Node objects remain and become NotReady. */
 export async function runSimulation(simulation: Simulation, kubeconfig: string, timeoutMs: number): Promise<void> {
   const connect = () => connectFromFlag(kubeconfig, 'kubelet');
   const onWait = (reason: string) => console.error(`Waiting for the API server: ${reason}`);
