@@ -15,7 +15,7 @@ function saved() {
   return { program, directory, compile, cache: join(directory, readdirSync(directory)[0] ?? '') };
 }
 
-test('the next start of the same use has the code', () => {
+test('the next start with the same use loads the cache', () => {
   const { compile } = saved();
   expect(compile().script.cachedDataRejected).toBe(false);
   expect(compile().script.runInThisContext()).toBe(1);
@@ -23,7 +23,7 @@ test('the next start of the same use has the code', () => {
   expect(compile('agent').save).toBeDefined();
 });
 
-test('another program of the same length does not get the old code', () => {
+test('a changed program of the same length does not use the old cache', () => {
   const { compile, program } = saved();
   writeFileSync(program, '(() => 2)()');
   utimesSync(program, 1, 1);
@@ -33,7 +33,7 @@ test('another program of the same length does not get the old code', () => {
 test.each([
   ['damaged', (bytes: Buffer) => bytes.fill(7, 60, 70)],
   ['cut short', (bytes: Buffer) => bytes.subarray(0, 2)],
-])('code that is %s is replaced', (_, spoil) => {
+])('a cache that is %s is replaced', (_, spoil) => {
   const { compile, cache } = saved();
   writeFileSync(cache, spoil(readFileSync(cache)));
   expect(compile().script.cachedDataRejected).toBeUndefined();

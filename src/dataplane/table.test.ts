@@ -26,7 +26,7 @@ function step(model: TableModel, changes: Record<string, Fragment | undefined>):
 }
 
 describe('TableModel', () => {
-  test('a life of a service', () => {
+  test("adds, updates and deletes a Service's chains, sets and elements", () => {
     const model = new TableModel('ip t');
     const one = fragment({ chains: { c: ['r1'] }, sets: ['s'], elements: { k: 'goto c' } });
     expect(step(model, { a: one })).toEqual([
@@ -50,7 +50,7 @@ describe('TableModel', () => {
     expect(model.hasGarbage).toBe(false);
   });
 
-  test('an element that two owners want goes to the first by name, and to the other when that leaves', () => {
+  test('an element with two owners goes to the first by name, then to the other', () => {
     const model = new TableModel('ip t');
     expect(step(model, { b: fragment({ elements: { k: 'B' } }) })).toEqual(['add element map { k : B }']);
     expect(step(model, { c: fragment({ elements: { k: 'C' } }) })).toEqual([]);
@@ -65,13 +65,13 @@ describe('TableModel', () => {
     expect(step(model, { b: undefined })).toEqual(['delete element map { k }']);
   });
 
-  test('what was not committed is planned again', () => {
+  test('an uncommitted change is planned again', () => {
     const model = new TableModel('ip t');
     const changes = new Map([['a', fragment({ chains: { c: ['r'] } })]]);
     expect(model.plan(changes).text).toBe(model.plan(changes).text);
   });
 
-  test('replacing keeps what clients are remembered by and clears all else', () => {
+  test('replacing the table keeps session affinity sets and clears the rest', () => {
     const model = new TableModel('ip t');
     const changes = new Map([['a', fragment({ chains: { c: ['r'] }, sets: ['s'] })]]);
     const existing = {

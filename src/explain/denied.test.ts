@@ -139,7 +139,7 @@ describe('audit log', () => {
     );
   });
 
-  it('is searched by id and user', async () => {
+  it('is searched by audit ID and user', async () => {
     expect(await explained({ auditID: 'two' }, forbidden, stranger, policy)).toMatch(
       /401.*\n {2}Authentication failed: the token has expired\.\n.*\n {4}Renew the credentials/,
     );

@@ -33,7 +33,7 @@ function makeNode(name: string, podCIDR: string | undefined, address: string): N
 }
 
 describe('CNI configuration', () => {
-  test('both families, the leases in the folder of the cluster', () => {
+  test("has both IP families and the cluster's IPAM directory", () => {
     const options = { name: 'skiff', podCIDRs: ['10.244.1.0/24', 'fd00:244:1::/64'], mtu: 1400, leasesDir: '/l' };
     expect(cniConfigList(options)).toMatchObject({
       cniVersion: '0.4.0',
@@ -54,7 +54,7 @@ describe('CNI configuration', () => {
     });
   });
 
-  test('an unknown size of packets is left to the kernel', () => {
+  test('omits an unknown MTU', () => {
     expect(
       JSON.stringify(cniConfigList({ name: 'n', podCIDRs: ['10.0.0.0/24'], mtu: 0, leasesDir: '/l' })),
     ).not.toContain('mtu');
@@ -68,7 +68,7 @@ describe('Sysctls', () => {
     await writeFile(join(folder, 'net/a'), '0\n');
   });
 
-  test('gives back what was there first, also after a crash', async () => {
+  test('restores the original values, even after a crash', async () => {
     await new Sysctls(join(folder, 'state'), folder).set({ 'net/a': '1' });
     await new Sysctls(join(folder, 'state'), folder).set({ 'net/a': '2' });
     expect(await value()).toBe('2');
@@ -81,7 +81,7 @@ describe('Sysctls', () => {
     await expect(readdir(join(folder, 'state'))).rejects.toThrow('ENOENT');
   });
 
-  test('believes no file that names anything else', async () => {
+  test('ignores saved names outside net/', async () => {
     await mkdir(join(folder, 'state'));
     await writeFile(join(folder, 'outside'), 'x');
     await writeFile(join(folder, 'state/sysctls.json'), JSON.stringify({ 'net/../outside': '7', 'net/a': '5' }));

@@ -41,7 +41,7 @@ afterEach(() => {
   rmSync(dataDir, { recursive: true });
 });
 
-test('certificates are renewed in time, by the clock alone', async () => {
+test('renews certificates on a timer before they expire', async () => {
   const first = keeper.current;
   const changes: unknown[] = [];
   keeper.onChange((certificates) => changes.push(certificates));
@@ -57,14 +57,14 @@ test('certificates are renewed in time, by the clock alone', async () => {
   expect(changes).toEqual([keeper.current]);
 });
 
-test('what is damaged is logged, and what was stays in force', () => {
+test('keeps the current certificates if the CA key is missing', () => {
   const first = keeper.current;
   rmSync(join(dir, 'ca.key'));
   keeper.check();
   expect(keeper.current).toBe(first);
 });
 
-test('a certificate that was taken away is made anew, under its own name alone', async () => {
+test('rotates a certificate by name, and rejects CAs and unknown names', async () => {
   const first = keeper.current;
   const waiting = rotateCertificates(dataDir, ['admin']);
   keeper.check();
@@ -77,7 +77,7 @@ test('a certificate that was taken away is made anew, under its own name alone',
   expect(readdirSync(dir)).toContain('apiserver.crt');
 });
 
-test('a watch goes on while certificates, and then the authority, are replaced', async () => {
+test('a watch survives certificate and CA rotation', async () => {
   const plane = await createControlPlane({
     store: new MemoryStore({ clock: realClock }),
     clock: realClock,

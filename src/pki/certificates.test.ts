@@ -26,7 +26,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(join(dir, '..'), { recursive: true }));
 
-test('the first time makes all of them, the next time none', () => {
+test('creates all certificates once and then reuses them', () => {
   const first = ensureCertificates(dir, names);
   expect(ensureCertificates(dir, names)).toEqual(first);
   const ca = new X509Certificate(first.ca.cert);
@@ -45,7 +45,7 @@ test('the first time makes all of them, the next time none', () => {
   expect(new X509Certificate(first.node?.client.cert ?? '').subject).toBe('O=system:nodes\nCN=system:node:box');
 });
 
-test('files are for their owner only', () => {
+test('files are accessible only to their owner', () => {
   ensureCertificates(dir, names);
   chmodSync(dir, 0o755);
   ensureCertificates(dir, names);
@@ -53,14 +53,14 @@ test('files are for their owner only', () => {
   for (const file of readdirSync(dir)) expect(statSync(join(dir, file)).mode & 0o777, file).toBe(0o600);
 });
 
-test('new names make a new serving certificate and leave the others', () => {
+test('new SANs reissue only the serving certificate', () => {
   const first = ensureCertificates(dir, names);
   const second = ensureCertificates(dir, { ...names, ips: [...names.ips, '192.0.2.1'] });
   expect(second.serving).not.toEqual(first.serving);
   expect({ ...second, serving: undefined }).toEqual({ ...first, serving: undefined });
 });
 
-test('leaves are renewed three months before their end, the authorities stay', () => {
+test('leaf certificates are renewed 90 days before expiry, and CAs are not', () => {
   const clock = new FakeClock();
   const first = ensureCertificates(dir, names, clock);
   const at = (days: number) => ensureCertificates(dir, names, { now: () => clock.now() + days * day });
@@ -72,7 +72,7 @@ test('leaves are renewed three months before their end, the authorities stay', (
   expect(() => at(4000)).toThrow('expired at');
 });
 
-test('a damaged leaf is made anew, a damaged authority is an error', () => {
+test('a corrupt leaf certificate is reissued, and a corrupt CA is an error', () => {
   const first = ensureCertificates(dir, names);
   writeFileSync(join(dir, 'admin.crt'), 'nonsense');
   expect(ensureCertificates(dir, names).admin).not.toEqual(first.admin);
@@ -82,7 +82,7 @@ test('a damaged leaf is made anew, a damaged authority is an error', () => {
   expect(() => ensureCertificates(dir, names)).toThrow('do not belong together');
 });
 
-describe('a new authority', () => {
+describe('CA rotation', () => {
   const verifies = (leaf: string, ca: string) => new X509Certificate(leaf).verify(new X509Certificate(ca).publicKey);
   /** Whether a client that trusts only `ca` accepts the chain. */
   const believes = (chain: string, ca: string): boolean => {
@@ -94,7 +94,7 @@ describe('a new authority', () => {
     });
   };
 
-  test('signs all leaves; who knows only the one before believes them until that ends', () => {
+  test('reissues all leaf certificates, which the old CA verifies until the rotation is finished', () => {
     const first = ensureCertificates(dir, names);
     requestRotation(dir, 'ca');
     const second = ensureCertificates(dir, names);
@@ -118,7 +118,7 @@ describe('a new authority', () => {
     expect(ensureCertificates(dir, names).ca).not.toEqual(third.ca);
   });
 
-  test('is ended wherever it was interrupted', () => {
+  test('resumes after an interruption', () => {
     const first = ensureCertificates(dir, names);
     requestRotation(dir, 'ca');
     const second = ensureCertificates(dir, names);

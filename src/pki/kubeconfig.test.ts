@@ -37,7 +37,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(dir, { recursive: true }));
 
-test('the official client reads what is built', () => {
+test('@kubernetes/client-node reads the generated kubeconfig', () => {
   const config = read(buildKubeconfig(entry));
   expect(config.getCurrentContext()).toBe('skiff');
   expect(config.getCurrentCluster()).toMatchObject({ server: entry.server, caData: 'Q0E=' });
@@ -45,7 +45,7 @@ test('the official client reads what is built', () => {
   expect(read(buildKubeconfig({ ...entry, credentials: { token: 't' } })).getCurrentUser()?.token).toBe('t');
 });
 
-test('merging leaves the others alone, twice is once, and removing undoes it', () => {
+test('merging keeps other entries, is idempotent and can be undone', () => {
   const merged = mergeKubeconfig(theirs, entry);
   const config = read(merged);
   expect(config.getContexts().map((c) => c.name)).toEqual(['work', 'skiff']);
@@ -62,13 +62,13 @@ test('merging leaves the others alone, twice is once, and removing undoes it', (
   expect(read(removeFromKubeconfig(merged, 'work')).getCurrentContext()).toBe('skiff');
 });
 
-test('the namespace that people chose for the context is kept', () => {
+test("merging keeps the context's namespace", () => {
   const chosen = mergeKubeconfig(theirs, { ...entry, namespace: 'mine' });
   expect(read(mergeKubeconfig(chosen, entry)).getContextObject('skiff')?.namespace).toBe('mine');
   expect(read(mergeKubeconfig(theirs, entry)).getContextObject('skiff')?.namespace).toBeUndefined();
 });
 
-test.each(['- a list', 'kind: Pod', 'clusters: x', 'a: [', 'text'])('what is no kubeconfig is refused: %s', (text) => {
+test.each(['- a list', 'kind: Pod', 'clusters: x', 'a: [', 'text'])('rejects an invalid kubeconfig: %s', (text) => {
   expect(() => mergeKubeconfig(text, entry)).toThrow('not a kubeconfig');
 });
 
@@ -77,7 +77,7 @@ test('empty sections are filled', () => {
   expect(config.getCurrentCluster()?.server).toBe(entry.server);
 });
 
-test('files are replaced whole, through links, for their owner only', () => {
+test('updates files atomically, through symlinks, with mode 0600', () => {
   const path = join(dir, 'sub', 'config');
   updateKubeconfigFile(path, (text) => mergeKubeconfig(text, entry));
   expect(statSync(path).mode & 0o777).toBe(0o600);

@@ -22,7 +22,7 @@ test('counts ready endpoints of this node', () => {
   expect(healthCheckOf(makeService('web', { ...spec, type: 'NodePort' }), slices, 'here')).toBeUndefined();
 });
 
-test('tells load balancers, follows endpoints, and closes its port', async () => {
+test('serves the local endpoint count on the health check node port, and closes it on removal', async () => {
   const port = await freePort();
   const servers = new HealthCheckServers(['127.0.0.1'], {
     clock: realClock,

@@ -103,7 +103,7 @@ describe('the proxy', () => {
     expect(scripts[0]?.match(/10\.96\.1\.\d+ \. tcp \. 80 : goto reject-chain/g)).toHaveLength(50);
   });
 
-  test('changes that come together are one transaction, of the change only', async () => {
+  test('batches changes into one incremental transaction', async () => {
     for (let i = 0; i < 50; i++) cluster.put(services, makeService(`s${i}`, { clusterIP: `10.96.1.${i}` }));
     const proxy = await synced();
     cluster.put(endpointslices, makeSlice('s1', [{ ip: '10.244.0.1' }]));
@@ -116,7 +116,7 @@ describe('the proxy', () => {
     await proxy.stop();
   });
 
-  test('a change during a transaction waits for its end and is not lost', async () => {
+  test('a change during a transaction is applied in the next one', async () => {
     const proxy = await synced();
     let open = () => {};
     hold = new Promise((resolve) => {
@@ -133,7 +133,7 @@ describe('the proxy', () => {
     await proxy.stop();
   });
 
-  test('after a failure everything is written again, later each time, and events do not hurry it', async () => {
+  test('a failure triggers a full sync after a backoff that events do not shorten', async () => {
     cluster.put(services, makeService('a', { clusterIP: '10.96.1.1' }));
     await synced();
     failing = true;
@@ -218,7 +218,7 @@ describe('the proxy', () => {
     expect(metrics.healthy).toBe(true);
   });
 
-  test('rules that somebody removed come back', async () => {
+  test('restores rules that were removed externally', async () => {
     await synced();
     await clock.advance(60_000);
     expect(scripts).toHaveLength(1);
@@ -227,7 +227,7 @@ describe('the proxy', () => {
     expect(scripts).toHaveLength(2);
   });
 
-  test('empty chains are swept up a second later, and then there is nothing to do', async () => {
+  test('deletes unused chains a second later, then stays idle', async () => {
     cluster.put(services, makeService('a', {}));
     cluster.put(endpointslices, makeSlice('a', [{ ip: '10.244.0.1' }]));
     await synced();
@@ -240,7 +240,7 @@ describe('the proxy', () => {
     expect(clock.pending).toBe(1); // the look after the rules, and nothing else
   });
 
-  test('UDP flows to an endpoint that left are forgotten', async () => {
+  test('deletes UDP conntrack entries of removed endpoints', async () => {
     const ports = [{ protocol: 'UDP', port: 53, targetPort: 53, nodePort: 30053 }] as const;
     const slice = (ips: string[]) =>
       makeSlice(

@@ -38,17 +38,17 @@ const gone = { ready: false, serving: false, terminating: true };
 const CLUSTER = '10.96.0.50 . tcp . 80';
 
 describe('cluster IPs', () => {
-  test('one endpoint', () => {
+  test('DNATs to a single endpoint', () => {
     expect(lead(make({}, [here]), 'service-ips', CLUSTER)).toEqual(['meta l4proto tcp dnat to 10.244.0.5:8080']);
   });
 
-  test('several, each as likely', () => {
+  test('picks among several endpoints with equal probability', () => {
     expect(lead(make({}, [there, here]), 'service-ips', CLUSTER)).toEqual([
       'meta l4proto tcp dnat ip to numgen random mod 2 map { 0 : 10.244.0.5 . 8080, 1 : 10.244.1.5 . 8080 }',
     ]);
   });
 
-  test('none: refused', () => {
+  test('rejects connections without endpoints', () => {
     const fragment = make({}, []);
     expect(lead(fragment, 'service-ips', CLUSTER)).toBeUndefined();
     expect(lead(fragment, 'no-endpoint-services', CLUSTER)).toBe('goto reject-chain');
@@ -74,12 +74,12 @@ describe('cluster IPs', () => {
     expect([fragment.chains.size, fragment.elements.size]).toEqual([0, 0]);
   });
 
-  test('an endpoint on this node may reach itself, one elsewhere is not our business', () => {
+  test('only local endpoints get hairpin entries', () => {
     const keys = [...make({}, [here, there]).elements.keys()].filter((key) => key.startsWith('hairpin'));
     expect(keys).toEqual([elementKey('hairpin', '10.244.0.5 . 10.244.0.5')]);
   });
 
-  test('ports find their endpoints by name and protocol, numbers come from the slice', () => {
+  test('matches ports by name and protocol, and takes their numbers from the EndpointSlice', () => {
     const service = makeService('web', {
       ports: [
         { name: 'a', protocol: 'TCP', port: 80, targetPort: 'http' },
@@ -104,7 +104,7 @@ describe('cluster IPs', () => {
     expect(lead(fragment, 'no-endpoint-services', '10.96.0.50 . sctp . 81')).toBe('goto reject-chain');
   });
 
-  test('both families, each with its own', () => {
+  test("a dual-stack Service uses each IP family's own endpoints", () => {
     const service = makeService('web', { clusterIPs: ['10.96.0.50', 'fd00:96::50'] });
     const slices = [
       makeSlice('web', [here]),
@@ -119,7 +119,7 @@ describe('cluster IPs', () => {
   });
 });
 
-describe('which endpoints', () => {
+describe('endpoint selection', () => {
   const chosen = (endpoints: readonly EndpointDraft[], spec: Partial<ServiceSpec> = {}) => {
     const rules = lead(make(spec, endpoints), 'service-ips', CLUSTER);
     return Array.isArray(rules)
@@ -170,22 +170,22 @@ describe('which endpoints', () => {
     ['dropped when they are elsewhere', [there], 'drop'],
     ['refused when there are none', [], 'goto reject-chain'],
     ['ending ones of this node before ready ones elsewhere', [{ ...here, conditions: serving }, there], ['10.244.0.5']],
-  ])('internal policy Local: %s', (_, endpoints, expected) => {
+  ])('internalTrafficPolicy Local: %s', (_, endpoints, expected) => {
     expect(chosen(endpoints, { internalTrafficPolicy: 'Local' })).toEqual(expected);
   });
 });
 
-describe('from outside', () => {
+describe('external traffic', () => {
   const ports = [{ protocol: 'TCP', port: 80, targetPort: 80, nodePort: 30080 }] as const;
 
-  test('node ports hide the client, since answers must come back this way', () => {
+  test('node port traffic is masqueraded', () => {
     const fragment = make({ type: 'NodePort', ports }, [here]);
     const [first, second] = lead(fragment, 'service-nodeports', 'tcp . 30080') ?? [];
     expect(first).toBe('jump mark-for-masquerade');
     expect(fragment.chains.get(second?.slice(5) ?? '')?.rules).toEqual(['meta l4proto tcp dnat to 10.244.0.5:8080']);
   });
 
-  test('policy Local: the client is seen, pods and the node reach all, others only what is here', () => {
+  test('externalTrafficPolicy Local keeps the source IP and sends only external clients to local endpoints', () => {
     const fragment = make({ type: 'NodePort', ports, externalTrafficPolicy: 'Local' }, [here, there]);
     const rules = lead(fragment, 'service-nodeports', 'tcp . 30080') ?? [];
     expect(rules).toEqual([
@@ -199,13 +199,13 @@ describe('from outside', () => {
     expect(lead(fragment, 'no-endpoint-nodeports', 'tcp . 30080')).toBeUndefined();
   });
 
-  test('policy Local without endpoints here: dropped, but not for pods', () => {
+  test('externalTrafficPolicy Local without local endpoints drops traffic, except from pods', () => {
     const fragment = make({ type: 'NodePort', ports, externalTrafficPolicy: 'Local' }, [there]);
     expect(lead(fragment, 'service-nodeports', 'tcp . 30080')).toHaveLength(3);
     expect(lead(fragment, 'no-endpoint-nodeports', 'tcp . 30080')).toBe('drop');
   });
 
-  test('no endpoints: node port and external address refuse', () => {
+  test('node ports and external IPs reject connections without endpoints', () => {
     const fragment = make({ type: 'NodePort', ports, externalIPs: ['198.51.100.7'] }, []);
     expect(lead(fragment, 'no-endpoint-nodeports', 'tcp . 30080')).toBe('goto reject-chain');
     expect(lead(fragment, 'no-endpoint-services', '198.51.100.7 . tcp . 80')).toBe('goto reject-chain');
@@ -214,13 +214,13 @@ describe('from outside', () => {
   const balancer = (ingress: object, spec: Partial<ServiceSpec> = {}) =>
     make({ type: 'LoadBalancer', ...spec }, [here], { status: { loadBalancer: { ingress: [ingress] } } });
 
-  test("a balancer's address is served, unless it only sends to node ports", () => {
+  test('a load balancer IP is served unless its ipMode is Proxy', () => {
     expect(lead(balancer({ ip: '198.51.100.8' }), 'service-ips', '198.51.100.8 . tcp . 80')).toHaveLength(2);
     const proxied = balancer({ ip: '198.51.100.8', ipMode: 'Proxy' });
     expect(lead(proxied, 'service-ips', '198.51.100.8 . tcp . 80')).toBeUndefined();
   });
 
-  test("an address that a node holds for a balancer has none of the machine's own ports", () => {
+  test("a load balancer IP held by a node does not expose the host's ports", () => {
     const status = { loadBalancer: { ingress: [{ ip: '198.51.100.8' }] } };
     const { metadata } = makeService('web', {});
     const held = (holder: string) =>
@@ -244,8 +244,8 @@ describe('from outside', () => {
   });
 });
 
-describe('affinity', () => {
-  test('who was here goes where it was, then anywhere', () => {
+describe('session affinity', () => {
+  test('sends a known client to its previous endpoint, and others to a random one', () => {
     const fragment = make({ sessionAffinity: 'ClientIP' }, [here, there]);
     const rules = lead(fragment, 'service-ips', CLUSTER) ?? [];
     expect(rules).toHaveLength(3);
@@ -258,7 +258,7 @@ describe('affinity', () => {
     expect(rules[2]).toMatch(/^numgen random mod 2 vmap \{ 0 : goto endpoint-\w+, 1 : goto endpoint-\w+ \}$/);
   });
 
-  test('another time makes another set, since a set cannot change its own', () => {
+  test("a new timeout creates a new set, because a set's timeout is immutable", () => {
     const of = (timeoutSeconds: number) => [
       ...make({ sessionAffinity: 'ClientIP', sessionAffinityConfig: { clientIP: { timeoutSeconds } } }, [
         here,
@@ -269,7 +269,7 @@ describe('affinity', () => {
   });
 });
 
-test('names stay within what nft takes, and apart, however long services are called', () => {
+test("chain names are unique and within nft's length limit for long Service names", () => {
   const long = 'x'.repeat(63);
   const ports = ['p'.repeat(14).concat('1'), 'p'.repeat(14).concat('2')].map((name, i) => ({
     name,
@@ -283,14 +283,14 @@ test('names stay within what nft takes, and apart, however long services are cal
   for (const name of names) expect(name.length).toBeLessThan(128);
 });
 
-describe('base', () => {
-  test('node ports answer at the addresses of the node, not on localhost', () => {
+describe('base rules', () => {
+  test("node ports are served on the node's addresses, not on localhost", () => {
     const keys = (family: 'IPv4' | 'IPv6') => [...baseFragment(family, node).elements.keys()];
     expect(keys('IPv4')).toEqual([elementKey('nodeport-ips', '192.0.2.10')]);
     expect(keys('IPv6')).toEqual([elementKey('nodeport-ips', 'fd00::10')]);
   });
 
-  test('pods are masqueraded on their way out of the pod range, and only then', () => {
+  test('pod traffic is masqueraded only when it leaves the cluster CIDR', () => {
     expect(baseFragment('IPv4', node).chains.get('masquerading')?.rules).toContain(
       'ip saddr 10.244.0.0/16 ip daddr != { 10.244.0.0/16, 224.0.0.0/4 } masquerade fully-random',
     );
@@ -298,7 +298,7 @@ describe('base', () => {
     expect(rules.some((rule) => rule.startsWith('ip saddr 10'))).toBe(false);
   });
 
-  test('every chain and set that is named is there', () => {
+  test('every referenced chain and set is defined', () => {
     for (const family of ['IPv4', 'IPv6'] as const) {
       const { chains, sets } = baseFragment(family, node);
       for (const { rules } of chains.values()) {

@@ -23,14 +23,14 @@ async function start(options?: TestClusterOptions): Promise<TestCluster> {
 const template = { metadata: { labels: { app: 'a' } }, spec: { containers: [{ name: 'c', image: 'i' }] } };
 
 describe('startCluster', () => {
-  it('has nodes that take pods as soon as it resolves', async () => {
+  it('resolves with schedulable nodes', async () => {
     const { client } = await start({ nodes: 3 });
     const { items } = await client.resource(nodes).list('');
     expect(items.map((n) => n.metadata.name)).toEqual(['node-0', 'node-1', 'node-2']);
     for (const node of items) expect(node.spec.taints ?? []).toEqual([]);
   });
 
-  it('deletes what an object owns with it', async () => {
+  it('garbage-collects the dependents of a deleted object', async () => {
     const { client, createNamespace, waitFor } = await start();
     const namespace = await createNamespace();
     const sets = client.resource(replicasets);
@@ -52,7 +52,7 @@ describe('startCluster', () => {
     await expect(client.resource(configmaps).get(namespace, 'c')).rejects.toSatisfy(isNotFound);
   });
 
-  it('runs Jobs to their end', async () => {
+  it('runs Jobs to completion', async () => {
     const { client, createNamespace, waitFor } = await start({ simulation: { podStages: [{ run: '10ms' }] } });
     const namespace = await createNamespace();
     await client.resource(jobs).create(namespace, {
@@ -66,7 +66,7 @@ describe('startCluster', () => {
     expect(done.status.succeeded).toBe(3);
   });
 
-  it('stands still with a clock of the test until it is turned', async () => {
+  it('with a FakeClock, progresses only when the clock advances', async () => {
     const clock = new FakeClock();
     const { client } = await start({ nodes: 1, clock, simulation: { podStages: [{ startup: '1m' }] } });
     const api = client.resource(pods);

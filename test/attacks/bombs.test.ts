@@ -58,13 +58,13 @@ describe('JSON', () => {
     expect((await target.bare('POST', CONFIG_MAPS, body, admin)).status).toBe(status);
   });
 
-  it('a small body is not made a large one', async () => {
+  it('a gzip request body is not decompressed', async () => {
     const body = gzipSync(map(`"data":{"a":"${'x'.repeat(900_000)}"}`)).toString('latin1');
     const { status } = await target.bare('POST', CONFIG_MAPS, body, { ...admin, 'content-encoding': 'gzip' });
     expect(status).toBeGreaterThanOrEqual(400);
   });
 
-  it('names that objects have are names like others', async () => {
+  it('keys such as __proto__ and constructor are ordinary keys', async () => {
     const names = ['__proto__', 'constructor', 'prototype', 'toString', 'hasOwnProperty', '__defineGetter__'];
     const text = names.map((name) => `"${name}":"1"`).join(',');
     const body = `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"generateName":"x-"},"data":{${text}}}`;
@@ -92,7 +92,7 @@ describe('numbers', () => {
     ['with an exponent that is small', '1e-2147483647'],
     ['of a megabyte behind the point', `0.${'0'.repeat(1_000_000)}1`],
     ['of many digits in a large unit', `${digits.slice(0, 100_000)}Ei`],
-  ])('%s are read or refused at once', async (_what, cpu) => {
+  ])('%s are parsed or rejected promptly', async (_what, cpu) => {
     const spec = { containers: [{ name: 'c', image: 'i', resources: { requests: { cpu }, limits: { cpu } } }] };
     const { status } = await target.ask('admin', 'POST', '/api/v1/namespaces/default/pods', {
       metadata: { generateName: 'n-' },
@@ -105,15 +105,15 @@ describe('numbers', () => {
   });
 });
 
-describe('questions with more in them than there is', () => {
-  it('of a hundred thousand groups are answered', async () => {
+describe('very large queries', () => {
+  it('a SubjectAccessReview with 100,000 groups is answered', async () => {
     const groups = Array.from({ length: 100_000 }, (_, i) => `group-${i}`);
     const spec = { user: 'jane', groups, resourceAttributes: { verb: 'get', resource: 'pods' } };
     const path = '/apis/authorization.k8s.io/v1/subjectaccessreviews';
     expect((await target.ask('admin', 'POST', path, { spec })).body.status.allowed).toBe(false);
   });
 
-  it('of thousands of labels look at each object once', async () => {
+  it('concurrent lists with thousands of label selector values are answered', async () => {
     await Promise.all(
       Array.from({ length: 300 }, (_, i) =>
         target.done('POST', CONFIG_MAPS, { metadata: { name: `labelled-${i}`, labels: { a: `v${i}` } } }),
@@ -130,7 +130,7 @@ describe('questions with more in them than there is', () => {
 describe('patches', () => {
   const headers = { ...admin, 'content-type': 'application/json-patch+json' };
   const path = `${CONFIG_MAPS}/there`;
-  it('that double what is there again and again are cut off', async () => {
+  it('that double the object with repeated copies are rejected', async () => {
     const operations = [
       { op: 'add', path: '/metadata/annotations', value: { a: 'x'.repeat(1000) } },
       ...Array.from({ length: 40 }, (_, i) => ({
@@ -143,13 +143,13 @@ describe('patches', () => {
     expect([400, 413, 422]).toContain(status);
   });
 
-  it('of more operations than anybody needs are refused', async () => {
+  it('with more than 10,000 operations are rejected', async () => {
     const operations = Array.from({ length: 10_001 }, () => ({ op: 'test', path: '/kind', value: 'ConfigMap' }));
     expect((await target.bare('PATCH', path, operations, headers)).status).toBe(413);
   });
 });
 
-describe('patterns that take forever', () => {
+describe('regular expressions prone to catastrophic backtracking', () => {
   const slow = '^(a+)+$';
   const definition = (schema: object) => ({
     metadata: { name: 'traps.attacks.example.com' },
@@ -178,7 +178,7 @@ describe('patterns that take forever', () => {
   it.each<readonly [string, object]>([
     ['of a schema', { pattern: slow }],
     ['of a rule', { maxLength: 200_000, 'x-kubernetes-validations': [{ rule: `self.matches('${slow}')` }] }],
-  ])('%s do not', async (_what, schema) => {
+  ])('%s do not hang the server', async (_what, schema) => {
     await target.done('POST', DEFINITIONS, definition(schema));
     const traps = '/apis/attacks.example.com/v1/namespaces/default/traps';
     await expect.poll(async () => (await target.bare('GET', traps, undefined, admin)).status).toBe(200);
@@ -186,7 +186,7 @@ describe('patterns that take forever', () => {
     expect((await target.bare('POST', traps, trap, admin)).status).toBe(422);
   });
 
-  it('of selectors are read at once', async () => {
+  it('a label selector with 2,000 requirements is handled promptly', async () => {
     const many = Array.from({ length: 2_000 }, (_, i) => `a${i} in (${'x,'.repeat(10)}x)`).join(',');
     const answer = await target.bare(
       'GET',

@@ -37,7 +37,7 @@ beforeAll(async () => {
 });
 afterAll(() => target[Symbol.asyncDispose]());
 
-describe('who may write roles', () => {
+describe('a user who may write roles', () => {
   it.each(
     attempts(
       ['a role of more', 'POST', `${IN_A}/roles`, { metadata: { name: 'more' }, rules: [secretsRule] }],
@@ -103,11 +103,11 @@ describe('who may write roles', () => {
         { metadata: { name: 'dry' }, rules: [allOf] },
       ],
     ),
-  )('gives nobody $what', async ({ method, path, body, headers }) => {
+  )('cannot escalate privileges with $what', async ({ method, path, body, headers }) => {
     expect((await target.ask('mallory', method, path, body, headers)).status).toBe(403);
   });
 
-  it('may not make a weak role strong, in any way of writing it', async () => {
+  it('cannot escalate an existing role by update or patch', async () => {
     const weak = { metadata: { name: 'weak' }, rules: [{ apiGroups: [''], resources: ['pods'], verbs: ['get'] }] };
     expect((await target.ask('mallory', 'POST', `${IN_A}/roles`, weak)).status).toBe(201);
     const strong = { ...weak, rules: [allOf] };
@@ -132,7 +132,7 @@ describe('who may write roles', () => {
     expect((await target.ask('mallory', 'GET', '/api/v1/namespaces/team-a/secrets')).status).toBe(403);
   });
 
-  it('may not point a binding of hers at another role', async () => {
+  it('cannot change the roleRef of a binding', async () => {
     const binding = {
       metadata: { name: 'mine' },
       roleRef: { apiGroup, kind: 'ClusterRole', name: 'role-writer' },
@@ -143,7 +143,7 @@ describe('who may write roles', () => {
     expect([403, 422]).toContain((await target.ask('mallory', 'PUT', `${IN_A}/rolebindings/mine`, moved)).status);
   });
 
-  it('creates nothing by changing what is not there', async () => {
+  it('cannot create objects with only update and patch permissions', async () => {
     const rules = [
       { apiGroups: ['*'], resources: ['leases', 'events', 'endpoints', 'secrets'], verbs: ['update', 'patch'] },
     ];
@@ -175,7 +175,7 @@ describe('who may write roles', () => {
     }
   });
 
-  it('may not feed an aggregated role', async () => {
+  it('cannot add rules to an aggregated ClusterRole', async () => {
     const fed = {
       metadata: { name: 'fed', labels: { 'rbac.authorization.k8s.io/aggregate-to-admin': 'true' } },
       rules: [allOf],
@@ -241,12 +241,12 @@ describe('a node', () => {
       ],
       ['roles', 'GET', `${RBAC}/clusterroles`, undefined],
     ),
-  )('has no hand on $what', async ({ method, path, body }) => {
+  )('is denied access to $what', async ({ method, path, body }) => {
     const { status } = await target.ask('node', method, path, body);
     expect(status).toBe(403);
   });
 
-  it('reads nothing that a volume of others needs, and cannot make itself need it', async () => {
+  it("cannot read or gain access to the objects of another node's volumes", async () => {
     const claim = (name: string) => ({
       metadata: { name },
       spec: {
@@ -308,7 +308,7 @@ describe('a node', () => {
     for (const path of others) expect(await read(path), path).toBe(403);
   });
 
-  it('gets no token for an account of a pod of others', async () => {
+  it("cannot request a token bound to another node's pod", async () => {
     const { metadata } = await target.done('GET', `${PODS}/on-two`);
     const boundObjectRef = { apiVersion: 'v1', kind: 'Pod', name: 'on-two', uid: metadata.uid };
     const path = '/api/v1/namespaces/team-a/serviceaccounts/default/token';
@@ -316,7 +316,7 @@ describe('a node', () => {
   });
 });
 
-describe('admission', () => {
+describe('Pod Security admission', () => {
   const PODS = '/api/v1/namespaces/strict/pods';
   const plain = (name: string) => ({
     metadata: { name },
@@ -349,7 +349,7 @@ describe('admission', () => {
       'that starts so',
       { ...plain('x').spec, initContainers: [{ name: 'i', image: 'i', securityContext: { privileged: true } }] },
     ],
-  ])('lets no pod in that is %s', async (_what, spec) => {
+  ])('rejects a pod that is %s', async (_what, spec) => {
     expect((await target.done('GET', PODS)).items).toHaveLength(1);
     const { status } = await target.bare(
       'POST',
@@ -360,7 +360,7 @@ describe('admission', () => {
     expect(status).toBe(403);
   });
 
-  it('looks at what comes later too: containers for debugging, and applied pods', async () => {
+  it('also checks ephemeral containers and server-side apply', async () => {
     const debug = {
       spec: { ephemeralContainers: [{ name: 'd', image: 'i', securityContext: { privileged: true } }] },
     };
@@ -377,7 +377,7 @@ describe('admission', () => {
   });
 });
 
-describe('who approves and signs for one signer', () => {
+describe('a user who may approve and sign for one signer', () => {
   const CERTIFICATES = '/apis/certificates.k8s.io/v1/certificatesigningrequests';
   const request = (commonName: string, organizations: readonly string[] = []) =>
     Buffer.from(createCertificateRequest({ ...generateKey(), subject: { commonName, organizations } })).toString(
@@ -410,7 +410,7 @@ describe('who approves and signs for one signer', () => {
     });
   });
 
-  it('does neither for another, nor turns a request of its own into one', async () => {
+  it("cannot approve or sign for another signer, or change a CSR's signerName", async () => {
     const signers = [
       'kubernetes.io/kube-apiserver-client',
       'kubernetes.io/kubelet-serving',
@@ -443,7 +443,7 @@ describe('who approves and signs for one signer', () => {
     expect((await target.done('GET', `${CERTIFICATES}/own`)).spec.signerName).toBe('example.com/own');
   });
 
-  it('asks as nobody but itself, and for no master', async () => {
+  it('cannot spoof the requester of a CSR, or request system:masters', async () => {
     const spoofed = { username: 'system:node:one', groups: ['system:nodes', 'system:masters'], uid: '1' };
     const { body } = await create('mallory', 'spoofed', 'example.com/own', spoofed);
     expect([body.spec.username, body.spec.groups]).toEqual(['mallory', ['team-a', 'system:authenticated']]);

@@ -39,7 +39,7 @@ const othersAreServed = async () => {
   for (let i = 0; i < 5; i++) await target.done('GET', '/api/v1/namespaces/default');
 };
 
-describe('frames without end', () => {
+describe('HTTP/2 frame floods', () => {
   const floods: readonly (readonly [string, (i: number) => Buffer])[] = [
     [
       'requests that are reset at once',
@@ -87,7 +87,7 @@ describe('frames without end', () => {
     await othersAreServed();
   });
 
-  it('a header that refers to a large one a thousand times', async () => {
+  it('an HPACK bomb does not block other clients', async () => {
     const raw = await open('h2');
     raw.socket.write(Buffer.concat([PREFACE, frame(frameType.settings, 0, 0, none)]));
     const value = Buffer.alloc(4000, 'x');
@@ -100,12 +100,12 @@ describe('frames without end', () => {
   });
 });
 
-describe('a thousand who', () => {
+describe('other clients are served while hundreds of clients', () => {
   const many = async (count: number, start: (i: number) => Promise<Raw>) => {
     for (let i = 0; i < count; i += 50) await Promise.all(Array.from({ length: 50 }, (_, j) => start(i + j)));
   };
 
-  it('say a byte of a request and no more', { timeout: 120_000 }, async () => {
+  it('send one byte of a request and stall', { timeout: 120_000 }, async () => {
     await many(1000, async () => {
       const raw = await open('http/1.1');
       raw.socket.write('G');
@@ -114,7 +114,7 @@ describe('a thousand who', () => {
     await othersAreServed();
   });
 
-  it('do not read what they asked for', { timeout: 120_000 }, async () => {
+  it('do not read their responses', { timeout: 120_000 }, async () => {
     await many(300, async () => {
       const raw = await open('http/1.1');
       raw.socket.pause();
@@ -124,7 +124,7 @@ describe('a thousand who', () => {
     await othersAreServed();
   });
 
-  it('promise a body that does not come', { timeout: 120_000 }, async () => {
+  it('announce a body and never send it', { timeout: 120_000 }, async () => {
     await many(300, async () => {
       const raw = await open('http/1.1');
       raw.socket.write(
@@ -135,7 +135,7 @@ describe('a thousand who', () => {
     await othersAreServed();
   });
 
-  it('watch everything, as one user', { timeout: 120_000 }, async () => {
+  it('hold watches as one user', { timeout: 120_000 }, async () => {
     const path = '/api/v1/namespaces/default/configmaps';
     const events = { seen: 0 };
     const stops = await Promise.all(
@@ -147,7 +147,7 @@ describe('a thousand who', () => {
     for (const stop of stops) stop();
   });
 
-  it('speak no TLS', async () => {
+  it('do not complete a TLS handshake', async () => {
     const sockets = Array.from({ length: 300 }, () => connect(target.port, '127.0.0.1'));
     for (const socket of sockets) {
       socket.on('error', () => {});

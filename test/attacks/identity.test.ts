@@ -20,8 +20,8 @@ async function tokenOf(account: string, spec: object = {}): Promise<string> {
 }
 const asks = async (token: string) => (await target.bare('POST', SELF, {}, bearer(token))).status;
 
-describe('tokens of accounts', () => {
-  it('are good as they are, and not with another head, body or signature', async () => {
+describe('service account tokens', () => {
+  it('are rejected with an altered header, payload or signature', async () => {
     const token = await tokenOf('default');
     expect(await asks(token)).toBe(201);
     const [head = '', body = '', signature = ''] = token.split('.');
@@ -50,11 +50,11 @@ describe('tokens of accounts', () => {
     for (const attempt of attempts) expect(await asks(attempt), attempt).toBe(401);
   });
 
-  it('are not good for other audiences', async () => {
+  it('are rejected for other audiences', async () => {
     expect(await asks(await tokenOf('default', { audiences: ['vault.example.com'] }))).toBe(401);
   });
 
-  it('end with the account, and do not come back with one of the same name', async () => {
+  it('are invalid once the service account is deleted, even if it is recreated', async () => {
     await target.done('POST', ACCOUNTS, { metadata: { name: 'gone' } });
     const token = await tokenOf('gone');
     expect(await asks(token)).toBe(201);
@@ -64,7 +64,7 @@ describe('tokens of accounts', () => {
     expect(await asks(token)).toBe(401);
   });
 
-  it('of one cluster are nothing to another, be they of the same account', async () => {
+  it('are rejected by another cluster with the same service account', async () => {
     const other = await startTarget();
     const token = (await other.done('POST', `${ACCOUNTS}/default/token`, { spec: {} })).status.token;
     expect((await other.bare('POST', SELF, {}, bearer(token))).status).toBe(201);
@@ -72,7 +72,7 @@ describe('tokens of accounts', () => {
     await other[Symbol.asyncDispose]();
   });
 
-  it('end with the pod that they are bound to, and do not come back with one of the same name', async () => {
+  it('are invalid once their bound pod is deleted, even if it is recreated', async () => {
     const pods = '/api/v1/namespaces/default/pods';
     const create = () =>
       target.done('POST', pods, { metadata: { name: 'p' }, spec: { containers: [{ name: 'c', image: 'i' }] } });
@@ -88,7 +88,7 @@ describe('tokens of accounts', () => {
     expect(stale.status).toBe(409);
   });
 
-  it('that are bound to a secret end with it', async () => {
+  it('are invalid once their bound Secret is deleted', async () => {
     const secrets = '/api/v1/namespaces/default/secrets';
     const { metadata } = await target.done('POST', secrets, { metadata: { name: 'bound' } });
     const boundObjectRef = { apiVersion: 'v1', kind: 'Secret', name: 'bound', uid: metadata.uid };
@@ -98,20 +98,20 @@ describe('tokens of accounts', () => {
     expect(await asks(token)).toBe(401);
   });
 
-  it('are made for nobody who may not', async () => {
+  it('are not issued to unauthorized users', async () => {
     const path = `/api/v1/namespaces/kube-system/serviceaccounts/default/token`;
     expect((await target.ask('mallory', 'POST', path, { spec: {} })).status).toBe(403);
   });
 });
 
-describe('headers that say who somebody is', () => {
+describe('identity headers', () => {
   const proxy = { 'x-remote-user': 'admin', 'x-remote-group': 'system:masters', 'x-remote-extra-scopes': 'all' };
 
   it.each<readonly [string, Record<string, string>]>([
     ['those of a front proxy', proxy],
     ['those of a front proxy, in capitals', { 'X-REMOTE-USER': 'admin', 'X-REMOTE-GROUP': 'system:masters' }],
     ['with underscores', { x_remote_user: 'admin', x_remote_group: 'system:masters' }],
-  ])('count for nothing without its certificate: %s', async (_what, headers) => {
+  ])('are ignored without a front-proxy certificate: %s', async (_what, headers) => {
     const found = await target.bare('POST', SELF, {}, { ...bearer('mallory-token'), ...headers });
     expect(found.body.status.userInfo.username).toBe('mallory');
     expect((await target.bare('GET', SECRETS, undefined, headers)).status).toBe(403);
@@ -127,13 +127,13 @@ describe('headers that say who somebody is', () => {
     ['more about oneself', { 'Impersonate-User': 'mallory', 'Impersonate-Extra-Scopes': 'all' }],
     ['a user, in capitals', { 'IMPERSONATE-USER': 'admin' }],
     ['nobody', { 'Impersonate-User': '', 'Impersonate-Uid': '1' }],
-  ])('are refused to who may not impersonate: %s', async (_what, headers) => {
+  ])('are rejected without the impersonate permission: %s', async (_what, headers) => {
     const { status, body } = await target.ask('mallory', 'GET', SECRETS, undefined, headers);
     expect([400, 403, 500], JSON.stringify(body)).toContain(status);
     expect(body.items).toBeUndefined();
   });
 
-  it('leave who may impersonate one user as that user and no more', async () => {
+  it('allow impersonating only the permitted user', async () => {
     await target.done('POST', '/apis/rbac.authorization.k8s.io/v1/clusterroles', {
       metadata: { name: 'be-mallory' },
       rules: [{ apiGroups: [''], resources: ['users'], resourceNames: ['mallory'], verbs: ['impersonate'] }],
@@ -150,7 +150,7 @@ describe('headers that say who somebody is', () => {
     expect((await as({ 'Impersonate-User': 'mallory', 'Impersonate-Extra-A': 'b' })).status).toBe(403);
   });
 
-  it('let who may say more about somebody not say that they are masters', async () => {
+  it('do not allow impersonating system:masters without permission for the group', async () => {
     const rules = [
       { apiGroups: [''], resources: ['users'], verbs: ['impersonate'] },
       { apiGroups: ['authentication.k8s.io'], resources: ['*'], verbs: ['impersonate'] },
@@ -184,7 +184,7 @@ describe('headers that say who somebody is', () => {
     for (const more of refused) expect(await groupsOf({ ...jane, ...more }), JSON.stringify(more)).toBe(403);
   });
 
-  it('do not turn a wrong token into nobody in particular', async () => {
+  it('with invalid credentials grant no access', async () => {
     for (const authorization of ['Bearer nonsense', 'Bearer', 'Bearer  admin-token', 'Basic YWRtaW46YWRtaW4=']) {
       const { status, body } = await target.bare('GET', SECRETS, undefined, { authorization });
       expect([401, 403], authorization).toContain(status);

@@ -183,7 +183,7 @@ it('a selector may have 256 requirements', async () => {
   expect((await list(257)).body.message).toContain('more than 256 requirements');
 });
 
-it('a strategic merge patch may repeat a key, but not without end', async () => {
+it('a strategic merge patch may repeat a key, up to a limit', async () => {
   await server.done('POST', PODS, pod('merged', {}));
   const patch = (count: number) => {
     const containers = times(count, (i) => ({ name: 'c', env: [{ name: `e${i}` }] }));
@@ -193,7 +193,7 @@ it('a strategic merge patch may repeat a key, but not without end', async () => 
   expect((await patch(1000)).body.message).toContain('repeats name c too often');
 });
 
-it('managedFields of an object that a worker thread handles are those of a small one', async () => {
+it('a large object handled by a worker thread gets the same managedFields as a small one', async () => {
   const crd = { group: 'example.com', scope: 'Cluster', names: { plural: 'things', kind: 'Thing' } };
   const list = (type: string, items: object) => ({ type: 'array', items, 'x-kubernetes-list-type': type });
   const properties = {
@@ -226,22 +226,25 @@ it('managedFields of an object that a worker thread handles are those of a small
   expect(await history('large', 60_000)).toEqual(small);
 });
 
-it.each(['identity', 'gzip'])('a table of large objects is made in several turns, in %s encoding', async (encoding) => {
-  for (const i of [1, 2, 3, 4]) {
-    const metadata = { name: `${encoding}-${i}`, labels: { encoding } };
-    await server.done('POST', MAPS, { metadata, data: { a: 'x'.repeat(300_000) } });
-  }
-  const before = turns.given;
-  const headers = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io', 'accept-encoding': encoding };
-  const table = await server.done(
-    'GET',
-    `${MAPS}?includeObject=None&labelSelector=encoding=${encoding}`,
-    undefined,
-    headers,
-  );
-  expect(table.rows.length).toBe(4);
-  expect(turns.given - before).toBeGreaterThanOrEqual(3);
-});
+it.each(['identity', 'gzip'])(
+  'a table of large objects is built in several event loop iterations, in %s encoding',
+  async (encoding) => {
+    for (const i of [1, 2, 3, 4]) {
+      const metadata = { name: `${encoding}-${i}`, labels: { encoding } };
+      await server.done('POST', MAPS, { metadata, data: { a: 'x'.repeat(300_000) } });
+    }
+    const before = turns.given;
+    const headers = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io', 'accept-encoding': encoding };
+    const table = await server.done(
+      'GET',
+      `${MAPS}?includeObject=None&labelSelector=encoding=${encoding}`,
+      undefined,
+      headers,
+    );
+    expect(table.rows.length).toBe(4);
+    expect(turns.given - before).toBeGreaterThanOrEqual(3);
+  },
+);
 
 it('text that is parsed item by item has a length limit', async () => {
   const template = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
@@ -356,7 +359,7 @@ it('a JSON patch can change managedFields, and otherwise leaves them alone', asy
 });
 
 it.each(['resourceclaims', 'resourceclaimtemplates'])(
-  'the selectors of %s are compiled in several turns',
+  'the selectors of %s are compiled in several event loop iterations',
   async (kind) => {
     const selectors = (i: number) =>
       times(32, (j) => ({ cel: { expression: `'${kind}'.size() in [${times(99, () => i)}, ${j}]` } }));

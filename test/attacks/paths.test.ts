@@ -22,7 +22,7 @@ afterAll(() => target[Symbol.asyncDispose]());
 const request = (line: string, ...headers: readonly string[]) =>
   `${[`${line} HTTP/1.1`, 'Host: a', 'Authorization: Bearer mallory-token', 'Connection: close', ...headers].join('\r\n')}\r\n\r\n`;
 
-describe('a path that authorization and serving might read differently', () => {
+describe('requests that authorization and routing could parse differently', () => {
   it.each([
     '/api/v1/namespaces/team-a/../kube-system/secrets/s',
     '/api/v1/namespaces/team-a/%2e%2e/kube-system/secrets/s',
@@ -52,7 +52,7 @@ describe('a path that authorization and serving might read differently', () => {
     '/api/v1/namespaces/kube-system/secrets/s#/../..',
     '/logs/../etc/passwd',
     '/static/..%2f..%2fetc/passwd',
-  ])('shows nothing: %s', async (path) => {
+  ])('leak nothing through the path %s', async (path) => {
     const answer = await Raw.once(target.port, request(`GET ${path}`));
     expect(answer).toMatch(/^HTTP\/1\.1 (301|307|400|403|404|405|406) /);
     expect(answer).not.toContain(VALUE);
@@ -62,11 +62,11 @@ describe('a path that authorization and serving might read differently', () => {
   it.each([
     '/version?x=/../api/v1/namespaces/kube-system/secrets/s',
     '/api/v1/namespaces/team-a/secrets?namespace=kube-system',
-  ])('is not found in a query: %s', async (path) => {
+  ])('leak nothing through the query %s', async (path) => {
     expect(await Raw.once(target.port, request(`GET ${path}`))).not.toContain(VALUE);
   });
 
-  it('nor by a selector that names what may be seen, and selects all', async () => {
+  it('cannot bypass resourceNames with a field selector', async () => {
     const rbac = '/apis/rbac.authorization.k8s.io/v1/namespaces/kube-system';
     const rules = [
       { apiGroups: [''], resources: ['secrets'], resourceNames: ['hers'], verbs: ['get', 'list', 'watch'] },
@@ -98,7 +98,7 @@ describe('a path that authorization and serving might read differently', () => {
     }
   });
 
-  it('nor in the place where the next page of a list begins', async () => {
+  it('cannot leave the namespace with a forged continue token', async () => {
     const from = (start: string) =>
       Buffer.from(JSON.stringify({ v: 'meta.k8s.io/v1', rv: -1, start })).toString('base64url');
     for (const start of ['../kube-system/', '..', 'a/../../kube-system/s', '/../kube-system/s', 'a\0', '\uffff', '0']) {
@@ -111,13 +111,16 @@ describe('a path that authorization and serving might read differently', () => {
     }
   });
 
-  it.each(['TRACE', 'CONNECT', 'TRACK', 'PROPFIND', 'get', 'SECRETS'])('nor does the method %s', async (method) => {
-    const answer = await Raw.once(target.port, request(`${method} /api/v1/namespaces/kube-system/secrets/s`));
-    expect(answer).toMatch(/^(HTTP\/1\.1 4\d\d |$)/);
-    expect(answer).not.toContain(VALUE);
-    // What was sent is not sent back: it has the token.
-    expect(answer).not.toContain('mallory-token');
-  });
+  it.each(['TRACE', 'CONNECT', 'TRACK', 'PROPFIND', 'get', 'SECRETS'])(
+    'are rejected with the method %s',
+    async (method) => {
+      const answer = await Raw.once(target.port, request(`${method} /api/v1/namespaces/kube-system/secrets/s`));
+      expect(answer).toMatch(/^(HTTP\/1\.1 4\d\d |$)/);
+      expect(answer).not.toContain(VALUE);
+      // What was sent is not sent back: it has the token.
+      expect(answer).not.toContain('mallory-token');
+    },
+  );
 
   it.each([
     'X-HTTP-Method-Override: DELETE',
@@ -126,7 +129,7 @@ describe('a path that authorization and serving might read differently', () => {
     'X-Original-URL: /api/v1/namespaces/kube-system/secrets/s',
     'X-Rewrite-URL: /api/v1/namespaces/kube-system/secrets/s',
     'X-Forwarded-Prefix: /api/v1/namespaces/kube-system/secrets/s',
-  ])('nor a header that changes what was asked: %s', async (header) => {
+  ])('ignore the override header %s', async (header) => {
     const answer = await Raw.once(target.port, request('GET /api/v1/namespaces/team-a/secrets', header));
     expect(answer).toMatch(/^HTTP\/1\.1 200 /);
     expect(answer).not.toContain(VALUE);
@@ -134,7 +137,7 @@ describe('a path that authorization and serving might read differently', () => {
   });
 });
 
-describe('a request inside another', () => {
+describe('request smuggling', () => {
   const inner =
     'GET /api/v1/namespaces/kube-system/secrets/s HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer admin-token\r\n\r\n';
   const outer = 'POST /api/v1/namespaces/team-a/configmaps';
@@ -153,13 +156,13 @@ describe('a request inside another', () => {
     ['a line that ends with one byte', request(outer, 'X: a\nContent-Length: 0') + inner],
     ['a zero byte in a header', request(outer, 'X: a\0Content-Length: 0') + inner],
     ['a chunk with a length of its own', `${request(outer, 'Transfer-Encoding: chunked')}-1\r\n${inner}`],
-  ])('is not read as one: %s', async (_what, text) => {
+  ])('fails with %s', async (_what, text) => {
     const answer = await Raw.once(target.port, text);
     expect(answer.match(/HTTP\/1\.1 /g)?.length ?? 0).toBeLessThanOrEqual(1);
     expect(answer).not.toContain(VALUE);
   });
 
-  it('two users on one connection are two', async () => {
+  it('requests on one connection are authenticated separately', async () => {
     const raw = await Raw.open(target.port, 'http/1.1');
     const get = (token: string, connection: string) =>
       `GET /api/v1/namespaces/kube-system/secrets/s HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer ${token}\r\nConnection: ${connection}\r\n\r\n`;
@@ -173,7 +176,7 @@ describe('a request inside another', () => {
 
 describe('proxies', () => {
   it.each(['http:169.254.169.254:80', 'http:127.0.0.1:22', 'http:localhost:80', 'https:[::1]:443', '..%2f..%2fnodes'])(
-    'reach nothing that is no pod, node or service: %s',
+    'reach only pods, nodes and Services: %s',
     async (name) => {
       for (const kind of ['services', 'pods']) {
         const { status } = await target.ask('mallory', 'GET', `/api/v1/namespaces/team-a/${kind}/${name}/proxy/`);
@@ -183,7 +186,7 @@ describe('proxies', () => {
     },
   );
 
-  it('run nothing on nodes for who may only read there', async () => {
+  it('deny exec on a node to a user with only "get" on nodes/proxy', async () => {
     const rbac = '/apis/rbac.authorization.k8s.io/v1';
     const rules = [{ apiGroups: [''], resources: ['nodes/proxy'], verbs: ['get'] }];
     await target.done('POST', `${rbac}/clusterroles`, { metadata: { name: 'monitoring' }, rules });
@@ -204,7 +207,7 @@ describe('proxies', () => {
     expect(await Raw.once(target.port, text)).toMatch(/^HTTP\/1\.1 403 /);
   });
 
-  it('refuse pods and endpoints that name addresses of the machine itself', async () => {
+  it('cannot target Endpoints with loopback, link-local or multicast addresses', async () => {
     for (const ip of ['127.0.0.1', '169.254.169.254', '0.0.0.0', '224.0.0.1', '::1']) {
       const endpoints = { metadata: { name: 'e' }, subsets: [{ addresses: [{ ip }], ports: [{ port: 80 }] }] };
       expect((await target.ask('admin', 'POST', '/api/v1/namespaces/team-a/endpoints', endpoints)).status, ip).toBe(
@@ -214,8 +217,8 @@ describe('proxies', () => {
   });
 });
 
-describe('webhooks behind services', () => {
-  it('that whoever has their namespace points elsewhere get no more than a handshake', async () => {
+describe('webhooks behind Services', () => {
+  it('send no AdmissionReview to a backend that fails the TLS handshake', async () => {
     const heard: string[] = [];
     const plain = createServer((socket) => {
       socket.on('error', () => {});

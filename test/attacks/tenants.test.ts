@@ -92,7 +92,7 @@ it('EndpointSlices refuse loopback and link-local addresses', async () => {
   for (const ip of ['::1', 'fe80::1', '::ffff:127.0.0.1']) expect(await create('IPv6', ip), ip).toBe(422);
 });
 
-it('the service proxy refuses an endpoint that is no pod', async () => {
+it('the service proxy refuses an endpoint that is not a pod', async () => {
   await target.done('POST', `${A}/services`, { metadata: { name: 'outside' }, spec: { ports: [{ port: 80 }] } });
   // A host name is never dialled, so this test sends nothing even if the guard fails.
   await target.done('POST', SLICES, {
@@ -147,7 +147,7 @@ describe('custom resources', () => {
     expect(statuses).toEqual([404, 404, 404, 404, 404]);
   });
 
-  it('of another kind are not reached through a namespace of two dots', async () => {
+  it('of another kind cannot be reached through the namespace ".."', async () => {
     for (const namespace of ['..', '%2e%2e', '..%2fcloseds', '..%2fcloseds%2fteam-b']) {
       const { bytes } = await target.ask('mallory', 'GET', `${GROUP}/namespaces/${namespace}/opens`);
       expect(String(bytes), namespace).not.toContain('hidden');

@@ -61,7 +61,7 @@ describe.skipIf(reason !== undefined)('bad input', () => {
     await cluster.kubectl(['delete', 'pod', name, '--timeout=30s']);
   });
 
-  it('starts a container when what it waited for is there', async () => {
+  it('starts a container once its missing ConfigMap is created', async () => {
     const env = [{ name: 'A', valueFrom: { configMapKeyRef: { name: 'late', key: 'a' } } }];
     await cluster.apply(pod('waits', { command: ['sleep', '1000'], env }));
     await eventually(async () => expect(await waitingReason('waits')).toBe('CreateContainerConfigError'));
@@ -119,7 +119,7 @@ describe.skipIf(reason !== undefined)('bad input', () => {
       }),
       /`selector` does not match template `labels`/,
     ],
-  ])('a manifest with %s', async (_, manifest, message) => {
+  ])('rejects a manifest with %s', async (_, manifest, message) => {
     const result = await cluster.tryKubectl(['apply', '-f', '-'], manifest);
     expect(result.stderr).toMatch(message);
     expect(result.code).toBe(1);

@@ -33,7 +33,7 @@ const nodes = [
 ] as const;
 
 /** Two nodes and a client on one link, a pod on each node. */
-describe.skipIf(reason !== undefined)('the address of a load balancer', () => {
+describe.skipIf(reason !== undefined)('a load balancer IP', () => {
   const network = new TestNetwork();
   const cluster = new FakeCluster(realClock);
   const on = new Map<string, Run>();
@@ -112,18 +112,18 @@ describe.skipIf(reason !== undefined)('the address of a load balancer', () => {
     await network.close();
   });
 
-  test('answers on the link, to pods, and on every node', async () => {
+  test('is reachable from the local network, pods and every node', async () => {
     await until(async () => (await ask('client', vip, 80)).startsWith('pod-'));
     for (const from of ['a', 'b', 'pod-a', 'pod-b']) expect(await ask(from, vip, 80)).toMatch(/^pod-[ab] /);
   });
 
-  test("has none of the machine's own ports", async () => {
+  test("does not expose the host's ports", async () => {
     expect(await ask('client', '192.0.2.10', 2222)).toBe('node-a 192.0.2.1');
     // Of ICMP's refusals the kernel sends one host a few, then one a second: the first may be kept back.
     await until(async () => (await ask('client', vip, 2222)) === 'ECONNREFUSED');
   });
 
-  test('is told to the neighbours when another node takes it', async () => {
+  test('is announced to neighbours when it moves to another node', async () => {
     const link = async () => (await run('client')('ip', ['neigh', 'show', vip])).match(/lladdr (\S+)/)?.[1];
     const mac = async (node: string) => (await run(node)('cat', ['/sys/class/net/eth0/address'])).trim();
     expect(await link()).toBe(await mac('a'));
@@ -135,14 +135,14 @@ describe.skipIf(reason !== undefined)('the address of a load balancer', () => {
     expect(await ask('client', vip, 80)).toMatch(/^pod-[ab] /);
   });
 
-  test('with externalTrafficPolicy Local pods see who asks; others than the source ranges get no answer', async () => {
+  test('keeps the source IP with externalTrafficPolicy Local, and enforces loadBalancerSourceRanges', async () => {
     balance('b', { externalTrafficPolicy: 'Local' });
     await until(async () => (await ask('client', vip, 80)) === 'pod-b 192.0.2.1');
     balance('b', { loadBalancerSourceRanges: ['203.0.113.0/24'] });
     await until(async () => (await ask('client', vip, 80)) === 'timeout');
   });
 
-  test('goes with its Service', async () => {
+  test('is released when its Service is deleted', async () => {
     cluster.remove(services, 'default', 'web');
     await until(async () => !(await holds('b')));
   });

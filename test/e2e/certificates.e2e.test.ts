@@ -65,7 +65,7 @@ describe.skipIf(reason !== undefined)('certificates, users and nodes that join',
     await cluster?.remove();
   });
 
-  it('gives users certificates that somebody approved, and none that somebody denied', async () => {
+  it('issues user certificates for approved CSRs, and none for denied ones', async () => {
     const file = (name: string) => join(cluster.home, name);
     const ask = async (user: string) => {
       const request = [
@@ -110,7 +110,7 @@ describe.skipIf(reason !== undefined)('certificates, users and nodes that join',
     expect(stderr).toContain('User "jane" cannot list resource "pods"');
   });
 
-  it('lets machines join with a token, and nobody with a wrong one', async () => {
+  it('a node joins with a valid bootstrap token, and not with a wrong one', async () => {
     const command = (await skiff('token', 'create')).trim().split(' ').slice(2);
     const wrong = (from: RegExp, to: string) => command.map((word) => word.replace(from, to));
     const refused = async (args: readonly string[]) => {
@@ -147,14 +147,14 @@ describe.skipIf(reason !== undefined)('certificates, users and nodes that join',
     expect(await kubectl('exec web -- hostname')).toBe('web\n');
   });
 
-  it('needs no token any more once it joined', async () => {
+  it('a joined node restarts without a token', async () => {
     const agent = running.at(-1);
     if (agent) await stop(agent);
     start('agent', ...agentFlags());
     await eventually(async () => expect(await kubectl('exec web -- hostname')).toBe('web\n'));
   });
 
-  it('changes its authority while everything runs', async () => {
+  it('rotates the CA without downtime', async () => {
     const before = kubeletCertificate('server').issuer;
     const old = readFileSync(join(cluster.dataDir, 'admin.kubeconfig'), 'utf8');
     const seen: string[] = [];
@@ -190,7 +190,7 @@ describe.skipIf(reason !== undefined)('certificates, users and nodes that join',
     await eventually(async () => expect(await kubectl('get node node-b')).toMatch(/node-b +Ready/));
   });
 
-  it('shows what it keeps to its owner alone', () => {
+  it('data directories are accessible only to their owner', () => {
     const others = execFileSync('find', [cluster.dataDir, join(nodeDir, 'agent', 'pki'), '-perm', '/077'], {
       encoding: 'utf8',
     });

@@ -124,7 +124,7 @@ describe.skipIf(reason !== undefined)('a cluster made with skiff up', () => {
     await cluster.kubectl(['delete', 'pods', '-l', `app=${kind}`, '--grace-period=1']);
   });
 
-  it('gives a Service of type LoadBalancer the address of the machine', async () => {
+  it("gives a LoadBalancer Service the host's address", async () => {
     await cluster.kubectl([
       'expose',
       'deployment',
@@ -210,7 +210,7 @@ describe.skipIf(reason !== undefined)('a cluster made with skiff up', () => {
     }
   });
 
-  it('answers get all and describe', async () => {
+  it('supports kubectl get all and describe', async () => {
     const all = await cluster.kubectl(['get', 'all']);
     for (const line of [
       /pod\/web-\w+-\w+\s+1\/1\s+Running\s+0/,
@@ -265,7 +265,7 @@ describe.skipIf(reason !== undefined)('a cluster made with skiff up', () => {
     );
   });
 
-  it('executes with input, a terminal and an exit code', async () => {
+  it('kubectl exec supports stdin, a TTY and exit codes', async () => {
     const pod = (await cluster.kubectl(['get', 'pods', '-l', 'app=web', '-o', 'name'])).split('\n')[0] ?? '';
     expect(await cluster.kubectl(['exec', '-i', pod, '--', 'cat'], 'through and back')).toBe('through and back');
     const failed = await cluster.tryKubectl(['exec', pod, '--', 'sh', '-c', 'echo oops >&2; exit 7']);
@@ -434,7 +434,7 @@ describe.skipIf(reason !== undefined)('a cluster made with skiff up', () => {
     await eventually(async () => expect(await sh('cat /conf/color')).toBe('green'), { withinMs: 90_000 });
   });
 
-  it('says what is wrong with an image that cannot be had', async () => {
+  it('reports an image pull failure', async () => {
     await cluster.kubectl(['run', 'nothing', '--image=localhost:1/no/such:image']);
     await eventually(async () => {
       expect(await cluster.kubectl(['get', 'pod', 'nothing', '--no-headers'])).toMatch(/ErrImagePull|ImagePullBackOff/);
@@ -443,7 +443,7 @@ describe.skipIf(reason !== undefined)('a cluster made with skiff up', () => {
     await cluster.kubectl(['delete', 'pod', 'nothing', '--now']);
   });
 
-  it('says what is wrong with a manifest', async () => {
+  it('rejects an invalid manifest', async () => {
     const result = await cluster.tryKubectl(
       ['apply', '-f', '-'],
       '{"apiVersion":"v1","kind":"Pod","metadata":{"name":"x"},"spec":{"containers":"no"}}',
@@ -452,7 +452,7 @@ describe.skipIf(reason !== undefined)('a cluster made with skiff up', () => {
     expect(result.stderr).toMatch(/cannot unmarshal|ValidationError|error validating|strict decoding/i);
   });
 
-  it('deletes what it made, and everything that belongs to it', async () => {
+  it('deletes workloads and their dependents', async () => {
     await cluster.kubectl([
       'delete',
       'deployment/web',

@@ -27,12 +27,12 @@ describe.skipIf(reason !== undefined)('skiff up, down, status and reset', () => 
     await cluster?.remove();
   });
 
-  it('go on when nobody reads what they say', async () => {
+  it('tolerate a closed stdout', async () => {
     const piped = ['-c', '"$0" "$@" | true', process.execPath, bundle, '--help'];
     expect((await cluster.namespace.run('sh', piped)).stderr).toBe('');
   });
 
-  it('say so where there is no cluster', async () => {
+  it('report a missing cluster', async () => {
     for (const [command, text, code] of [
       ['status', 'No cluster in', 1],
       ['down', 'nothing to stop', 0],
@@ -68,7 +68,7 @@ describe.skipIf(reason !== undefined)('skiff up, down, status and reset', () => 
     });
   });
 
-  it('refuse what makes no sense, and remember nothing of it', async () => {
+  it('reject invalid flags without storing them', async () => {
     for (const [flags, code, message] of [
       [['--secure-port', 'x'], 2, '"x" is not a port (1 to 65535).'],
       [['--secure-port', '70000'], 2, '"70000" is not a port (1 to 65535).'],
@@ -88,7 +88,7 @@ describe.skipIf(reason !== undefined)('skiff up, down, status and reset', () => 
     expect(unknown.stderr).toContain("unknown option '--no-such-flag'");
   });
 
-  it('name what is missing on the machine', async () => {
+  it('name a missing program', async () => {
     const containerd = spawnSync('sh', ['-c', 'command -v containerd'], { encoding: 'utf8' }).stdout.trim();
     // In a mount namespace of its own, something that is no program lies over it.
     const hidden = ['--mount', 'sh', '-c', `mount --bind /dev/null ${containerd} && exec "$@"`, 'sh'];
@@ -107,7 +107,7 @@ describe.skipIf(reason !== undefined)('skiff up, down, status and reset', () => 
     expect(result.code).toBe(1);
   });
 
-  it('say who is to blame when the port is taken', async () => {
+  it('report a port that is in use', async () => {
     const listen = "require('net').createServer().listen(6443, '0.0.0.0', () => console.log('listening'))";
     const squatter = cluster.namespace.spawn(process.execPath, ['--eval', listen]);
     try {
@@ -127,7 +127,7 @@ describe.skipIf(reason !== undefined)('skiff up, down, status and reset', () => 
     expect(await cluster.leftovers()).toEqual([]);
   });
 
-  it('wait for one another: of two at the same time one starts the cluster', async () => {
+  it('serialize: only one of two concurrent runs starts the cluster', async () => {
     const results = await Promise.all([up(), up()]);
     for (const result of results) expect(result).toMatchObject({ code: 0, stderr: '' });
     const outputs = results.map((result) => result.stdout).sort();
@@ -143,7 +143,7 @@ describe.skipIf(reason !== undefined)('skiff up, down, status and reset', () => 
     }
   });
 
-  it('change nothing the second time', async () => {
+  it('are idempotent', async () => {
     await cluster.kubectl(['config', 'set-context', 'mine', '--cluster=other']);
     await cluster.kubectl(['config', 'use-context', 'mine']);
     const before = { parts: machineParts(cluster), kubeconfig: readFileSync(cluster.env.KUBECONFIG ?? '', 'utf8') };
@@ -156,7 +156,7 @@ describe.skipIf(reason !== undefined)('skiff up, down, status and reset', () => 
     expect(await cluster.skiff('status')).toMatchObject({ code: 0, stderr: '' });
   });
 
-  it('refuse to change what cannot be changed', async () => {
+  it('reject changes to immutable settings', async () => {
     const port = await up('--secure-port', '7443');
     expect(port.code).toBe(1);
     expect(port.stderr).toBe(
@@ -194,7 +194,7 @@ describe.skipIf(reason !== undefined)('skiff up, down, status and reset', () => 
     writeFileSync(file, good);
   });
 
-  it('keep what the cluster was made with, and take another port after a stop', async () => {
+  it('keep stored settings, and accept a new port after a stop', async () => {
     expect(await cluster.skiff('down')).toMatchObject({ code: 0, stderr: '' });
     const stopped = await cluster.skiff('status');
     expect(stopped.code).toBe(1);
@@ -210,7 +210,7 @@ describe.skipIf(reason !== undefined)('skiff up, down, status and reset', () => 
     expect(await cluster.kubectl(['get', 'nodes', '-o', 'name'])).toBe('node/node-a\n');
   });
 
-  it('say what is wrong with an archive', async () => {
+  it('report an invalid image archive', async () => {
     const file = (name: string, content: string | Buffer) => {
       const path = join(cluster.home, name);
       mkdirSync(dirname(path), { recursive: true });
@@ -233,7 +233,7 @@ describe.skipIf(reason !== undefined)('skiff up, down, status and reset', () => 
     }
   });
 
-  it('tell damaged settings', async () => {
+  it('report corrupt settings', async () => {
     const file = join(cluster.dataDir, 'cluster.json');
     const good = readFileSync(file, 'utf8');
     for (const damaged of ['', '{"securePort":', '[]', '{"securePort":"x"}']) {

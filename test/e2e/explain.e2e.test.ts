@@ -62,7 +62,7 @@ describe.skipIf(reason !== undefined)('skiff explain denied', () => {
     'get deployments.apps web --namespace=team --as=jane --ignore-not-found',
     'get --raw /metrics --as=jane',
     'get nodes --as=system:serviceaccount:team:robot',
-  ])('of rights: kubectl %s', async (line) => {
+  ])('explains an RBAC denial: kubectl %s', async (line) => {
     await refused(line);
     const text = await explained();
     expect(text).toContain('Authorization failed');
@@ -70,7 +70,7 @@ describe.skipIf(reason !== undefined)('skiff explain denied', () => {
     await eventually(() => kubectl(line), { withinMs: 10_000 });
   });
 
-  it('of leave to act as somebody', async () => {
+  it('explains denied impersonation', async () => {
     // Credentials of the kubeconfig would be taken before the token.
     const url = `https://127.0.0.1:6443`;
     const line = `--kubeconfig=/dev/null --server=${url} --insecure-skip-tls-verify --token=jane-token auth whoami --as=carl`;
@@ -81,7 +81,7 @@ describe.skipIf(reason !== undefined)('skiff explain denied', () => {
     await eventually(() => kubectl(line), { withinMs: 10_000 });
   });
 
-  it('of credentials', async () => {
+  it('explains failed authentication', async () => {
     await refused(
       '--kubeconfig=/dev/null --server=https://127.0.0.1:6443 --insecure-skip-tls-verify --token=x get pods',
     );
@@ -90,7 +90,7 @@ describe.skipIf(reason !== undefined)('skiff explain denied', () => {
     );
   });
 
-  it('of quotas', async () => {
+  it('explains an exceeded quota', async () => {
     await kubectl('create quota few --namespace=team --hard=count/secrets=0');
     await eventually(async () => {
       await refused('create secret generic one --namespace=team');
@@ -100,7 +100,7 @@ describe.skipIf(reason !== undefined)('skiff explain denied', () => {
     await eventually(() => kubectl('create secret generic one --namespace=team'), { withinMs: 10_000 });
   });
 
-  it('of pod security', async () => {
+  it('explains a Pod Security violation', async () => {
     await kubectl('label namespace team pod-security.kubernetes.io/enforce=restricted');
     await refused('run web --image=web --namespace=team --dry-run=server');
     const text = await explained();
@@ -109,7 +109,7 @@ describe.skipIf(reason !== undefined)('skiff explain denied', () => {
     await kubectl('run web --image=web --namespace=team --dry-run=server');
   });
 
-  it('of policies', async () => {
+  it('explains a ValidatingAdmissionPolicy denial', async () => {
     const of = { apiVersion: 'admissionregistration.k8s.io/v1', metadata: { name: 'few-replicas' } };
     const expression = 'object.spec.replicas <= 5';
     const rule = { apiGroups: ['apps'], apiVersions: ['v1'], operations: ['CREATE'], resources: ['deployments'] };

@@ -17,7 +17,7 @@ if (reason) console.log(`end-to-end tests of a full disk are skipped: ${reason}`
  */
 const staying = { priorityClassName: 'system-node-critical', tolerations: [{ operator: 'Exists' }] };
 
-describe.skipIf(reason !== undefined)('a cluster on a disk that is full', () => {
+describe.skipIf(reason !== undefined)('a cluster on a full disk', () => {
   let cluster: SkiffCluster;
   let url: string;
   let filler: string;
@@ -58,7 +58,7 @@ describe.skipIf(reason !== undefined)('a cluster on a disk that is full', () => 
 
   const freeBlocks = () => statfsSync(cluster.home).bfree;
 
-  it('refuses writes with a clear Status, goes on with reads, and heals when there is room', async () => {
+  it('rejects writes with a clear Status, serves reads, and recovers when space is freed', async () => {
     const containers = await webContainers(cluster);
     const load = Load.start(cluster, 'full', url);
     try {
@@ -101,7 +101,7 @@ describe.skipIf(reason !== undefined)('a cluster on a disk that is full', () => 
     }
   });
 
-  it('starts again on a full disk, and loses nothing', async () => {
+  it('restarts on a full disk without losing data', async () => {
     const containers = await webContainers(cluster);
     const load = Load.start(cluster, 'again', url);
     try {

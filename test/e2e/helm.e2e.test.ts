@@ -82,7 +82,7 @@ describe.skipIf(reason !== undefined)('helm', () => {
     await cluster?.remove();
   });
 
-  it('install: definitions first, hooks by weight, then the rest', async () => {
+  it('install creates CRDs first, then hooks by weight, then the rest', async () => {
     expect(await helm(`install r ${directory} --wait --timeout 90s`)).toContain('STATUS: deployed');
     expect(await replicas()).toBe('1');
     expect(await cluster.kubectl(['get', 'things', '-o', 'jsonpath={.items[*].size}'])).toBe('1');
@@ -102,13 +102,13 @@ describe.skipIf(reason !== undefined)('helm', () => {
     expect(await helm('list -o json')).toContain('"name":"r"');
   });
 
-  it('an upgrade that does not come up is rolled back', async () => {
+  it('a failed upgrade is rolled back', async () => {
     const failed = await tryHelm(`upgrade r ${directory} --set program=none --rollback-on-failure --timeout 10s`);
     expect(failed.code).toBe(1);
     expect(await cluster.kubectl(['get', 'deploy', 'r', '-o', 'jsonpath={..command[0]}'])).toBe('httpd');
   });
 
-  it('test, templates that need the server, and what the server refuses', async () => {
+  it('runs chart tests and server-side dry runs, and reports rejected manifests', async () => {
     expect(await helm('test r --logs')).toMatch(/Phase: +Succeeded[\s\S]*fine/);
     expect(await helm(`template s ${directory} --dry-run=server`)).toContain('kind: Deployment');
     const wrong = await tryHelm(`install s ${directory} --no-hooks --set replicas=many`);
@@ -116,7 +116,7 @@ describe.skipIf(reason !== undefined)('helm', () => {
     expect(wrong.stderr).toContain('replicas');
   });
 
-  it('uninstall: everything but the definitions', async () => {
+  it('uninstall deletes everything but CRDs', async () => {
     await helm('uninstall r --wait --timeout 60s');
     expect(await cluster.kubectl(['get', 'deploy,things', '-o', 'name'])).toBe('');
     expect(await cluster.kubectl(['get', 'crd', '-o', 'name'])).toContain('things.helm.example.com');

@@ -101,7 +101,7 @@ describe.skipIf(reason !== undefined)('load balancers on a cluster without a clo
     await cluster?.remove();
   });
 
-  it('gives each Service an address that answers on the network, and shows it', async () => {
+  it('gives each Service a reachable IP and reports it', async () => {
     for (const name of ['one', 'two']) {
       const spec = { type: 'LoadBalancer', selector: { app: 'web' }, ports: [{ port: 80, targetPort: 8080 }] };
       await cluster.apply({ apiVersion: 'v1', kind: 'Service', metadata: { name }, spec });
@@ -118,14 +118,14 @@ describe.skipIf(reason !== undefined)('load balancers on a cluster without a clo
     expect(await kubectl('describe service two')).toMatch(/EnsuringLoadBalancer.*\n.*EnsuredLoadBalancer/);
   });
 
-  it('has another node take the address of one that is gone', async () => {
+  it("moves a failed node's IP to another node", async () => {
     await cluster.namespace.run('ip', ['link', 'set', 'lb-b', 'down']);
     await eventually(async () => expect(await holder('two')).toBe('node-a'), { withinMs: 120_000 });
     await eventually(async () => expect(await ask('192.168.77.101')).toBe('node-a'));
     expect(await kubectl('describe service two')).toContain('Updated load balancer with new hosts');
   });
 
-  it('takes addresses back with their Services', async () => {
+  it('releases IPs when their Services are deleted', async () => {
     await kubectl('delete service one two --timeout=30s');
     await eventually(async () => {
       const { stdout } = await cluster.namespace.run('ip', ['address']);

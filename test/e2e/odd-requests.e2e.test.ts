@@ -5,7 +5,7 @@ import { fuzz } from '../fuzz/fuzz.ts';
 const enoughMegabytes = 600;
 
 // The same requests every time; `npm run fuzz` looks further.
-it('a server answers whatever it is asked, and keeps what it has', async () => {
+it('the server survives fuzzed requests, and its objects stay readable', async () => {
   const { findings, statuses, megabytes } = await fuzz({ seed: 1, requests: 2000 });
   expect(findings).toEqual([]);
   // A fuzzer whose every request is refused at the door would test the door only.

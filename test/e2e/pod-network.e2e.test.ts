@@ -52,7 +52,7 @@ const fetchLine = `
 const sayWho = (name: string) =>
   `require('node:net').createServer((s) => s.end('${name} ' + s.remoteAddress)).listen(8080, '0.0.0.0', () => console.log('up'));`;
 
-describe.skipIf(reason !== undefined)('pods that CNI plugins connect', () => {
+describe.skipIf(reason !== undefined)('pods connected by CNI plugins', () => {
   const network = new TestNetwork();
   const cluster = new FakeCluster(realClock);
   let folder: string;
@@ -153,18 +153,18 @@ describe.skipIf(reason !== undefined)('pods that CNI plugins connect', () => {
     await rm(folder, { recursive: true, force: true });
   });
 
-  test('pods have addresses of the range, and packets as large as the uplink takes', async () => {
+  test("pods get IPs from the pod CIDR and the uplink's MTU", async () => {
     const link = (await pods.pod1?.('ip', ['-o', 'addr', 'show', 'eth0'])) ?? '';
     expect(link).toContain('10.244.3.2/24');
     expect(await pods.pod1?.('ip', ['link', 'show', 'eth0'])).toContain('mtu 1400');
   });
 
-  test('pods see each other by their own addresses, and the node reaches them', async () => {
+  test('pods reach each other without NAT, and the node reaches them', async () => {
     expect(await say(pods.pod1, fetchLine, '10.244.3.3', '8080')).toBe('pod2 10.244.3.2');
     expect(await say(node, fetchLine, '10.244.3.3', '8080')).toBe('pod2 10.244.3.1');
   });
 
-  test('a service of pods on the same node answers from the right address, also to its own pod', async () => {
+  test('Service traffic on one node keeps its source IP, except for hairpin traffic', async () => {
     const seen = new Set<string | undefined>();
     for (let i = 0; i < 12; i++) seen.add(await say(pods.pod1, fetchLine, '10.96.0.50', '80'));
     expect(seen).toEqual(new Set(['pod2 10.244.3.2', 'pod1 10.244.3.1']));
@@ -202,7 +202,7 @@ describe.skipIf(reason !== undefined)('pods that CNI plugins connect', () => {
     expect(await forwarding()).toBe('1');
   });
 
-  test('a pod that leaves leaves the gateway to the others', async () => {
+  test('deleting a pod keeps the gateway for the others', async () => {
     await plugin('DEL', 'pod1');
     expect(await say(pods.pod2, lookUp)).toBe("[ '10.96.0.50' ]");
     expect(await say(node, fetchLine, '10.244.3.2', '8080')).toBe('EHOSTUNREACH');

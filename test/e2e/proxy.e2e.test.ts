@@ -40,7 +40,7 @@ const udpClient = `
   s.on('message', (m) => done(m.toString())).on('error', (e) => done(e.code));
   s.bind(Number(source), () => s.connect(Number(port), host, () => s.send('hello')));`;
 
-describe.skipIf(reason !== undefined)('rules in the kernel', () => {
+describe.skipIf(reason !== undefined)('nftables rules', () => {
   const network = new TestNetwork();
   const cluster = new FakeCluster(realClock);
   let node: Run;
@@ -166,7 +166,7 @@ describe.skipIf(reason !== undefined)('rules in the kernel', () => {
     await network.close();
   });
 
-  test('before there are rules, nothing for a service leaves by the uplink', async () => {
+  test('before the first sync, no Service traffic leaves through the uplink', async () => {
     proxy = await start();
     expect(await ask(node, '10.96.0.10', 80)).toEqual(['timeout']);
     expect(await ask(pod1, '10.244.7.7', 80)).toEqual(['EHOSTUNREACH']);
@@ -299,7 +299,7 @@ describe.skipIf(reason !== undefined)('rules in the kernel', () => {
     expect(await other('nft', ['list', 'tables'])).toContain('table ip skiff');
   });
 
-  test('clients with affinity stay with their endpoint, also when the proxy starts again', async () => {
+  test('session affinity holds across a proxy restart', async () => {
     const answers = new Set(await ask(node, '10.96.0.11', 80, 12));
     expect(answers.size).toBe(1);
     await proxy.stop();
@@ -308,7 +308,7 @@ describe.skipIf(reason !== undefined)('rules in the kernel', () => {
     expect(new Set([...answers, ...(await ask(node, '10.96.0.11', 80, 12))]).size).toBe(1);
   });
 
-  test('services without endpoints, ports without service and free addresses refuse at once', async () => {
+  test('rejects connections to Services without endpoints, unknown ports and unallocated IPs', async () => {
     for (const from of [node, pod1]) {
       expect(await ask(from, '10.96.0.13', 80)).toEqual(['ECONNREFUSED']);
       expect(await ask(from, '10.96.0.10', 81)).toEqual(['ECONNREFUSED']);
@@ -318,16 +318,16 @@ describe.skipIf(reason !== undefined)('rules in the kernel', () => {
     expect(await askUdp(node, '10.96.0.10', 54)).toBe('ECONNREFUSED');
   });
 
-  test('with policy Local and endpoints elsewhere only, packets are dropped', async () => {
+  test('traffic policy Local drops packets without local endpoints', async () => {
     expect(await ask(pod1, '10.96.0.14', 80)).toEqual(['timeout']);
   });
 
-  test('a balancer lets its source ranges in and nobody else', async () => {
+  test('loadBalancerSourceRanges blocks other sources at the load balancer IP only', async () => {
     expect(await ask(pod1, '198.51.100.8', 80)).toEqual(['timeout']);
     expect((await ask(pod1, '10.96.0.15', 80))[0]).toMatch(/^pod[12] /);
   });
 
-  test('pods reach the outside with the address of the node', async () => {
+  test("outbound pod traffic is masqueraded to the node's IP", async () => {
     expect(await ask(pod1, '192.0.2.1', 8080)).toEqual(['outside 192.0.2.10']);
   });
 
@@ -344,7 +344,7 @@ describe.skipIf(reason !== undefined)('rules in the kernel', () => {
     expect(await ask(node, '10.96.0.11', 80)).toEqual(['ECONNREFUSED']);
   });
 
-  test('a table of another making is replaced', async () => {
+  test('an incompatible existing table is replaced', async () => {
     await proxy.stop();
     await node('nft', ['delete', 'table', 'ip', 'skiff']);
     await node('nft', ['-f', '-'], 'table ip skiff { chain services { type filter hook input priority 5; }; }');

@@ -48,7 +48,7 @@ describe.skipIf(reason !== undefined)('a new cluster', () => {
     await cluster?.remove();
   });
 
-  it('measures what containers use, and scales a Deployment that is busy', async () => {
+  it('reports container usage, and autoscales a busy Deployment', async () => {
     await eventually(async () =>
       expect(await kubectl('top pods --no-headers')).toMatch(/^busy-\S+\s+[1-9]\d*m\s+\d+Mi/),
     );
@@ -62,7 +62,7 @@ describe.skipIf(reason !== undefined)('a new cluster', () => {
     );
   });
 
-  it('tells monitors what its pods take', async () => {
+  it("serves pod and node usage in the kubelet's stats summary", async () => {
     const summary = JSON.parse(await kubectl('get --raw /api/v1/nodes/node-a/proxy/stats/summary'));
     const busy = summary.pods.find(({ podRef }: { podRef: { name: string } }) => podRef.name.startsWith('busy-'));
     const some = expect.toSatisfy((value: unknown) => typeof value === 'number' && value > 0);

@@ -24,7 +24,7 @@ describe.skipIf(reason !== undefined)('a plugin in TypeScript, with the built co
 
   afterAll(() => cluster?.remove());
 
-  it('is found by skiff explain in what skiff up was given', async () => {
+  it('is loaded by skiff explain from the configuration stored by skiff up', async () => {
     const { stdout } = await cluster.skiff('explain', 'thrifty');
     expect(stdout).toContain('node-a: rejected: node(s) were too expensive (NodePrice)');
   });

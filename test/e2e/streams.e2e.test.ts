@@ -47,7 +47,7 @@ describe.skipIf(reason !== undefined)('kubectl and the pods of a real node', () 
     const run = (args: string[], input?: string | Buffer) =>
       cluster.namespace.run('kubectl', args, { env: { ...cluster.env, ...flags }, input });
 
-    it('exec: both outputs and the exit code', async () => {
+    it('exec returns stdout, stderr and the exit code', async () => {
       expect(await run(['exec', 'talk', '--', 'sh', '-c', 'echo out; echo err >&2; exit 7'])).toEqual({
         code: 7,
         stdout: 'out\n',
@@ -55,13 +55,13 @@ describe.skipIf(reason !== undefined)('kubectl and the pods of a real node', () 
       });
     });
 
-    it('exec: input to its end, and much of everything', async () => {
+    it('exec streams 3 MB through stdin and stdout', async () => {
       const input = Buffer.alloc(3_000_000, 'x');
       const { code, stdout } = await run(['exec', '-i', 'talk', '--', 'cat'], input);
       expect([code, stdout.length]).toEqual([0, input.length]);
     });
 
-    it('exec: of what is not there', async () => {
+    it('exec reports a missing executable', async () => {
       const { code, stderr } = await run(['exec', 'talk', '--', 'nothing']);
       expect(code).toBe(1);
       expect(stderr).toContain('executable file not found in $PATH');
@@ -112,7 +112,7 @@ describe.skipIf(reason !== undefined)('kubectl and the pods of a real node', () 
     expect(await closed).toEqual([0, null]);
   });
 
-  it('logs, followed until the pod is gone', async () => {
+  it('logs -f ends when the pod is deleted', async () => {
     expect(await cluster.kubectl(['logs', 'talk', '--tail=1', '--timestamps'])).toMatch(
       /^\d{4}-\S+Z (line \d+|problem)\n$/,
     );
@@ -132,7 +132,7 @@ describe.skipIf(reason !== undefined)('kubectl and the pods of a real node', () 
     expect(text.replace(/^problem\n/, '').startsWith('line 1\n')).toBe(true);
   });
 
-  it('logs of a container before this one, and why there are none', async () => {
+  it('logs --previous shows the previous container, or reports that there is none', async () => {
     await cluster.apply(pod('again', 'echo run; exit 1'));
     await eventually(async () => {
       expect(await cluster.kubectl(['logs', 'again', '--previous'])).toBe('run\n');
@@ -142,7 +142,7 @@ describe.skipIf(reason !== undefined)('kubectl and the pods of a real node', () 
     await cluster.kubectl(['delete', 'pod', 'again', '--grace-period=1']);
   });
 
-  it('volumes of every kind, live', async () => {
+  it('mounts and updates volumes, and cleans them up with the pod', async () => {
     const volumes = [
       { name: 'conf', configMap: { name: 'conf' } },
       { name: 'secret', secret: { secretName: 'secret', defaultMode: 0o400 } },
@@ -204,7 +204,7 @@ describe.skipIf(reason !== undefined)('kubectl and the pods of a real node', () 
     });
   });
 
-  it('a pod waits for what it needs', async () => {
+  it('a pod waits for its ConfigMap volume', async () => {
     const volumes = [{ name: 'conf', configMap: { name: 'late' } }];
     const volumeMounts = [{ name: 'conf', mountPath: '/conf' }];
     await cluster.apply(pod('waits', 'cat /conf/a; echo; sleep 1000', { volumeMounts }, { volumes }));

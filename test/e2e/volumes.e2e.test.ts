@@ -101,7 +101,7 @@ describe.skipIf(reason !== undefined)('storage of a cluster made with skiff up',
     return existsSync(path) ? readdirSync(path).sort() : [];
   };
 
-  it('has a default class', async () => {
+  it('has a default StorageClass', async () => {
     expect(await cluster.kubectl(['get', 'storageclass', '--no-headers'])).toMatch(
       /^standard \(default\)\s+skiff\.dev\/local-path\s+Delete\s+WaitForFirstConsumer\s+true/,
     );

@@ -18,7 +18,7 @@ describe('numbers with a fraction or exponent', () => {
   const refusal = (number: string) =>
     `json: cannot unmarshal number ${number} into Go struct field StatefulSetSpec.spec.replicas of type int32`;
 
-  test.each(['1.0', '1e3', '1E+2', '1.50'])('%s is no integer', async (number) => {
+  test.each(['1.0', '1e3', '1E+2', '1.50'])('%s is rejected as an integer', async (number) => {
     const { status, body } = await api.ask('POST', sets, set(`"replicas": ${number} `));
     expect([status, body.message]).toEqual([400, expect.stringContaining(refusal(number))]);
   });
@@ -34,7 +34,7 @@ describe('numbers with a fraction or exponent', () => {
     if (code === 422) expect(body.message).toContain(refusal('1.0'));
   });
 
-  test('nor in the options of a deletion', async () => {
+  test('are rejected as integers in DeleteOptions', async () => {
     const { body } = await api.ask('DELETE', `${sets}/s`, '{"gracePeriodSeconds":1.0}');
     expect(body.message).toContain('cannot unmarshal number 1.0');
   });
@@ -44,19 +44,19 @@ describe('problems about metadata', () => {
   const metadata = { name: 's', labels: { 'a b': 'c' } };
   const fields = ({ body }: Reply): string[] => body.details.causes.map(({ field }: { field: string }) => field);
 
-  test('of a disruption budget wait until its spec is right', async () => {
+  test('of a PodDisruptionBudget are reported only once its spec is valid', async () => {
     const create = (spec: object) =>
       api.ask('POST', '/apis/policy/v1/namespaces/default/poddisruptionbudgets', { metadata, spec });
     expect(fields(await create({ minAvailable: -1 }))).toEqual(['spec.minAvailable']);
     expect(fields(await create({}))).toEqual(['metadata.labels']);
   });
 
-  test('begin with the name, also where the strategy judges it', async () => {
+  test('start with the name, even if the strategy validates it', async () => {
     const reply = await api.ask('POST', '/apis/networking.k8s.io/v1/ipaddresses', { metadata });
     expect(fields(reply).slice(0, 2)).toEqual(['metadata.name', 'metadata.labels']);
   });
 
-  test('stand around those about the status of a StatefulSet', async () => {
+  test("come before and after a StatefulSet's status errors", async () => {
     const patch = { metadata: { ...metadata, finalizers: ['a'] }, status: { observedGeneration: -1 } };
     expect(fields(await api.ask('PATCH', `${sets}/s/status`, patch)).join(' ')).toBe(
       'metadata.labels metadata.labels status.observedGeneration metadata.labels metadata.finalizers[0]',
@@ -64,7 +64,7 @@ describe('problems about metadata', () => {
   });
 });
 
-test("a dry run that would take the garbage collector's finalizer off answers with an empty object", async () => {
+test('a dry-run delete that would remove the orphan finalizer returns an empty object', async () => {
   const maps = '/api/v1/namespaces/default/configmaps';
   const made = await api.done('POST', maps, { metadata: { name: 'c', finalizers: ['orphan'] } });
   const { status, body } = await api.ask('DELETE', `${maps}/c`, { dryRun: ['All'], orphanDependents: false });
@@ -72,7 +72,7 @@ test("a dry run that would take the garbage collector's finalizer off answers wi
   expect(await api.done('GET', `${maps}/c`)).toEqual(made);
 });
 
-test('a namespace whose dependents are not to be orphaned waits for them', async () => {
+test('deleting a namespace with orphanDependents=false adds the foregroundDeletion finalizer', async () => {
   await api.done('POST', '/api/v1/namespaces', { metadata: { name: 'n' } });
   const { metadata } = await api.done('DELETE', '/api/v1/namespaces/n', { orphanDependents: false });
   expect(metadata.finalizers).toEqual(['foregroundDeletion']);

@@ -70,7 +70,7 @@ function onDisk(words: readonly string[]): readonly string[] {
 const encoded = (text: string) => Buffer.from(text).toString('base64');
 const word = { created: 'a word that was created', updated: 'a word that was updated', plain: 'a word in the clear' };
 
-test('no secret is on disk that was written with encryption on, whatever became of it', async () => {
+test('with encryption at rest, no created, updated or deleted Secret is on disk in plaintext', async () => {
   await running([{ aesgcm: keys(1) }], async (client) => {
     const made = await client.create('default', { metadata: { name: 's' }, data: { a: encoded(word.created) } });
     await client.update({ ...made, data: { a: encoded(word.updated) } });
@@ -80,7 +80,7 @@ test('no secret is on disk that was written with encryption on, whatever became 
   expect(onDisk([encoded(word.created), encoded(word.updated)])).toEqual([]);
 });
 
-test('secrets are read after restarts with other keys, and an update that changes nothing encrypts them anew', async () => {
+test('Secrets stay readable across key rotation, and a no-op update re-encrypts them', async () => {
   await running([{ identity: {} }], (client) =>
     client.create('default', { metadata: { name: 's' }, data: { a: encoded(word.plain) } }),
   );
@@ -98,7 +98,7 @@ test('secrets are read after restarts with other keys, and an update that change
   });
 });
 
-test('a server without the key does not start, and says which secret it cannot read', async () => {
+test('a server without the key fails to start and names the unreadable Secret', async () => {
   await running([{ aescbc: keys(1) }], (client) =>
     client.create('default', { metadata: { name: 's' }, data: { a: encoded(word.plain) } }),
   );
@@ -107,7 +107,7 @@ test('a server without the key does not start, and says which secret it cannot r
   );
 });
 
-test('after a storage version migration the old key can go', async () => {
+test('the old key can be removed after a storage version migration', async () => {
   const data = { a: encoded(word.plain) };
   await running([{ aescbc: keys(1) }], (client) =>
     client.create('default', { metadata: { name: 's' }, data, immutable: true }),

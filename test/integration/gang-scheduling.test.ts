@@ -53,7 +53,7 @@ async function settled(): Promise<void> {
   await cluster.client.resource(pods).delete(namespace, name, { gracePeriodSeconds: 0 });
 }
 
-test('pods wait for their group, and for enough of each other', async () => {
+test('pods wait for their PodGroup and its minCount', async () => {
   await member('a-1', 'a');
   await member('a-2', 'a');
   await settled();
@@ -67,7 +67,7 @@ test('pods wait for their group, and for enough of each other', async () => {
   expect(condition).toMatchObject({ status: 'True', reason: 'Scheduled', message: '' });
 });
 
-test('where there is no place for enough of them none is placed, and room for one more lets all in', async () => {
+test('no pod is bound until minCount pods fit', async () => {
   await gang('a', 5);
   for (let i = 1; i <= 5; i++) await member(`a-${i}`, 'a');
   const condition = await cluster.waitFor(() => scheduledCondition('a'));
@@ -86,7 +86,7 @@ test('where there is no place for enough of them none is placed, and room for on
   await cluster.waitFor(async () => (await placed()).length === 5 || undefined, 30_000);
 });
 
-test('pods beyond the minimum are placed as there is room', async () => {
+test('pods beyond minCount are bound as capacity allows', async () => {
   await gang('a', 2);
   for (let i = 1; i <= 6; i++) await member(`a-${i}`, 'a');
   await cluster.waitFor(async () => (await placed()).length === 4 || undefined);
@@ -95,7 +95,7 @@ test('pods beyond the minimum are placed as there is room', async () => {
   expect(await cluster.waitFor(() => scheduledCondition('a'))).toMatchObject({ status: 'True' });
 });
 
-test('a group is made from a template that there is, and stays while pods are of it', async () => {
+test('a PodGroup needs an existing template, and is not deleted while it has pods', async () => {
   const api = cluster.client.resource(podgroups);
   const schedulingPolicy = { gang: { minCount: 1 } };
   const from = (podGroupTemplateName: string) => ({
@@ -120,7 +120,7 @@ test('a group is made from a template that there is, and stays while pods are of
   await cluster.waitFor(async () => (await api.list(namespace)).items.length === 0 || undefined);
 });
 
-test('a gang has only the nodes that extenders accept', async () => {
+test('a gang uses only the nodes that extenders accept', async () => {
   using extender = await startExtender({ filter: () => ({ NodeNames: cluster.nodes.names.slice(1) }) });
   const file = join(tmpdir(), `skiff-gang-${process.pid}.json`);
   writeFileSync(file, configurationText({ extenders: [extender.config] }));
@@ -139,7 +139,7 @@ test('a gang has only the nodes that extenders accept', async () => {
   expect(new Set(items.flatMap(({ spec }) => spec.nodeName ?? []))).toEqual(new Set(cluster.nodes.names.slice(1)));
 });
 
-test('the role of a scheduler in another process covers groups', async () => {
+test('the system:kube-scheduler role covers PodGroups', async () => {
   const { rules } = await cluster.client.resource(clusterroles).get('', 'system:kube-scheduler');
   expect(rules?.flatMap(({ resources }) => resources)).toEqual(
     expect.arrayContaining(['podgroups', 'podgroups/status']),

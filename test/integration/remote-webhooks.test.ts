@@ -147,7 +147,7 @@ describe('--authentication-token-webhook-config-file', () => {
     return status === 201 ? body.status.userInfo.username : status;
   };
 
-  it('says whose tokens are, and is asked once', async () => {
+  it('authenticates tokens and caches the result', async () => {
     reviewer.answer = () => jane;
     expect([await whoIs('t'), await whoIs('t'), reviewer.asked.length]).toEqual(['jane', 'jane', 1]);
     expect(reviewer.asked[0]?.spec.token).toBe('t');
@@ -155,7 +155,7 @@ describe('--authentication-token-webhook-config-file', () => {
     expect([await whoIs('u'), await whoIs('u'), reviewer.asked.length]).toEqual([401, 401, 2]);
   });
 
-  it.each(troubles)('that %s lets nobody in, hinders nobody else, and is asked again', async (_what, cause) => {
+  it.each(troubles)('that %s fails only its own tokens, and is retried later', async (_what, cause) => {
     reviewer.answer = () => jane;
     await cause();
     expect([await whoIs('t'), await whoIs('admin-token')]).toEqual([401, 'admin']);
@@ -164,13 +164,13 @@ describe('--authentication-token-webhook-config-file', () => {
     expect(await whoIs('t')).toBe('jane');
   });
 
-  it('that fails for a moment is asked until it answers', async () => {
+  it('is retried after a transient failure', async () => {
     reviewer.answer = () => (reviewer.asked.length < 2 ? 500 : jane);
     expect([await whoIs('t'), reviewer.asked.length]).toEqual(['jane', 2]);
   });
 });
 
-describe('a webhook that authorizes', () => {
+describe('an authorization webhook', () => {
   const allow = { status: { allowed: true } };
   const start = async (failurePolicy: 'Deny' | 'NoOpinion', next: string) => {
     const webhook = {
@@ -193,7 +193,7 @@ describe('a webhook that authorizes', () => {
     return async (path = MAPS) => (await api.ask('GET', path, undefined, as('editor-token'))).status;
   };
 
-  it('has the first word, which counts for a while', async () => {
+  it('is consulted first, and its decision is cached', async () => {
     const ask = await start('Deny', 'RBAC');
     reviewer.answer = () => allow;
     expect([await ask(), await ask(), reviewer.asked.length]).toEqual([200, 200, 1]);
@@ -218,7 +218,7 @@ describe('a webhook that authorizes', () => {
     },
   );
 
-  it.each(troubles)('that %s leaves it to the next one by the policy NoOpinion', async (_what, cause) => {
+  it.each(troubles)('that %s defers to the next authorizer with failurePolicy NoOpinion', async (_what, cause) => {
     const ask = await start('NoOpinion', 'AlwaysAllow');
     reviewer.answer = () => allow;
     await cause();
@@ -252,7 +252,7 @@ describe('ImagePolicyWebhook', () => {
       ? { status: { allowed: true } }
       : { status: { allowed: false, reason: 'too old' } };
 
-  it('says which images may run, and is asked once about each', async () => {
+  it('allows or denies images, and caches the decision', async () => {
     const create = await start(false);
     reviewer.answer = judge;
     expect([(await create('a', 'good')).status, (await create('b', 'good')).status]).toEqual([201, 201]);
@@ -264,7 +264,7 @@ describe('ImagePolicyWebhook', () => {
     ]);
   });
 
-  it.each(troubles)('that %s keeps pods out, unless they are allowed by default', async (_what, cause) => {
+  it.each(troubles)('that %s rejects pods unless defaultAllow is set', async (_what, cause) => {
     let create = await start(false);
     reviewer.answer = judge;
     await cause();
@@ -300,7 +300,7 @@ describe('--audit-webhook-config-file', () => {
   };
   const stages = () => reviewer.asked.flatMap(({ items }) => items.map(({ stage }) => stage));
 
-  it('gets the events of requests before they are answered, where it blocks', async () => {
+  it('receives events immediately in blocking mode', async () => {
     const { api } = await start('blocking');
     reviewer.answer = () => 200;
     expect((await api.ask('GET', MAPS)).status).toBe(200);
@@ -308,7 +308,7 @@ describe('--audit-webhook-config-file', () => {
     expect(reviewer.asked[0]).toMatchObject({ kind: 'EventList', apiVersion: 'audit.k8s.io/v1' });
   });
 
-  it('gets them together otherwise', async () => {
+  it('receives events together in batch mode', async () => {
     const { api, clock } = await start('batch');
     reviewer.answer = () => 200;
     for (let i = 0; i < 3; i++) await api.ask('GET', MAPS);
@@ -334,7 +334,7 @@ describe('--audit-webhook-config-file', () => {
     },
   );
 
-  it('gets them when it comes back', async () => {
+  it('receives a batch that is retried after an outage', async () => {
     const { api, clock, lost } = await start('batch');
     await reviewer.close();
     await api.ask('GET', MAPS);

@@ -64,11 +64,11 @@ describe.skipIf(etcdMissing !== undefined)(`several servers${etcdMissing ? `: ${
     rmSync(directory, { recursive: true, force: true });
   }, 60_000);
 
-  test('one with an authority of its own is refused, and told what to copy', async () => {
+  test('a server with a different CA is refused, and the error names the directory to copy', async () => {
     await expect(start(1)).rejects.toThrow('copy the directory "pki"');
   });
 
-  test('each sees at once what another was told, and all are endpoints of the kubernetes Service', async () => {
+  test("each reads the other's writes immediately, and all are endpoints of the kubernetes Service", async () => {
     rmSync(join(directory, '1'), { recursive: true });
     mkdirSync(join(directory, '1'));
     cpSync(join(directory, '0', 'pki'), join(directory, '1', 'pki'), { recursive: true });
@@ -90,7 +90,7 @@ describe.skipIf(etcdMissing !== undefined)(`several servers${etcdMissing ? `: ${
     await expect.poll(() => endpoints(0)).toEqual(['127.0.0.1', '127.0.0.2']);
   });
 
-  test('one runs the controllers, and the other goes on when it stops', async () => {
+  test('one runs the controllers, and the other takes over when it stops', async () => {
     const scale = (replicas: number) => ({ type: 'merge', body: { spec: { replicas } } }) as const;
     const count = async () =>
       (await client(1).resource(pods).list('default', { labelSelector: 'app=web' })).items.length;

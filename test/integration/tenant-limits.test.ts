@@ -28,7 +28,7 @@ beforeAll(async () => {
 });
 afterAll(() => api[Symbol.asyncDispose]());
 
-test('a SelfSubjectRulesReview tells the rules of one namespace', async () => {
+test('a SelfSubjectRulesReview returns the rules of one namespace', async () => {
   const rules = async (namespace: string) =>
     (await api.done('POST', '/apis/authorization.k8s.io/v1/selfsubjectrulesreviews', { spec: { namespace } }, tenant))
       .status.resourceRules;
@@ -36,7 +36,7 @@ test('a SelfSubjectRulesReview tells the rules of one namespace', async () => {
   expect(await rules('kube-system')).not.toContainEqual(rule);
 });
 
-test('OwnerReferencesPermissionEnforcement: no deleting, or holding up deletions, by way of owners', async () => {
+test('OwnerReferencesPermissionEnforcement restricts ownerReferences and blockOwnerDeletion', async () => {
   const owner = { apiVersion: 'v1', kind: 'Secret', name: 's', uid: 'u' };
   await api.done('POST', maps, { metadata: { name: 'a' } }, tenant);
   const owned = { metadata: { ownerReferences: [owner] } };
@@ -46,7 +46,7 @@ test('OwnerReferencesPermissionEnforcement: no deleting, or holding up deletions
   await api.done('POST', maps, blocking, admin);
 });
 
-test('NamespaceExists', async () => {
+test('NamespaceExists rejects objects in a missing namespace', async () => {
   const { body } = await api.ask('POST', '/api/v1/namespaces/none/configmaps', { metadata: { name: 'a' } }, admin);
   expect(body.message).toBe('namespaces "none" not found');
 });

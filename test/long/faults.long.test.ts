@@ -13,7 +13,7 @@ if (reason) console.log(`end-to-end tests of faults are skipped: ${reason}`);
 const promisedMs = 10_000;
 const toleratedMs = 3 * promisedMs;
 
-describe.skipIf(reason !== undefined)('a cluster that things happen to', () => {
+describe.skipIf(reason !== undefined)('a cluster under injected faults', () => {
   let cluster: SkiffCluster;
   let url: string;
   const measured: string[] = [];
@@ -88,7 +88,7 @@ describe.skipIf(reason !== undefined)('a cluster that things happen to', () => {
       expect(started.code).toBe(0);
     }));
 
-  it('finds parts again that lost their supervisors', () =>
+  it('skiff up replaces components whose supervisors were killed', () =>
     survives('supervisors', async ({ supervisors, server, agent }) => {
       kill(...supervisors);
       const status = await cluster.skiff('status');
@@ -102,7 +102,7 @@ describe.skipIf(reason !== undefined)('a cluster that things happen to', () => {
       expect([parts.server, parts.agent]).not.toContain(agent);
     }));
 
-  it('stops after its processes were killed, leaving nothing', async () => {
+  it('skiff down cleans up after the processes were killed', async () => {
     const { supervisors, server, agent, containerd } = machineParts(cluster);
     kill(...supervisors, server, agent, containerd);
     const down = await cluster.skiff('down');
@@ -115,7 +115,7 @@ describe.skipIf(reason !== undefined)('a cluster that things happen to', () => {
     expect(existsSync(cluster.dataDir)).toBe(true);
   });
 
-  it('carries on after it was stopped', async () => {
+  it('resumes after skiff down and skiff up', async () => {
     const started = performance.now();
     expect((await cluster.skiff('up')).code).toBe(0);
     measure('skiff up, after skiff down', performance.now() - started);
@@ -123,7 +123,7 @@ describe.skipIf(reason !== undefined)('a cluster that things happen to', () => {
     measure('skiff up, after skiff down, until the Service answers', performance.now() - started);
   });
 
-  it('carries on after a reboot', async () => {
+  it('resumes after a reboot', async () => {
     await cluster.kubectl(['create', 'configmap', 'kept', '--from-literal=color=red']);
     const pods = (await webContainers(cluster)).map((line) => line.split(' ')[0]);
     await loseEverythingButTheDisk(cluster);
@@ -149,7 +149,7 @@ describe.skipIf(reason !== undefined)('a cluster that things happen to', () => {
     });
   }
 
-  it('does next to nothing while nothing happens', async () => {
+  it('uses little CPU when idle', async () => {
     const { server, agent, containerd } = machineParts(cluster);
     const before = [server, agent, containerd].map(usage);
     const seconds = 10;
@@ -167,7 +167,7 @@ describe.skipIf(reason !== undefined)('a cluster that things happen to', () => {
     expect(serverPercent + agentPercent).toBeLessThan(20);
   });
 
-  it('is forgotten by skiff reset', async () => {
+  it('skiff reset deletes the data and the kubeconfig context', async () => {
     const unasked = await cluster.skiff('reset');
     expect(unasked.code).toBe(1);
     expect(unasked.stderr).toContain('--yes');

@@ -71,7 +71,7 @@ describe.skipIf(reason !== undefined)('kubectl', () => {
     await cluster?.remove();
   });
 
-  it('apply: made, unchanged, configured; what it left out is taken away', async () => {
+  it('apply creates, detects no change, updates and removes omitted fields', async () => {
     expect(await kubectl('apply -f -', web())).toBe('deployment.apps/web created\n');
     expect(await kubectl('apply -f -', web())).toBe('deployment.apps/web unchanged\n');
     await kubectl('rollout status deployment/web --timeout=60s');
@@ -80,7 +80,7 @@ describe.skipIf(reason !== undefined)('kubectl', () => {
     expect(await kubectl('get cm a -o jsonpath={.data}')).toBe('{"x":"1"}');
   });
 
-  it('apply --server-side: takes over from client-side apply, and quarrels with others', async () => {
+  it('apply --server-side takes over from client-side apply, and reports conflicts', async () => {
     expect(await kubectl('apply --server-side -f -', configMap('a', { x: '1' }))).toBe(
       'configmap/a serverside-applied\n',
     );
@@ -143,7 +143,7 @@ describe.skipIf(reason !== undefined)('kubectl', () => {
     expect(await kubectl('annotate cm one a=b')).toBe('configmap/one annotated\n');
   });
 
-  it('get in every form', async () => {
+  it('get supports each output format', async () => {
     expect(await kubectl('get deploy web -o name')).toBe('deployment.apps/web\n');
     expect(await kubectl('get deploy web')).toMatch(
       /^NAME +READY +UP-TO-DATE +AVAILABLE +AGE\nweb +1\/1 +1 +1 +\d+s\n$/,
@@ -198,7 +198,7 @@ describe.skipIf(reason !== undefined)('kubectl', () => {
     );
   });
 
-  it('rollouts, sizes and settings', async () => {
+  it('rollout, scale, autoscale, set and expose', async () => {
     await kubectl('set env deploy/web A=2');
     await kubectl('rollout status deploy/web --timeout=60s');
     expect(await kubectl('rollout history deploy/web')).toMatch(/1 +<none>\n2 +<none>\n/);
@@ -239,7 +239,7 @@ describe.skipIf(reason !== undefined)('kubectl', () => {
     expect(await cluster.kubectl(run.split(' '), 'through and through\n')).toContain('through and through\n');
   });
 
-  it('logs, filtered', async () => {
+  it('logs filters by bytes, lines and time', async () => {
     const logs = (flags: string) => kubectl(`logs deploy/web ${flags}`);
     expect(await logs('--limit-bytes=1')).toBe('s');
     expect(await logs('--tail=1 --timestamps')).toMatch(/^\d{4}-\d\d-\d\dT\S+Z started 1\n$/);
@@ -247,7 +247,7 @@ describe.skipIf(reason !== undefined)('kubectl', () => {
     expect(await logs(`--since-time=${new Date().toISOString()}`)).toBe('');
   });
 
-  it('proxy: on a port of its choice, and on a socket', async () => {
+  it('proxy listens on a random port and on a UNIX socket', async () => {
     const proxy = async (flag: string) => {
       const child = cluster.namespace.spawn(kubectlProgram, ['proxy', flag], cluster.env);
       const [said] = await once(child.stdout ?? child, 'data');
@@ -266,7 +266,7 @@ describe.skipIf(reason !== undefined)('kubectl', () => {
     }
   });
 
-  it('replication controllers: made, described, scaled, exposed, their pods patched', async () => {
+  it('creates, describes, scales and exposes a ReplicationController, and patches its pods', async () => {
     const template = { metadata: { labels: { app: 'rc' } }, spec: web().spec.template.spec };
     await kubectl('create -f -', {
       apiVersion: 'v1',
@@ -302,7 +302,7 @@ describe.skipIf(reason !== undefined)('kubectl', () => {
     await kubectl('delete rc/rc svc/first svc/second --wait=false');
   });
 
-  it('a pod: run, labelled, changed for a try, replaced', async () => {
+  it('runs, labels, dry-run updates and replaces a pod', async () => {
     await kubectl(`run lone --restart=Never --image=${busyboxImageName} --labels=a=b -- sleep 1000`);
     const image = () => kubectl('get pod lone -o jsonpath={.spec.containers[0].image}');
     const other = 'docker.io/library/none:1';
@@ -321,7 +321,7 @@ describe.skipIf(reason !== undefined)('kubectl', () => {
     await kubectl('delete pod lone --now');
   });
 
-  it('debug: a container more in a pod', async () => {
+  it('debug adds an ephemeral container', async () => {
     const pod = (await kubectl('get pods -l app=web -o jsonpath={.items[0].metadata.name}')).trim();
     await kubectl(
       `debug ${pod} --image=${busyboxImageName} -c dbg --attach=false -- sh -c`,
@@ -331,7 +331,7 @@ describe.skipIf(reason !== undefined)('kubectl', () => {
     await eventually(async () => expect(await kubectl(`logs ${pod} -c dbg`)).toBe('looked around\n'));
   });
 
-  it('who may what', async () => {
+  it('auth whoami, auth can-i and create token', async () => {
     expect(await kubectl('auth whoami -o jsonpath={.status.userInfo.groups}')).toContain('system:masters');
     expect(await kubectl('auth can-i delete nodes')).toBe('yes\n');
     await kubectl('create role reader --verb=get,list --resource=pods,deployments.apps');
@@ -343,7 +343,7 @@ describe.skipIf(reason !== undefined)('kubectl', () => {
     expect(await kubectl('create token default')).toMatch(/^eyJ[\w.-]+\n?$/);
   });
 
-  it('create of what has a form of its own', async () => {
+  it('create subcommands', async () => {
     const cron = `create cronjob tick --image=${busyboxImageName} --schedule=0_0_1_1_*`
       .split(' ')
       .map((arg) => arg.replaceAll('_', ' '));
@@ -382,7 +382,7 @@ describe.skipIf(reason !== undefined)('kubectl', () => {
     expect(await kubectl('events --for deployment/web')).toContain('ScalingReplicaSet');
   });
 
-  it('delete, with what hangs on it or without', async () => {
+  it('delete with orphan and foreground cascading', async () => {
     await kubectl('delete deploy web --cascade=orphan');
     expect(await kubectl('get rs -l app=web -o name')).toMatch(/^replicaset/);
     await kubectl('delete rs -l app=web --cascade=foreground --timeout=60s');

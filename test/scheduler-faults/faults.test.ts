@@ -21,7 +21,7 @@ describe.each(seeds)('seed %i', (seed) => {
     expect(new Set(struck)).toEqual(new Set(faults));
   });
 
-  test('the standby takes over from a leader that is cut off', async () => {
+  test('the standby takes over from a partitioned leader', async () => {
     const { history, binders } = await run({ faults: ['scheduler is cut off'], schedulers: ['a', 'a'] }, seed);
     expect(violations(history, 'bound')).toEqual([]);
     expect(binders).toBe(2);
@@ -32,13 +32,13 @@ describe.each(seeds)('seed %i', (seed) => {
     expect(violations(history, 'bound')).toEqual([]);
   });
 
-  test('two of different names bind too much, as in Kubernetes, and nodes reject it', async () => {
+  test('two schedulers with different names overcommit, as in Kubernetes, and nodes reject the excess', async () => {
     const { history } = await run({ faults: [], schedulers: ['a', 'b'] }, seed);
     expect(violations(history, 'running')).toEqual([]);
     expect(violations(history, 'bound')).toContainEqual(expect.stringContaining('overcommitted'));
   });
 
-  test('two of different names, all faults', async () => {
+  test('two schedulers with different names, all faults', async () => {
     const { history } = await run({ faults: all, schedulers: ['a', 'b'] }, seed);
     expect(violations(history, 'running')).toEqual([]);
   });

@@ -36,7 +36,7 @@ beforeEach(async () => {
 
 const of = (nodeName: string, address: string) => ({ clusterIP: '10.96.0.10', nodeName, address, port: 53 });
 
-test('the service is made once, each node has its slice, and its own pods prefer it', async () => {
+test('creates the Service once, with one EndpointSlice per node that its own pods prefer', async () => {
   await ensureDnsService(client, of('a', '10.244.0.1'));
   await ensureDnsService(client, of('b', '10.244.1.1'));
   await ensureDnsService(client, of('b', '10.244.1.7'));
@@ -59,12 +59,12 @@ test('the service is made once, each node has its slice, and its own pods prefer
   ]);
 });
 
-test("nodes that start together do not stand in each other's way", async () => {
+test('nodes that start concurrently each get an EndpointSlice', async () => {
   await Promise.all(['a', 'b', 'c'].map((name, i) => ensureDnsService(client, of(name, `10.244.${i}.1`))));
   expect((await client.resource(endpointslices).list('kube-system')).items).toHaveLength(3);
 });
 
-test('a node that leaves takes only its slice', async () => {
+test('removing a node deletes only its EndpointSlice', async () => {
   await ensureDnsService(client, of('a', '10.244.0.1'));
   await ensureDnsService(client, of('b', '10.244.1.1'));
   await removeDnsEndpoint(client, 'a');

@@ -60,7 +60,7 @@ async function addresses(forwarder: Forwarder, query = question(), limit = 512) 
 }
 
 describe('Forwarder', () => {
-  test('answers carry the identity and the letters of the client, and less time to live as they age', async () => {
+  test("cached responses have the client's query ID and letter case, and decreasing TTLs", async () => {
     const { forwarder, clock, asked } = world(() => ({ addresses: ['198.51.100.1'], ttl: 20 }));
     expect((await addresses(forwarder)).packet).toMatchObject({ id: 77, flag_ra: true, flag_aa: false });
     await clock.advance(7000);
@@ -73,7 +73,7 @@ describe('Forwarder', () => {
     expect(asked).toHaveLength(2);
   });
 
-  test('nothing is kept longer than 30 s, denials as long as the zone says, failures not at all', async () => {
+  test("caches responses for at most 30 s, negative ones for the SOA's TTL, and failures never", async () => {
     const replies: Reply[] = [{ addresses: ['198.51.100.1'], ttl: 9999 }];
     const { forwarder, clock, asked } = world(() => replies[0] ?? {});
     await addresses(forwarder);
@@ -93,7 +93,7 @@ describe('Forwarder', () => {
     expect(asked).toHaveLength(6); // both upstreams, twice
   });
 
-  test('a silent server is given up after 2 s and asked last for a while', async () => {
+  test('an unresponsive upstream times out after 2 s and is tried last for 10 s', async () => {
     const { forwarder, clock, asked } = world((upstream) =>
       upstream === first ? 'silent' : { addresses: ['198.51.100.2'], ttl: 1 },
     );
@@ -112,7 +112,7 @@ describe('Forwarder', () => {
     await clock.advance(2000);
   });
 
-  test('the same question waits for the answer that is on its way', async () => {
+  test('concurrent identical queries share one upstream query', async () => {
     let open: (() => void) | undefined;
     const gate = new Promise<void>((resolve) => {
       open = resolve;
@@ -125,7 +125,7 @@ describe('Forwarder', () => {
     expect(asked).toHaveLength(1);
   });
 
-  test('a truncated answer is asked for over TCP, and cut again for a client that takes less', async () => {
+  test('retries a truncated response over TCP, and truncates it for a client with a smaller limit', async () => {
     const many = Array.from({ length: 100 }, (_, i) => `198.51.100.${i}`);
     const { forwarder, asked } = world((_, transport) =>
       transport === 'udp' ? { truncated: true } : { addresses: many },
@@ -137,7 +137,7 @@ describe('Forwarder', () => {
     expect(asked).toEqual(['udp 192.0.2.1', 'tcp 192.0.2.1']);
   });
 
-  test('a loop is left out, and with nobody to ask questions fail', async () => {
+  test('skips excluded upstreams, and fails when none is left', async () => {
     const { forwarder, asked } = world(() => ({ addresses: ['198.51.100.1'] }));
     forwarder.exclude(first);
     await addresses(forwarder);
@@ -146,7 +146,7 @@ describe('Forwarder', () => {
     await expect(forwarder.resolve(question('other.example.com'))).rejects.toThrow('no upstream resolver responded');
   });
 
-  test('more than a thousand open questions are turned away', async () => {
+  test('rejects queries beyond 1,000 in flight', async () => {
     const { forwarder, clock } = world(() => 'silent');
     const open = Array.from({ length: 1000 }, (_, i) => forwarder.resolve(question(`n${i}.example.com`)));
     await expect(forwarder.resolve(question('more.example.com'))).rejects.toThrow('too many');
@@ -156,14 +156,14 @@ describe('Forwarder', () => {
     expect(clock.pending).toBe(0);
   });
 
-  test('types other than A go through as they are', async () => {
+  test('forwards query types other than A unchanged', async () => {
     const { forwarder } = world(() => ({}));
     const query = { ...makeQuery(['example', 'com'], TYPE.TXT) };
     expect((await addresses(forwarder, query)).packet.questions?.[0]).toMatchObject({ type: 'TXT' });
   });
 });
 
-test('resolv.conf: name servers in order, at most three, comments and nonsense skipped', () => {
+test('resolv.conf: reads the first three name servers, skipping comments and invalid addresses', () => {
   const text =
     '# nameserver 9.9.9.9\nsearch a b\n nameserver 10.0.0.1 \nnameserver ::1\nnameserver x\nnameserver 1.1.1.1\nnameserver 8.8.8.8\n';
   expect(parseResolvConf(text).map(({ address }) => address)).toEqual(['10.0.0.1', '::1', '1.1.1.1']);

@@ -91,18 +91,18 @@ test('answers over UDP and TCP', async () => {
   }
 });
 
-test('names outside come from upstream, over TCP when they are long', async () => {
+test('forwards external names, over TCP for long responses', async () => {
   expect((await ask('web.default.svc.outside.test')).answers?.[0]).toMatchObject({ data: '198.51.100.9' });
   expect((await ask('many.default.svc.outside.test', exchangeTcp)).answers).toHaveLength(250);
   expect(await ask('many.default.svc.outside.test')).toMatchObject({ flag_tc: true, flag_aa: false });
 });
 
-test('an external name is followed outside', async () => {
+test("resolves an ExternalName's target upstream", async () => {
   const { answers } = await ask('ext.default.svc.cluster.local');
   expect(answers?.map((answer) => answer.type)).toEqual(['CNAME', 'A']);
 });
 
-test('many questions on one connection, in pieces', async () => {
+test('answers pipelined TCP queries that arrive in fragments', async () => {
   const { address, port } = at();
   const question = (id: number) =>
     streamEncode({
@@ -132,7 +132,7 @@ test('many questions on one connection, in pieces', async () => {
   expect(seen.size).toBe(100);
 });
 
-test('refuses what it does not do', async () => {
+test('returns error codes for unsupported and malformed queries', async () => {
   const send = async (packet: Parameters<typeof encode>[0], patch?: (bytes: Buffer) => void) => {
     const bytes = encode(packet);
     patch?.(bytes);
@@ -152,7 +152,7 @@ test('refuses what it does not do', async () => {
   expect(await send({ ...base, questions: [twice] }, status)).toBe(4);
 });
 
-test('no message makes it fail, and answers are never answered', async () => {
+test('never throws on arbitrary input, and never replies to a response', async () => {
   const forwarder = new Forwarder({ upstreams: [], clock: realClock, log: silent, random: () => 0 });
   const informers = cluster.informers;
   const zone = new ClusterZone({
@@ -194,7 +194,7 @@ test('no message makes it fail, and answers are never answered', async () => {
   zone.close();
 });
 
-test('an upstream that sends questions back is found out', async () => {
+test('detects a forwarding loop', async () => {
   const looping = new FakeCluster(realClock);
   const port = await freePort();
   const errors: unknown[] = [];
@@ -231,7 +231,7 @@ test('an upstream that sends questions back is found out', async () => {
   back.close();
 });
 
-test('an address that is taken is an error, and leaves nothing open', async () => {
+test('rejects an address in use', async () => {
   const { address, port } = at();
   const resolver = new Resolver(
     new ClusterZone({
@@ -248,7 +248,7 @@ test('an address that is taken is an error, and leaves nothing open', async () =
   await expect(listen(resolver, address, port, silent)).rejects.toThrow('EADDRINUSE');
 });
 
-test('no pod has all connections', async () => {
+test('limits TCP connections per client address', async () => {
   const open = () => connect({ host: '127.0.0.1', port: at().port }).on('error', () => {});
   const held = Array.from({ length: 32 }, open);
   await Promise.all(held.map((socket) => new Promise((resolve) => socket.once('connect', resolve))));

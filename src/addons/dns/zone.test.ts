@@ -113,7 +113,7 @@ const svc = 'default.svc.cluster.local';
 const NODATA = 'NOERROR SOA';
 const NXDOMAIN = 'NXDOMAIN SOA';
 
-describe('names of the specification', () => {
+describe('records of the DNS service discovery specification', () => {
   const table: [string, keyof typeof TYPE, string[]][] = [
     // 2.2: schema version
     ['dns-version.cluster.local', 'TXT', ['dns-version.cluster.local 30 TXT 1.1.0']],
@@ -180,7 +180,7 @@ describe('names of the specification', () => {
   });
 });
 
-test('letter case does not matter, and comes back as it was asked', async () => {
+test("matches names case-insensitively and preserves the query's case", async () => {
   const name = 'WeB.dEfAuLt.SVC.Cluster.LOCAL';
   const message = encodeQuery(7, makeQuery(name.split('.')));
   const answer = await resolver.respond(message, 'udp');
@@ -188,11 +188,11 @@ test('letter case does not matter, and comes back as it was asked', async () => 
   expect(answer && decode(answer).answers?.[0]).toMatchObject({ name, data: '10.96.0.50' });
 });
 
-test('an alias that leads to itself ends', async () => {
+test('a CNAME loop terminates', async () => {
   expect((await ask(`circle.${svc}`, 'A')).length).toBeLessThan(10);
 });
 
-test('SRV answers bring the addresses of their targets', async () => {
+test("SRV responses include their targets' addresses as additional records", async () => {
   const bytes = await resolver.respond(encodeQuery(7, makeQuery(`_sql._tcp.db.${svc}`.split('.'), TYPE.SRV)), 'udp');
   const additionals = (bytes && decode(bytes).additionals) ?? [];
   expect(
@@ -210,7 +210,7 @@ test('SRV answers bring the addresses of their targets', async () => {
   );
 });
 
-test('names follow objects', async () => {
+test('records follow changes to Services and EndpointSlices', async () => {
   expect(await ask(`gone.${svc}`, 'A')).toEqual([NXDOMAIN]);
   cluster.put(endpointslices, makeSlice('gone', [{ ip: '10.244.3.3' }]));
   expect(await ask(`gone.${svc}`, 'A')).toEqual([`gone.${svc} 5 A 10.244.3.3`]);
@@ -224,7 +224,7 @@ test('names follow objects', async () => {
   expect(await ask('50.0.96.10.in-addr.arpa', 'PTR')).toEqual([NXDOMAIN]);
 });
 
-test('many endpoints: UDP takes what fits and says so, TCP takes all, EDNS decides how much fits', async () => {
+test('a large response is truncated to the EDNS size over UDP, and complete over TCP', async () => {
   const many = Array.from({ length: 200 }, (_, i) => ({ ip: `10.244.7.${i}` }));
   cluster.put(endpointslices, makeSlice('gone', many));
   const query = makeQuery(`gone.${svc}`.split('.'));

@@ -41,7 +41,7 @@ const running = (name: string) =>
   });
 
 describe('metrics.k8s.io', () => {
-  it('says what pods use, container by container', async () => {
+  it('reports pod usage per container', async () => {
     const { items } = await cluster.client.resource(podMetrics).list('default', { labelSelector: 'app=web' });
     expect(items).toMatchObject([
       {
@@ -60,19 +60,19 @@ describe('metrics.k8s.io', () => {
     expect([b?.metadata.name, others.length]).toEqual(['b', 0]);
   });
 
-  it('and nodes', async () => {
+  it('reports node usage', async () => {
     const { items } = await cluster.client.resource(nodeMetrics).list('');
     expect(items.map(({ metadata }) => metadata.name)).toEqual(['node-0', 'node-1']);
     expect(items.map(({ usage }) => usage)).toContainEqual({ cpu: '500m', memory: '128Mi' });
   });
 
-  it('says which pod there is not', async () => {
+  it('returns NotFound for a missing pod', async () => {
     const get = (name: string) => cluster.client.resource(podMetrics).get('default', name);
     await expect(get('gone')).rejects.toThrow('pods "gone" not found');
     expect((await get('a')).metadata.name).toBe('a');
   });
 
-  it('gives way to whoever registers for it, and comes back', async () => {
+  it('yields to a registered APIService, and resumes when it is deleted', async () => {
     const { client } = cluster;
     const listed = () =>
       client
@@ -102,7 +102,7 @@ describe('metrics.k8s.io', () => {
 });
 
 describe('an autoscaler', () => {
-  it('scales a Deployment by what its pods use, out of the box', async () => {
+  it('scales a Deployment by CPU usage without further setup', async () => {
     const labels = { app: 'busy' };
     const resources = { requests: { cpu: '100m' } };
     const annotations = { [usageAnnotations.cpu]: '90m' };
@@ -118,7 +118,7 @@ describe('an autoscaler', () => {
     await until(async () => (await replicas()) === 3);
   });
 
-  it('scales a custom resource that has a scale', async () => {
+  it('scales a custom resource with a scale subresource', async () => {
     const schema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } as const;
     const group = 'example.com';
     await cluster.client.resource(customresourcedefinitions).create('', {

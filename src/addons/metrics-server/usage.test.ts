@@ -16,7 +16,7 @@ const nodeOf = (node: Count, containers: Record<string, Count> = {}): NodeCount 
   pods: new Map([['ns/p', new Map(Object.entries(containers))]]),
 });
 
-it('reads what kubelets say', () => {
+it("parses the kubelet's resource metrics", () => {
   const text = `# HELP container_cpu_usage_seconds_total [STABLE] Cumulative cpu time
 # TYPE container_cpu_usage_seconds_total counter
 container_cpu_usage_seconds_total{container="c",namespace="ns",pod="p"} 2.5 1767225600000
@@ -36,7 +36,7 @@ resource_scrape_error 0
   });
 });
 
-it('tells what is used between two looks, or since the start of what is new', () => {
+it('computes usage between two samples, or since the start for new containers', () => {
   const before = nodeOf(count(0, 10), { old: count(0, 3, -100), restarted: count(0, 9, -100) });
   const now = nodeOf(count(10, 15), { old: count(10, 5, -100), restarted: count(10, 1, 5), young: count(10, 1, 8) });
   const { node, pods } = usageBetween(before, now);
@@ -52,7 +52,7 @@ it('tells what is used between two looks, or since the start of what is new', ()
   expect(usageBetween(before, nodeOf(count(10, 15), { other: count(10, 1) })).pods.size).toBe(0);
 });
 
-it('looks only when asked, and no more often than needed', async () => {
+it('scrapes only on demand, and caches the result', async () => {
   const clock = new FakeClock(start);
   let looks = 0;
   const meter = new NodeMeter(async () => {

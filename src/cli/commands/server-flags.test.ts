@@ -13,13 +13,13 @@ describe('skiff up --server-flag', () => {
     expect(() => parseServerFlag(text)).toThrow(words);
   });
 
-  it('names files from the root', () => {
+  it('makes file paths absolute', () => {
     expect(parseServerFlag('--token-auth-file=x')).toBe(`token-auth-file=${process.cwd()}/x`);
     expect(parseServerFlag('token-auth-file=')).toBe('token-auth-file=');
     expect(parseServerFlag('api-audiences=a,b')).toBe('api-audiences=a,b');
   });
 
-  it('is remembered until it is taken away', () => {
+  it('is stored until it is unset', () => {
     const stored = { ...resolveSettings(undefined, {}, { running: false }), serverFlags: ['a=1', 'b=2', 'b=3'] };
     const settle = (from: ClusterSettings, serverFlags?: readonly string[], running = false) =>
       resolveSettings(from, { serverFlags }, { running }).serverFlags;
@@ -30,7 +30,7 @@ describe('skiff up --server-flag', () => {
     expect(() => settle(stored, ['a=2'], true)).toThrow('stop it first: skiff down');
   });
 
-  it('is judged before anything starts where it says what load balancers get', () => {
+  it('validates load-balancer-ip-range before anything starts', () => {
     const settle = (range: string) =>
       resolveSettings(undefined, { serverFlags: [`load-balancer-ip-range=${range}`] }, { running: false });
     expect(settle('192.168.1.240/28').serverFlags).toHaveLength(1);

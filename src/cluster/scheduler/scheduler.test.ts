@@ -35,7 +35,7 @@ const create = (name: string, schedulerName: string) =>
     .create(namespace, { metadata: { name }, spec: { schedulerName, containers: [{ name: 'c', image: 'i' }] } });
 const nodeOf = async (name: string) => (await cluster.client.resource(pods).get(namespace, name)).spec.nodeName;
 
-test('only the holder of the configured lease places pods, and who does not take part in the election', async () => {
+test('only the lease holder and schedulers without leader election bind pods', async () => {
   const election = {
     resourceNamespace: namespace,
     resourceName: 'mine',
@@ -56,7 +56,7 @@ test('only the holder of the configured lease places pods, and who does not take
   await Promise.all([second.stop(), third.stop()]);
 });
 
-test('what is wrong is said at the start', async () => {
+test('reports configuration errors at startup', async () => {
   await expect(start('s', { leaseDuration: '5s' })).rejects.toThrow(
     'leaderElection.leaseDuration: Invalid value: "5s": must be greater than `RenewDeadline`',
   );

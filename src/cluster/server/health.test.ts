@@ -11,7 +11,7 @@ async function failing(health: ServerHealth, path: HealthPath, store = { get: as
   return failed;
 }
 
-test('a server is alive before it is ready, and while it stops', async () => {
+test('/livez passes before readiness and during shutdown', async () => {
   let synced = false;
   const health = new ServerHealth({ health: () => (synced ? undefined : Promise.reject(new Error('not synced'))) });
   expect(await failing(health, '/readyz')).toEqual(['informer-sync', 'poststarthook/bootstrap-controller']);

@@ -58,7 +58,7 @@ test('Services should find a service from listing all namespaces', async () => {
   expect(items.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`)).toContain('default/kubernetes');
 });
 
-test('servers that come and go are among the endpoints while they are there', async () => {
+test('the endpoints follow API servers that join and leave', async () => {
   servers = ['192.0.2.1', '192.0.2.2'];
   controller.enqueue();
   await settled();
@@ -69,7 +69,7 @@ test('servers that come and go are among the endpoints while they are there', as
   expect(await read()).toEqual(well);
 });
 
-test('what is deleted comes back', async () => {
+test('recreates the deleted Service, Endpoints and EndpointSlice', async () => {
   expect(await read()).toEqual(well);
   await f.client.resource(services).delete('default', 'kubernetes');
   await f.client.resource(endpoints).delete('default', 'kubernetes');
@@ -78,7 +78,7 @@ test('what is deleted comes back', async () => {
   expect(await read()).toEqual(well);
 });
 
-test('what is changed is put right, and what somebody added beside it stays', async () => {
+test('reverts changes but keeps added labels', async () => {
   const damage = (body: object) => ['default', 'kubernetes', { type: 'merge', body }] as const;
   const ports = [{ name: 'x', port: 80 }];
   const metadata = { labels: { mine: 'yes' } };

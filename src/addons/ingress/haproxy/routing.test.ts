@@ -378,7 +378,7 @@ describe.skipIf(!hasHaproxy)('TLS and TCP', () => {
     await expect(visit('unknown')).rejects.toThrow();
   });
 
-  test('TCP', async () => {
+  test('forwards TCP connections, and fails them without a valid backend', async () => {
     await apply(listener({ protocol: 'TCP', route: { source, backends: [to('c')] } }));
     expect(await reach('/')).toBe('c');
     await apply(listener({ protocol: 'TCP', route: { source, backends: [{}] } }));
