@@ -28,8 +28,8 @@ interface Pending extends KubeObject {
 }
 
 /**
- * An API that is nothing but a map of objects and their watchers: it checks nothing, fills in nothing and keeps nothing.
- * What a scheduler needs beside it is the scheduler's own.
+ * A minimal API: a map of objects and their watchers, without validation, defaulting or persistence. It isolates the
+ * scheduler's own cost.
  */
 export class BareApi implements Client {
   readonly #tables = new Map<string, Table>();
@@ -94,7 +94,7 @@ class BareResource implements ResourceClient<KubeObject> {
     const serial = this.#serial();
     const { generateName, name = `${generateName}${serial}` } = draft.metadata ?? {};
     const { spec = {}, status = {} } = draft as Pending;
-    // What is sent is taken as it is.
+    // No validation or defaulting.
     const object = {
       ...draft,
       apiVersion: apiVersionOf(this.type),
@@ -108,11 +108,11 @@ class BareResource implements ResourceClient<KubeObject> {
         generation: 1,
         creationTimestamp: '2026-01-01T00:00:00Z',
       },
-      // As if each had come from elsewhere.
+      // Copy the spec, as if each object had been decoded separately.
       spec: { ...spec },
       status,
     } as KubeObject;
-    // Nobody reads events.
+    // Events are not stored, since nothing reads them.
     return this.type.resource === 'events' ? stamped(object, 0) : this.#put('ADDED', object);
   }
 
@@ -124,7 +124,7 @@ class BareResource implements ResourceClient<KubeObject> {
     return this.update(object);
   }
 
-  /** Knows the one kind of patch that the scheduler sends. */
+  /** Supports only the patch that the scheduler sends. */
   async patch(namespace: string, name: string, patch: Patch): Promise<KubeObject> {
     const object: Pending = await this.get(namespace, name);
     const status = 'body' in patch && 'status' in patch.body ? patch.body.status : {};
@@ -144,7 +144,7 @@ class BareResource implements ResourceClient<KubeObject> {
     }
   }
 
-  /** A binding: nothing else is created there. */
+  /** The only subresource created here is a binding. */
   async createSubresource<S extends object, R>(namespace: string, name: string, _: string, body: S): Promise<R> {
     const object: Pending = await this.get(namespace, name);
     if (object.spec?.nodeName) throw errors.conflict(this.type, name, 'the pod is already bound');

@@ -20,18 +20,18 @@ const SCHEDULED_PODS = 10_000;
 const DEFINITIONS = 1_000;
 /** A quarter each of pods and of three other kinds. */
 const NAMESPACED = 20_000;
-/** Definitions are posted as an installer would, few at a time. */
+/** CRDs are created a few at a time, as an installer would. */
 const DEFINITIONS_IN_FLIGHT = 16;
-/** Memory is read when the server has had so long to come to rest. */
+/** Idle time before memory is measured. */
 const REST_MS = 10_000;
 const STARTS = 3;
 
-/** From the first of many writes to the last event that the last watcher had. */
+/** Measures from the first write until every watcher has received the last event. */
 async function watch(url: string): Promise<number> {
   const client = new Client(url);
   await createNamespace(client, 'watched');
   const path = `/api/v1/namespaces/watched/configmaps`;
-  // A new namespace has one config map, with the cluster's certificate.
+  // A new namespace already has the kube-root-ca.crt ConfigMap.
   const { body } = await client.request('GET', path);
   client.close();
   const present = (body.toString().match(/"uid"/g) ?? []).length;
@@ -42,7 +42,7 @@ async function watch(url: string): Promise<number> {
   return (WATCHERS * WATCHED_WRITES * 1000) / milliseconds;
 }
 
-/** How long it takes from the start of `work` until so many watchers had so many events together, in milliseconds. */
+/** Milliseconds from the start of `work` until the watchers have received the expected total of events. */
 async function untilSeen(
   url: string,
   path: string,

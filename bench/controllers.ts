@@ -1,8 +1,7 @@
 /**
- * The life of one large Deployment: API server, controllers, scheduler, simulated nodes and store (in memory) in this
- * process, no HTTP and no disk. Then what 10,000 Deployments at rest cost.
- * node bench/controllers.ts [REPLICAS] [NODES] [IDLE] [exposed]
- * `exposed`: behind a Service and with a disruption budget.
+ * Measures the lifecycle of one large Deployment, then the cost of 10,000 idle Deployments. The API server,
+ * controllers, scheduler, simulated nodes and store run in this process, without HTTP or disk. Usage: node
+ * bench/controllers.ts [REPLICAS] [NODES] [IDLE] [exposed]. `exposed` adds a Service and a PodDisruptionBudget.
  */
 import { type Deployment, deployments } from '../src/api/apps/v1.gen.ts';
 import { pods, services } from '../src/api/core/v1.gen.ts';
@@ -36,7 +35,7 @@ const seen = { deployments: informers.informer(deployments), pods: informers.inf
 informers.start();
 await informers.waitForSync();
 
-/** Resolves when the Deployment is as wanted. */
+/** Resolves when the Deployment satisfies `wanted`. */
 function until(wanted: (deployment: Deployment) => boolean): Promise<void> {
   return new Promise((resolve) => {
     const look = (object: Deployment) => {
@@ -64,7 +63,7 @@ async function measure(what: string, work: () => Promise<void>): Promise<void> {
   );
 }
 
-/** What Deployments without work cost, once each has been looked at. */
+/** Measures idle Deployments after each has been reconciled once. */
 async function rest(): Promise<void> {
   const names = Array.from({ length: IDLE }, (_, i) => `idle-${i}`).values();
   await Promise.all(

@@ -9,7 +9,7 @@ const SERVED_WITHIN_MS = 120_000;
 const indices = Array.from({ length: FIELDS }, (_, i) => i);
 const isText = (i: number): boolean => i % 2 === 0;
 
-/** Half of the fields are texts, half are numbers; each rule reads two of either. */
+/** Half of the fields are strings and half are numbers; each rule reads two of either. */
 const spec = {
   type: 'object',
   required: indices.map((i) => `f${i}`),
@@ -41,7 +41,7 @@ function definition(plural: string, kind: string): object {
   };
 }
 
-/** Installs so many definitions, and waits until discovery and the resources themselves tell that all are served. */
+/** Installs `count` CRDs, and waits until all are in discovery and served. */
 export async function installDefinitions(client: Client, count: number, inFlight: number): Promise<void> {
   const name = (i: number) => `bench${i}`;
   await createAll(client, DEFINITIONS, count, Math.min(inFlight, count), (i) => definition(name(i), `Bench${i}`));

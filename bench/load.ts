@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { TOKEN } from './server.ts';
 
 /**
- * Sends a request so many times with h2load and tells how many a second were answered. Any answer but 2xx fails.
- * `inFlight` requests are under way at any time, over up to four connections.
+ * Sends a request `count` times with h2load and returns requests per second. Any non-2xx response fails the run.
+ * `inFlight` requests run concurrently, over up to four connections.
  */
 export async function load(url: string, count: number, inFlight: number, body?: object): Promise<number> {
   return count / (await secondsOf(url, count, inFlight, Math.min(4, inFlight), body));
@@ -55,7 +55,7 @@ export interface Answer {
   readonly body: Buffer;
 }
 
-/** A plain HTTP/2 client: one connection, answers as they come. */
+/** A minimal HTTP/2 client with one connection. */
 export class Client {
   readonly #session: ClientHttp2Session;
 
@@ -63,7 +63,7 @@ export class Client {
     const settings = { initialWindowSize: 2 ** 24 };
     this.#session = connect(url, { rejectUnauthorized: false, settings });
     this.#session.on('connect', () => this.#session.setLocalWindowSize(2 ** 26));
-    // Requests under way report the loss of the connection themselves.
+    // Requests in flight report a lost connection themselves.
     this.#session.on('error', () => {});
   }
 
@@ -91,7 +91,7 @@ export class Client {
     if (status !== 201) throw new Error(`POST ${path}: ${status} ${body.toString().slice(0, 500)}`);
   }
 
-  /** Follows an answer that does not end; resolves when its headers are there. */
+  /** Reads a streaming response; resolves when its headers arrive. */
   follow(path: string, data: (chunk: Buffer) => void, onEnd?: () => void): Promise<void> {
     return new Promise((resolve, reject) => {
       const stream = this.#open('GET', path);
@@ -120,7 +120,7 @@ export class Client {
   }
 }
 
-/** Creates objects with so many requests under way. */
+/** Creates objects with bounded concurrency. */
 export async function createAll(
   client: Client,
   path: string,

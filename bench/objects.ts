@@ -1,4 +1,4 @@
-/** What the benchmark makes. Names come from generateName, since h2load sends the same body every time. */
+/** The benchmark's objects use generateName, since h2load sends the same body every time. */
 export const configMap = {
   apiVersion: 'v1',
   kind: 'ConfigMap',
@@ -24,7 +24,7 @@ const container = (name: string) => ({
   readinessProbe: { httpGet: { path: '/healthz', port: 'http' } },
 });
 
-/** About 7.6 kB as the server stores it, a third of that managedFields: 38 MB for 5,000, as in the table. Nobody schedules it. */
+/** About 7.6 kB as stored, a third of it managedFields: 38 MB for 5,000, as in the table. It is never scheduled. */
 export const pod = {
   apiVersion: 'v1',
   kind: 'Pod',
@@ -42,7 +42,7 @@ interface Variable {
   readonly spec?: { readonly containers: readonly ReturnType<typeof container>[] };
 }
 
-/** One of as many as are wanted, of the same size: what is owned differs too, since variables are known by name. */
+/** The i-th variant, of the same size. Its managedFields differ too, since env entries are keyed by name. */
 export function variantOf({ metadata, data, spec, ...rest }: Variable, i: number): object {
   const containers = spec?.containers.map(({ env, ...others }) => ({
     ...others,
@@ -56,7 +56,7 @@ export function variantOf({ metadata, data, spec, ...rest }: Variable, i: number
   };
 }
 
-/** What a scheduler benchmark schedules: small, and indifferent to taints, since no kubelet renews the nodes' leases. */
+/** The pod for scheduler benchmarks. It tolerates taints, since no kubelet renews the nodes' Leases. */
 export const smallPod = {
   apiVersion: 'v1',
   kind: 'Pod',

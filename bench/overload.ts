@@ -1,7 +1,7 @@
 /**
- * Whether those who come first stay first when the server is asked for more than it can do: a node renews its lease
- * while many ordinary users read, list and write without a pause. Prints the node's latencies with the server idle and
- * overloaded, what became of the users' requests, and the server's memory. SECONDS: how long each part takes.
+ * Checks that high-priority requests stay fast under overload: a node renews its Lease while many ordinary users get,
+ * list and write continuously. Prints the node's latencies when idle and overloaded, the outcomes of the users'
+ * requests, and the server's memory. SECONDS is the duration of each phase.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -11,10 +11,10 @@ import { join } from 'node:path';
 import { residentBytes, Server, TOKEN } from './server.ts';
 
 const SECONDS = Number(process.argv[2] ?? 10);
-/** Of each sort of load; together several times what one event loop can answer. */
+/** Clients per kind of load. Together they are several times what one event loop can serve. */
 const CLIENTS = Number(process.argv[3] ?? 10);
 const IN_FLIGHT = 25;
-/** Between two renewals (milliseconds). */
+/** Interval between Lease renewals. */
 const PAUSE_MS = 10;
 
 const users = ['low-1', 'low-2', 'low-3', 'low-4'];
@@ -115,7 +115,7 @@ async function send(method: string, path: string, body: object): Promise<void> {
   if (status >= 300) throw new Error(`${method} ${path}: ${status} ${text}`);
 }
 
-/** Reads and renews the lease for a while; the latencies in milliseconds, the least first. */
+/** Reads and renews the Lease repeatedly. Returns the latencies in milliseconds, in ascending order. */
 async function renewals(seconds = SECONDS): Promise<{ readonly reads: number[]; readonly writes: number[] }> {
   const path = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/bench';
   const client = session();
@@ -139,7 +139,7 @@ async function renewals(seconds = SECONDS): Promise<{ readonly reads: number[]; 
   return { reads: reads.sort((a, b) => a - b), writes: writes.sort((a, b) => a - b) };
 }
 
-/** Users who read one object, list, and write, until they are stopped; a line about each sort. */
+/** Runs get, list and write load until it is stopped. Returns a summary line for each. */
 async function overload(): Promise<string[]> {
   const body = join(directory, 'body.json');
   writeFileSync(body, JSON.stringify({ metadata: { generateName: 'n-' }, data: { text: 'x'.repeat(500) } }));
@@ -162,7 +162,7 @@ async function overload(): Promise<string[]> {
 function h2load(args: readonly string[]): Promise<string> {
   return new Promise((resolve) => {
     const size = ['-D', String(SECONDS + 4), '-c', String(CLIENTS), '-m', String(IN_FLIGHT)];
-    // Behind the one that is measured: clients that wait for the processor say nothing about the server.
+    // Lower priority than the measured client, whose wait for the CPU would otherwise count as server latency.
     const child = spawn('chrt', ['--other', '0', 'nice', '-n', '15', 'h2load', ...size, ...args], {
       stdio: ['ignore', 'pipe', 'pipe'],
     });

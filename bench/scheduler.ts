@@ -5,10 +5,10 @@ import { nodeFlags } from '../src/supervisor/process.ts';
 import type { Measured } from './workload-run.ts';
 import { titleOf, workloads } from './workloads.ts';
 
-/** Room for a million pods, whatever V8 would allow itself on this machine. */
+/** Enough heap for a million pods, regardless of V8's default on this machine. */
 const LARGE_HEAP = '--max-old-space-size=12288';
 
-/** In a process of its own with the server's flags, so that no run meets what another has left. Undefined: it failed. */
+/** Runs in a new process with the server's flags, so that runs do not affect each other. Undefined on failure. */
 function measure(args: readonly string[], flags: readonly string[] = []): Measured | undefined {
   const { stdout, status } = spawnSync(
     process.execPath,
@@ -29,7 +29,7 @@ function printHead(texts: readonly string[], numbers: readonly string[]): void {
   printRow(...texts.map(() => '---'), ...numbers.map(() => '---:'));
 }
 
-/** Pods a second for the workloads of these names, or for all. */
+/** Prints pods per second for the named workloads, by default all. */
 export function printWorkloads(names: readonly string[]): void {
   const known = new Set(workloads.map(({ name }) => name));
   const unknown = names.filter((name) => !known.has(name));
@@ -52,7 +52,7 @@ export function printWorkloads(names: readonly string[]): void {
 /** More nodes for the same pods, then more pods on the same nodes. */
 const SIZES = ['5000x100000', '25000x100000', '100000x100000', '100000x300000', '100000x1000000'];
 
-/** Rate and peak memory of SchedulingBasic in sizes that are written NODESxPODS. */
+/** Prints the rate and peak memory of SchedulingBasic for sizes given as NODESxPODS. */
 export function printScale(sizes: readonly string[]): void {
   if (!sizes.every((size) => /^\d+x\d+$/.test(size))) {
     console.error(`sizes are written NODESxPODS, as in ${SIZES[0]}`);

@@ -20,7 +20,7 @@ export interface ControlPlane {
   stop(): Promise<void>;
 }
 
-/** A control plane of its own on a free port, with its data in a directory that goes with it. */
+/** A control plane on a free port, with a temporary data directory. */
 export class Server implements ControlPlane {
   readonly url: string;
   readonly readyAfterMs: number;

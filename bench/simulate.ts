@@ -1,4 +1,5 @@
-// node bench/simulate.ts [FLAG...]: what `skiff simulate` with these flags (default --nodes 5000) and its server cost at rest.
+// node bench/simulate.ts [FLAG...]: measures the idle cost of `skiff simulate` with these flags (default --nodes 5000)
+// and of its server.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -6,10 +7,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { nodeFlags } from '../src/supervisor/process.ts';
 import { PROGRAM, residentBytes, Server } from './server.ts';
 
-/** Two rounds of heartbeats: once to come to rest, once to measure. */
+/** One round of heartbeats. The first is a warm-up and the second is measured. */
 const SECONDS = 40;
 
-/** User and system time, which Linux counts in hundredths. */
+/** User and system time, which Linux counts in hundredths of a second. */
 function cpuSeconds(pid: number): number {
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? [];
   return (Number(fields[11]) + Number(fields[12])) / 100;

@@ -1,4 +1,7 @@
-/** Loaded into a server (NODE_OPTIONS=--import): tells whoever connects how long the event loop was held since the last time. */
+/**
+ * Loaded into a server with NODE_OPTIONS=--import. Reports to each client how long the event loop was blocked since the
+ * previous connection.
+ */
 import { rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { performance } from 'node:perf_hooks';

@@ -1,7 +1,6 @@
 /**
- * How long the server's event loop is held, at most, by each of the requests that take it the longest:
- * node bench/stalls.ts [PODS]. The time that its thread worked in a row is what the server answers for; the time that
- * passed holds what other processes took of the processor, too.
+ * Measures the longest event loop stall caused by each of the most expensive requests: node bench/stalls.ts [PODS].
+ * Thread CPU time is the server's own cost; wall time also includes CPU taken by other processes.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -18,7 +17,7 @@ process.env.STALL_PROBE = probe;
 process.env.NODE_OPTIONS = `--import ${join(import.meta.dirname, 'stall-probe.ts')}`;
 
 interface Stall {
-  /** Milliseconds on the clock, and of the thread's own work. */
+  /** Wall time and thread CPU time, in milliseconds. */
   readonly elapsed: number;
   readonly busy: number;
 }

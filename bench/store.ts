@@ -1,7 +1,6 @@
 /**
- * What the embedded store does by itself: node bench/store.ts [millions of updates for the file test].
- *
- * Writes are made by 128 writers that each wait for their write to be durable, as 128 requests in flight do.
+ * Benchmarks the embedded store alone: node bench/store.ts [millions of updates for the file test]. 128 writers each
+ * wait for their write to be durable, like 128 requests in flight.
  */
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -28,7 +27,7 @@ async function rate(count: number, run: (i: number) => Promise<unknown>): Promis
   return `${Math.round((count / (performance.now() - start)) * 1000).toLocaleString('en')}/s`;
 }
 
-/** The longest the event loop was held while `run` ran. */
+/** The longest event loop stall during `run`. */
 async function longestTurn<T>(run: () => Promise<T>): Promise<{ result: T; ms: number }> {
   let ms = 0;
   let last = performance.now();

@@ -1,6 +1,6 @@
 /**
- * A process of its own for the benchmark's watches, so that reading them does not slow down what writes: opens so
- * many watches of a path, says "ready", and says "done" with the time when they have had so many events together.
+ * Runs the benchmark's watches in a separate process, so that reading them does not slow the writers. Opens the
+ * watches, reports "ready", and reports "done" with the time once they have received the expected total of events.
  */
 import { Client } from './load.ts';
 

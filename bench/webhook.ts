@@ -1,6 +1,7 @@
 /**
- * What a validating webhook adds to a create beside its own time: node bench/webhook.ts [CREATES]. Config maps are
- * created one at a time without and with a webhook, and the webhook is asked as often by itself; then 128 at a time.
+ * Measures the overhead of a validating webhook on a create, beyond the webhook's own time: node bench/webhook.ts
+ * [CREATES]. Creates ConfigMaps sequentially without and with the webhook, calls the webhook directly as often, then
+ * repeats with 128 in flight.
  */
 
 import { WebhookClient } from '../src/component-base/webhook/client.ts';
@@ -19,14 +20,14 @@ const webhook = await startWebhook(() => ({ response: { allowed: true } }));
 const server = await Server.start();
 const client = new Client(server.url);
 
-/** Milliseconds that one of `count` takes, `inFlight` at a time. */
+/** Milliseconds per create, with `inFlight` at a time. */
 async function creates(inFlight: number): Promise<number> {
   const start = performance.now();
   await createAll(client, maps, count, inFlight, () => configMap);
   return (performance.now() - start) / count;
 }
 
-/** The same of the webhook alone, over a connection that is kept. */
+/** Milliseconds per direct webhook call, over a kept-alive connection. */
 async function alone(): Promise<number> {
   const caller = new WebhookClient(() => {
     throw new Error('it has a URL');

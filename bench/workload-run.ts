@@ -20,20 +20,20 @@ import { deepFreeze } from '../src/schema/json/freeze.ts';
 import { node, type PodsStep, type Step, type Workload } from './workloads.ts';
 
 const IN_FLIGHT = 128;
-/** A run in which no pod is bound for so long has failed. */
+/** A run fails if no pod is bound for this long. */
 const STALLED_MS = 120_000;
 const DELAYED = 'delayed';
 
 export interface Measured {
-  /** Pods a second, from the first create until a watch has shown the last one on its node. */
+  /** Pods per second, from the first create until a watch shows the last pod bound. */
   readonly rate: number;
-  /** The most that the process has had resident. */
+  /** Peak RSS. */
   readonly megabytes: number;
-  /** Of this process' main thread, for each pod. */
+  /** Main thread CPU time per pod. */
   readonly cpuMicroseconds: number;
 }
 
-/** Goes through a workload's steps. `informers` are the scheduler's, so that nothing is watched twice. */
+/** Runs a workload's steps. It shares the scheduler's `informers`, so that nothing is watched twice. */
 export async function runWorkload(
   { steps, threshold = 0 }: Workload,
   client: Client,
@@ -50,7 +50,7 @@ export async function runWorkload(
 class Run {
   readonly #client: Client;
   readonly #threshold: number;
-  /** What is done each time that so many pods have been bound. */
+  /** Tasks that run each time another `pods` pods have been bound. */
   readonly #periodic: { readonly pods: number; readonly start: () => void }[] = [];
   /** Pods that are still to be bound, by namespace. */
   readonly #wanted = new Map<string, number>();
@@ -70,7 +70,7 @@ class Run {
         if (--this.#missing === 0) this.#finished();
       },
     });
-    // No controller binds claims here. Where the scheduler chose a volume, this does.
+    // Stands in for the PersistentVolume controller: binds the volumes that the scheduler chose.
     informers.informer(persistentvolumes).addHandler({
       onUpdate: (before, volume) => {
         if (!before.spec.claimRef && volume.spec.claimRef) void this.#bindClaim(volume);
@@ -128,7 +128,7 @@ class Run {
       for (let i = 0; i < count; i++) this.#wanted.set(namespaceOf(i), (this.#wanted.get(namespaceOf(i)) ?? 0) + 1);
       this.#missing = count;
     }
-    // As controllers do, so that the API server knows a template again; over HTTP it does so by the bytes.
+    // Freeze the template, as controllers do, so that the API server recognizes it. Over HTTP it compares bytes.
     if (typeof pod !== 'function') deepFreeze(pod);
     const cpu = process.threadCpuUsage();
     const start = performance.now();
@@ -158,7 +158,7 @@ class Run {
     clearInterval(timer);
   }
 
-  /** A claim and its volume, bound to each other unless the scheduler is to choose. Returns the claim's name. */
+  /** Creates a claim and its volume, pre-bound unless binding is delayed. Returns the claim's name. */
   async #makeClaim(namespace: string, source: Draft<PersistentVolume['spec']>, isDelayed?: true): Promise<string> {
     const name = `claim-${++this.#claims}`;
     const volumeName = `volume-${this.#claims}`;
@@ -222,7 +222,7 @@ class Run {
     });
   }
 
-  /** Returns what deletes it again. */
+  /** Returns a function that deletes the object. */
   async #make<T extends KubeObject>(type: ResourceType<T>, namespace: string, draft: Draft<T>) {
     const resource = this.#client.resource(type);
     const { metadata } = await resource.create(namespace, draft);
@@ -239,8 +239,8 @@ class Run {
   }
 
   /**
-   * By the clock, a run would be over before it is first disturbed. So time is counted in pods: `work` is done once for as
-   * many as a scheduler at upstream's threshold binds in `ms`.
+   * A run could end before a timer first fires, so the interval is counted in pods: `work` runs once per as many pods
+   * as a scheduler at upstream's threshold binds in `ms`.
    */
   #every(ms: number, work: () => Promise<void>): void {
     let last = Promise.resolve();

@@ -1,8 +1,7 @@
 /**
- * Runs one workload of workloads.ts and prints what was measured as JSON; this is the process to profile.
- *   node bench/workload.ts NAME [--alone] [--nodes NODES] [--pods PODS]
- * The API server and its store on disk share the scheduler's thread; `--alone` has an API that is nothing but a map in
- * their place. There is no HTTP.
+ * Runs one workload of workloads.ts and prints the result as JSON; this is the process to profile. Usage: node
+ * bench/workload.ts NAME [--alone] [--nodes NODES] [--pods PODS]. The API server and its on-disk store share the
+ * scheduler's thread, without HTTP. `--alone` replaces them with a minimal in-memory API.
  */
 import { generateKeyPairSync } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -32,7 +31,10 @@ const { values, positionals } = parseArgs({
   },
 });
 
-/** Without the plugins that upstream's benchmark turns off: pods may name their priority, and need no account. */
+/**
+ * Disables the admission plugins that upstream's benchmark disables, so pods may set their priority and need no service
+ * account.
+ */
 async function apiServer(): Promise<(userAgent: string) => Client> {
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   const path = mkdtempSync(join(process.env.BENCH_DIR ?? tmpdir(), 'skiff-bench-'));

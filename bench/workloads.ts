@@ -8,13 +8,13 @@ import type {
 } from '../src/api/core/v1.gen.ts';
 import type { Draft } from '../src/api/machinery/resource.ts';
 
-/** What is done in turn; kube-scheduler's benchmarks call them opcodes. `i` counts the objects of a step. */
+/** A workload step, called an opcode in kube-scheduler's benchmarks. `i` is the index of an object in the step. */
 export type Step =
   | { readonly nodes: number; readonly node?: (i: number) => Draft<Node>; readonly volumesPerNode?: number }
   | { readonly namespaces: readonly string[]; readonly labels?: Readonly<Record<string, string>> }
   | { readonly service: Draft<Service>; readonly namespace: string }
   | PodsStep
-  /** Makes one of each, again and again; `recreate` deletes them every other time instead. */
+  /** Repeatedly creates one of each object; `recreate` alternates between creating and deleting them. */
   | {
       readonly churn: readonly (Draft<Node> | Draft<Pod> | Draft<Service>)[];
       readonly everyMs: number;
@@ -25,11 +25,11 @@ export type Step =
 export interface PodsStep {
   readonly pods: number;
   readonly pod: Draft<Pod> | ((i: number) => Draft<Pod>);
-  /** Default: one of the step's own, "namespace-" and its number. */
+  /** Default: "namespace-" and the step's number. */
   readonly namespace?: string | ((i: number) => string);
-  /** The clock runs from the first create until the last pod has its node. */
+  /** Timed from the first create until the last pod is bound. */
   readonly measured?: true;
-  /** Nobody waits for them to be bound. */
+  /** The step does not wait for them to be bound. */
   readonly pending?: true;
   /** Each has a claim of its own, on this kind of volume. */
   readonly volume?: Draft<PersistentVolume['spec']>;
@@ -41,7 +41,7 @@ export interface Workload {
   readonly name: string;
   /** Upstream's name of the size. */
   readonly size: string;
-  /** Pods a second with which upstream's run passes. */
+  /** Upstream's pass threshold, in pods per second. */
   readonly threshold?: number;
   readonly steps: readonly Step[];
 }
@@ -70,7 +70,7 @@ const lightPod = pod(light);
 const colored = (color: string, spec: Draft<Pod['spec']>): Draft<Pod> => pod({ ...small, ...spec }, { color });
 
 const gated = { schedulingGates: [{ name: 'test.k8s.io/hold' }] };
-/** There is no kubelet that would let them go. */
+/** No kubelet is running to finish a graceful deletion. */
 const atOnce = { terminationGracePeriodSeconds: 0 };
 const lowPriority = pod({ ...sized('900m'), ...atOnce });
 const highPriority = pod({ ...sized('3'), priority: 10 });
@@ -136,13 +136,13 @@ const spreading = (constraint: Draft<TopologySpreadConstraint>, spec = small) =>
 const inTree = { awsElasticBlockStore: { volumeID: 'volume' } };
 const csi = { csi: { driver: 'ebs.csi.aws.com', volumeHandle: 'volume' } };
 
-/** Some pods first, then those that are measured, in two namespaces that know each other. */
+/** Initial pods, then the measured ones, in two namespaces that their affinity terms both cover. */
 const alike = (before: number, measured: number, template: Draft<Pod>, then = template): readonly Step[] => [
   { namespaces: ['sched-0', 'sched-1'] },
   { pods: before, pod: template, namespace: 'sched-0' },
   { pods: measured, pod: then, namespace: 'sched-1', measured: true },
 ];
-/** The pods before are in a hundred namespaces of one team. */
+/** The initial pods are spread over a hundred namespaces of one team. */
 const inTeams = (each: number, measured: number, template: Draft<Pod>): readonly Step[] => {
   const names = Array.from({ length: 100 }, (_, i) => `init-ns-${i}`);
   return [
@@ -153,7 +153,7 @@ const inTeams = (each: number, measured: number, template: Draft<Pod>): readonly
 };
 
 /**
- * Those of test/integration/scheduler_perf in kubernetes/kubernetes in the size that upstream judges, by its names.
+ * The workloads of Kubernetes' scheduler_perf, with upstream's names and the sizes for which it sets thresholds.
  * https://github.com/kubernetes/kubernetes/tree/master/test/integration/scheduler_perf
  */
 export const workloads: readonly Workload[] = [
@@ -522,7 +522,7 @@ export const workloads: readonly Workload[] = [
     size: '20000Nodes_20000Pods',
     steps: [nodes(20_000), { pods: 20_000, pod: pod(sized('3')), measured: true }],
   },
-  // Not upstream's. No two pods ask for the same, so that nothing that was worked out for one serves another.
+  // Not from upstream. Every pod has different requests, so no cached result can be reused.
   {
     name: 'UnlikePods',
     size: '5000Nodes_20000Pods',

@@ -11,9 +11,8 @@ import { nodeVersionGuard } from './node-version-guard.ts';
 const require = createRequire(import.meta.url);
 
 /**
- * An import statement of one of Node's modules makes Node look at everything that the module exports, and some of that
- * is loaded only then: an HTTP client (30 ms), Web Crypto, text decoders (20 ms). Asked for in this way, only what is
- * used is loaded.
+ * Importing a Node built-in module evaluates all of its exports, including lazily loaded ones: an HTTP client (30 ms),
+ * Web Crypto, text decoders (20 ms). This plugin loads only the exports that are used.
  */
 const lazyBuiltins: Plugin = {
   name: 'lazy-builtins',
@@ -23,7 +22,7 @@ const lazyBuiltins: Plugin = {
     );
     onLoad({ filter: /.*/, namespace: 'lazy-builtins' }, ({ path }) => {
       const names = Object.keys(require(path)).filter((name) => /^[A-Za-z]\w*$/.test(name) && name !== 'default');
-      // What nobody imports is left out, since asking for it is said to do nothing else.
+      // The PURE annotation lets the bundler drop unused exports.
       const exported = names.map(
         (name, i) => `const x${i} = /* @__PURE__ */ get(${JSON.stringify(name)}); export { x${i} as ${name} };`,
       );

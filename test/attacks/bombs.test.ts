@@ -8,7 +8,7 @@ beforeAll(async () => {
   await target.done('POST', CONFIG_MAPS, { metadata: { name: 'there' }, data: { a: 'b' } });
 });
 afterAll(() => target[Symbol.asyncDispose]());
-/** Whatever was sent: the server is there for others, and its objects are what they are in any JavaScript program. */
+/** After each attack the server must still respond, and Object.prototype must be unpolluted. */
 afterEach(async () => {
   expect((await target.done('GET', `${CONFIG_MAPS}/there`)).data).toEqual({ a: 'b' });
   expect(({} as Record<string, unknown>).polluted).toBeUndefined();

@@ -4,7 +4,7 @@ import { testAuthority } from '../support/x509-testing.ts';
 import { type Somebody, startTarget, type Target } from './target.ts';
 
 type Attempt = readonly [what: string, method: string, path: string, body: unknown, headers?: Record<string, string>];
-/** With one look for attempts of each length. */
+/** Turns tuples of different lengths into objects of one shape. */
 const attempts = (...list: readonly Attempt[]) =>
   list.map(([what, method, path, body, headers]) => ({ what, method, path, body, headers }));
 

@@ -26,7 +26,7 @@ function frame(type: number, flags: number, stream: number, payload: Buffer): Bu
   return Buffer.concat([header, payload]);
 }
 const none = Buffer.alloc(0);
-/** GET / of https, by HPACK's static table, with an Authorization that is wrong. */
+/** GET / over https from HPACK's static table, with an invalid Authorization header. */
 const get = Buffer.concat([Buffer.from([0x82, 0x84, 0x87, 0x0f, 0x08, 1]), Buffer.from('x')]);
 const uint32 = (value: number) => {
   const bytes = Buffer.alloc(4);
@@ -34,7 +34,7 @@ const uint32 = (value: number) => {
   return bytes;
 };
 
-/** Somebody else is served meanwhile. */
+/** Checks that another client is still served. */
 const othersAreServed = async () => {
   for (let i = 0; i < 5; i++) await target.done('GET', '/api/v1/namespaces/default');
 };
@@ -81,7 +81,7 @@ describe('HTTP/2 frame floods', () => {
     raw.socket.write(Buffer.concat([PREFACE, frame(frameType.settings, 0, 0, none)]));
     for (let i = 0; i < 20_000 && !raw.closed; i += 500) {
       const batch = Buffer.concat(Array.from({ length: 500 }, (_, j) => make(i + j)));
-      // Whoever does not read what the server says is not waited for.
+      // Stop waiting for the write if the server closes the connection.
       await Promise.race([new Promise<void>((resolve) => raw.socket.write(batch, () => resolve())), raw.ended]);
     }
     await othersAreServed();
@@ -93,7 +93,7 @@ describe('HTTP/2 frame floods', () => {
     const value = Buffer.alloc(4000, 'x');
     const length = Buffer.from([0x7f, ((4000 - 127) & 0x7f) | 0x80, (4000 - 127) >> 7]);
     const large = Buffer.concat([Buffer.from([0x40, 1]), Buffer.from('a'), length, value]);
-    // Index 62: what was put into the table last.
+    // Index 62 is the newest entry of the dynamic table.
     const block = Buffer.concat([get, large, Buffer.alloc(12_000, 0x80 | 62)]);
     raw.socket.write(frame(frameType.headers, flag.endHeaders | flag.endStream, 1, block));
     await othersAreServed();

@@ -1,4 +1,4 @@
-/** What large requests are answered with. What they cost is measured by ../growth. */
+/** Tests the responses to large requests. ../growth measures their cost. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { MemoryStore } from '../../src/store/memory.ts';
 import { realClock } from '../../src/utils/async/clock.ts';

@@ -1,7 +1,7 @@
 import { connect, type TLSSocket } from 'node:tls';
 import { testCertificate } from '../../src/apiserver/http/server.testing.ts';
 
-/** A connection on which anything can be said, and all that came back. */
+/** A raw TLS connection that records everything it receives. */
 export class Raw {
   readonly socket: TLSSocket;
   text = '';
@@ -33,7 +33,7 @@ export class Raw {
     });
   }
 
-  /** Says something in HTTP/1.1 on a connection of its own and answers with all that the server said until it closed. */
+  /** Sends raw HTTP/1.1 on a new connection, and returns everything received until it closes. */
   static async once(port: number, text: string): Promise<string> {
     const raw = await Raw.open(port, 'http/1.1');
     raw.socket.write(text, 'latin1');

@@ -1,6 +1,6 @@
 import { type Reply, startApiServer, type TestApiServer } from '../support/test-api-server.ts';
 
-/** Who asks, by the names in the token file below. */
+/** The users in the token file below. */
 export type Somebody = 'admin' | 'mallory' | 'editor' | 'node' | 'other-node';
 
 const tokens = [
@@ -11,15 +11,15 @@ const tokens = [
   'other-node-token,system:node:two,5,"system:nodes"',
 ].join('\n');
 
-/** What is attacked: an API server with everything that guards it, and clients for its users. */
+/** The API server under attack, with authentication, authorization and admission, and clients for its users. */
 export interface Target extends AsyncDisposable {
   readonly port: number;
   ask(who: Somebody, method: string, path: string, body?: unknown, headers?: Record<string, string>): Promise<Reply>;
-  /** Watches, and gives each event to `seen`, until the function it resolves with is called. */
+  /** Passes each watch event to `seen`. Resolves to a function that stops the watch. */
   watch(who: Somebody, path: string, seen: (event: unknown) => void): Promise<() => void>;
-  /** As the administrator, of what has to succeed. */
+  /** Sends a request as the administrator, and throws if it fails. */
   done: TestApiServer['done'];
-  /** With whatever headers, and no token of ours. */
+  /** Sends a request with only the given headers and no default token. */
   bare: TestApiServer['ask'];
 }
 
@@ -29,7 +29,7 @@ export async function startTarget(): Promise<Target> {
   const server = await startApiServer({ tokens });
   const done: Target['done'] = (method, path, body, headers) =>
     server.done(method, path, body, { ...bearer('admin-token'), ...headers });
-  // The default account of the namespace, which a controller would make.
+  // No controller runs here to create the default ServiceAccount.
   await done('POST', '/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } });
   return {
     port: server.port,

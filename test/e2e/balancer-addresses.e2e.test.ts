@@ -46,7 +46,7 @@ describe.skipIf(reason !== undefined)('a load balancer IP', () => {
   const ask = async (from: string, host: string, port: number) =>
     (await run(from)(process.execPath, ['-e', client, host, `${port}`])).trim();
   const until = async (what: () => Promise<boolean>) => {
-    // A kernel passes over what it hears of a neighbour within a second of the last news; the next one tells it.
+    // The kernel ignores a neighbour update within a second of the previous one, so wait for the next.
     for (let i = 0; i < 400; i++) {
       if (await what()) return;
       await setTimeout(25);
@@ -119,7 +119,7 @@ describe.skipIf(reason !== undefined)('a load balancer IP', () => {
 
   test("does not expose the host's ports", async () => {
     expect(await ask('client', '192.0.2.10', 2222)).toBe('node-a 192.0.2.1');
-    // Of ICMP's refusals the kernel sends one host a few, then one a second: the first may be kept back.
+    // The kernel rate-limits ICMP errors to one per second after a burst, so the first may be dropped.
     await until(async () => (await ask('client', vip, 2222)) === 'ECONNREFUSED');
   });
 
@@ -128,7 +128,7 @@ describe.skipIf(reason !== undefined)('a load balancer IP', () => {
     const mac = async (node: string) => (await run(node)('cat', ['/sys/class/net/eth0/address'])).trim();
     expect(await link()).toBe(await mac('a'));
     balance('b');
-    // The client asks for nothing meanwhile.
+    // The client sends nothing meanwhile, so only an announcement can update its neighbour cache.
     const other = await mac('b');
     await until(async () => (await link()) === other);
     expect([await holds('a'), await holds('b')]).toEqual([false, true]);

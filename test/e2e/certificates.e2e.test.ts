@@ -20,7 +20,7 @@ describe.skipIf(reason !== undefined)('certificates, users and nodes that join',
   const running: ChildProcess[] = [];
   const start = (...args: string[]): ChildProcess => {
     const child = cluster.namespace.spawn(program, args, cluster.env);
-    // Nobody reads what they say unless something fails; a full pipe would stop them.
+    // Drain the output, since a full pipe would block the process.
     child.stdout?.resume();
     child.stderr?.resume();
     running.push(child);
@@ -53,7 +53,7 @@ describe.skipIf(reason !== undefined)('certificates, users and nodes that join',
 
   afterAll(async () => {
     for (const child of running) if (child.exitCode === null) await stop(child);
-    // What `skiff up` would have written: by that `skiff reset` takes the node's remains away.
+    // The settings that `skiff up` would have written. `skiff reset` needs them to clean up the node.
     const settings = {
       securePort: 6443,
       nodeName: 'node-b',
@@ -169,7 +169,7 @@ describe.skipIf(reason !== undefined)('certificates, users and nodes that join',
 
     expect(await skiff('certs', 'rotate', '--ca')).toContain('The new CA took effect');
     expect(await skiff('certs', 'status')).toMatch(/CA rotation is in progress/);
-    // Who knows only the one before is served, and knows the server.
+    // A client with the old CA and certificate still works.
     const oldFile = join(cluster.home, 'old.kubeconfig');
     writeFileSync(oldFile, old, { mode: 0o600 });
     expect(await kubectl(`--kubeconfig ${oldFile} get --raw /readyz`)).toBe('ok');

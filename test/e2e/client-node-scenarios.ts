@@ -1,8 +1,6 @@
 /**
- * What @kubernetes/client-node does with a cluster. Reads the kubeconfig as the library does ($KUBECONFIG); prints a
- * line of JSON for each scenario: {"name", "ok", "ms", "error"}.
- *
- * Usage: client-node-scenarios.ts DATA_DIR [PATTERN]
+ * Runs @kubernetes/client-node scenarios against the cluster in $KUBECONFIG, and prints a JSON line for each: {"name",
+ * "ok", "ms", "error"}. Usage: client-node-scenarios.ts DATA_DIR [PATTERN]
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -16,7 +16,7 @@ interface Outcome {
   readonly error?: string;
 }
 
-// The client has to be where the cluster is, in its network namespace: a program there, whose outcomes are told here.
+// The client must run in the cluster's network namespace, so a child process runs the scenarios and reports here.
 describe.skipIf(reason !== undefined)('@kubernetes/client-node', () => {
   const outcomes = new Map(scenarios.map(({ name }) => [name, Promise.withResolvers<Outcome>()]));
   let cluster: SkiffCluster;

@@ -145,7 +145,7 @@ describe.skipIf(reason !== undefined)('a cluster made with skiff up', () => {
   });
 
   it('Proxy version v1 A set of valid responses are returned for both pod and service Proxy', async () => {
-    // Answers with method and path. What is not read would have the connection reset.
+    // Responds with the method and path. It reads the whole request, since unread data would reset the connection.
     const answer = String.raw`read -r method path _; length=0
       while read -r name value && [ "$name" != "$(printf '\r')" ]; do
         case "$name" in [Cc]ontent-[Ll]ength:) length=$(echo "$value" | tr -d '\r') ;; esac
@@ -223,7 +223,7 @@ describe.skipIf(reason !== undefined)('a cluster made with skiff up', () => {
     const described = await cluster.kubectl(['describe', 'deployment', 'web']);
     expect(described).toContain('ScalingReplicaSet');
     const [name = ''] = (await cluster.kubectl(['get', 'pods', '-l', 'app=web', '-o', 'name'])).split('\n');
-    // Of several at a time, new versions of kubectl tell no events.
+    // Recent kubectl versions omit events when describing several objects.
     const pod = await cluster.kubectl(['describe', name]);
     expect(pod).toContain('Successfully assigned default/web-');
     expect(pod).toContain('Container started');

@@ -90,7 +90,7 @@ describe.skipIf(reason !== undefined)('skiff up, down, status and reset', () => 
 
   it('name a missing program', async () => {
     const containerd = spawnSync('sh', ['-c', 'command -v containerd'], { encoding: 'utf8' }).stdout.trim();
-    // In a mount namespace of its own, something that is no program lies over it.
+    // Hide the binary with a bind mount in a private mount namespace.
     const hidden = ['--mount', 'sh', '-c', `mount --bind /dev/null ${containerd} && exec "$@"`, 'sh'];
     const args = [...hidden, process.execPath, bundle, 'up', '--data-dir', cluster.dataDir];
     const result = await cluster.namespace.run('unshare', args, { env: cluster.env });

@@ -11,7 +11,9 @@ if (reason) console.log(`end-to-end tests of explanations are skipped: ${reason}
 
 const program = new URL('../../skiff', import.meta.url).pathname;
 
-/** What kubectl is refused, `skiff explain denied` explains; what it proposes is done, and kubectl is let through. */
+/**
+ * Each test gets a request denied, applies the remedy from `skiff explain denied`, and checks that it then succeeds.
+ */
 describe.skipIf(reason !== undefined)('skiff explain denied', () => {
   let cluster: SkiffCluster;
   let server: ChildProcess | undefined;
@@ -71,7 +73,7 @@ describe.skipIf(reason !== undefined)('skiff explain denied', () => {
   });
 
   it('explains denied impersonation', async () => {
-    // Credentials of the kubeconfig would be taken before the token.
+    // The kubeconfig's credentials would take precedence over the token.
     const url = `https://127.0.0.1:6443`;
     const line = `--kubeconfig=/dev/null --server=${url} --insecure-skip-tls-verify --token=jane-token auth whoami --as=carl`;
     await refused(line);

@@ -12,8 +12,7 @@ const reason = whyNoContainers() ?? whyNoKubectl();
 if (reason) console.log(`end-to-end tests of a full disk are skipped: ${reason}`);
 
 /**
- * A node whose disk was full keeps other pods away, and evicts them, until it has been well for five minutes. This is
- * about those that stay.
+ * After disk pressure a node rejects and evicts ordinary pods for five minutes. These tests use pods that are exempt.
  */
 const staying = { priorityClassName: 'system-node-critical', tolerations: [{ operator: 'Exists' }] };
 
@@ -39,7 +38,7 @@ describe.skipIf(reason !== undefined)('a cluster on a full disk', () => {
     await cluster.remove();
   });
 
-  /** Until not one more block fits. */
+  /** Writes until no block is left. */
   function fillDisk(): void {
     const file = openSync(filler, 'a', 0o600);
     try {
@@ -65,7 +64,7 @@ describe.skipIf(reason !== undefined)('a cluster on a full disk', () => {
       await eventually(async () => expect(load.since('acknowledged', 0).length).toBeGreaterThan(100));
       fillDisk();
       await eventually(async () => {
-        // What was free inside the store's file is used up, too.
+        // This also exhausts the free pages in the store's file.
         if (freeBlocks() > 0) fillDisk();
         expect(load.since('refused', 0).length).toBeGreaterThan(20);
       });
@@ -74,7 +73,7 @@ describe.skipIf(reason !== undefined)('a cluster on a full disk', () => {
       for (const { message } of refused)
         expect(message).toMatch(/the store cannot write to \S+: no space left on device$/);
       expect(load.since('unknown', 0)).toEqual([]);
-      // A small one may find room in the store's file.
+      // A small object could still fit in the store's file.
       const big = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'big' }, data: { a: 'x'.repeat(900_000) } };
       const failed = await cluster.tryKubectl(['create', '-f', '-'], JSON.stringify(big));
       expect(failed.stderr).toMatch(

@@ -1,6 +1,6 @@
 /**
- * A node by itself: control plane over memory, the real kubelet, its own containerd. Run inside a network namespace by
- * kubelet.e2e.test.ts; prints a line for each scenario: `ok NAME` or `not ok NAME: why`.
+ * A standalone node: an in-memory control plane, the real kubelet and its own containerd. kubelet.e2e.test.ts runs it
+ * in a network namespace. Prints a line per scenario: `ok NAME` or `not ok NAME: why`.
  */
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';

@@ -20,7 +20,7 @@ describe.skipIf(reason !== undefined)('load balancers on a cluster without a clo
   let nodeDir: string;
   let agent: ReturnType<NetworkNamespace['spawn']> | undefined;
 
-  /** A namespace with a cable to the first machine's network. */
+  /** A network namespace with a veth pair to the first machine's network. */
   const machine = async (name: string, address: string) => {
     const namespace = await NetworkNamespace.create(`skiff-lb-${name}`);
     const inside = (...args: string[]) => run('ip', ['-n', namespace.name, ...args]);

@@ -8,7 +8,7 @@ import type { LoadEvent } from './steady-load.ts';
 
 const program = fileURLToPath(new URL('./steady-load.ts', import.meta.url));
 
-/** Writers and a visitor at work on a cluster while a test does harm to it. See steady-load.ts. */
+/** Generates API writes and Service requests while a test injects faults. See steady-load.ts. */
 export class Load {
   readonly #child: ChildProcess;
   readonly #prefix: string;
@@ -24,7 +24,7 @@ export class Load {
     child.stderr?.pipe(process.stderr);
   }
 
-  /** `prefix` tells its config maps from those of other loads; `url` is where a Service answers. */
+  /** `prefix` distinguishes its ConfigMaps from other loads'; `url` is a Service's URL. */
   static start(cluster: SkiffCluster, prefix: string, url?: string): Load {
     const { adminKubeconfig } = clusterPaths(cluster.dataDir);
     const args = [program, adminKubeconfig, prefix, ...(url ? [url] : [])];
@@ -45,12 +45,12 @@ export class Load {
     return this.events.filter((e): e is Extract<LoadEvent, { type: T }> => e.type === type && e.at > at);
   }
 
-  /** How long after `at` it was until things went well for good: the last thing that went wrong, in milliseconds. */
+  /** Recovery time: milliseconds from `at` to the last failure. */
   troubleAfter(at: number, wrong: 'unserved' | 'unknown'): number {
     return Math.max(0, ...this.since(wrong, at).map((e) => e.at - at));
   }
 
-  /** Names of config maps that were acknowledged and are not there: none, or the store lost writes. */
+  /** Acknowledged ConfigMaps that are missing. Any entry means that the store lost a write. */
   async lost(): Promise<string[]> {
     const list = await this.#cluster.kubectl([
       ...['get', 'configmaps', '-l', `load=${this.#prefix}`],

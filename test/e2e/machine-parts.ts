@@ -5,7 +5,7 @@ import { clusterPaths } from '../../src/data-dir/paths.ts';
 import { slicePath } from '../../src/dataplane/systemd.ts';
 import type { SkiffCluster } from './skiff-cluster.ts';
 
-/** What of a cluster runs on this machine, by the numbers of its processes. */
+/** The PIDs of the cluster's processes on this machine. */
 export interface MachineParts {
   readonly server: number;
   readonly agent: number;
@@ -20,7 +20,7 @@ function numberIn(file: string): number {
   return pid;
 }
 
-/** Throws while a part does not run. */
+/** Throws if a component is not running. */
 export function machineParts(cluster: SkiffCluster): MachineParts {
   const { containerd, runDir } = clusterPaths(cluster.dataDir);
   const parts = {
@@ -46,11 +46,11 @@ export function usage(pid: number): { readonly rssKb: number; readonly cpuMs: nu
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   const ticks = Number(fields[11]) + Number(fields[12]);
   const rss = /VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1];
-  // Linux counts in hundredths of a second, whatever its own clock does.
+  // /proc reports hundredths of a second, regardless of the kernel's tick rate.
   return { rssKb: Number(rss), cpuMs: ticks * 10 };
 }
 
-/** What a power cut and the next boot leave: the disk. Processes, mounts, interfaces, rules and /run are gone. */
+/** Simulates a power loss and reboot: removes processes, mounts, interfaces, rules and /run, and keeps the disk. */
 export async function loseEverythingButTheDisk(cluster: SkiffCluster): Promise<void> {
   const paths = clusterPaths(cluster.dataDir);
   for (let pids = everyProcess(cluster); pids.length > 0; pids = everyProcess(cluster)) {
@@ -58,7 +58,7 @@ export async function loseEverythingButTheDisk(cluster: SkiffCluster): Promise<v
       try {
         kill(pid);
       } catch {
-        // The same stroke took it.
+        // It has already exited.
       }
     }
     await new Promise((resolve) => setTimeout(resolve, 50));
@@ -92,7 +92,7 @@ function processesWith(text: string): number[] {
     .filter((pid) => commandOf(pid).includes(text));
 }
 
-/** "" for a process that is not there, or has ended and waits for its parent. */
+/** "" for a missing or zombie process. */
 function commandOf(pid: number): string {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ');
@@ -101,7 +101,7 @@ function commandOf(pid: number): string {
   }
 }
 
-/** Control groups of version 1 are a tree a controller, those of version 2 one tree. */
+/** cgroup v1 has one hierarchy per controller, and v2 a single one. */
 function groups(instance: string): string[] {
   const root = '/sys/fs/cgroup';
   const found = spawnSync(

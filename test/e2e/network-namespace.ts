@@ -10,9 +10,9 @@ export interface CommandResult {
 }
 
 /**
- * A network namespace with no way out: loopback, and a bridge called `uplink` with an address and a default route, so
- * that a packet that should not leave would be counted there. Mounts stay the host's (nsenter --net), so that what
- * one command mounts the next one sees.
+ * An isolated network namespace with loopback and an `uplink` bridge. The bridge has an address and the default route,
+ * so it counts packets that would have leaked. It shares the host's mounts (nsenter --net), so that they persist
+ * between commands.
  */
 export class NetworkNamespace {
   readonly name: string;
@@ -46,7 +46,7 @@ export class NetworkNamespace {
     return spawn('nsenter', this.#arguments(command, args), { env, stdio: ['pipe', 'pipe', 'pipe'] });
   }
 
-  /** Runs a command to its end; never rejects for its exit code. */
+  /** Runs a command to completion. A non-zero exit code does not reject. */
   async run(
     command: string,
     args: readonly string[],

@@ -22,7 +22,7 @@ const reason =
   ));
 if (reason) console.warn(`skipping tests of the pod network: ${reason}`);
 
-/** The cluster's name server, for a namespace of its own: the machine's process cannot listen in there. */
+/** Runs the cluster's DNS server inside a network namespace, where the test process cannot listen. */
 const nameServer = (source: string) => `
   (async () => {
     const load = (path) => import('${source}/' + path);

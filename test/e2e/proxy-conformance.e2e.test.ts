@@ -1,4 +1,4 @@
-/** What Kubernetes' conformance tests ask of the way from a Service to its pods, each under its name, by real rules. */
+/** Kubernetes' conformance tests for Service routing, under their names, against real nftables rules. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type ServicePort, type ServiceSpec, services } from '../../src/api/core/v1.gen.ts';
 import { endpointslices } from '../../src/api/discovery/v1.gen.ts';
@@ -23,7 +23,7 @@ const server = (name: string) => `
     udp.on('message', (m, from) => udp.send('${name} ' + port, from.port, from.address));
     udp.bind(port, '0.0.0.0', up);
   }`;
-/** Asks so many times, one after the other, and prints the different answers in order. */
+/** Sends `times` sequential requests and prints the distinct responses in order. */
 const client = `
   const [protocol, host, port, times] = process.argv.slice(1);
   const tcp = () => new Promise((resolve) => {
@@ -77,7 +77,7 @@ describe.skipIf(reason !== undefined)('conformance', () => {
 
   beforeAll(async () => {
     node = await network.namespace('node');
-    // Somewhere to have an address on.
+    // An interface to hold the node's IP.
     await node('ip', ['link', 'add', 'eth0', 'type', 'bridge']);
     await node('ip', ['addr', 'add', `${NODE_IP}/24`, 'dev', 'eth0']);
     await node('ip', ['link', 'set', 'eth0', 'up']);

@@ -73,7 +73,7 @@ describe.skipIf(reason !== undefined)('nftables rules', () => {
     });
     return started;
   };
-  /** Waits until the kernel's table holds a text (or not): rules follow objects within milliseconds. */
+  /** Waits until the kernel's table contains a text, or no longer does. Rules sync within milliseconds. */
   const until = async (text: string, there = true) => {
     for (let i = 0; i < 200; i++) {
       const listing = await node('nft', ['list', 'table', 'ip', 'skiff']);
@@ -100,7 +100,7 @@ describe.skipIf(reason !== undefined)('nftables rules', () => {
     await network.pod('node', 'pod2', '10.244.0.6', '10.244.0.1');
     for (const name of ['pod1', 'pod2']) await network.serve(name, server(name));
     await network.serve('outside', server('outside'));
-    // Counts what leaves for a service or pod address by the uplink, after every other hook.
+    // Counts packets for Service or pod IPs that leave through the uplink, after all other hooks.
     await node(
       'nft',
       ['-f', '-'],

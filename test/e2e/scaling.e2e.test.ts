@@ -14,7 +14,7 @@ describe.skipIf(reason !== undefined)('a new cluster', () => {
     cluster = await SkiffCluster.create('scale');
     await cluster.up();
     const labels = { app: 'busy' };
-    // Half of the time it computes, for ever.
+    // Uses half a CPU indefinitely.
     const busy = {
       name: 'c',
       image: busyboxImageName,

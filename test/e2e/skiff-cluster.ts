@@ -38,7 +38,7 @@ export class SkiffCluster {
     return this.namespace.run(this.command, [...args, '--data-dir', this.dataDir], { env: this.env });
   }
 
-  /** Starts the cluster and loads the busybox image. Throws with the command's own words where it fails. */
+  /** Starts the cluster and loads the busybox image. On failure, throws with the command's output. */
   async up(...flags: string[]): Promise<void> {
     const started = await this.skiff('up', '--node-name', 'node-a', ...flags);
     if (started.code !== 0) throw new Error(`skiff up: ${started.stdout}${started.stderr}`);
@@ -85,7 +85,7 @@ export class SkiffCluster {
     return result.stdout;
   }
 
-  /** What of the cluster is still on the machine; empty after `skiff down`. */
+  /** The cluster's leftovers on the host; empty after `skiff down`. */
   async leftovers(): Promise<string[]> {
     const found: string[] = [];
     const list = (command: string, args: string[], match: RegExp) => {
@@ -118,7 +118,7 @@ export class SkiffCluster {
   }
 }
 
-/** Asks again until the answer satisfies, for things that come true by themselves; the last failure says why not. */
+/** Retries `attempt` until it stops throwing. On timeout, reports the last failure. */
 export async function eventually<T>(
   attempt: () => Promise<T>,
   options: { readonly withinMs?: number } = {},

@@ -5,9 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parse } from 'yaml';
 
 /**
- * A program for tests of faults, run in the cluster's network namespace: STEADY-LOAD KUBECONFIG PREFIX [URL]. Until its
- * standard input ends it creates config maps, several at a time, and asks the URL (a Service's) over and over. Every
- * line of its output is a LoadEvent. What fails is not tried again: the next one has another name.
+ * A load generator for fault tests, run in the cluster's network namespace: STEADY-LOAD KUBECONFIG PREFIX [URL]. Until
+ * stdin closes, it creates ConfigMaps concurrently and polls a Service's URL. Each output line is a LoadEvent. A failed
+ * create is not retried: the next one has a new name.
  */
 export type LoadEvent =
   | { readonly type: 'acknowledged'; readonly name: string; readonly at: number }
@@ -24,7 +24,7 @@ interface Kubeconfig {
   readonly users: readonly { readonly user: Readonly<Record<string, string>> }[];
 }
 
-// A file that skiff made a moment ago.
+// Skiff has just written this file, so its shape is known.
 const config = parse(readFileSync(kubeconfigFile, 'utf8')) as Kubeconfig;
 const pem = (text: string | undefined) => Buffer.from(text ?? '', 'base64');
 const cluster = config.clusters[0]?.cluster ?? {};
@@ -86,7 +86,7 @@ async function write(writer: number): Promise<void> {
 async function visit(address: string): Promise<void> {
   while (!ended) {
     try {
-      // A connection of its own each time: those that exist do not need the Service's rules.
+      // Use a new connection each time, since established ones do not depend on the Service's rules.
       const { status } = await ask(httpRequest, address, { agent: new Agent({ keepAlive: false }), timeout: 2000 });
       if (status === 200) say({ type: 'served', at: Date.now() });
       else say({ type: 'unserved', message: `status ${status}`, at: Date.now() });

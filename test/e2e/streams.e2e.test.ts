@@ -20,7 +20,7 @@ const pod = (name: string, script: string, more: object = {}, spec: object = {})
   },
 });
 
-/** What kubectl speaks to the API server: since v1.31 WebSockets, unless told otherwise. */
+/** kubectl's streaming protocols. WebSockets are the default since v1.31. */
 const transports = [
   ['WebSockets', {}],
   ['SPDY', { KUBECTL_REMOTE_COMMAND_WEBSOCKETS: 'false', KUBECTL_PORT_FORWARD_WEBSOCKETS: 'false' }],
@@ -101,7 +101,7 @@ describe.skipIf(reason !== undefined)('kubectl and the pods of a real node', () 
   it('attach', async () => {
     const attached = cluster.namespace.spawn('kubectl', ['attach', '-i', 'cat', '-c', 'main'], cluster.env);
     const closed = once(attached, 'close');
-    // The end of the input detaches, whatever output is still on its way: it comes when the echo has been heard.
+    // Closing stdin detaches and drops pending output, so close it only after the echo arrives.
     attached.stdin?.write('hello cat\n');
     let text = '';
     for await (const chunk of attached.stdout ?? []) {
@@ -191,7 +191,7 @@ describe.skipIf(reason !== undefined)('kubectl and the pods of a real node', () 
     await cluster.apply(config('after'));
     await cluster.kubectl(['label', 'pod', 'vols', 'more=x']);
     await eventually(async () => {
-      // Files that are mounted by themselves stay as they were.
+      // subPath mounts are not updated.
       expect(await sh('cat /conf/a /one/file /info/labels')).toBe('afterbeforeapp="vols"\nmore="x"');
     });
     const uid = await cluster.kubectl(['get', 'pod', 'vols', '-o', 'jsonpath={.metadata.uid}']);

@@ -9,7 +9,7 @@ import { eventually, SkiffCluster } from './skiff-cluster.ts';
 const reason = whyNoContainers() ?? whyNoKubectl();
 if (reason) console.log(`end-to-end tests of volumes are skipped: ${reason}`);
 
-/** Writes a line at each start, as a user of its own, and says all that there are. */
+/** Runs as its own user. Each start appends a line to the volume and prints all lines. */
 const statefulSet = {
   apiVersion: 'apps/v1',
   kind: 'StatefulSet',
@@ -147,7 +147,7 @@ describe.skipIf(reason !== undefined)('storage of a cluster made with skiff up',
     try {
       await driver.listen(join(cluster.dataDir, 'agent', 'kubelet', 'plugins_registry', 'colors.sock'));
       for (const manifest of withDriver) await cluster.apply(manifest);
-      // What the driver's attacher does in the cluster.
+      // Acts as the driver's external-attacher.
       await eventually(async () => {
         const attachment = (await cluster.kubectl(['get', 'volumeattachments', '-o', 'name'])).trim();
         const patch = ['--subresource=status', '--type=merge', '-p', '{"status":{"attached":true}}'];

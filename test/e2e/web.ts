@@ -3,7 +3,7 @@ import type { SkiffCluster } from './skiff-cluster.ts';
 
 const labels = { app: 'web' };
 
-/** Three web servers that answer with their pods' names, and a Service before them. `pod`: more of the pods' spec. */
+/** Three web servers that respond with their pod names, behind a Service. `pod` extends the pod spec. */
 export const web = (pod: object = {}): readonly object[] => [
   {
     apiVersion: 'apps/v1',
@@ -38,7 +38,7 @@ export const web = (pod: object = {}): readonly object[] => [
   },
 ];
 
-/** Applies `web`, waits until it is there, and answers with the URL of the Service. */
+/** Applies `web`, waits for its rollout and returns the Service's URL. */
 export async function startWeb(cluster: SkiffCluster, pod?: object): Promise<string> {
   await cluster.kubectl(
     ['apply', '-f', '-'],
@@ -50,7 +50,7 @@ export async function startWeb(cluster: SkiffCluster, pod?: object): Promise<str
   return `http://${await cluster.kubectl(['get', 'service', 'web', '-o', 'jsonpath={.spec.clusterIP}'])}/`;
 }
 
-/** Of every container of `web`: its pod, its id, how often it was restarted, since when it runs. */
+/** The pod, ID, restart count and start time of each container of `web`. */
 export async function webContainers(cluster: SkiffCluster): Promise<string[]> {
   const format =
     '{range .items[*]}{.metadata.name} {.status.containerStatuses[0].containerID} {.status.containerStatuses[0].restartCount} {.status.containerStatuses[0].state.running.startedAt}{"\\n"}{end}';
@@ -58,7 +58,7 @@ export async function webContainers(cluster: SkiffCluster): Promise<string[]> {
   return lines.trim().split('\n').sort();
 }
 
-/** Runs a pod to its end: API server, scheduler, node and runtime all have to do their part. */
+/** Runs a pod to completion, which exercises the API server, scheduler, kubelet and runtime. */
 export async function runOnePod(cluster: SkiffCluster, name: string, pod: object = {}): Promise<void> {
   const spec = {
     ...pod,

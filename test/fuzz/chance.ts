@@ -1,6 +1,6 @@
 import type { Choices } from '../../src/schema/fixtures/generate.testing.ts';
 
-/** Choices that a seed repeats. */
+/** Seeded random choices. */
 export class Chance implements Choices {
   #state: number;
 

@@ -11,27 +11,27 @@ export interface FuzzOptions {
 }
 
 export interface FuzzReport {
-  /** What should not have happened, each with the request that led to it; at most a hundred. */
+  /** Up to 100 failures, each with the request that caused it. */
   readonly findings: readonly string[];
-  /** Answers by status; 0 for connections closed without one. */
+  /** Response counts by status; 0 for connections closed without a response. */
   readonly statuses: Readonly<Record<number, number>>;
   readonly slowestMs: number;
-  /** Of the server when all is cleaned up. */
+  /** The server's memory use after cleanup. */
   readonly megabytes: number;
 }
 
-/** After so many requests, what they made is thrown away: full quotas and broken webhooks refuse all that follows. */
+/** Requests between cleanups. Otherwise full quotas and broken webhooks would reject all later requests. */
 const roundLength = 1000;
 const inFlight = 16;
 const answerWithinMs = 20_000;
 
 /**
- * What an error that nobody foresaw is answered with. Other answers of 500 and more are Kubernetes' own: for objects of
- * wrong types that are applied, for bindings, for what it calls and does not reach; unit tests hold their words.
+ * The response to an unexpected error. Other 5xx responses match Kubernetes' (applied objects with wrong types,
+ * bindings, unreachable backends), and unit tests check their messages.
  */
 const unforeseen = /the server failed to handle the request/;
 
-/** Sends so many odd requests to a server of its own. */
+/** Sends fuzzed requests to a new server. */
 export async function fuzz({ seed, requests, say = () => undefined }: FuzzOptions): Promise<FuzzReport> {
   const chance = new Chance(seed);
   const known = samples();
@@ -44,7 +44,7 @@ export async function fuzz({ seed, requests, say = () => undefined }: FuzzOption
     say(`\n${text}`);
   };
   const failures = new Set<string>();
-  // A person has to judge the others by their words, so each of them is told once.
+  // The other failures need human review, so each distinct message is reported once.
   const failure = (text: string, what: string) => {
     const [words = ''] = text.replaceAll(/[0-9]+|\\"(?:[^"\\]|\\\\.)*\\"/g, '#').match(/"message":"[^{[]{0,60}/) ?? [
       text.slice(0, 60),
@@ -132,7 +132,7 @@ const json = (method: string, path: string, body?: unknown): WireRequest => ({
 const describe = ({ method, path, headers, body }: WireRequest) =>
   `${method} ${path.slice(0, 500)} ${JSON.stringify(headers).slice(0, 500)} ${body?.length ?? 0} ${(headers['content-type']?.includes('protobuf') ? body?.toString('base64') : body?.toString())?.slice(0, 1500) ?? ''}`;
 
-/** What refuses other requests, and everything in the namespace. */
+/** Deletes objects that could reject later requests, and the namespace's contents. */
 async function cleanUp(transport: Transport, namespace: string): Promise<void> {
   for (const { path } of resources) {
     if (!/admissionregistration|customresourcedefinitions$|persistentvolumes$|\/nodes$/.test(path)) continue;
@@ -148,7 +148,7 @@ async function cleanUp(transport: Transport, namespace: string): Promise<void> {
   await transport.http1(json('DELETE', `/api/v1/namespaces/${namespace}`));
 }
 
-/** Every stored object, in every form in which it can be asked for. */
+/** Reads every stored object in every representation. */
 async function readEverything(transport: Transport, find: (text: string) => void): Promise<void> {
   const forms = [
     'application/json',

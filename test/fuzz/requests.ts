@@ -85,7 +85,7 @@ const queries: readonly (readonly [string, readonly string[]])[] = [
   ['timeout', ['1s', 'x', '-1s', '0s', '1000000h']],
 ];
 
-/** One request: mostly a good one with something wrong in it, somewhere. */
+/** Generates a request, usually a valid one with a mutation. */
 export function makeRequest(chance: Chance, samples: readonly Sample[], namespace: string): WireRequest {
   const sample = chance.oneIn(3) ? generated(chance) : chance.pick(samples);
   const fill = (text: string) => text.replaceAll('{ns}', namespace);
@@ -122,7 +122,7 @@ export function makeRequest(chance: Chance, samples: readonly Sample[], namespac
   return { method, path, headers, body: bytes };
 }
 
-/** Lone surrogates have no percent form; their replacement has. */
+/** Lone surrogates cannot be percent-encoded, so replace them. */
 const encode = (text: string) => encodeURIComponent(text.toWellFormed());
 
 function patchOf(chance: Chance, body: unknown): [type: string, patch: unknown] {
@@ -240,7 +240,7 @@ function writeBody(chance: Chance, body: unknown, type: string): [type: string, 
   return [type, chance.oneIn(30) ? damage(chance, bytes) : bytes];
 }
 
-/** undefined for what has no protobuf form. */
+/** Undefined if the body has no protobuf encoding. */
 function protobuf(body: unknown): Buffer | undefined {
   if (!isJsonObject(body) || typeof body.apiVersion !== 'string' || typeof body.kind !== 'string') return undefined;
   const gv = parseApiVersion(body.apiVersion);
@@ -319,7 +319,7 @@ function damageText(chance: Chance, text: string): string {
 
 function yamlText(chance: Chance, body: unknown): string {
   const flow = JSON.stringify(body) ?? '';
-  // Flow style is YAML too, and the only one that can be written of what is nested so deep.
+  // Flow style is valid YAML, and the only style that can be generated at this depth.
   const text = flow.includes('[[[[[[') || flow.includes('{"a":{"a":{"a":') ? flow : stringify(body);
   switch (chance.below(9)) {
     case 0: {

@@ -1,5 +1,5 @@
-// npm run fuzz [-- REQUESTS [SEED]]: odd requests, 100,000 by default, against a server of its own. Exits 1 when anything
-// happened that should not have.
+// npm run fuzz [-- REQUESTS [SEED]]: sends fuzzed requests, 100,000 by default, to a new server. Exits with 1 on any
+// finding.
 import { fuzz } from './fuzz.ts';
 
 const requests = Number(process.argv[2] ?? 100_000);

@@ -6,7 +6,7 @@ import type { ObjectSchema } from '../../src/schema/model.ts';
 import { referenceDir } from '../support/reference-data.ts';
 import type { Chance } from './chance.ts';
 
-/** A request that makes sense, to begin with. `{ns}` in path and body stands for the namespace of the hour. */
+/** A valid request to mutate. `{ns}` in its path and body stands for the current namespace. */
 export interface Sample {
   readonly method: string;
   readonly path: string;
@@ -17,7 +17,7 @@ export interface Sample {
 export interface Resource {
   readonly gvk: { readonly apiVersion: string; readonly kind: string };
   readonly schema: ObjectSchema;
-  /** Of its list, "/api/v1/namespaces/{ns}/pods". */
+  /** The collection path: "/api/v1/namespaces/{ns}/pods". */
   readonly path: string;
   readonly subresources: readonly string[];
 }
@@ -205,7 +205,7 @@ interface Corpus {
   readonly cases: readonly { readonly steps: readonly Partial<Sample>[] }[];
 }
 
-/** What others recorded, where it is there, and samples of our own. */
+/** Built-in samples, plus recorded requests if they are available. */
 export function samples(): Sample[] {
   const out = builtIn();
   for (const name of ['scenarios', 'manifests', 'golden']) {
@@ -224,7 +224,7 @@ export function samples(): Sample[] {
   return out;
 }
 
-/** An object of some kind, made of nothing but its type. */
+/** An object of a random kind, generated from its schema. */
 export function generated(chance: Chance): Sample {
   const { gvk, schema, path } = chance.pick(resources);
   const object = generateObject(schema, chance, { percent: chance.pick([10, 30, 60]) });

@@ -11,7 +11,7 @@ const root = new URL('../..', import.meta.url).pathname;
 export class ServerProcess {
   readonly port: number;
   readonly token = 'fuzz';
-  /** Lines of its log that tell of errors nobody foresaw, one for each place in the sources; the first hundred. */
+  /** Log lines of unexpected errors, one per source location, up to 100. */
   readonly problems: string[] = [];
   readonly #places = new Set<string>();
   readonly #home: string;
@@ -37,7 +37,7 @@ export class ServerProcess {
       'token-auth-file': join(this.#home, 'tokens'),
     };
     const args = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value]);
-    // Memory has a bound, so that a leak ends a run instead of the machine.
+    // Limit the heap, so that a leak ends the run instead of exhausting the machine.
     const node = ['--max-semi-space-size=8', '--max-old-space-size=1024', join(root, 'src/cli/main.ts')];
     const child = spawn(process.execPath, [...node, 'server', ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
     this.#child = child;
@@ -48,7 +48,7 @@ export class ServerProcess {
       for (const line of chunk.toString().split('\n')) {
         if (line.includes('"msg":"ready"')) ready.resolve();
         if (!/"level":[56]0/.test(line) && !/^\s+at |Error/.test(line)) continue;
-        // The same place in the sources is told once.
+        // Report each source location once.
         const place = /"stack":"[^"]*?(\([^"]*?\))/.exec(line)?.[1] ?? line;
         if (this.#places.has(place) || this.problems.length >= 100) continue;
         this.#places.add(place);
@@ -71,7 +71,7 @@ export class ServerProcess {
     return Math.round(Number(/VmRSS:\s+(\d+)/.exec(status)?.[1]) / 1024);
   }
 
-  /** The exit code; null where it was killed since it did not stop within 20 s. */
+  /** The exit code; null if it was killed for not stopping within 20 s. */
   async stop(): Promise<number | null> {
     const child = this.#child;
     if (!child || !this.running) return child?.exitCode ?? null;
@@ -82,7 +82,7 @@ export class ServerProcess {
     return child.exitCode;
   }
 
-  /** At once, as a power cut would. */
+  /** Kills it without a graceful shutdown. */
   async kill(): Promise<void> {
     const child = this.#child;
     if (!child || !this.running) return;

@@ -12,10 +12,10 @@ export interface Answer {
 }
 
 const kept = 64 * 1024;
-/** How long an answer that has begun may go on before the client hangs up: what watches do. */
+/** How long to read a streaming response, such as a watch, before disconnecting. */
 const readingMs = 300;
 
-/** The three ways to the server; each answers, or throws after `withinMs`. */
+/** Sends requests over HTTP/2, HTTP/1.1 or a raw socket. Each method throws after `withinMs`. */
 export class Transport {
   readonly #origin: string;
   readonly #port: number;
@@ -31,7 +31,7 @@ export class Transport {
     this.#withinMs = options.withinMs;
   }
 
-  /** HTTP/1.1, or the bytes themselves where Node's client would not send them. */
+  /** Uses HTTP/1.1, or raw bytes for a request that Node's client refuses to send. */
   http1(wire: WireRequest): Promise<Answer> {
     return new Promise((resolve, reject) => {
       let timer: NodeJS.Timeout | undefined;
@@ -69,7 +69,7 @@ export class Transport {
           });
         });
         sent.on('error', (error: NodeJS.ErrnoException) => {
-          // A server may answer a body it does not want by closing; that it still runs is checked all the time.
+          // The server may reject a body by closing the connection. Its liveness is checked separately.
           if (error.code === 'ECONNRESET' || error.code === 'EPIPE' || error.code?.startsWith('HPE_')) done(0, '');
           else reject(error);
         });
@@ -121,7 +121,7 @@ export class Transport {
     });
   }
 
-  /** Bytes as they are; the answer is whatever comes back until either side has had enough. */
+  /** Sends raw bytes, and returns what is received until either side closes. */
   raw(bytes: Buffer, protocol: 'http/1.1' | 'h2' = 'http/1.1'): Promise<Answer> {
     return new Promise((resolve, reject) => {
       const socket = connectTls({
@@ -174,7 +174,7 @@ function rawHttp1(wire: WireRequest, token: string): Buffer {
   return Buffer.concat([Buffer.from(head), body]);
 }
 
-/** HTTP/2 frames in an order, of lengths and on streams that nobody agreed to. */
+/** HTTP/2 frames with invalid order, lengths and stream IDs. */
 export function oddFrames(chance: Chance): Buffer {
   const parts = [Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')];
   if (chance.oneIn(10)) parts.pop();
@@ -191,7 +191,7 @@ export function oddFrames(chance: Chance): Buffer {
   return Buffer.concat(parts);
 }
 
-/** Text that begins like HTTP/1.1 and goes on otherwise. */
+/** Malformed HTTP/1.1 requests. */
 export function oddText(chance: Chance): Buffer {
   return Buffer.from(
     chance.pick([

@@ -1,7 +1,7 @@
 import { isJsonObject, type JsonObject, setOwn } from '../../src/schema/json/json.ts';
 import type { Chance } from './chance.ts';
 
-/** Keys that mean something to JavaScript, to Kubernetes or to a file system, where a program is careless. */
+/** Keys with a special meaning in JavaScript, Kubernetes or file systems. */
 export const keys = [
   '__proto__',
   'constructor',
@@ -67,7 +67,7 @@ const strings = [
   'A'.repeat(64),
 ];
 
-/** Anything that JSON can say, small. */
+/** A small arbitrary JSON value. */
 export function anything(chance: Chance, depth = 0): unknown {
   switch (chance.below(depth > 3 ? 5 : 9)) {
     case 0:
@@ -98,13 +98,13 @@ function nested(chance: Chance, depth: number): unknown {
   return value;
 }
 
-/** Numbers of things that controllers would go and make. */
+/** Fields that determine how many objects controllers create. */
 const counts = new Set(['replicas', 'parallelism', 'completions', 'minReplicas', 'maxReplicas']);
 
-/** structuredClone gives up where JSON is nested deep. */
+/** structuredClone fails on deeply nested values. */
 const clone = (value: unknown): unknown => JSON.parse(JSON.stringify(value));
 
-/** A copy of `value` in which one thing, somewhere, is another. */
+/** A copy of `value` with one random change. */
 export function mutate(chance: Chance, value: unknown): unknown {
   if (value === undefined) return anything(chance);
   const copy = clone(value);

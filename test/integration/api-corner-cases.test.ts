@@ -1,4 +1,4 @@
-/** Answers that were compared with those of a real kube-apiserver. */
+/** These responses were compared with a real kube-apiserver's. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Reply, startApiServer, type TestApiServer } from '../support/test-api-server.ts';
 

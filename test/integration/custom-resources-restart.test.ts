@@ -23,7 +23,7 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-/** A control plane over the same files each time, as soon as it says that it is ready. */
+/** Starts a control plane over the same data directory, and calls `use` as soon as it is ready. */
 async function running<T>(use: (plane: ControlPlane) => Promise<T>): Promise<T> {
   const store = await LmdbStore.open({ path: join(directory, 'store'), clock: realClock, log: silent });
   try {
@@ -99,7 +99,7 @@ test('custom resources are served from the moment a restarted control plane is r
     widget: { spec: { size: 'M' }, status: { conditions: [{ type: 'Ready', reason: 'Made' }] } },
     listed: ['a'],
   });
-  // Nothing is waited for, and nothing is written: resourceVersions and times of transition are the same.
+  // No waiting and no writes: resourceVersions and lastTransitionTimes are unchanged.
   expect(await running(shown)).toEqual(before);
 });
 

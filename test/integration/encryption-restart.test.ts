@@ -27,7 +27,7 @@ afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 const keys = (n: number) => ({ keys: [{ name: `k${n}`, secret: Buffer.alloc(32, n).toString('base64') }] });
 
-/** A control plane over the same files each time, with these providers for secrets. */
+/** Starts a control plane over the same data directory, with these encryption providers for Secrets. */
 async function running<T>(
   providers: readonly object[],
   use: (client: ResourceClient<Secret>, whole: Client) => Promise<T>,
@@ -60,7 +60,7 @@ async function running<T>(
   }
 }
 
-/** What of these words stands in the store's files, history and unused pages included. */
+/** The words that occur in the store's files, including history and free pages. */
 function onDisk(words: readonly string[]): readonly string[] {
   const store = join(directory, 'store');
   const files = readdirSync(store).map((name) => readFileSync(join(store, name)).toString('latin1'));

@@ -44,7 +44,7 @@ const scheduledCondition = async (name: string) => {
   const group = await cluster.client.resource(podgroups).get(namespace, name);
   return group.status.conditions?.find(({ type }) => type === 'PodGroupScheduled');
 };
-/** A pod that comes later and is placed shows that the scheduler had its chance with those before. */
+/** Once a later probe pod is bound, the scheduler has attempted the earlier pods. */
 async function settled(): Promise<void> {
   const name = `probe-${Math.random().toString(36).slice(2)}`;
   const containers = [{ name: 'c', image: 'i' }];

@@ -1,6 +1,6 @@
 /**
- * The webhooks that flags name by kubeconfig files, each held against a server with an authority of its own that wants a
- * client certificate: what becomes of requests while it answers, and while it does not.
+ * Tests the webhooks that flags configure with kubeconfig files, while they respond and while they fail. Each runs
+ * against a server that has its own CA and requires a client certificate.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:https';
@@ -21,7 +21,7 @@ import { freePort } from '../support/free-port.ts';
 import { startApiServer, type TestApiServer } from '../support/test-api-server.ts';
 import { testAuthority } from '../support/x509-testing.ts';
 
-/** What is looked at in a request to a webhook: reviews of tokens, access and images have a spec, audit events are items. */
+/** The request fields that the tests read: `spec` of token, access and image reviews, and `items` of audit events. */
 interface Review {
   readonly spec: { readonly token?: string; readonly containers: readonly { readonly image: string }[] };
   readonly items: readonly { readonly stage: string }[];
@@ -33,7 +33,7 @@ const names = { ips: ['127.0.0.1'] };
 const own = serving.issue({ commonName: 'webhook', extendedUsages: ['server auth'], names });
 const strange = strangers.issue({ commonName: 'webhook', extendedUsages: ['server auth'], names });
 
-/** Answers what `answer` says: an object, text, a status without a body, or nothing at all. */
+/** Responds as `answer` specifies: an object, text, a status without a body, or a hang. */
 class Reviewer {
   readonly asked: Review[] = [];
   answer: (review: Review) => Answer = () => 'hang';
@@ -96,7 +96,7 @@ const written = (name: string, content: object | string): string => {
   return path;
 };
 
-/** A kubeconfig of the webhook, with the certificate that it wants. */
+/** The webhook's kubeconfig, with the required client certificate. */
 async function kubeconfig(): Promise<string> {
   const port = await reviewer.listen();
   const { cert, key } = clients.issue({ commonName: 'kube-apiserver', extendedUsages: ['client auth'] });
@@ -119,7 +119,7 @@ const says = (answer: Answer) => async () => {
   reviewer.answer = () => answer;
 };
 
-/** What may be wrong with a webhook, and how it comes to be. */
+/** Webhook failure modes, and how to cause each. */
 const troubles: readonly (readonly [what: string, cause: () => Promise<unknown>])[] = [
   ['refuses connections', () => reviewer.close()],
   ['shows a certificate of another authority', () => reviewer.listen(strange)],

@@ -1,4 +1,4 @@
-/** What a user with a role in one namespace meets, with the admission plugins that administrators add for such users. */
+/** Tests a user with a role in one namespace, under the admission plugins that administrators enable for tenants. */
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { readAdmissionFlags } from '../../src/apiserver/admission-plugins/flags.ts';

@@ -14,26 +14,26 @@ import { ServerProcess } from '../fuzz/server.ts';
 
 const COMPLETIONS = 30;
 const PARALLELISM = 8;
-/** Between a start and the next kill, at most. */
+/** Maximum time between a start and the next kill. */
 const LIFE_MS = 1500;
-/** Kills between two changes of what is asked for. */
+/** Kills between two changes of the desired state. */
 const ROUND = 4;
 const NAMESPACE = 'default';
 
 interface Size {
   readonly nodes: number;
-  /** Of a Deployment; a quarter more may be there while it rolls. */
+  /** The Deployment's replicas. A rollout may surge by 25%. */
   readonly replicas: number;
   /** Config maps in a namespace that is deleted. */
   readonly content: number;
 }
 
 const SMALL: Size = { nodes: 10, replicas: 40, content: 300 };
-/** That of the benchmark. */
+/** The size used by the benchmark. */
 export const LARGE: Size = { nodes: 150, replicas: 5000, content: 20_000 };
 
 export interface KillsOptions {
-  /** Of the Deployment that rolls, and of the first namespace and Deployment that are deleted. */
+  /** Applies to the rolling Deployment, and to the first namespace and Deployment that are deleted. */
   readonly size?: Size;
   readonly seed: number;
   readonly times: number;
@@ -41,10 +41,9 @@ export interface KillsOptions {
 }
 
 /**
- * Kills the server again and again while a Deployment is rolled, Jobs do their work and owners and namespaces are
- * deleted, all on simulated nodes.
- * What comes back are the rules that were broken: pods beyond what is allowed, work lost or counted twice, things
- * deleted that should have stayed. Waits at the end until all is as it was asked for.
+ * Repeatedly kills the server while a Deployment rolls out, Jobs run, and owners and namespaces are deleted, all on
+ * simulated nodes. Waits for convergence, then returns the violated invariants: excess pods, work lost or counted
+ * twice, and objects wrongly deleted.
  */
 export async function kills({
   seed,
@@ -78,7 +77,7 @@ export async function kills({
     for (let killed = 0; killed < times; killed++) {
       if (killed % ROUND === 0) await ask(client, round++);
       if (killed % ROUND === ROUND / 2) await fillAndDelete(client, killed, killed < ROUND ? size : SMALL);
-      // Mostly soon: that is when there is work to interrupt.
+      // Favor short delays, when there is still work to interrupt.
       await new Promise((resolve) => setTimeout(resolve, random() ** 3 * LIFE_MS));
       await server.kill();
       await server.start();
@@ -107,13 +106,13 @@ const deployment = (name: string, { replicas }: Size) => ({
     strategy: { type: 'RollingUpdate' as const, rollingUpdate: { maxSurge: '25%', maxUnavailable: '25%' } },
     template: {
       metadata: { labels: { app: name } },
-      // Nodes may not get through between kills, and of pods past their grace the namespace controller rightly complains.
+      // Nodes may make no progress between kills, and the namespace controller reports pods past their grace period.
       spec: { containers: containers('web:0'), terminationGracePeriodSeconds: 3600 },
     },
   },
 });
 
-/** Another image, another Job, and an owner that goes with what it owns. */
+/** Sets a new image, creates a Job, and deletes an owner with its dependents. */
 async function ask(client: Client, round: number): Promise<void> {
   const template = { spec: { containers: containers(`web:${round}`) } };
   await insist(() =>
@@ -159,8 +158,8 @@ const hasReason = (error: unknown, reason: string): boolean =>
   typeof error === 'object' && error !== null && 'reason' in error && error.reason === reason;
 
 /**
- * Again until it has happened: the server may be killed in the middle, with or without having done it. Undefined where it
- * had done it before.
+ * Retries until it succeeds, since the server may be killed before or after the write. Undefined if an earlier attempt
+ * had succeeded.
  */
 async function insist<T>(run: () => Promise<T>): Promise<T | undefined> {
   for (;;) {
@@ -173,7 +172,7 @@ async function insist<T>(run: () => Promise<T>): Promise<T | undefined> {
   }
 }
 
-/** Looks at all pods as they were at one moment, again and again. */
+/** Repeatedly checks the invariants on a consistent list of all pods. */
 async function lookOn(client: Client, size: Size, broken: Set<string>, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     const list = await client
@@ -198,7 +197,7 @@ function brokenRules(all: readonly Pod[], { replicas }: Size): string[] {
   });
 }
 
-/** Waits until everything is as it was asked for last. */
+/** Waits until the cluster reaches the last desired state. */
 async function converged(client: Client, size: Size, rounds: number, say: (line: string) => void): Promise<void> {
   for (let last = ''; ; ) {
     const missing = await whatIsMissing(client, size, rounds).catch((error: unknown) => String(error));
@@ -221,7 +220,7 @@ async function whatIsMissing(client: Client, size: Size, rounds: number): Promis
     const name = `work-${round}`;
     const { status } = await client.resource(jobs).get(NAMESPACE, name);
     const done = all.filter(({ metadata }) => metadata.labels?.job === name);
-    // Not one more than was asked for, and each counted.
+    // Exactly the requested completions must be counted.
     if (status?.succeeded !== COMPLETIONS || !status.completionTime) return `${name}: ${JSON.stringify(status)}`;
     if (done.length !== COMPLETIONS) return `${name} has ${done.length} pods`;
     if (names.has(`owned-${round}`)) return `owned-${round} is still there`;

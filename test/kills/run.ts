@@ -1,5 +1,5 @@
-// npm run kills [-- TIMES [SEED [large]]]: kills a server so often, 100 times by default, while controllers are at work.
-// Exits 1 when a rule was broken.
+// npm run kills [-- TIMES [SEED [large]]]: kills a server TIMES times, 100 by default, while controllers are working.
+// Exits with 1 if an invariant was violated.
 import { kills, LARGE } from './kills.ts';
 
 const times = Number(process.argv[2] ?? 100);

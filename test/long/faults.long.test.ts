@@ -9,7 +9,7 @@ import { runOnePod, startWeb, webContainers } from '../e2e/web.ts';
 const reason = whyNoContainers() ?? whyNoKubectl();
 if (reason) console.log(`end-to-end tests of faults are skipped: ${reason}`);
 
-/** What the project promises, and what a test on a busy machine insists on. */
+/** The promised recovery time, and the limit that the test enforces on a busy machine. */
 const promisedMs = 10_000;
 const toleratedMs = 3 * promisedMs;
 
@@ -32,7 +32,7 @@ describe.skipIf(reason !== undefined)('a cluster under injected faults', () => {
     await cluster?.remove();
   });
 
-  /** Does harm under load, and holds the cluster to what it promises: nothing acknowledged lost, no container touched. */
+  /** Injects a fault under load, and checks that no acknowledged write is lost and no container restarts. */
   async function survives(name: string, harm: (parts: MachineParts) => Promise<void> | void): Promise<void> {
     const containers = await webContainers(cluster);
     const parts = machineParts(cluster);
@@ -163,7 +163,7 @@ describe.skipIf(reason !== undefined)('a cluster under injected faults', () => {
       `containerd ${containerdPercent.toFixed(1)} %, ${usage(containerd).rssKb >> 10} MB`,
     ];
     measured.push(`idle with three probed pods: ${words.join('; ')}`);
-    // One that spins takes all of a core.
+    // A busy loop would use a whole core.
     expect(serverPercent + agentPercent).toBeLessThan(20);
   });
 

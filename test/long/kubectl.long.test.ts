@@ -44,7 +44,7 @@ const configMap = (name: string, data: Readonly<Record<string, string>>, more: o
 
 describe.skipIf(reason !== undefined)('kubectl', () => {
   let cluster: SkiffCluster;
-  /** A command as one would type it; no argument has a space, except those given apart. */
+  /** Runs a command line that is split at spaces. Arguments that contain spaces go in `more`. */
   const kubectl = (line: string, input?: unknown, ...more: string[]) =>
     cluster.kubectl([...line.split(' '), ...more], input === undefined ? undefined : JSON.stringify(input));
   const refused = async (line: string, input?: unknown, ...more: string[]) => {

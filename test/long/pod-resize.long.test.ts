@@ -7,7 +7,7 @@ import { eventually, SkiffCluster } from '../e2e/skiff-cluster.ts';
 const reason = whyNoContainers() ?? whyNoKubectl();
 if (reason) console.log(`end-to-end tests of resizes are skipped: ${reason}`);
 
-/** Of one container: `[request, limit]` of each resource, undefined where there is none. */
+/** One container's `[request, limit]` per resource; undefined if unset. */
 interface Amounts {
   readonly cpu?: readonly [string?, string?];
   readonly memory?: readonly [string?, string?];
@@ -29,7 +29,7 @@ const resources = ({ cpu = [], memory = [] }: Amounts) => {
 const containers = (amounts: readonly Amounts[]) =>
   amounts.map((each, index) => ({ name: `c${index + 1}`, resources: resources(each) }));
 
-/** What the kernel holds a container to, in both versions of cgroups: quota of 100 ms in µs, then bytes. */
+/** Prints a container's cgroup v1 or v2 limits: the CPU quota in µs per 100 ms, then memory in bytes. */
 const limitsOfKernel = `cat /sys/fs/cgroup/cpu.max /sys/fs/cgroup/cpu/cpu.cfs_quota_us 2>/dev/null | cut -d' ' -f1
   cat /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes 2>/dev/null; true`;
 
@@ -72,7 +72,7 @@ describe.skipIf(reason !== undefined)('[sig-node] Pod InPlace Resize Container',
     return cluster.kubectl(['patch', 'pod', name, '--subresource=resize', '--patch', patch]);
   };
 
-  /** Waits until the containers that `before` had run with other resources; answers the pod. */
+  /** Waits until the containers of `before` run with the new resources, and returns the pod. */
   const resized = async (before: Pod, to: readonly Amounts[]): Promise<Pod> => {
     const { name } = before.metadata as { name: string };
     const pod = await eventually(async () => {

@@ -1,4 +1,4 @@
-/** Judges a run by what the store saw. It shares no code with the scheduler or the nodes. */
+/** Checks a run against the store's history. It shares no code with the scheduler or the nodes. */
 
 /** One version of a pod. */
 export interface PodVersion {
@@ -7,13 +7,13 @@ export interface PodVersion {
   readonly cpu: number;
   readonly node?: string;
   readonly phase?: string;
-  /** Of its condition DisruptionTarget, or of its status. */
+  /** The reason of its DisruptionTarget condition, or of its status. */
   readonly reason?: string;
   readonly deleted?: boolean;
 }
 
 export interface History {
-  /** What each node has. */
+  /** The capacity of each node. */
   readonly capacity: { readonly cpu: number; readonly pods: number };
   /** Names of the pods that were created. Each ends by itself once it runs. */
   readonly created: readonly string[];
@@ -25,8 +25,9 @@ export interface History {
 }
 
 /**
- * The rules that were broken: no pod lost, none bound twice, no node overcommitted at any revision. `counted` says which
- * pods take room: one scheduler must not even bind too many, while of rivals' pods the node rejects what is too much.
+ * Returns the violated invariants: no pod lost or bound twice, and no node overcommitted at any revision. `counted`
+ * selects the pods that use capacity: a single scheduler must not bind too many, while with competing schedulers the
+ * node rejects the excess.
  */
 export function violations(history: History, counted: 'bound' | 'running'): string[] {
   const found = new Set<string>();
@@ -45,7 +46,7 @@ export function violations(history: History, counted: 'bound' | 'running'): stri
   for (const name of history.created) {
     if (history.bindings.indexOf(name) !== history.bindings.lastIndexOf(name)) found.add(`${name} is bound twice`);
     const { node = '', phase, reason = '', deleted } = pods.get(name) ?? {};
-    // Each of these ends tells the pod's owner to replace it.
+    // In each of these cases the pod's owner would replace it.
     const isAccountedFor =
       (deleted && history.vanishedNodes.includes(node)) ||
       (deleted && reason === 'PreemptionByScheduler') ||

@@ -5,19 +5,19 @@ import { isJsonObject } from '../../src/schema/json/json.ts';
 import type { Clock } from '../../src/utils/async/clock.ts';
 
 export interface ConnectionOptions {
-  /** A client of the server that runs now, if one does. */
+  /** A client of the running server; undefined while it is down. */
   readonly server: () => Client | undefined;
   readonly clock: Clock;
-  /** How late watches tell. */
+  /** The delay of watch events. */
   readonly lagMs: number;
-  /** Stands around each binding, which `send` hands to the server. */
+  /** Wraps each binding; `send` passes it to the server. */
   readonly onBinding: <R>(pod: string, node: string, send: () => Promise<R>) => Promise<R>;
 }
 
-/** One component's way to the API server, which can break. */
+/** One component's connection to the API server, with fault injection. */
 export class Connection implements Client {
   readonly #options: ConnectionOptions;
-  /** What breaks each watch. */
+  /** A function per open watch that breaks it. */
   readonly #watches = new Set<() => void>();
   #cutUntil = 0;
 
@@ -25,7 +25,7 @@ export class Connection implements Client {
     this.#options = options;
   }
 
-  /** Answers and events on their way are lost, and for so long nothing gets through. */
+  /** Drops responses and events in flight, and blocks all traffic for `ms`. */
   cut(ms: number): void {
     this.#cutUntil = Math.max(this.#cutUntil, this.#options.clock.now() + ms);
     for (const end of [...this.#watches]) end();
@@ -47,7 +47,7 @@ export class Connection implements Client {
       deleteCollection: (...rest) => ask((api) => api.deleteCollection(...rest)),
       getSubresource: (...rest) => ask((api) => api.getSubresource(...rest)),
       updateSubresource: (...rest) => ask((api) => api.updateSubresource(...rest)),
-      // Nobody here creates other subresources than bindings.
+      // Bindings are the only subresource created here.
       createSubresource: (namespace, name, subresource, body) =>
         ask((api) =>
           this.#options.onBinding(name, targetOf(body), () =>

@@ -18,7 +18,7 @@ import { configurationText } from '../support/test-scheduler.ts';
 import type { History, PodVersion } from './checker.ts';
 import { Connection, type ConnectionOptions } from './connection.ts';
 
-/** The chance that each strikes a binding, and how often at most. */
+/** Each fault's probability per binding, and its maximum count. */
 const odds = {
   'node vanishes': { chance: 0.2, most: 3 },
   refused: { chance: 0.3, most: 40 },
@@ -32,7 +32,7 @@ export type Fault = keyof typeof odds;
 
 export interface Scenario {
   readonly faults: readonly Fault[];
-  /** Their names. Those of one name elect a leader. */
+  /** Scheduler names. Schedulers with the same name elect a leader. */
   readonly schedulers: readonly string[];
 }
 
@@ -46,17 +46,17 @@ export interface Outcome {
 const NODES = 8;
 const CAPACITY = { cpu: 6, pods: 4 };
 const PODS = 80;
-/** Without any change to a pod. Less than the five minutes after which the queue tries forgotten pods anyway. */
+/** Maximum time without a pod change. Less than the queue's five-minute flush of unschedulable pods. */
 const PATIENCE_SECONDS = 200;
 const recorder: EventRecorder = { event: () => {}, as: () => recorder };
 
-/** Several times as many pods as fit at once go through a small cluster, on a clock turned by hand, while faults strike. */
+/** Runs several times as many pods as fit through a small cluster, on a fake clock, while injecting faults. */
 export async function run({ faults, schedulers }: Scenario, seed: number): Promise<Outcome> {
   const random = seededRandom(seed);
   const below = (n: number) => Math.floor(random() * n);
   const clock = new FakeClock();
   const store = new MemoryStore({ clock });
-  // The user and the history have a server of their own over the same store, which nothing happens to.
+  // The user and the history use a separate, fault-free server over the same store.
   const witness = await memoryServer({ clock, store, namespaces: ['default', 'kube-system', 'kube-node-lease'] });
   let server: MemoryServer | undefined = await memoryServer({ clock, store });
   const podApi = witness.client.resource(pods);
@@ -163,7 +163,7 @@ export async function run({ faults, schedulers }: Scenario, seed: number): Promi
     if (below(6) === 0) await clock.advance(below(4000));
   }
   await untilAllHaveEnded();
-  // Room that a scheduler still keeps for a pod that never came shows when a pod needs the whole node.
+  // A pod that needs a whole node reveals capacity that a scheduler has leaked.
   for (const schedulerName of new Set(schedulers)) {
     for (const node of simulated.names.filter((name) => !vanishedNodes.includes(name))) {
       await create(`${schedulerName}-fills-${node}`, CAPACITY.cpu, {
@@ -181,7 +181,7 @@ export async function run({ faults, schedulers }: Scenario, seed: number): Promi
   return { history: { capacity: CAPACITY, created, versions, bindings, vanishedNodes }, struck, binders: binders.size };
 }
 
-/** A webhook may deny with any code, also with those that mean that the pod is gone or bound. */
+/** A webhook may deny with any code, including those that normally mean that the pod is gone or bound. */
 function refusal(which: number): ApiError {
   const codes = { Forbidden: 403, NotFound: 404, Conflict: 409, TooManyRequests: 429, InternalError: 500 };
   const [reason, code] = Object.entries(codes)[which] ?? [];

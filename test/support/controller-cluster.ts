@@ -1,4 +1,4 @@
-/** For tests of controllers: an API server in memory, a clock that is turned by hand, and pods that do as they are told. */
+/** For controller tests: an in-memory API server, a fake clock, and pods whose status the test sets. */
 import {
   type Event,
   events,
@@ -28,30 +28,30 @@ export const NAMESPACE = 'test';
 export interface TestCluster {
   readonly client: Client;
   readonly clock: FakeClock;
-  /** The part of the controllers' requests that fail, half of them after they have taken effect; 0 to 1. */
+  /** The fraction (0 to 1) of the controllers' requests that fail, half of them after taking effect. */
   failures: number;
-  /** How late the controllers' informers are, in milliseconds, by resource. */
+  /** Informer lag in milliseconds, by resource. */
   lag: Readonly<Record<string, number>>;
-  /** Stops the controllers where they stand and starts new ones that know nothing. */
+  /** Stops the controllers abruptly and starts new ones without their state. */
   restart(): Promise<void>;
-  /** While set, no pod can be created, and this is why. */
+  /** While set, pod creation fails with this message. */
   refusePods: string;
-  /** Runs until nothing changes any more without time passing. */
+  /** Runs until nothing changes, without advancing the clock. */
   quiet(): Promise<void>;
-  /** Lets time pass, and then `quiet`. */
+  /** Advances the clock, then calls `quiet`. */
   advance(ms: number): Promise<void>;
   create<T extends KubeObject>(type: ResourceType<T>, object: Draft<T>): Promise<T>;
   get<T extends KubeObject>(type: ResourceType<T>, name: string): Promise<T>;
   list<T extends KubeObject>(type: ResourceType<T>): Promise<readonly T[]>;
   update<T extends KubeObject>(type: ResourceType<T>, name: string, change: (object: T) => T): Promise<T>;
-  /** "reason: message" of all events, in the order of their names' times. */
+  /** "reason: message" of all Events, ordered by the timestamps in their names. */
   events(): Promise<string[]>;
   node(name: string, labels?: Record<string, string>, taints?: readonly Taint[]): Promise<void>;
-  /** What a kubelet would report. Does nothing when the pod is gone. */
+  /** Sets a pod's status as a kubelet would. Does nothing if the pod is gone. */
   report(name: string, status: Draft<PodStatus>): Promise<void>;
-  /** Makes pods ready: all that are not, or those named. */
+  /** Marks the named pods ready, by default all unready ones. */
   ready(...names: string[]): Promise<void>;
-  /** Ends pods: all that run, or those named. */
+  /** Terminates the named pods, by default all running ones. */
   finish(phase: 'Succeeded' | 'Failed', ...names: string[]): Promise<void>;
   /** Completes the deletion of pods that are being deleted, as kubelets do. */
   reap(): Promise<void>;

@@ -1,4 +1,4 @@
-/** For tests: what Kubernetes' conformance suite asks of several kinds of workloads in the same words. */
+/** Checks that Kubernetes' conformance suite repeats for several workload kinds. */
 import { expect } from 'vitest';
 import type { Draft, KubeObject, ResourceType } from '../../src/api/machinery/resource.ts';
 import type { LabelSelector } from '../../src/api/meta/v1.gen.ts';

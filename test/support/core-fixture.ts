@@ -18,7 +18,7 @@ import { MemoryStore } from '../../src/store/memory.ts';
 import { FakeClock, settle } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 
-/** An API server over a store in memory, with a clock that tests turn and nobody to refuse anything. */
+/** An in-memory API server with a fake clock and no authorization. */
 export interface CoreFixture extends AsyncDisposable {
   readonly core: Core;
   readonly store: MemoryStore;
@@ -76,7 +76,7 @@ export function coreFixture(options: Partial<CoreOptions> & { readonly strategie
   };
 }
 
-/** What is wrong with a write, in the order in which clients are told: "spec.ports: Required value". */
+/** A write's validation errors, in the order that clients see: "spec.ports: Required value". */
 export async function problems(write: Promise<unknown>): Promise<readonly string[]> {
   try {
     await write;
@@ -87,7 +87,7 @@ export async function problems(write: Promise<unknown>): Promise<readonly string
   return [];
 }
 
-/** Takes a watch's events down as lines: "ADDED a 2". */
+/** Records watch events as lines: "ADDED a 2". */
 class Recorder implements CoreWatchSink {
   lines: string[] = [];
   readonly stored: Stored[] = [];
@@ -106,7 +106,7 @@ class Recorder implements CoreWatchSink {
     this.error = error;
   }
 
-  /** What came since the last call. */
+  /** The events since the last call. */
   async take(): Promise<string[]> {
     await settle();
     const { lines } = this;

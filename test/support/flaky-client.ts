@@ -1,7 +1,4 @@
-/**
- * For tests: a client whose writes fail now and then, before they reach the server or on the way back, and whose
- * watches tell late.
- */
+/** For tests: a client with delayed watches, whose writes randomly fail before or after reaching the server. */
 import type { KubeObject, ResourceType } from '../../src/api/machinery/resource.ts';
 import type { Client, ResourceClient, WatchHandler, WatchOptions } from '../../src/client/client.ts';
 import type { Clock } from '../../src/utils/async/clock.ts';
@@ -18,9 +15,9 @@ const writes = new Set<PropertyKey>([
 ]);
 
 export interface Faults {
-  /** The part of the writes that fail, half of them after they have taken effect; 0 to 1. */
+  /** The fraction (0 to 1) of writes that fail, half of them after taking effect. */
   readonly failures: number;
-  /** How late watches tell, in milliseconds, by resource ("pods"). */
+  /** Watch delay in milliseconds, by resource ("pods"). */
   readonly lag: Readonly<Record<string, number>>;
 }
 
@@ -58,7 +55,7 @@ export class FlakyClient implements Client {
     });
   }
 
-  /** Hands on what it is told, in the same order, when its time has come. */
+  /** Delays a handler's events, keeping their order. */
   #late<T>(resource: string, handler: WatchHandler<T>): WatchHandler<T> {
     let waiting = 0;
     const later = (deliver: () => void) => {

@@ -1,4 +1,4 @@
-/** For tests of conformance: what is asked of the API for kind after kind, in a whole cluster. */
+/** The API lifecycle checks that conformance tests repeat for each kind, against a whole cluster. */
 import { expect } from 'vitest';
 import { isNotFound } from '../../src/api/machinery/errors.ts';
 import type { Draft, KubeObject, ResourceType } from '../../src/api/machinery/resource.ts';
@@ -21,8 +21,8 @@ export const untilGone = <T extends KubeObject>(
   );
 
 /**
- * Creates, reads, patches, lists, updates and deletes an object, and then two by their labels. `draft` may name them
- * otherwise than it is told.
+ * Creates, reads, patches, lists, updates and deletes an object, then deletes two by label. `draft` may ignore the name
+ * that it is given.
  */
 export async function checkLifecycle<T extends KubeObject>(
   cluster: TestCluster,

@@ -1,4 +1,4 @@
-/** For tests: an API server in memory that lets everybody do everything, with all its features, and a client of it. */
+/** For tests: an in-memory API server with all features and no authorization, and a client for it. */
 import { namespaces } from '../../src/api/core/v1.gen.ts';
 import { allGates } from '../../src/api/feature-gates.ts';
 import { model } from '../../src/api/model.ts';
@@ -17,16 +17,16 @@ import { silent } from '../../src/utils/log.ts';
 export interface MemoryServer {
   readonly client: Client;
   readonly core: Core;
-  /** The newest revision of the store; stands still when nobody writes. */
+  /** The store's current revision, which changes only on writes. */
   revision(): Promise<number>;
   close(): Promise<void>;
 }
 
 export interface MemoryServerOptions {
   readonly clock: Clock;
-  /** Made before the server is handed over. */
+  /** Namespaces to create at startup. */
   readonly namespaces?: readonly string[];
-  /** That of another server, or of one that was; default: an empty one. */
+  /** The store of another running or stopped server. Default: an empty one. */
   readonly store?: MemoryStore;
   readonly admission?: CoreOptions['admission'];
 }

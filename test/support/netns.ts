@@ -2,8 +2,8 @@ import { spawn } from 'node:child_process';
 import { type Run, run } from '../../src/utils/process/run.ts';
 
 /**
- * Network namespaces for tests: made here, removed by `close`, so that nothing a test does touches the machine's own
- * network. `Run`s for a namespace run the real `nft` and `ip` in it.
+ * Network namespaces that isolate tests from the host's network; `close` removes them. A namespace's `Run` executes the
+ * real `nft` and `ip` in it.
  */
 export class TestNetwork {
   readonly #prefix: string;
@@ -23,7 +23,7 @@ export class TestNetwork {
     return inside;
   }
 
-  /** A cable between two namespaces: interface `a` in namespace `inA`, `b` in `inB`, both up. */
+  /** Creates a veth pair: interface `a` in namespace `inA` and `b` in `inB`, both up. */
   async cable(inA: string, a: string, inB: string, b: string): Promise<void> {
     const [left, right] = [this.#full(inA), this.#full(inB)];
     await run('ip', ['link', 'add', a, 'netns', left, 'type', 'veth', 'peer', 'name', b, 'netns', right]);
@@ -31,7 +31,7 @@ export class TestNetwork {
     await run('ip', ['-n', right, 'link', 'set', b, 'up']);
   }
 
-  /** A namespace as a pod has it: one address, and everything else by way of `gateway`, which the node has on the cable. */
+  /** A pod-like namespace: one address, and a default route via `gateway` on the node's end of the veth pair. */
   async pod(node: string, name: string, ip: string, gateway: string): Promise<Run> {
     const inside = await this.namespace(name);
     await this.cable(node, name, name, 'eth0');
@@ -44,7 +44,7 @@ export class TestNetwork {
     return inside;
   }
 
-  /** Runs a program of JavaScript in a namespace until `close`; resolves when it printed its first line. */
+  /** Runs a JavaScript program in a namespace until `close`. Resolves on its first line of output. */
   serve(name: string, program: string): Promise<void> {
     const child = spawn('ip', ['netns', 'exec', this.#full(name), process.execPath, '-e', program], {
       stdio: ['ignore', 'pipe', 'inherit'],
@@ -57,7 +57,7 @@ export class TestNetwork {
     });
   }
 
-  /** The file that stands for a namespace. */
+  /** The namespace's file under /run/netns. */
   path(name: string): string {
     return `/run/netns/${this.#full(name)}`;
   }

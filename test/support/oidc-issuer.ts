@@ -1,4 +1,4 @@
-/** An issuer of tokens for tests: an HTTPS server on this machine with a discovery document and keys. */
+/** An OIDC issuer for tests: a local HTTPS server with a discovery document and a JWKS. */
 import { constants, generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
@@ -6,17 +6,17 @@ import { testServerCertificate } from './x509-testing.ts';
 
 export interface TestIssuer {
   readonly url: string;
-  /** PEM: who signs its certificate. */
+  /** The CA of its serving certificate, as PEM. */
   readonly ca: string;
-  /** How often the keys were asked for. */
+  /** The number of JWKS requests. */
   fetches(): number;
-  /** What the keys are answered with; undefined: the keys that were made. */
+  /** Overrides the JWKS response; undefined serves the generated keys. */
   keys: object | undefined;
-  /** What the discovery document says besides. */
+  /** Extra fields for the discovery document. */
   discovery: object;
-  /** More paths, and what is there. */
+  /** Extra response bodies by path. */
   readonly pages: Map<string, string>;
-  /** Sent with the keys. */
+  /** The Cache-Control header of the JWKS response. */
   cacheControl: string;
   /** Makes another key, and publishes it. */
   addKey(kid: string, kind?: KeyKind, modulusLength?: number): void;
@@ -29,7 +29,7 @@ export type KeyKind = 'rsa' | 'P-256' | 'P-384' | 'P-521';
 export interface TokenHeader {
   readonly alg?: string;
   readonly kid?: string;
-  /** The key that signs, by its id; default: `kid`. */
+  /** The ID of the signing key; default: `kid`. */
   readonly signer?: string;
   readonly [more: string]: unknown;
 }

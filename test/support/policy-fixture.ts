@@ -27,9 +27,9 @@ export const NAMESPACE = 'tests';
 type RulesOf<P extends ValidatingAdmissionPolicy | MutatingAdmissionPolicy> = Partial<Draft<P['spec']>>;
 type BindingOf<B extends ValidatingAdmissionPolicyBinding | MutatingAdmissionPolicyBinding> = Partial<Draft<B['spec']>>;
 
-/** An API server whose only admission is policies; `may` is what its authorizer answers. */
+/** An API server with admission policies as its only admission. `may` decides authorization. */
 export interface PolicyFixture extends CoreFixture {
-  /** Makes a policy about config maps, unless `spec` says otherwise, and binds it. */
+  /** Creates and binds a policy, which matches ConfigMaps unless `spec` overrides that. */
   validating(
     name: string,
     spec: RulesOf<ValidatingAdmissionPolicy>,
@@ -96,7 +96,7 @@ export const configMaps: NamedRuleWithOperations = {
   resources: ['configmaps'],
 };
 
-/** What a refused request is answered. */
+/** The Status of a rejected request. */
 export async function refusalOf(request: Promise<unknown>): Promise<Status> {
   try {
     await request;

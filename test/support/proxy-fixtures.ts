@@ -6,7 +6,7 @@ import { InformerFactory } from '../../src/client/informer.ts';
 import type { Clock } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 
-/** A server with nothing but lists and watches, for tests of what only reads: objects appear as the test puts them. */
+/** A fake API server with only list and watch, for tests of read-only components. The test puts the objects. */
 export class FakeCluster {
   readonly informers: InformerFactory;
   readonly #objects = new Map<string, Map<string, KubeObject>>();
@@ -15,7 +15,7 @@ export class FakeCluster {
 
   constructor(clock: Clock) {
     const client = { resource: (type: ResourceType) => this.#resource(type.resource) };
-    // Only what informers call is there.
+    // Implements only the methods that informers call.
     this.informers = new InformerFactory(client as unknown as Client, { clock, log: silent });
   }
 
@@ -65,7 +65,7 @@ export class FakeCluster {
   }
 }
 
-/** A service as it comes from the API server; one TCP port 80 unless the spec says otherwise. */
+/** A Service as the API server returns it, by default with one TCP port 80. */
 export function makeService(name: string, spec: Partial<ServiceSpec>, rest: Partial<Service> = {}): Service {
   const clusterIP = spec.clusterIP ?? '10.96.0.50';
   return {
@@ -90,7 +90,7 @@ export interface EndpointDraft extends Partial<Endpoint> {
   readonly ip: string;
 }
 
-/** A slice of service `service`; port 8080 without a name unless said otherwise. */
+/** An EndpointSlice of `service`, by default with the unnamed port 8080. */
 export function makeSlice(
   service: string,
   endpoints: readonly EndpointDraft[],

@@ -1,4 +1,4 @@
-/** An API server for tests that speak to it as clients do: a whole control plane over TLS, with its state in memory. */
+/** An API server for tests that act as real clients: a whole in-memory control plane over TLS. */
 import { Agent, request } from 'node:https';
 import { errors } from '../../src/api/machinery/errors.ts';
 import type { Auditor } from '../../src/apiserver/audit/auditor.ts';
@@ -24,7 +24,7 @@ export interface Reply {
   readonly status: number;
   readonly body: Json;
   readonly bytes: Buffer;
-  /** Of the Warning headers. */
+  /** The texts of the Warning headers. */
   readonly warnings: readonly string[];
 }
 
@@ -32,16 +32,16 @@ export interface TestApiServer extends AsyncDisposable {
   readonly port: number;
   readonly plane: ControlPlane;
   ask(method: string, path: string, body?: unknown, headers?: Readonly<Record<string, string>>): Promise<Reply>;
-  /** The same, of what has to succeed. */
+  /** Like `ask`, but throws if the request fails. */
   done(method: string, path: string, body?: unknown, headers?: Readonly<Record<string, string>>): Promise<Json>;
-  /** Watches, and gives each event to `seen` as it comes, until the function it resolves with is called. */
+  /** Passes each watch event to `seen`. Resolves to a function that stops the watch. */
   watch(path: string, seen: (event: Json) => void, headers?: Readonly<Record<string, string>>): Promise<() => void>;
 }
 
 export interface TestApiServerOptions {
-  /** Lines of a token file: who they name is authenticated, and authorized by Node and RBAC. Absent: all may do all. */
+  /** The contents of a token file; enables Node and RBAC authorization. If absent, every request is allowed. */
   readonly tokens?: string;
-  /** What flags say beside that. */
+  /** Further settings that normally come from flags. */
   readonly settings?: Partial<Pick<ControlPlaneOptions, 'admission' | 'authentication' | 'authorization' | 'features'>>;
   readonly auditor?: Auditor;
   readonly store?: MemoryStore;
@@ -91,7 +91,7 @@ export async function startApiServer({
       const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
       const text =
         body === undefined || typeof body === 'string' || Buffer.isBuffer(body) ? body : JSON.stringify(body);
-      // Node leaves it out for a DELETE.
+      // Node omits Content-Length for a DELETE.
       const length = text === undefined ? {} : { 'content-length': Buffer.byteLength(text) };
       const sent = request(
         { host: '127.0.0.1', port, agent, method, path, headers: { 'content-type': type, ...length, ...headers } },

@@ -1,4 +1,4 @@
-/** For tests: the kubelet's server over a fake runtime, and the certificates of a cluster that it believes. */
+/** For tests: the kubelet's server over a fake runtime, with the certificates of a cluster that it trusts. */
 
 import { generateKeyPairSync } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -29,21 +29,21 @@ export interface TestKubelet extends AsyncDisposable {
   readonly server: StreamsServer;
   readonly runtime: FakeRuntime;
   readonly logDir: string;
-  /** Of the API server. */
+  /** The API server's client certificate. */
   readonly client: KeyPair;
   readonly ca: string;
-  /** Somebody whom the cluster knows. */
+  /** Issues a client certificate from the cluster's CA. */
   certificate(subject: Subject): KeyPair;
   readonly plane: ControlPlane;
   readonly serving: KeyPair;
-  /** A client of the API server that may do everything. */
+  /** An API client with all permissions. */
   readonly api: Client;
-  /** What was asked of the runtime. */
+  /** The calls made to the runtime. */
   readonly asked: { readonly method: string; readonly request: unknown }[];
   /** Containers by name; the log of each is `<logDir>/<name>.log`. */
   readonly containers: Map<string, ContainerRef>;
   pod: Pod;
-  /** Tells those who wait that the pod's containers have changed. */
+  /** Notifies listeners that the pod's containers have changed. */
   changed(): void;
   readonly listeners: ReadonlySet<() => void>;
 }

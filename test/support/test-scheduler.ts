@@ -1,4 +1,4 @@
-/** For tests: a scheduler with a configuration, over an API server in memory and a clock that is turned by hand. */
+/** For tests: a configured scheduler over an in-memory API server, with a fake clock. */
 import { nodes, type Pod, pods } from '../../src/api/core/v1.gen.ts';
 import type { Draft } from '../../src/api/machinery/resource.ts';
 import { apiVersion } from '../../src/scheduler/config/configuration.ts';
@@ -11,7 +11,7 @@ import { testCluster } from './controller-cluster.ts';
 export const configurationText = (fields: object): string =>
   JSON.stringify({ apiVersion, kind: 'KubeSchedulerConfiguration', ...fields });
 
-/** `cpus`: the nodes there are, by name. */
+/** `cpus` has each node's CPU count, by name. */
 export async function testScheduler(fields: object, cpus: Readonly<Record<string, number>>) {
   const configuration = parseSchedulerConfiguration(configurationText(fields));
   const metrics = new Registry();
@@ -26,7 +26,7 @@ export async function testScheduler(fields: object, cpus: Readonly<Record<string
     configuration,
     metrics,
     addNode,
-    /** Asks for one CPU, and what else `limits` say. */
+    /** Creates a pod that requests one CPU, plus `limits`. */
     addPod: (name: string, spec: Draft<Pod['spec']> = {}, limits: Readonly<Record<string, string>> = {}) =>
       cluster.create(pods, {
         metadata: { name },

@@ -1,23 +1,23 @@
-/** A webhook for tests: an HTTPS server on this machine that answers as the test says. */
+/** A webhook for tests: a local HTTPS server with scripted responses. */
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { AdmissionRequest } from '../../src/api/admission/v1.gen.ts';
 import { testServerCertificate } from './x509-testing.ts';
 
-/** What a webhook says to a review: a response without its uid, raw text of an answer, or nothing at all, for ever. */
+/** A webhook's reply to a review: a response without its uid, a raw body, or a hang. */
 export type TestAnswer =
   | { readonly response: object }
   | { readonly raw: string; readonly status?: number; readonly location?: string }
   | { readonly hang: true };
 
 export interface TestWebhook {
-  /** Of the root path, without a slash at its end. */
+  /** The base URL, without a trailing slash. */
   readonly url: string;
-  /** PEM in base64, as configurations have it. */
+  /** Base64-encoded PEM, as in webhook configurations. */
   readonly caBundle: string;
-  /** What was asked so far, by path. */
+  /** The requests received so far. */
   readonly asked: { readonly path: string; readonly request: AdmissionRequest }[];
-  /** Connections that were made. */
+  /** The number of connections accepted. */
   connections(): number;
   close(): Promise<void>;
 }

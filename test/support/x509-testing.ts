@@ -3,7 +3,7 @@ import { createCertificate, generateKey, loadCa, privateKeyPem } from '../../src
 
 const DAY = 86_400_000;
 
-/** An authority for tests, and what it signs; `issue` makes certificates for a day to either side of now. */
+/** A CA for tests. `issue` creates certificates valid from a day ago until a day from now. */
 export interface TestAuthority extends KeyPair {
   issue(
     options: Partial<Pick<CertificateOptions, 'extendedUsages' | 'isCa' | 'names' | 'notAfter'>> & TestName,
@@ -15,7 +15,7 @@ interface TestName {
   readonly organizations?: readonly string[];
 }
 
-/** `by`: who signs it; absent: itself. */
+/** `by` is the issuer; the CA is self-signed without it. */
 export function testAuthority(commonName: string, by?: TestAuthority): TestAuthority {
   const pair = by
     ? by.issue({ commonName, isCa: true })
@@ -47,7 +47,7 @@ function certified(commonName: string, options: Partial<CertificateOptions> & Pi
   return { cert, key: privateKeyPem(privateKey) };
 }
 
-/** For servers of tests, PEM: a certificate for these names, its key, and the authority that clients are to trust. */
+/** A serving certificate for these names, its key, and the CA for clients to trust, all as PEM. */
 export function testServerCertificate(names: { readonly dns?: readonly string[]; readonly ips: readonly string[] }): {
   readonly cert: string;
   readonly key: string;

@@ -29,7 +29,7 @@ export interface RawAnswer {
 export class Context {
   readonly config: KubeConfig;
   readonly namespace: string;
-  /** Process number of the API server. */
+  /** The API server's PID. */
   readonly serverPid: () => number;
   readonly core: CoreV1Api;
   readonly apps: AppsV1Api;
@@ -46,10 +46,7 @@ export class Context {
     this.objects = KubernetesObjectApi.makeApiClient(config);
   }
 
-  /**
-   * Follows a resource with Watch, from what is there now, until one of its objects satisfies. Says what it saw last
-   * where that does not come true.
-   */
+  /** Watches a resource from its current state until an object matches. On failure, reports the last object seen. */
   async watchUntil<T extends KubernetesObject>(
     path: string,
     query: Record<string, string>,
@@ -84,13 +81,13 @@ export class Context {
     return this.watchUntil<V1Pod>(`/api/v1/namespaces/${this.namespace}/pods`, query, satisfies, withinMs);
   }
 
-  /** Makes a pod of one container and waits until it runs. */
+  /** Creates a single-container pod and waits until it runs. */
   async runningPod(name: string, container: Record<string, unknown>): Promise<V1Pod> {
     await this.objects.create(pod(name, this.namespace, container));
     return this.watchPod(name, ready);
   }
 
-  /** One request that no typed method makes. */
+  /** Sends a request that has no typed method. */
   raw(path: string, headers: Record<string, string> = {}): Promise<RawAnswer> {
     const { promise, resolve, reject } = Promise.withResolvers<RawAnswer>();
     const url = new URL(`${this.config.getCurrentCluster()?.server}${path}`);
@@ -112,7 +109,7 @@ export class Context {
   }
 }
 
-/** How a patch says which kind it is. */
+/** Sets a patch's Content-Type. */
 export const as = (strategy: PatchStrategy) => setHeaderOptions('Content-Type', strategy);
 
 export const image = 'docker.io/library/busybox:1.36';
@@ -133,10 +130,7 @@ export function ready(pod: V1Pod): boolean {
   return pod.status?.conditions?.some((c) => c.type === 'Ready' && c.status === 'True') ?? false;
 }
 
-/**
- * The refusal a call ends with; throws where it succeeds or ends in another way. The library keeps no more than the
- * code of a 401.
- */
+/** The Status with which a call fails; throws for any other outcome. For a 401 the library keeps only the code. */
 export async function refusal(call: Promise<unknown>): Promise<V1Status> {
   try {
     await call;
@@ -148,7 +142,7 @@ export async function refusal(call: Promise<unknown>): Promise<V1Status> {
   throw new Error('the call was not refused');
 }
 
-/** Asks again until it no longer throws, for what no watch tells. */
+/** Retries until `attempt` stops throwing, for conditions that cannot be watched. */
 export async function eventually<T>(attempt: () => Promise<T>, withinMs = 30_000): Promise<T> {
   const deadline = Date.now() + withinMs;
   for (;;) {

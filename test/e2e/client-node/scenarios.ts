@@ -4,5 +4,5 @@ import { streams } from './streams.ts';
 import { workloads } from './workloads.ts';
 import { writes } from './writes.ts';
 
-/** In the order in which they run, one after the other. */
+/** They run sequentially, in this order. */
 export const scenarios: readonly Scenario[] = [...workloads, ...streams, ...writes, ...access];

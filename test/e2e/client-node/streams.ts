@@ -16,13 +16,13 @@ class Sink extends Writable {
     done();
   }
 
-  /** Resolves when the text satisfies. */
+  /** Resolves when the text matches. */
   shows(pattern: RegExp): Promise<void> {
     return eventually(async () => assert.match(this.text, pattern));
   }
 }
 
-/** A Sink that says how large its terminal is. */
+/** A Sink with a terminal size. */
 class Terminal extends Sink {
   rows = 33;
   columns = 111;
@@ -155,7 +155,7 @@ async function copy(t: Context): Promise<void> {
     const size = ['stat', '-c', '%s', '/tmp/file'];
     await eventually(async () => assert.equal((await exec(t, 'box', size)).stdout, '300000\n'));
     await cp.cpFromPod(t.namespace, 'box', 'c', 'file', to, '/tmp');
-    // The library does not tell when it is done; owner and mode are what it sets last, in either order.
+    // The library does not signal completion. It sets the owner and mode last, in either order.
     await eventually(async () => {
       const { uid, mode } = statSync(join(to, 'file'));
       assert.deepEqual([uid, mode & 0o777], [1234, 0o640]);
