@@ -1,7 +1,7 @@
 import { type LeaseSpec, leases } from '../api/coordination/v1.gen.ts';
 import { isNotFound } from '../api/machinery/errors.ts';
 import { formatMicroTime } from '../schema/scalars/time.ts';
-import type { Clock } from '../utils/async/clock.ts';
+import type { Clock, Timer } from '../utils/async/clock.ts';
 import type { Client } from './client.ts';
 import { retryOnConflict } from './retry.ts';
 
@@ -14,13 +14,24 @@ export interface LeaseLockOptions {
   readonly clock: Clock;
 }
 
+/** The wait for a claim that has expired by the wall clock, but not by its timer. */
+const RECHECK_MS = 250;
+
+interface ForeignClaim {
+  readonly resourceVersion: string;
+  /** By the wall clock, which can step. It only says when to try again; the timer decides. */
+  readonly expires: number;
+  /** Unset when it fires. */
+  timer: Timer | undefined;
+}
+
 /**
  * A lock stored in a Lease. A holder's claim lasts `leaseDurationSeconds` from when this process first saw that version
- * of the Lease. Timestamps in the Lease are never read, so clock skew between candidates is harmless.
+ * of the Lease. Timestamps in the Lease are never read, so clock skew and clock steps are harmless.
  */
 export class LeaseLock {
   readonly #options: LeaseLockOptions;
-  #foreignClaim: { readonly resourceVersion: string; readonly expires: number } | undefined;
+  #foreignClaim: ForeignClaim | undefined;
 
   constructor(options: LeaseLockOptions) {
     this.#options = options;
@@ -36,12 +47,9 @@ export class LeaseLock {
     }
     const { spec, metadata } = lease;
     if (spec.holderIdentity && spec.holderIdentity !== identity) {
-      if (this.#foreignClaim?.resourceVersion !== metadata.resourceVersion) {
-        const expires = clock.now() + (spec.leaseDurationSeconds ?? 0) * 1000;
-        this.#foreignClaim = { resourceVersion: metadata.resourceVersion, expires };
-      }
-      const remaining = this.#foreignClaim.expires - clock.now();
-      if (remaining > 0) return remaining;
+      const { timer, expires } = this.#observe(metadata.resourceVersion, (spec.leaseDurationSeconds ?? 0) * 1000);
+      const remaining = expires - clock.now();
+      if (timer) return remaining > 0 ? remaining : RECHECK_MS;
     }
     await client.resource(leases).update({ ...lease, spec: this.#claimed(spec) });
     return 0;
@@ -56,6 +64,19 @@ export class LeaseLock {
       const { holderIdentity: _, ...spec } = lease.spec;
       await client.resource(leases).update({ ...lease, spec });
     });
+  }
+
+  #observe(resourceVersion: string, durationMs: number): ForeignClaim {
+    if (this.#foreignClaim?.resourceVersion === resourceVersion) return this.#foreignClaim;
+    const { clock } = this.#options;
+    this.#foreignClaim?.timer?.stop();
+    const claim: ForeignClaim = { resourceVersion, expires: clock.now() + durationMs, timer: undefined };
+    const expire = () => {
+      claim.timer = undefined;
+    };
+    if (durationMs > 0) claim.timer = clock.after(durationMs, expire);
+    this.#foreignClaim = claim;
+    return claim;
   }
 
   #read() {

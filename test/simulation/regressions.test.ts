@@ -2,8 +2,10 @@
 import { expect, test } from 'vitest';
 import { statefulsets } from '../../src/api/apps/v1.gen.ts';
 import { namespaces, persistentvolumeclaims, pods, resourcequotas } from '../../src/api/core/v1.gen.ts';
+import { runWhileLeading } from '../../src/client/leader-election.ts';
 import { type ClusterOptions, SimulatedCluster } from '../../src/simulation/cluster.ts';
-import { staleCache } from '../../src/simulation/faults.ts';
+import { clockStep, staleCache } from '../../src/simulation/faults.ts';
+import { Machine, SimulatedProcess } from '../../src/simulation/process.ts';
 import { runSeed } from '../../src/simulation/run.ts';
 import { apply, claimSpec, NAMESPACE, podTemplate } from './feature.ts';
 import { addInvariants } from './invariants/all.ts';
@@ -94,4 +96,33 @@ test("a quota's usage is not lowered to the count of a stale cache", () =>
     await cluster.client.resource(pods).delete(NAMESPACE, 'a');
     await wait(cluster, 60);
     await createPod(cluster, 'b');
+  }));
+
+test('a clock step neither makes a second leader nor delays a takeover', () =>
+  simulate(async (cluster) => {
+    const { world } = cluster;
+    const leaders: string[] = [];
+    const candidate = async (identity: string) => {
+      const process = new SimulatedProcess(world, identity, new Machine(identity), async (clock) => {
+        const client = cluster.connect(clock, identity);
+        runWhileLeading({ client, name: 'lock', identity, clock, log: world.log }, () => {
+          leaders.push(identity);
+          return { stop: async () => {} };
+        });
+      });
+      process.start();
+      await wait(cluster, 3);
+      return process;
+    };
+    const [first, second] = [await candidate('first'), await candidate('second')];
+    for (let step = 0; step < 20; step++) {
+      clockStep(second, 60_000, Number.POSITIVE_INFINITY).run();
+      await wait(cluster, 1);
+    }
+    expect(leaders).toEqual(['first']);
+    first.kill();
+    await wait(cluster, 3);
+    clockStep(second, -600_000, Number.POSITIVE_INFINITY).run();
+    await wait(cluster, 17);
+    expect(leaders).toEqual(['first', 'second']);
   }));
