@@ -13,7 +13,7 @@ test.for([1, 2, 3, 4, 5, 6])('seed %i violates no invariant', async (seed) => {
 });
 
 test('a seed gives the same trace in a fresh process as after other seeds', async () => {
-  const seed = Number(process.env.SEED ?? 7);
+  const seed = 26;
   let trace = '';
   const other = run(process.execPath, [`${import.meta.dirname}/run.ts`, '--replay', String(seed)], {
     maxBuffer: 2 ** 26,
@@ -24,6 +24,7 @@ test('a seed gives the same trace in a fresh process as after other seeds', asyn
       trace += `${line}\n`;
     },
   });
-  expect(trace).toContain('creates Pod');
+  // The seed must keep using both add-ons.
+  for (const line of ['creates Workload', 'hub creates StatefulSet']) expect(trace.includes(line), line).toBe(true);
   expect((await other).stdout.split('\n')).toEqual(trace.split('\n'));
 });

@@ -42,7 +42,9 @@ export function federationInvariants(hub: SimulatedCluster, members: readonly Si
       const { name, namespace } = object.metadata;
       if (namespace !== FLEET || actor !== 'user') return;
       observeReplicas(object);
-      if (!write.before && deleted.has(name)) free.add(name);
+      // A StatefulSet that is created again returns to its orphaned pods.
+      const isNew = cascaded.has(name) || (deleted.has(name) && object.kind !== 'StatefulSet');
+      if (!write.before && isNew) free.add(name);
       if (!beginsDeletion(write) && !write.before?.metadata.deletionTimestamp) return;
       deleted.add(name);
       if (isOrphaning(write.after) && object.kind !== 'PersistentVolumeClaim') return;

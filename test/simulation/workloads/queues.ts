@@ -4,7 +4,7 @@ import { type Workload, workloadpriorityclasses, workloads } from '../../../src/
 import { isFinished } from '../../../src/addons/queues/api/workload-status.ts';
 import { startQueues } from '../../../src/addons/queues/controllers/start.ts';
 import { jobs } from '../../../src/api/batch/v1.gen.ts';
-import { namespaces, pods } from '../../../src/api/core/v1.gen.ts';
+import { namespaces, type Pod, pods } from '../../../src/api/core/v1.gen.ts';
 import { isPodTerminal } from '../../../src/api/helpers/pod-status.ts';
 import type { Addon } from '../../../src/component-base/addon.ts';
 import { deepEqual } from '../../../src/schema/json/equal.ts';
@@ -22,6 +22,8 @@ export const queuesAddon: Addon = {
   enabledByDefault: true,
   controlPlane: addon.controlPlane && { ...addon.controlPlane, startOnLeader: startQueues },
 };
+
+const isUngated = (pod: Pod) => isLive(pod) && !isPodTerminal(pod) && !pod.spec.schedulingGates?.length;
 
 function granted(workload: Workload): number {
   const { spec, status } = workload;
@@ -42,6 +44,8 @@ export const queues: StartFeature = async (cluster) => {
   const queuedPods = () => teams.flatMap(({ name }) => state.list(pods, name));
   cluster.observers.push({
     onWrite({ before, after }) {
+      const running = after?.kind === 'Pod' ? queuedPods().filter(isUngated).length : 0;
+      if (running > QUOTA) world.fail('queue quotas hold', `${running} pods use a quota of ${QUOTA} CPUs`);
       if (!isOfType(workloads, after)) return;
       const total = state.list(workloads).reduce((sum, one) => sum + granted(one), 0);
       if (total > QUOTA) world.fail('queue quotas hold', `${total} of ${QUOTA} CPUs are granted`);
