@@ -187,7 +187,7 @@ describe('a cluster of one API server', () => {
     ).toThrow('Unauthorized');
   });
 
-  test('a node sees what its pods need', async () => {
+  test('a node can read only the objects that its pods reference', async () => {
     const n1 = as({ name: 'system:node:n1', groups: ['system:nodes', 'system:authenticated'] });
     const n2 = as({ name: 'system:node:n2', groups: ['system:nodes', 'system:authenticated'] });
     for (const name of ['mine', 'other']) await admin().resource(secrets).create('default', { metadata: { name } });

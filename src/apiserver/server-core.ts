@@ -259,7 +259,7 @@ export class Core implements ApiCore {
       decoded = decoding instanceof Promise ? await decoding : decoding;
     } catch (error) {
       if (!(error instanceof TooManyEntries)) throw error;
-      // The stored object may have as many.
+      // Retry with the stored object, which may already exceed the limit.
       const old = await this.#reader.get(versions.storage, target.namespace, target.name);
       if (!old) throw error;
       before = (await toServedVersion(versions, old)).object;
@@ -297,7 +297,7 @@ export class Core implements ApiCore {
     if (target.subresource === 'scale') return updateScale(this.#registry, versions, write, change);
     const make = async (old: Entry | undefined) => {
       const before = old && (await toServedVersion(versions, old)).object;
-      // Reading it may have parsed it.
+      // Yield, because reading a large object may have parsed it.
       if (old && old.bytes >= LARGE_BYTES) await turns.take();
       return this.#forWriting(write, versions, await change(before));
     };

@@ -320,7 +320,7 @@ describe('delete', () => {
     ]);
   });
 
-  test('preconditions', async () => {
+  test('enforces preconditions', async () => {
     await using f = coreFixture();
     const maps = f.client.resource(configmaps);
     const made = await maps.create('one', named('a'));
@@ -332,7 +332,7 @@ describe('delete', () => {
     expect(await message(maps.delete('one', 'a'))).toBe('configmaps "a" not found');
   });
 
-  test('finalizers hold an object until the last is gone', async () => {
+  test('finalizers delay deletion until the last is removed', async () => {
     await using f = coreFixture();
     const maps = f.client.resource(configmaps);
     await maps.create('one', { metadata: { name: 'a', finalizers: ['x.io/y'] } });
@@ -394,7 +394,7 @@ describe('delete', () => {
     expect(watch.stored.at(-1)?.object.metadata).toMatchObject({ generation: 2, deletionGracePeriodSeconds: 0 });
   });
 
-  test('namespaces terminate first', async () => {
+  test('a deleted namespace becomes Terminating first', async () => {
     await using f = coreFixture({ strategies });
     const all = f.client.resource(namespaces);
     await all.create('', named('n'));
@@ -633,7 +633,7 @@ describe('kinds served in two versions', () => {
     ]);
   });
 
-  test('events', async () => {
+  test('Events convert between core/v1 and events.k8s.io/v1', async () => {
     await using f = coreFixture();
     const regarding = { kind: 'Pod', name: 'p', namespace: 'one' };
     await f.client.resource(events).create('one', {
@@ -652,7 +652,7 @@ describe('kinds served in two versions', () => {
     expect((await f.client.resource(events).list('one')).items[0]).toBe(shown);
   });
 
-  test('autoscalers', async () => {
+  test('HorizontalPodAutoscalers convert between autoscaling/v1 and v2', async () => {
     await using f = coreFixture();
     const scaleTargetRef = { kind: 'Deployment', name: 'd', apiVersion: 'apps/v1' };
     await f.client.resource(scalersV1).create('one', {

@@ -80,7 +80,7 @@ function compileSelector(expression: string): CompiledSelector {
 
 function bounded(path: readonly string[]): Estimate | undefined {
   const [device, field, values, id] = path;
-  // An attribute may be read by its name as well as by an index.
+  // Attributes selected by name have the same size bound as those selected by index.
   const named = field === 'attributes' && values === '@values' && id !== undefined && !id.startsWith('@');
   const max = sizes.get(named && path.length === 4 ? `${device}.${field}.@values.@values` : path.join('.'));
   return max === undefined ? undefined : { min: 0, max };

@@ -30,7 +30,7 @@ export interface SyncLoopOptions {
 export class SyncLoop {
   readonly #queue: WorkQueue;
   readonly #controller: RunningController;
-  /** Ends with the run that is queued. */
+  /** Resolves when the queued run ends. */
   #next: PromiseWithResolvers<void> | undefined;
   #timer: Timer | undefined;
 

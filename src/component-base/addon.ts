@@ -73,7 +73,7 @@ export interface AddonData {
   readonly backup?: AddonBackup;
 }
 
-/** A running server is copied without a pause, so each file must be replaced atomically or only appended to. */
+/** Backups copy a running server without pausing it, so each file must be replaced atomically or only appended to. */
 export interface AddonBackup {
   /** The backup format that introduced these files. Take the next number, so that older releases ask for an upgrade. */
   readonly format: number;

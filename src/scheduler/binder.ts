@@ -139,7 +139,7 @@ export class Binder {
       if (error instanceof PodGoneError) this.#options.queue.done(uid);
       else {
         profile.metrics?.point('Bind', performance.now() - binding, 'Error');
-        // Other pods of its group are placed already, so keep its room by nominating it.
+        // Other pods of its group are already placed, so nominate the pod to keep its capacity reserved.
         if (pod.spec.schedulingGroup && this.#options.podGroups.isUnplaced(pod)) {
           this.#options.cache.nominate(cycle.pod, cycle.node.name);
         }

@@ -40,7 +40,7 @@ describe('numbers with a fraction or exponent', () => {
   });
 });
 
-describe('problems about metadata', () => {
+describe('metadata validation errors', () => {
   const metadata = { name: 's', labels: { 'a b': 'c' } };
   const fields = ({ body }: Reply): string[] => body.details.causes.map(({ field }: { field: string }) => field);
 

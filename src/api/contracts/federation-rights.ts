@@ -20,7 +20,7 @@ export interface ResourceSelector {
 /** What propagation and override policies have in common. */
 export interface FederationPolicy extends KubeObject {
   readonly spec: { readonly resourceSelectors?: readonly ResourceSelector[]; readonly propagateDeps?: boolean };
-  /** Of a namespaced policy. Only admission writes it. Absent in a policy of an earlier release. */
+  /** Set on namespaced policies, and only by admission. Absent in a policy of an earlier release. */
   readonly status?: { readonly authorizedKinds?: readonly string[] };
 }
 

@@ -2,7 +2,7 @@
 import type { Node, PersistentVolume } from '../core/v1.gen.ts';
 import { nodesNamedBy } from './node-affinity.ts';
 
-/** As StorageClasses name it. */
+/** The provisioner name in StorageClasses. */
 export const PROVISIONER = 'skiff.dev/local-path';
 
 /** Names the node of a volume whose nodeAffinity does not. Earlier releases pinned volumes by the hostname label. */

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 
 /**
- * What the attach-detach controller, kubelets and CSI drivers call the same thing.
+ * Volume names shared by the attach-detach controller, kubelets and CSI drivers.
  * https://kubernetes-csi.github.io/docs/external-attacher.html
  */
 

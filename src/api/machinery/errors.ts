@@ -169,7 +169,7 @@ export function isReason(error: unknown, ...reasons: readonly StatusReason[]): e
   return error instanceof ApiError && (reasons as readonly string[]).includes(error.reason);
 }
 export const isNotFound = (error: unknown): error is ApiError => isReason(error, 'NotFound');
-/** Another writer was first to create or update the object. */
+/** A concurrent writer created or updated the object first. */
 export const isWriteRace = (error: unknown): error is ApiError => isReason(error, 'Conflict', 'AlreadyExists');
 export const isConflict = (error: unknown): error is ApiError => isReason(error, 'Conflict');
 /** For `catch`: turns a 404 into undefined, and throws any other error again. */

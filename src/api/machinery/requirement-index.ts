@@ -19,7 +19,10 @@ interface KeyRule {
   exact: string | undefined;
 }
 
-/** A long selector by key, so that a match costs what the labels do, whatever the number of requirements and values. */
+/**
+ * Indexes a long selector by key, so that matching costs in proportion to the labels, not to the requirements and
+ * values.
+ */
 export class RequirementIndex {
   readonly #rules = new Map<string, KeyRule>();
   readonly #required: number;

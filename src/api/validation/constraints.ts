@@ -131,7 +131,10 @@ export const maxItems = (max: number): Rule<readonly unknown[]> =>
 
 export const maxEntries = (max: number): Rule<object> => derived((map) => Object.keys(map), maxItems(max));
 
-/** No two items of the innermost list have the same key. By default the value is the key, and repeats are "Duplicate". */
+/**
+ * Rejects items of the innermost list with duplicate keys. By default the key is the value, and the error is
+ * "Duplicate".
+ */
 export function unique<T, C, P>(
   keyOf: Shown<T, C, P> = itself,
   onRepeat: Nested<T, C, P> = duplicate<T, C, P>(keyOf),

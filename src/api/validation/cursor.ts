@@ -80,7 +80,10 @@ export class Cursor {
     return last();
   }
 
-  /** Loops over a client's lists and maps end here. The object is refused anyway. */
+  /**
+   * Whether the error limit is reached. Loops over a client's lists and maps stop then, since the object is rejected
+   * anyway.
+   */
   get full(): boolean {
     return this.errors.length > 0 && isFull(this.errors);
   }

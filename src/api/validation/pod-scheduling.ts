@@ -109,7 +109,9 @@ const labelKeys = define<readonly string[], unknown, Keyed>(() =>
   ),
 );
 
-/** The strategy has merged these keys into the selector by now, so a key that the user also wrote there is in it twice. */
+/**
+ * The strategy has already merged these keys into the selector, so a key that the user also wrote there appears twice.
+ */
 const keysNotInSelector = custom<Keyed>(({ matchLabelKeys = [], labelSelector }, _parent, _context, cursor) => {
   const positions = new Map(matchLabelKeys.map((key, i) => [key, i]));
   const selected = new Set(Object.keys(labelSelector?.matchLabels ?? {}));
@@ -154,7 +156,7 @@ const podAffinity = define<PodAntiAffinity>(() => ({
 export const affinity = define<Affinity>(() => ({
   nodeAffinity: {
     requiredDuringSchedulingIgnoredDuringExecution: nodeSelector,
-    // A preference for a value that no label can have does no harm.
+    // Label values are not validated in preferences, where an invalid one is harmless.
     preferredDuringSchedulingIgnoredDuringExecution: each({ weight, preference: nodeTerm([]) }),
   },
   podAffinity,

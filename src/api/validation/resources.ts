@@ -97,7 +97,7 @@ export const quotaResourceName = define<string>(() => [
   invalidIf((name) => isBare(name) && !isStandardQuota(name), 'must be a standard resource for quota'),
 ]);
 
-/** An amount, whose parent is the name of its resource. */
+/** Validates a resource quantity. The rule's parent is the resource name. */
 export const resourceAmount = define<string, unknown, string>(() => [
   nonNegativeQuantity,
   invalidIf(
@@ -127,7 +127,7 @@ const wholePages = define<string, unknown, string>(() =>
 
 type Amounts = Readonly<Record<string, string>>;
 
-/** A request, whose parent is its name. The context is the limits. */
+/** Validates a request against its limit. The rule's parent is the resource name, and its context the limits. */
 const withinLimit = define<string, Amounts, string>(() =>
   when(
     (amount, name, limits) => amount !== quantityOf(limits, name),

@@ -20,7 +20,7 @@ export class Rule<in T, in C = unknown, in P = unknown> {
   }
 }
 
-/** Stands for a rule that is built when it is first needed. */
+/** A rule that is built on first use. */
 export class LazyRule<in T, in C, in P> extends Rule<T, C, P> {
   readonly resolve: () => Rule<T, C, P>;
 

@@ -63,7 +63,7 @@ export function validate<T, C>(
   return cursor.finished ? cursor.errors : atOnce(cursor.finish());
 }
 
-/** The same, with pauses in work that rules defer. */
+/** Like `validate`, but yields during deferred work. */
 export function* validating<T, C>(
   rule: Rule<T, C, undefined>,
   value: NoInfer<T>,
@@ -386,7 +386,7 @@ export function optional<T, C, P>(...parts: readonly Nested<T, C, P>[]): Rule<T,
   });
 }
 
-/** The items of a list, each with the one that had its index before. Items without one are left out. */
+/** Pairs each item with the old item at the same index, and omits items that have none. */
 export const paired = <T>(now: readonly T[] = [], before: readonly T[] = []): Update<T>[] =>
   (now ?? []).flatMap((object, i) => {
     const old = before?.[i];

@@ -12,7 +12,7 @@ export const checkSubdomain = asCheck(dnsSubdomain);
 export const checkQualifiedName = asCheck(qualifiedName);
 export const checkNonNegativeQuantity = asCheck(nonNegativeQuantity);
 
-/** Every write of every kind calls this. */
+/** Hot path: every write of every kind calls this. */
 export function validateLabels(labels: Readonly<Record<string, string>>, path: Path, found: FieldErrorList): void {
   for (const key in labels) {
     if (isFull(found)) return;

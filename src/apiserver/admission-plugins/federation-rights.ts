@@ -20,7 +20,7 @@ import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.
 import type { Authorizer } from '../interfaces/authorizer.ts';
 import type { ResourceTable, ServedResource } from '../interfaces/core.ts';
 
-/** What the hub does in a member on behalf of a policy's author. */
+/** The verbs that the hub uses in a member on behalf of a policy's author. */
 const WRITE_VERBS = ['get', 'create', 'patch', 'delete'];
 /** The hub evaluates a policy's label selectors for every template and member. */
 const MAX_SELECTOR_VALUES = 4_000;
@@ -87,7 +87,7 @@ export function federationRights(authorizer: Authorizer, resources: () => Resour
     if (old) await checkTakeover(request, rights, old);
     if (operation === 'DELETE') return;
     const policy = mutableOf<FederationPolicy>(request);
-    // A new label from an administrator must not lend her rights to a tenant's policy.
+    // An administrator who only edits a tenant's policy's metadata must not grant it their own permissions.
     if (old && deepEqual(effectOf(old), effectOf(policy))) {
       const isMigration = !old.status && context.user.name === FEDERATION_USER;
       if (isMigration || deepEqual(old.status, policy.status)) return;

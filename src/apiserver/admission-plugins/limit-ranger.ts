@@ -162,7 +162,7 @@ function valuesOf({ requests, limits }: Subject, resource: string): Labelled[] {
   return limits ? [request, ['limit', quantityOf(limits, resource)]] : [request];
 }
 
-/** `values` start at the end that faces the bound. That one must be set, and none may cross the bound. */
+/** `values` start with the one nearest the bound, which must be set. None may cross the bound. */
 function outside(values: readonly Labelled[], crosses: (quantity: string) => boolean): string | undefined {
   for (const [i, [label, quantity]] of values.entries()) {
     if (quantity === undefined && i === 0) return `.  No ${label} is specified`;

@@ -43,7 +43,10 @@ export function localPathProtection(readers: Readers, authorizer: Authorizer): A
     }
   }
 
-  /** Such a volume, as exported from another control plane, would count as released and be erased at once. */
+  /**
+   * Rejects a volume whose claim is missing, as after an export from another cluster: it would be released and erased
+   * at once.
+   */
   function checkNewVolume(request: AdmissionRequest): void {
     const volume = objectOf<PersistentVolume>(request);
     const { claimRef: { namespace = '', name = '', uid } = {}, persistentVolumeReclaimPolicy } = volume.spec;

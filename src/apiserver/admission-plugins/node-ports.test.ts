@@ -12,7 +12,7 @@ test.each([
   ['services', 'a', 'a', 'a', 0],
   ['services/status', undefined, 'a', 'a', 0],
 ])(
-  'a write to %s that changes the holder from %j to %j leaves %j',
+  'a write to %s that changes the load balancer node annotation from %j to %j leaves %j',
   async (resource, stored, written, result, warned) => {
     const service = (holder?: string) => ({ metadata: { annotations: { own: 'kept', [HOLDER]: holder } } });
     const objects = { object: service(written), oldObject: service(stored) };
@@ -23,7 +23,7 @@ test.each([
   },
 );
 
-test('a Service cannot be created with a holder', async () => {
+test('the load balancer node annotation is dropped from a new Service', async () => {
   const object = { metadata: { annotations: { [HOLDER]: 'a' } } };
   const created = await runPlugins([loadBalancerProtection()], { resource: 'services', kind: 'Service', object });
   expect(created.object).toEqual({ metadata: {} });

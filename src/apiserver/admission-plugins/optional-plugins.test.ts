@@ -95,12 +95,12 @@ describe('flags', () => {
   });
 });
 
-test('AlwaysPullImages', async () => {
+test('AlwaysPullImages sets imagePullPolicy to Always', async () => {
   const { object } = await runPlugins([alwaysPullImages()], pod());
   expect(object).toMatchObject({ spec: { containers: [{ imagePullPolicy: 'Always' }] } });
 });
 
-test('LimitPodHardAntiAffinityTopology', async () => {
+test('LimitPodHardAntiAffinityTopology allows only the hostname topology key', async () => {
   const affinity = (topologyKey: string) =>
     pod({ affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey }] } } });
   await runPlugins([limitPodHardAntiAffinityTopology()], affinity('kubernetes.io/hostname'));
@@ -125,7 +125,7 @@ test('DenyServiceExternalIPs allows existing addresses', async () => {
   );
 });
 
-test('ExtendedResourceToleration', async () => {
+test('ExtendedResourceToleration adds tolerations for extended resources', async () => {
   const containers = [{ name: 'c', image: 'i', resources: { requests: { 'example.com/gpu': '1', cpu: '1' } } }];
   const { object } = await runPlugins([extendedResourceToleration()], pod({ containers }));
   expect(object).toMatchObject({
@@ -133,7 +133,7 @@ test('ExtendedResourceToleration', async () => {
   });
 });
 
-test('PodNodeSelector', async () => {
+test("PodNodeSelector merges the namespace's selector and rejects conflicts", async () => {
   const readers = inNamespace({ 'scheduler.alpha.kubernetes.io/node-selector': 'env=dev, disk=ssd' });
   const { object } = await runPlugins([podNodeSelector(readers, {})], pod({ nodeSelector: { a: 'b' } }));
   expect(object).toMatchObject({ spec: { nodeSelector: { env: 'dev', disk: 'ssd', a: 'b' } } });
@@ -145,7 +145,7 @@ test('PodNodeSelector', async () => {
   );
 });
 
-test('PodTolerationRestriction', async () => {
+test("PodTolerationRestriction applies the namespace's default tolerations and whitelist", async () => {
   const readers = inNamespace({
     'scheduler.alpha.kubernetes.io/defaultTolerations': '[{"key":"k","operator":"Exists"}]',
     'scheduler.alpha.kubernetes.io/tolerationsWhitelist': '[{"key":"k","operator":"Exists"}]',

@@ -178,7 +178,7 @@ describe('pods', () => {
       }),
     ),
   ];
-  test('Priority', async () => {
+  test('Priority sets priority and preemptionPolicy from the PriorityClass', async () => {
     expect((await runPlugins(withClasses(), pod())).object).toMatchObject({
       spec: { priority: 0, preemptionPolicy: 'PreemptLowerPriority' },
     });
@@ -204,7 +204,7 @@ describe('pods', () => {
     );
   });
 
-  test('RuntimeClass', async () => {
+  test("RuntimeClass applies the class's settings to pods", async () => {
     const gvisor: RuntimeClass = {
       apiVersion: 'node.k8s.io/v1',
       kind: 'RuntimeClass',
@@ -228,7 +228,7 @@ describe('pods', () => {
   });
 });
 
-test('TaintNodesByCondition', async () => {
+test('TaintNodesByCondition taints new nodes as not ready', async () => {
   const node: TestRequest = { resource: 'nodes', kind: 'Node', object: { metadata: { name: 'n' }, spec: {} } };
   expect((await runPlugins([taintNodesByCondition()], node)).object).toMatchObject({
     spec: { taints: [{ key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' }] },
@@ -290,7 +290,7 @@ describe('storage and ingress', () => {
       'Only bound persistent volume claims can be expanded',
     );
   });
-  test('DefaultIngressClass', async () => {
+  test('DefaultIngressClass sets the default class', async () => {
     const nginx: IngressClass = {
       apiVersion: 'networking.k8s.io/v1',
       kind: 'IngressClass',

@@ -32,7 +32,7 @@ const ofPaths: readonly Dimension[] = [
   verbs,
 ];
 
-/** Owned rules that are left after some dimensions. Entries that leave the same rules share one. */
+/** The owned rules that still match after some dimensions. Entries that leave the same rules share an instance. */
 class Candidates {
   readonly rules: readonly PolicyRule[];
   readonly #byEntry = new Map<string, Candidates>();

@@ -169,7 +169,7 @@ export class WatchCaches {
     this.#ringBytes += cache.ring.bytes - before;
     if (this.#ringBytes <= MAX_TOTAL_RING_BYTES) return;
     const rings = Array.from(this.#caches.values(), ({ ring }) => ring);
-    // With slack, so that the next event does not sort the rings again.
+    // Trim below the limit, so that the next event does not sort the rings again.
     this.#ringBytes = trimRings(rings, MAX_TOTAL_RING_BYTES * 0.9);
   }
 

@@ -36,7 +36,7 @@ test('paused watchers share one byte limit, and a reading watcher is unaffected'
   const reading = await f.watch('configmaps', '');
   const paused = [];
   for (let i = 0; i < 100; i++) {
-    // Each of them waits for two events only.
+    // Each watcher has only two events queued.
     const watch = await f.watch('configmaps', '', { labelSelector: `i=${i}` });
     watch.session?.pause();
     paused.push(watch);

@@ -2,7 +2,7 @@ import { compareKeys, inRange } from '../../store/keys.ts';
 import type { Entry } from './entry.ts';
 import type { WatchCache } from './watch-cache.ts';
 
-/** What a list reads. Valid only until the cache's next change. */
+/** The view that a list reads. Valid only until the cache's next change. */
 export type Snapshot = Pick<WatchCache, 'prefix' | 'namespaced' | 'get' | 'range' | 'count' | 'candidates'>;
 
 /** The cache with its events after `revision` undone. Undefined if it no longer has them all. */

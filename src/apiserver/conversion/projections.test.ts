@@ -63,7 +63,7 @@ test.each([
   ['list', '', 'namespaces', '', false],
   ['list', '', 'secrets', 'network', false],
   ['delete', 'networking.k8s.io', 'networkpolicies', '', false],
-])('a node asks to %s %s %s/%s: %s', (verb, group, resource, subresource, allowed) => {
+])('authorizes a node to %s %s %s/%s: %s', (verb, group, resource, subresource, allowed) => {
   const user: UserInfo = { name: 'system:node:a', groups: ['system:nodes'] };
   const attributes = { user, verb, group, resource, subresource, version: 'v1', namespace: '', name: '', path: '' };
   expect(new NodeAuthorizer().authorize(attributes).allowed).toBe(allowed);

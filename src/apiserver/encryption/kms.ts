@@ -36,7 +36,7 @@ export class KmsProvider implements Provider {
   readonly #metrics: KmsMetrics;
   readonly #closed = new AbortController();
   #writeKey: { readonly envelope: Envelope; readonly cipher: Cipher } | undefined;
-  /** When the plugin last named the write key as its current one. */
+  /** When the plugin last reported the write key as current. */
   #confirmedAt = 0;
   /** The newest probe. `validUntil` is infinite while it runs. */
   #probe = { result: Promise.resolve<string | undefined>(undefined), validUntil: Number.NEGATIVE_INFINITY };
@@ -125,7 +125,7 @@ export class KmsProvider implements Provider {
       throw new Error(`it reports key ID ${hashOf(keyId)} but encrypted with ${hashOf(key.envelope.keyId)}`);
     this.#writeKey = key;
     this.#confirmedAt = this.#options.clock.now();
-    // Last, because a plugin that names its key can still be written with.
+    // Checked last, because writes can continue while the plugin still reports its key ID.
     if (healthz !== 'ok') throw new Error(`its status is ${JSON.stringify(healthz)}`);
   }
 }

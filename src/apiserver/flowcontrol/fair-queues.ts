@@ -55,7 +55,7 @@ export class FairQueues {
     this.#backlog.add(queue);
   }
 
-  /** The request whose turn it is. */
+  /** The next request to dispatch. */
   peek(): Ticket | undefined {
     let next: Queue | undefined;
     for (const queue of this.#backlog) if (!next || queue.usage < next.usage) next = queue;

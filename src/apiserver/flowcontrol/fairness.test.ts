@@ -183,7 +183,7 @@ test('metrics have the names of v1.36', () => {
   fairness.leave(ticket);
 });
 
-test('allocation: the same multiple of the target for all, within bounds', () => {
+test('allocation gives each level the same multiple of its target, within its bounds', () => {
   const claim = (lower: number, target: number, upper: number) => ({ lower, target, upper });
   expect(allocate(30, [claim(0, 10, 100), claim(0, 20, 100)])).toEqual({ shares: [10, 20], multiple: 1 });
   expect(allocate(30, [claim(0, 10, 100), claim(25, 25, 100)])?.shares).toEqual([5, 25]);

@@ -15,7 +15,7 @@ test('a matching ETag gives 304', async () => {
   }
 });
 
-test('plain discovery', async () => {
+test('serves legacy discovery', async () => {
   const server = await TestServer.start();
   try {
     expect(json(await server.http1('GET', '/api'))).toMatchObject({ kind: 'APIVersions', versions: ['v1'] });
@@ -41,7 +41,7 @@ test('plain discovery', async () => {
   }
 });
 
-test('versions in order of preference', () => {
+test('sorts versions by priority', () => {
   const versions = ['foo1', 'v1alpha1', 'v2', 'v10', 'v1beta2', 'v1', 'v11beta2', 'v1beta10', 'bar'];
   expect(versions.sort(compareVersions)).toEqual([
     'v10',

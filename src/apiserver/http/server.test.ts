@@ -98,7 +98,7 @@ describe.each(['http1', 'http2'] as const)('over %s', (version) => {
     expect([bad.status, json(bad).reason]).toEqual([400, 'BadRequest']);
   });
 
-  test('protobuf and YAML', async () => {
+  test('serves protobuf and YAML', async () => {
     server.core.put('configmaps', configMap('a', { k: 'v' }));
     const proto = await send('GET', `${path}/a`, { accept: 'application/vnd.kubernetes.protobuf' });
     expect(proto.body.subarray(0, 4).toString()).toBe('k8s\0');
@@ -196,7 +196,7 @@ describe.each(['http1', 'http2'] as const)('over %s', (version) => {
     expect(metrics).not.toContain('made');
   });
 
-  test('health, version, index, metrics', async () => {
+  test('serves health checks, version, index and metrics', async () => {
     expect((await send('GET', '/healthz')).body.toString()).toBe('ok');
     expect((await send('GET', '/readyz?verbose')).body.toString()).toBe('[+]ping ok\nreadyz check passed\n');
     expect((await send('GET', '/livez/ping')).body.toString()).toBe('ok');
@@ -299,7 +299,7 @@ describe('watches', () => {
     expect(server.core.calls.at(-1)?.options).toMatchObject({ allowWatchBookmarks: true, timeoutSeconds: 7 });
   });
 
-  test('as tables, with columns once', async () => {
+  test('sends Table events with the columns only once', async () => {
     const accept = 'application/json;as=Table;g=meta.k8s.io;v=v1';
     const answer = server.http2('GET', `${path}?watch=true`, { accept });
     await expect.poll(() => server.core.watchers.size).toBe(1);

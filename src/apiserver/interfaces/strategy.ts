@@ -93,5 +93,5 @@ export interface StrategyContext {
   readonly metadataProblems?: readonly FieldError[];
 }
 
-/** Steps, where finding them can take long. */
+/** Warnings, or steps that produce them if that may take long. */
 export type Warnings = readonly string[] | Steps<readonly string[]>;

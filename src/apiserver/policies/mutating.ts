@@ -60,7 +60,7 @@ function changed({ invoked, again }: Rounds): void {
   invoked.clear();
 }
 
-/** A copy to detect changes with, which matter only if a policy waits for one. */
+/** A copy for detecting changes, needed only if a policy may be reinvoked. */
 const snapshot = ({ invoked }: Rounds, object: object): unknown => (invoked.size > 0 ? cloneJson(object) : undefined);
 
 /**

@@ -17,11 +17,11 @@ test.each<readonly [string, unknown, number]>([
   ['core/v1.ConfigMap', { metadata: { annotations: two }, data: two, binaryData: two }, 0],
   ['core/v1.Secret', { data: two, stringData: two }, 0],
   ['core/v1.Pod', { metadata: null, spec: { nodeSelector: 'a', containers: [1, null], initContainers: two } }, 0],
-])('entries of a %s', (type, value, count) => {
+])('counts the entries of a %s', (type, value, count) => {
   expect(countEntries(model.type(type), value)).toBe(count);
 });
 
-test('a status has a limit of its own, which fits what it repeats of the spec', () => {
+test('a status has a separate limit, with room for the lists it repeats from the spec', () => {
   const full = keys(MAX_ENTRIES);
   const check = (status: object, stored?: object) => () =>
     checkEntries(model.type('core/v1.Pod'), { spec: { overhead: full }, status }, stored);

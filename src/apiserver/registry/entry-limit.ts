@@ -19,7 +19,7 @@ export class TooManyEntries extends ApiError {
 const inStatus = (schema: ObjectSchema, value: unknown): number =>
   isJsonObject(value) ? countEntries(schema, { status: value.status }) : 0;
 
-/** What an earlier release stored above a limit may grow a little, but not from one write to the next without end. */
+/** An object that an earlier release stored above the limit may grow a little, but not without bound. */
 const allowed = (limit: number, stored: number): number =>
   stored <= limit ? limit : (Math.floor(stored / MAX_ENTRIES) + 1) * MAX_ENTRIES - 1;
 

@@ -127,7 +127,8 @@ async function inWorker(
   if ('problem' in result) throw new ApplyError(result.problem);
   await turns.take();
   const managedFields = result.entries?.map((entry) => {
-    // The worker has reconciled these with the schema. Knowing that keeps them text when the object is parsed again.
+    // The worker has reconciled these with the schema. Recording that avoids parsing them when the object is parsed
+    // again.
     if (entry.apiVersion === apiVersion) return { ...entry, fieldsV1: restoredFields(entry.fieldsV1, shapeOf(schema)) };
     const keys = splitFields(entry.fieldsV1, Number.POSITIVE_INFINITY)?.keys ?? [];
     return { ...entry, fieldsV1: canonicalFields(entry.fieldsV1, keys) };

@@ -118,7 +118,7 @@ export class Registry {
       const validated = prepareCreate(write, object, this.#strategyContext(write, 'create'));
       if (validated) await validated;
       if (pace?.over) await pace.rest();
-      // Admission and the strategy may have added to every item.
+      // Check the limits again: admission and the strategy may have added to every item.
       if (pace) {
         checkValues(object);
         checkEntries(write.storage.schema, object, undefined);
@@ -324,7 +324,7 @@ export class Registry {
       const validated = prepareUpdate(write, object, before, this.#strategyContext(write, 'update'));
       if (validated) await validated;
       if (pace?.over) await pace.rest();
-      // Admission and the strategy may have added to every item.
+      // Check the limits again: admission and the strategy may have added to every item.
       if (pace) {
         checkValues(object, old);
         checkEntries(storage.schema, object, before);

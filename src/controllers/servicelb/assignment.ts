@@ -29,7 +29,7 @@ export interface AssignmentContext {
   readonly others: readonly Service[];
   /** Ports that the hosts need themselves: "TCP 22" to its use. */
   readonly reserved: ReadonlyMap<string, string>;
-  /** Ports that the ingress serves at the nodes' addresses. It yields those that a Service had first. */
+  /** Ports that the ingress serves on the nodes' addresses. A Service that had such a port first keeps it. */
   readonly ingressPorts?: ReadonlySet<string>;
   readonly grants?: PortGrants;
 }

@@ -5,7 +5,7 @@ import { allContainers } from '../../api/helpers/pod-containers.ts';
 const POD_TERMINATION_MESSAGE_BYTES = 12 * 1024;
 const WAITING_MESSAGE_BYTES = 8 * 1024;
 
-/** Containers choose these texts, and the API server refuses a status that is too large. */
+/** Truncates container-supplied messages, because the API server rejects an oversized status. */
 export function limitMessages(pod: Pod, status: ContainerStatus): ContainerStatus {
   const share = Math.floor(POD_TERMINATION_MESSAGE_BYTES / allContainers(pod).length);
   const limit = (state: ContainerState): ContainerState => {

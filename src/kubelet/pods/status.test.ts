@@ -149,7 +149,7 @@ describe('conditions', () => {
     });
   });
 
-  it('of a completed pod', () => {
+  it('report PodCompleted for a completed pod', () => {
     expect(conditions(status(pod({ restartPolicy: 'Never' }), [exited(a, 0)]))).toMatchObject({
       Initialized: 'True PodCompleted',
       Ready: 'False PodCompleted',

@@ -10,7 +10,7 @@ import { hasBindingConditions, readiness } from './binding-conditions.ts';
 import { createClaim, readClaim, reserveClaim, writeMappings } from './claim-writes.ts';
 import type { DeviceCache } from './device-cache.ts';
 
-/** How long the informer may take to show a new claim. */
+/** Timeout for a new claim to appear in the informer. */
 const SHOWN_WITHIN_MS = 120_000;
 
 interface BindOptions {

@@ -1,6 +1,8 @@
 import type { NodeClasses } from '../cache/node-index.ts';
 
-/** Nodes are equivalent if they are under each of `all`. With none, all nodes are. */
+/**
+ * Combines partitions: two nodes are equivalent if they are in every one of `all`. With none, all nodes are equivalent.
+ */
 export function joinClasses(all: readonly NodeClasses[]): NodeClasses {
   const [only] = all;
   if (only && all.length === 1) return only;

@@ -28,7 +28,7 @@ const known = new WeakMap<Affinity, { readonly namespace: string; readonly terms
 export function affinityTerms({ metadata: { namespace = '' }, spec }: Pod): AffinityTerms {
   const { affinity } = spec;
   if (!affinity?.podAffinity && !affinity?.podAntiAffinity) return none;
-  // Such a pod is not scheduled, but it may name its node. Its terms would then slow down the scheduling of all others.
+  // A pod over the limit is not scheduled, but may set nodeName. Its terms would then slow down all other pods.
   if (countPodTerms(spec) > MAX_POD_TERMS) return none;
   const before = known.get(affinity);
   if (before?.namespace === namespace) return before.terms;

@@ -26,7 +26,7 @@ function countNodeRequirements({ nodeSelector = {}, affinity }: PodSpec): number
   return terms.reduce((sum, term) => sum + termSize(term), Object.keys(nodeSelector).length);
 }
 
-/** Whether checking it on thousands of nodes takes more than a few milliseconds. */
+/** Whether matching the node affinity against thousands of nodes takes more than a few milliseconds. */
 export const hasLongNodeAffinity = (spec: PodSpec): boolean =>
   (spec.nodeSelector ?? spec.affinity?.nodeAffinity) !== undefined && countNodeRequirements(spec) > 32;
 

@@ -6,8 +6,8 @@ import { hasLongNodeAffinity } from './pod-limits.ts';
 const matchers = new WeakMap<PodSpec, NodeMatcher | undefined>();
 
 /**
- * `requiredNodes`, compiled once for a spec. A long one also remembers its answers: each spread constraint and each step of
- * a preemption asks about the same node again.
+ * `requiredNodes`, compiled once per spec. A long selector also caches its results, because each spread constraint and
+ * preemption step checks the same node again.
  */
 export function requiredNodesOf(spec: PodSpec): NodeMatcher | undefined {
   if (!spec.nodeSelector && !spec.affinity?.nodeAffinity) return undefined;

@@ -52,7 +52,7 @@ export class DefaultPreemption implements PostFilterPlugin {
     try {
       return yield* this.#preempt(pod, unplaced);
     } catch (error) {
-      // A filter threw that runs only once the victims are removed. The pod is still unschedulable.
+      // A filter can throw once the victims are removed. The pod stays unschedulable.
       const { namespace, name } = pod.pod.metadata;
       this.#handle.log.warn({ err: error, pod: `${namespace}/${name}` }, 'preemption failed');
       return { message: `preemption: ${messageOf(error)}`, isFinal: true };

@@ -42,7 +42,7 @@ interface Selected {
 }
 
 const selectedKey = `${name}/selected`;
-/** The usual pods have no more terms, and are spared the cost of steps. */
+/** Typical pods have at most this many terms, and skip the overhead of `prepare`. */
 const MAX_UNPREPARED = 2;
 const countTerms = ({ affinity: { affinity, antiAffinity, preferred } }: PodInfo) =>
   affinity.length + antiAffinity.length + preferred.length;

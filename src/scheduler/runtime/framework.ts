@@ -123,7 +123,7 @@ export class Framework {
   }
 
   /**
-   * The same for a group member: all nodes that may become feasible after other members are placed or pods are
+   * `feasibleNodes` for a group member: all nodes that may become feasible after other members are placed or pods are
    * preempted.
    */
   *possibleNodes(info: PodInfo): Steps<readonly NodeInfo[]> {

@@ -125,7 +125,7 @@ export class Rankings {
 
 /** The best nodes of a class. */
 interface Leaders {
-  /** Any of them. */
+  /** A representative of these nodes. */
   readonly node: NodeInfo;
   readonly total: number;
   /** Their indexes in `nodes`. */

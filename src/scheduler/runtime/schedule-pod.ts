@@ -27,7 +27,7 @@ import { BindingCycle, type BindingPoints } from './binding-cycle.ts';
 /** Clusters up to this size are searched in full. */
 const minFeasibleNodes = 100;
 const minPercentage = 5;
-/** A cycle may pause after so many nodes; after fewer if the pod has a long node affinity or many volume claims. */
+/** Nodes filtered between pauses; fewer if the pod has a long node affinity or many volume claims. */
 const NODES_PER_STEP = 512;
 const NODES_PER_SLOW_STEP = 32;
 const MANY_CLAIMS = 8;
@@ -119,7 +119,7 @@ export function* schedulePod(
     profile.score.length > 0 ? numFeasibleNodesToFind(all, profile.percentageOfNodesToScore) : 1;
   const searchNodes = (some: readonly NodeInfo[]) => search(filters, state, pod, some, rotation, enough(some.length));
   let found = few && (yield* searchNodes(few));
-  // Explaining a failure takes filtering every node.
+  // Filter every node, so that the failure message covers them all.
   if (!found?.feasible.length) found = yield* searchNodes(eligible);
   rotation.next %= nodes.length || 1;
   const { feasible } = found;
@@ -155,7 +155,7 @@ export function* feasibleNodes(
 }
 
 interface Named extends NamedNodes {
-  /** The plugins that named them. */
+  /** The PreFilter plugins that returned these node names. */
   readonly plugins: readonly string[];
 }
 

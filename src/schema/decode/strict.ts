@@ -101,7 +101,7 @@ class Scanner {
   readonly #text: string;
   #at = 0;
   readonly #out = new Set<string>();
-  /** Repeats included. */
+  /** The number of reports, including repeated ones. */
   #reports = 0;
   /** There is no schema, so every object is checked. */
   #bare = false;

@@ -106,7 +106,7 @@ export function fieldsOfText(text: string): JsonObject | undefined {
   return lazy(text, keys, false);
 }
 
-/** The same for a parsed value. */
+/** Like `fieldsOfText`, for a parsed value. */
 export function compactFields(value: JsonObject): JsonObject | undefined {
   if (sourceOf(value)) return value;
   try {

@@ -55,7 +55,10 @@ export const isJsonNumber = (value: unknown): value is JsonNumber =>
 
 const fitsInt64 = (value: bigint): boolean => BigInt.asIntN(64, value) === value;
 
-/** A number where that keeps both value and digits. Beyond int64 it is the nearest float, as in Kubernetes. */
+/**
+ * Returns a plain number if that preserves the value and its digits, otherwise a LargeInt. Beyond int64 it returns the
+ * nearest float, as in Kubernetes.
+ */
 export function fromBigInt(value: bigint): JsonNumber {
   const nearest = Number(value);
   if (Number.isSafeInteger(nearest) || !fitsInt64(value)) return nearest;

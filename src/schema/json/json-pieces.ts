@@ -13,7 +13,7 @@ interface Open {
   from: number;
   /** Where the current member starts. */
   member: number;
-  /** Once a piece of it is parsed. */
+  /** Undefined until its first piece is parsed. */
   value: unknown[] | JsonObject | undefined;
 }
 
@@ -23,7 +23,7 @@ export function* parsingJson(text: string, pieceLength = PIECE_LENGTH): Steps<un
   const open: Open[] = [];
   for (let i = nextCut(text, 0, open, pieceLength); ; i = nextCut(text, i + 1, open, pieceLength)) {
     let inner = open.at(-1);
-    // A long scalar or white space, or an error.
+    // No container is open: the text is one long scalar, mostly whitespace, or invalid.
     if (!inner) return parseJson(text);
     if (i >= text.length) throw malformed();
     addMembers(text, inner, text.slice(inner.from, i));
@@ -38,7 +38,8 @@ export function* parsingJson(text: string, pieceLength = PIECE_LENGTH): Steps<un
         if (i < text.length || skipSpace(text, 0) < start) throw malformed();
         return value;
       }
-      // With a stand-in for the value that has just ended. Only a whole value can follow a space.
+      // Parse with `null` as a placeholder for the value that just ended. The space keeps it from joining an earlier
+      // token.
       const members = addMembers(text, inner, `${text.slice(inner.from, start)} null`);
       if (Array.isArray(members)) members[members.length - 1] = value;
       else setOwn(members, String(parseJson(text.slice(inner.member, text.lastIndexOf(':', start)))), value);

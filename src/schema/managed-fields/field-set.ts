@@ -37,7 +37,7 @@ export class FieldSet {
   #text: string | undefined;
   #map: ReadonlyMap<string, FieldSet> | undefined;
   #json: JsonObject | undefined;
-  /** How often the text around this one has been split. */
+  /** The number of splits that led from the root's text to this one. */
   #level = 0;
 
   private constructor(member: boolean, below: Children | undefined, text: string | undefined) {
@@ -172,7 +172,7 @@ export class FieldSet {
     if (other.empty || this.empty) return FieldSet.none;
     if (this.#same(other)) return this;
     if (this.#isDisjoint(other)) return FieldSet.none;
-    // Each of many small sets may meet one large set.
+    // Iterate over the smaller set, since many small sets may be intersected with one large one.
     if (other.steps.length > Math.max(SEARCHED, this.steps.length)) return other.intersection(this);
     const steps: string[] = [];
     const sets: FieldSet[] = [];

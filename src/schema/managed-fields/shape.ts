@@ -176,7 +176,7 @@ export const stepIn = (shape: ListShape, item: unknown): string => knownStep(sha
 
 const MAX_CACHED_NAME = 253;
 
-/** The same with its key. */
+/** An element's step with its `stepKey`, cached for single-key lists. */
 export function knownStep(shape: ListShape, item: unknown): Step {
   const only = shape.kind === 'keyed' && shape.keys.length === 1 ? shape.keys[0] : undefined;
   const name = only && isJsonObject(item) ? getOwn(item, only.name) : undefined;

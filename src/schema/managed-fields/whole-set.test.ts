@@ -8,7 +8,7 @@ import { wholeSet } from './whole-set.ts';
 const shape = shapeOf(model.type('core/v1.Container'));
 const fieldsOf = (container: object): unknown => JSON.parse(wholeSet(shape, container).text);
 
-test('fills the gaps of a struct with its own lists and maps', () => {
+test("a struct's cached template is filled with each value's own lists and maps", () => {
   const container = (variable: string) => ({
     name: 'c',
     env: [{ name: variable }],

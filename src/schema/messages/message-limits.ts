@@ -1,10 +1,10 @@
 /** Limits on errors and warnings, so that a response is never much larger or more expensive than its request. */
 
-/** Warnings, unknown fields or conflicts that one response lists. */
+/** Maximum number of warnings, unknown fields or conflicts in one response. */
 export const MAX_REPORTED = 100;
-/** Characters of one value in a message. */
+/** Maximum characters of one value in a message. */
 export const MAX_SHOWN_VALUE = 8 * 1024;
-/** Characters of a whole message. */
+/** Maximum characters of a whole message. */
 export const MAX_MESSAGE = 256 * 1024;
 
 export const TRUNCATED = '...(truncated)';

@@ -31,7 +31,7 @@ interface Document {
 export const applyJsonPatch = (original: unknown, operations: unknown, lenient = false): unknown =>
   atOnce(applyingJsonPatch(original, operations, lenient));
 
-/** The same, with a pause after each operation. */
+/** Like `applyJsonPatch`, with a pause after each operation. */
 export function* applyingJsonPatch(original: unknown, operations: unknown, lenient: boolean): Steps<unknown> {
   if (operations === null) return original;
   checkOperations(operations, lenient);
@@ -80,7 +80,7 @@ function checkOperations(operations: unknown, lenient: boolean): asserts operati
     : ['[]handlers.jsonPatchOp', 'handlers.jsonPatchOp'];
   if (!Array.isArray(operations)) throw bad(operations, `value of type ${list}`);
   for (const operation of operations) {
-    // Decoded to an operation without members, which does not apply.
+    // Go decodes null to an empty operation, which then fails to apply.
     if (operation === null) throw refuse('Unexpected kind: unknown');
     if (!isJsonObject(operation)) throw bad(operation, `value of type ${item}`);
     if (lenient) continue;
@@ -172,7 +172,7 @@ function chargeShift(document: Document, { following }: Slot): void {
 }
 
 function chargeCopy(document: Document, value: unknown): void {
-  // In a list, because float literals (symbols) have no text by themselves.
+  // Wrap it in an array, because JSON.stringify of a bare float literal (a symbol) is undefined.
   document.copied += JSON.stringify([value]).length - 2;
   document.copiedValues += countValues(value);
   if (document.copied <= MAX_COPIED) {

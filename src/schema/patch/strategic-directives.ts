@@ -14,7 +14,7 @@ export const SET_ORDER = '$setElementOrder';
 export const patchFailure = (message: string) => new PatchError('internal', message);
 const badFormat = (what: string) => new PatchError('bad', `invalid patch format of ${what}`);
 
-/** Everything that a patch says about one field. JSON has no undefined, so it means "not given". */
+/** A patch's data and directives for one field. Undefined means absent. */
 export interface FieldEdit {
   value?: unknown;
   order?: readonly unknown[];

@@ -49,7 +49,7 @@ interface Slot {
 
 interface Cost {
   readonly effort: Effort;
-  /** Values in elements that one patch changes more than once. Each time copies the element. */
+  /** Counts the values in elements that one patch merges more than once, since each merge copies the element. */
   remerged: number;
 }
 

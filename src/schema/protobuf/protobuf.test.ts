@@ -48,7 +48,7 @@ describe('values round-trip', () => {
   });
 
   it('arbitrary JSON in free-form fields', () => {
-    // Written and read once: JSON.stringify makes 0 of -0.
+    // Round-trip first, because JSON.stringify turns -0 into 0.
     const values = fc.jsonValue().map((value): unknown => parseJson(JSON.stringify(value)));
     fc.assert(
       fc.property(values, (data) => {

@@ -2,7 +2,7 @@ import { YamlError } from './error.ts';
 import { parseYamlFile } from './file.ts';
 import { lineOfField } from './locate.ts';
 
-/** Each costs a parse. */
+/** Limits the ancestor paths that are looked up, since each lookup parses the document. */
 const MAX_ANCESTORS = 3;
 
 /** One document of a YAML stream. */

@@ -4,7 +4,7 @@ import { delimiter, isAbsolute, join } from 'node:path';
 /** Where Debian, Fedora and others put system programs that a user's PATH may lack. */
 export const SYSTEM_PATHS = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin'];
 
-/** PATH and the system's own places, as a PATH. */
+/** PATH with the standard system directories appended. */
 export const searchPath = (): string => [process.env.PATH, ...SYSTEM_PATHS].filter(Boolean).join(delimiter);
 
 /** The path of an installed program, given by name or by absolute path; undefined if there is none. */

@@ -15,7 +15,7 @@ export interface TemplateRef {
 /** Replicas by cluster name. An object without replicas counts as one. */
 export type Shares = Readonly<Record<string, number>>;
 
-/** What the hub takes from a policy. It stays in force if the policy is deleted. */
+/** The hub's copy of a policy's settings. It still applies after the policy is deleted. */
 export interface Claim {
   /** "PropagationPolicy/NAME" or "ClusterPropagationPolicy/NAME". */
   readonly policy: string;

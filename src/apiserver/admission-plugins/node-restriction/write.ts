@@ -6,7 +6,7 @@ import type { Authorizer } from '../../interfaces/authorizer.ts';
 
 export interface NodeRestrictionOptions {
   readonly readers: Pick<AdmissionReaders, 'pod' | 'node' | 'persistentVolumeClaim' | 'persistentVolume' | 'csiDriver'>;
-  /** Decides about token audiences that none of a pod's volumes needs. */
+  /** Authorizes token audiences that none of a pod's volumes needs. */
   readonly authorizer: Authorizer;
 }
 

@@ -55,7 +55,7 @@ export function existingPodWarnings(
   return [...(results.length < pods.length ? [partial] : []), ...(lines.length > 0 ? [heading] : []), ...lines.sort()];
 }
 
-/** One pod of each workload in turn, so that a scan that is cut short has still seen as many workloads as it could. */
+/** Takes one pod of each workload in turn, so that a truncated scan covers as many workloads as possible. */
 function* roundRobin(pods: readonly Pod[]): Generator<Pod> {
   const ownerOf = (pod: Pod) => pod.metadata.ownerReferences?.find(({ controller }) => controller)?.uid ?? pod;
   let workloads = [...Map.groupBy(pods, ownerOf).values()];

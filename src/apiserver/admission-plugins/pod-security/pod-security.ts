@@ -47,10 +47,7 @@ const consequences: readonly (readonly [Mode, (request: AdmissionRequest, violat
   ['warn', (request, violation) => request.context.warn(`would violate ${violation}`)],
 ];
 
-/**
- * Holds pods to the Pod Security Standard that their namespace's labels select.
- * https://kubernetes.io/docs/concepts/security/pod-security-admission/
- */
+/** Enforces the Pod Security Standard that a namespace's labels select. */
 export function podSecurity(options: PodSecurityOptions): AdmissionPlugin {
   const { readers, clock, metrics = new PodSecurityMetrics() } = options;
   const { defaults, exempt } = options.settings ?? noSettings;

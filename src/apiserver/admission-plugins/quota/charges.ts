@@ -54,7 +54,7 @@ export function limitsOn(request: AdmissionRequest, { spec, status }: ResourceQu
   return names.length > 0 && quotaCounts(spec, resource, objectOf(request)) ? names.sort() : [];
 }
 
-/** By how much the request raises each usage. An old object outside `quota`'s scopes has paid nothing to it yet. */
+/** The request's usage increase per resource. An old object outside `quota`'s scopes has not been charged to it. */
 export function increaseOf(request: AdmissionRequest, quota?: ResourceQuota): ResourceList {
   const resource = groupResourceOf(request);
   const old = request.oldObject;

@@ -13,7 +13,7 @@ import { requireCoveringQuota } from './limited-resources.ts';
 export interface QuotaWriter {
   /** Rejects with a conflict if the quota has changed since it was read. */
   updateStatus(quota: ResourceQuota): Promise<ResourceQuota>;
-  /** Reads past the cache. */
+  /** Reads from the store, bypassing the cache. */
   get(namespace: string, name: string): Promise<ResourceQuota>;
 }
 
@@ -30,7 +30,8 @@ export function resourceQuota(
   writer: QuotaWriter,
   limited: readonly LimitedResource[] = [],
 ): AdmissionPlugin {
-  // One request per status update: the quota controller recognises a charge for an object it has not seen by its size.
+  // Serialize by namespace, so that each status update has one request's charge. The quota controller relies on the
+  // size to recognise the charge for an object it has not seen.
   const namespaces = new KeyedLock();
   /** This server's last write of each quota by UID, which the watch cache may not have yet. */
   const written = new LruMap<string, ResourceQuota>(1000);

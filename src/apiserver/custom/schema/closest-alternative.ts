@@ -1,4 +1,4 @@
-/** When a value matches no branch of an anyOf or oneOf, the errors of the branch that says the most about it are reported. */
+/** When a value matches no branch of an anyOf or oneOf, the errors of the most specific branch are reported. */
 import type { JsonSchema } from '../../../api/crd/structural.ts';
 import { getOwn, isJsonObject } from '../../../schema/json/json.ts';
 import { knownFormat } from './formats.ts';
@@ -12,7 +12,7 @@ function describedMembers(schema: JsonSchema, value: unknown): (readonly [JsonSc
   return Object.entries(schema.properties ?? {}).map(([name, property]) => [property, getOwn(value, name)]);
 }
 
-/** What describing a value is worth, without and with a format. Chosen so that the same branch wins as in Kubernetes. */
+/** Each type's score, without and with a format. Chosen so that the same branch wins as in Kubernetes. */
 const weights: Readonly<Record<string, readonly [number, number]>> = {
   boolean: [4, 5],
   string: [5, 8],

@@ -69,7 +69,7 @@ function* afterPause(steps: Steps<void> | undefined): Steps<void> {
   if (steps) yield* steps;
 }
 
-/** An object has few of the properties of a large schema. */
+/** Compiles lazily, since an object uses few of a large schema's properties. */
 function compiledOnUse(schema: JsonSchema): Check {
   let check: Check | undefined;
   return (value, path, out, old) => {
@@ -169,7 +169,7 @@ function isSame(value: unknown, allowed: unknown): boolean {
   return value !== null && deepEqual(value, allowed);
 }
 
-/** A match cannot pause. */
+/** Limits the input of a pattern, because a regular expression match cannot yield. */
 const MAX_MATCHED_LENGTH = 1024 * 1024;
 
 function stringCheck(schema: JsonSchema): ((value: string, path: string, out: ValidationResult) => void) | undefined {

@@ -19,11 +19,11 @@ const RUN_ITEMS = 128;
 const MAX_RUN_BYTES = 512 * 1024;
 const MAX_CACHED_RUNS = 8192;
 const MAX_CACHED_BYTES = 32 * 1024 * 1024;
-/** What one protobuf list may compress before its first byte is sent. */
+/** Maximum bytes that a protobuf list compresses before it starts sending. */
 const MAX_AHEAD_BYTES = 16 * 1024 * 1024;
 
 interface CompressedRun {
-  /** All that the bytes depend on: the versions of the objects, and the cells of a Table. */
+  /** Everything that the bytes depend on: the object versions, and a Table's cells. */
   readonly variant: string;
   /** Concurrent lists of one collection wait for the same compression. */
   readonly segments: Promise<readonly Segment[]>;
@@ -88,7 +88,7 @@ async function segmentsOf(
   parts: Iterable<Part>,
   cells = '',
 ): Promise<readonly Segment[]> {
-  // Converted objects and projections have no identity.
+  // Converted objects and projections have no serial number to cache by.
   if (!run.every((item) => item instanceof Entry)) return compress(parts);
   // A run replaces its earlier version.
   const key = `${form} ${run.length} ${run[0]?.key} ${run.at(-1)?.key}`;

@@ -18,7 +18,7 @@ const OUTPUT_CHUNK_BYTES = 16 * 1024;
 
 export interface Segment {
   readonly deflated: Uint8Array;
-  /** Of the uncompressed bytes. */
+  /** CRC-32 of the uncompressed bytes. */
   readonly crc: number;
   readonly length: number;
 }

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { decodeYamlBody, readYaml, readYamlStrictly } from './yaml-body.ts';
 
-test('short texts, JSON, and flow collections', async () => {
+test('parses short YAML, JSON and flow collections, and reports syntax errors', async () => {
   expect(await readYaml('a: [b, 1]\nc: yes')).toEqual({ a: ['b', 1], c: true });
   expect(await readYaml('{"a": "yes", "b": [1]}')).toEqual({ a: 'yes', b: [1] });
   expect(await readYaml('{a: b}')).toEqual({ a: 'b' });

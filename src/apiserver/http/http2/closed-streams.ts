@@ -1,4 +1,4 @@
-/** How many of the server's resets are remembered. Frames for older ones are long overdue. */
+/** The number of server-side resets remembered. No frames should still arrive for older ones. */
 const REMEMBERED = 1024;
 
 /** What a connection knows about stream IDs that are not open (RFC 9113, section 5.1). */

@@ -103,7 +103,7 @@ const uint32 = (value: number) => {
   return bytes;
 };
 
-test('a request and its response, frame by frame', async () => {
+test('answers a request with HEADERS and DATA frames', async () => {
   const client = await RawClient.open();
   client.get(1);
   await expect.poll(() => client.of(1).at(-1)?.flags).toBe(flag.endStream);
@@ -203,7 +203,7 @@ test('more streams than allowed are refused', async () => {
   await expect.poll(() => server.core.watchers.size).toBe(10);
 });
 
-test('windows are honoured to the byte', async () => {
+test('flow control windows are honoured exactly', async () => {
   const client = await RawClient.open([[setting.initialWindowSize, 10]]);
   client.get(1);
   const received = () =>

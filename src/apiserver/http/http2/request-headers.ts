@@ -86,7 +86,7 @@ export class HeaderBlock {
     } else if (single.has(name)) {
       if (name === 'content-length' && value !== before) this.#malformed = true;
     } else if (this.#connection.identifies(name)) {
-      // Their values may hold commas.
+      // Identity headers stay separate, since their values may contain commas.
       headers[name] = typeof before === 'string' ? [before, value] : [...before, value];
     } else {
       headers[name] = `${before}${name === 'cookie' ? '; ' : ', '}${value}`;

@@ -33,7 +33,7 @@ export class Warnings {
 
   add(whole: string): void {
     if (whole === '' || (this.#cutting && this.#letters >= MAX_LETTERS)) return;
-    // Anything this long is cut further below.
+    // Bound the work on long messages, which are truncated further below anyway.
     const message = whole.slice(0, 2 * MAX_SHOWN_VALUE);
     if (hasControlCharacter(message) || this.#all.includes(message)) return;
     this.#all.push(message);

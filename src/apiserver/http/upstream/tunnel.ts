@@ -11,7 +11,7 @@ import { forwardedHeaders, type Upstream } from './upstream.ts';
 
 /** How long a backend may take to accept a connection. */
 const CONNECT_MS = 30_000;
-/** How long it may then take to answer. A kubelet first has the runtime start the stream. */
+/** Timeout for the backend's response. A kubelet first waits for the runtime to start the stream. */
 const ANSWER_MS = 120_000;
 
 /**

@@ -38,7 +38,7 @@ function unknownFormats({ spec }: CustomResourceDefinition): string[] {
 }
 
 const SMALL_VALUES = 200;
-/** Comparing and counting this many has used up the turn. */
+/** From this many values, comparing and counting them has already used up the time slice. */
 const LARGE_VALUES = 20_000;
 
 function validate(definition: CustomResourceDefinition, old?: CustomResourceDefinition) {

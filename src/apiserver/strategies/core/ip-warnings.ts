@@ -44,7 +44,7 @@ export function warnOfCidr(value: string, path: Path, found: string[]): void {
   }
 }
 
-/** Either of them for a list, which may be long. */
+/** Applies `warnOfIp` or `warnOfCidr` to a list, which may be long. */
 export function* warnOfEach(
   warn: typeof warnOfIp,
   values: readonly string[] | undefined,

@@ -165,7 +165,7 @@ const auditAnnotationList = define<readonly AuditAnnotation[], PolicyScope>(() =
   ),
 ]);
 
-/** A longer list is refused anyway, and fills the message. */
+/** Validates only the first entries: a longer list is rejected anyway, and its errors would fill the message. */
 const auditAnnotations = define<readonly AuditAnnotation[], PolicyScope>(() =>
   derived((all) => all.slice(0, MAX_EXPRESSIONS), auditAnnotationList),
 );

@@ -1,4 +1,7 @@
-/** Rules that take several fields together to break. Each case has exactly the errors listed: a path, and part of the message. */
+/**
+ * Validation rules that involve several fields. Each case has exactly the errors listed: a path, and part of the
+ * message.
+ */
 import { expect, test } from 'vitest';
 import type { FieldError } from '../../../schema/errors/field-error.ts';
 import { create, resourceOf, update } from '../../strategies/strategies.testing.ts';

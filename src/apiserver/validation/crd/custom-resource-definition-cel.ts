@@ -51,7 +51,7 @@ function losesOldValue({ parent: { schema }, keyword }: Edge): boolean {
   return keyword === 'properties' && !['granular', 'atomic'].includes(schema['x-kubernetes-map-type'] ?? 'granular');
 }
 
-/** A compiled rule at its site. */
+/** A compiled rule with its path in the schema. */
 interface Placed extends CompiledRule {
   readonly path: Path;
   readonly uncorrelated: Path | undefined;

@@ -80,7 +80,7 @@ describe('rules', () => {
 });
 
 describe('other fields', () => {
-  test('columns, paths, selectable fields', () => {
+  test('validates printer columns, paths and selectable fields', () => {
     expect(
       problems({ type: 'object' }, { additionalPrinterColumns: [{ name: 'a', type: 'x', jsonPath: 'y' }] }),
     ).toEqual([
@@ -90,7 +90,7 @@ describe('other fields', () => {
     expect(problems(ofSpec({ type: 'object' }), { selectableFields: [{ jsonPath: '.spec' }] })).toHaveLength(1);
   });
 
-  test('the immutable fields of an established CRD', () => {
+  test('rejects changes to the immutable fields of an established CRD', () => {
     const old = definition({ type: 'object' });
     const established = { ...old.status, conditions: [{ type: 'Established', status: 'True' }] };
     const before = { ...old, status: established } as CustomResourceDefinition;

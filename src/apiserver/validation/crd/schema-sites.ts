@@ -44,7 +44,7 @@ export function childSites(parent: Site): Site[] {
   ].flat();
 }
 
-/** The way from the root to a site. */
+/** The edges from the root to a site. */
 export function edgesTo(site: Site): Edge[] {
   const edges: Edge[] = [];
   for (let edge = site.from; edge; edge = edge.parent.from) edges.push(edge);

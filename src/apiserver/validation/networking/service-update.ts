@@ -32,7 +32,7 @@ type ServiceUpdate = Update<Service>;
 
 const FIXED = 'may not change once set';
 
-/** Whether the Service is so both before and after the update. */
+/** Whether `is` holds both before and after the update. */
 const stays =
   (is: (spec: ServiceSpec) => boolean) =>
   (spec: ServiceSpec, { old }: ServiceUpdate) =>

@@ -152,7 +152,7 @@ const sourceRanges = define<ServiceSpec, Write<Service>, Service>(() =>
   ),
 );
 
-/** For a Service whose addresses the registry has settled. */
+/** Rules for a Service whose addresses the registry has allocated. */
 export const anyService = define<Service, Write<Service>>(() => ({
   metadata: {
     annotations: entry(

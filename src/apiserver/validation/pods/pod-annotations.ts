@@ -193,7 +193,7 @@ export const annotationsOfPod = define<Pod>(() =>
   }),
 );
 
-/** Rejects changes to immutable annotations, where `differs`. */
+/** Rejects changes to immutable annotations for which `differs` is true. */
 const fixedAnnotations = (
   verb: string,
   differs: (value: string, key: string, update: Update<Pod>) => boolean,

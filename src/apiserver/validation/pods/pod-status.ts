@@ -50,7 +50,7 @@ type PodUpdate = Update<Pod>;
 type StatusList = 'containerStatuses' | 'initContainerStatuses' | 'ephemeralContainerStatuses';
 type Kind = 'containers' | 'initContainers';
 
-/** Known to be valid. */
+/** The kubelet's condition types, which need no validation. */
 const kubeletConditions = new Set([
   'PodScheduled',
   'PodReadyToStartContainers',

@@ -73,7 +73,7 @@ const parameters = define<Strings>(() =>
 
 const provisioner = define<string>(() => required(derived((name) => name.toLowerCase(), qualifiedName)));
 
-/** The same for terms that differ only in order. */
+/** A key that is equal for terms that differ only in order. */
 const termKey = ({ matchLabelExpressions = [] }: TopologySelectorTerm): string =>
   JSON.stringify(
     matchLabelExpressions.map(({ key, values }) => JSON.stringify([key, [...new Set(values)].sort()])).sort(),
@@ -219,7 +219,7 @@ export const validateCsiStorageCapacityUpdate = updateValidator<CSIStorageCapaci
 const ONE_SOURCE = 'must specify exactly one of inlineVolumeSpec and persistentVolumeName';
 
 const volumeError = define<VolumeError>(() => ({
-  // Kubernetes names another limit than the one it applies.
+  // Kubernetes' message states a different limit from the one it enforces.
   message: when((message) => Buffer.byteLength(message) > 1024, tooLong(MAX_MAP_BYTES)),
   errorCode: between(0, MAX_INT32),
 }));

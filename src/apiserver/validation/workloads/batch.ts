@@ -98,7 +98,7 @@ function isIdle({ spec, status }: Job): boolean {
   return spec.suspend === true && (suspended === true || status.startTime === undefined) && !status.active;
 }
 
-/** An idle Job's pods may get another placement and other resources. */
+/** The immutable part of an idle Job's pod spec. Scheduling fields and resources may change. */
 function fixedWhileIdle(spec: PodSpec) {
   const withoutResources = (list?: readonly Container[]) => list?.map((one) => ({ ...one, resources: undefined }));
   return {

@@ -50,7 +50,7 @@ const succeeding = condition('SuccessCriteriaMet');
 const finished = (status: JobStatus): boolean => complete(status) || failed(status);
 const active: Fact = (status) => status.active ?? 0;
 
-/** Applies only if one of the facts has changed, so that a stored status does not block unrelated updates. */
+/** Applies only if one of these fields changed, so that a stored status does not block unrelated updates. */
 const onChange = (facts: readonly Fact[], part: Rules<JobStatus, JobUpdate>): Rule<JobStatus, JobUpdate> =>
   when((status, _, { old }) => facts.some((fact) => !deepEqual(fact(status), fact(old.status))), part);
 
