@@ -32,7 +32,7 @@ async function ask(dataDir: string, method: 'GET' | 'DELETE'): Promise<Forwarder
     const call = request({ host: LOOPBACK, port: found.port, path: `/${found.token}`, method, signal, agent: false });
     const [response] = await once(call.on('error', () => {}).end(), 'response');
     const fields = new Fields(jsonParse(String(await readBody(response, MAX_ANSWER_BYTES))));
-    return { ports: fields.strings('ports').map(Number), problems: fields.strings('problems') };
+    return { ports: fields.strings('ports'), problems: fields.strings('problems') };
   } catch {
     return undefined;
   }

@@ -3,10 +3,12 @@
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import type { Socket } from 'node:net';
-import { pods, services } from '../api/core/v1.gen.ts';
+import type { Duplex } from 'node:stream';
+import { INGRESS_STATUS } from '../api/contracts/ingress-status.ts';
+import { configmaps, pods, services } from '../api/core/v1.gen.ts';
 import { Informer } from '../client/informer.ts';
 import { stateFileText } from '../data-dir/files.ts';
+import { commandFor, shellQuote } from '../data-dir/invocation.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
 import { connect } from '../pki/connect.ts';
 import type { Multiplexer } from '../tunnel/multiplexer.ts';
@@ -20,6 +22,7 @@ import { forwarderFile, readForwarderFile } from './forwarder-control.ts';
 import { localhostPorts } from './localhost-ports.ts';
 import { type ForwarderStatus, PortListeners } from './port-listeners.ts';
 import { LOOPBACK } from './ports.ts';
+import { portReservations } from './reserved-ports.ts';
 import { openTunnel } from './stdio-tunnel.ts';
 
 /** For ports that another program held, and to notice that the cluster was deleted. */
@@ -34,17 +37,26 @@ export async function runForwarder(cluster: DriverCluster, clock: Clock, onReady
   const client = connect(clusterPaths(dataDir).adminKubeconfig, 'skiff-forwarder');
   const serviceInformer = new Informer(client.resource(services), {}, { clock, log: silent });
   const podInformer = new Informer(client.resource(pods), {}, { clock, log: silent });
-  const informers = [serviceInformer, podInformer];
+  const { namespace, name } = INGRESS_STATUS;
+  const selector = { namespace, fieldSelector: `metadata.name=${name}` };
+  const statusInformer = new Informer(client.resource(configmaps), selector, { clock, log: silent });
+  const informers = [serviceInformer, podInformer, statusInformer];
+  const wanted = () =>
+    localhostPorts(serviceInformer.store.list(), podInformer.store.list(), statusInformer.store.get(namespace, name));
   for (const informer of informers) informer.start();
-  const listeners = new PortListeners((await findContainer(cluster))?.ports ?? [], dialer(cluster));
+  const listeners = new PortListeners({
+    published: (await findContainer(cluster))?.ports ?? [],
+    reserved: portReservations(cluster.engine, clock),
+    publishCommand: (port) => publishCommand(cluster, port),
+    forward: dialer(cluster),
+    clock,
+  });
   await untilAborted(Promise.all(informers.map(({ hasSynced }) => hasSynced)), AbortSignal.timeout(SYNC_TIMEOUT_MS));
 
   let stopping = false;
   let last = Promise.resolve<ForwarderStatus>({ ports: [], problems: [] });
   const sync = () => {
-    last = last.then(() =>
-      listeners.sync(stopping ? [] : localhostPorts(serviceInformer.store.list(), podInformer.store.list())),
-    );
+    last = last.then(() => listeners.sync(stopping ? [] : wanted()));
     return last;
   };
   let isScheduled = false;
@@ -63,8 +75,7 @@ export async function runForwarder(cluster: DriverCluster, clock: Clock, onReady
   const control = createServer(async ({ url, method }, response) => {
     if (url !== `/${token}`) return void response.writeHead(404).end();
     stopping ||= method === 'DELETE';
-    const { ports, problems } = await sync();
-    response.end(JSON.stringify({ ports: ports.map(String), problems }), () => stopping && stopped.resolve());
+    response.end(JSON.stringify(await sync()), () => stopping && stopped.resolve());
   });
   await once(control.listen(0, LOOPBACK), 'listening');
   const address = control.address();
@@ -78,8 +89,14 @@ export async function runForwarder(cluster: DriverCluster, clock: Clock, onReady
   if (stopping) await stopped.promise;
 }
 
+/** The flag replaces the stored list, so the command repeats that. */
+function publishCommand(cluster: DriverCluster, port: string): string {
+  const flags = [...cluster.record.publish, port].map((one) => `--publish ${shellQuote(one)}`);
+  return `${commandFor(cluster, 'down')} && ${commandFor(cluster, `up ${flags.join(' ')}`)}`;
+}
+
 /** The tunnel is opened for the first connection, and again after the container has restarted. */
-function dialer({ engine, record }: DriverCluster): (socket: Socket, port: number) => void {
+function dialer({ engine, record }: DriverCluster): (socket: Duplex, target: string) => void {
   let current: Promise<Multiplexer> | undefined;
   const open = async () => {
     const child = engine.spawn(['exec', '--interactive', record.container, 'skiff', 'driver', 'relay'], {
@@ -96,11 +113,11 @@ function dialer({ engine, record }: DriverCluster): (socket: Socket, port: numbe
       throw error;
     });
   };
-  return (socket, port) => {
+  return (socket, target) => {
     socket.on('error', () => {});
     current ??= open();
     current.then(
-      (tunnel) => (socket.destroyed ? undefined : joinSockets(socket, tunnel.open(String(port)))),
+      (tunnel) => (socket.destroyed ? undefined : joinSockets(socket, tunnel.open(target))),
       () => socket.destroy(),
     );
   };

@@ -28,7 +28,7 @@ import { execInNode } from './exec.ts';
 import { forwarderStatus, stopForwarder } from './forwarder-control.ts';
 import { driverDataDirs, removeHostDir } from './host-dir.ts';
 import { ensureNodeImage } from './node-image.ts';
-import { LOOPBACK } from './ports.ts';
+import { LOOPBACK, portName } from './ports.ts';
 
 /** The stopped container is kept: it holds hostPath files, and keeps `docker volume prune` away from the volume. */
 export async function down(cluster: DriverCluster, force: boolean, progress: Progress): Promise<number> {
@@ -99,7 +99,10 @@ export async function status(cluster: DriverCluster): Promise<StatusReport> {
       failed('container', node.stderr.trim(), `See "${engine.name} logs ${record.container}".`),
     ]);
   const inner = new Fields(jsonParse(node.stdout));
-  const ports = [...container.ports.map(({ hostPort }) => hostPort), ...(forwarder?.ports ?? [])];
+  const ports = [
+    ...container.ports.map(({ hostPort, protocol }) => portName(hostPort, protocol)),
+    ...(forwarder?.ports ?? []),
+  ];
   const listening = `ports ${ports.join(', ')}`;
   return report(inner.string('state') === 'running' ? 'running' : 'stopped', [
     passed('container', title),

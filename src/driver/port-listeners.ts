@@ -1,70 +1,116 @@
+import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { createServer, type Server, type Socket } from 'node:net';
+import { createServer } from 'node:net';
+import type { Duplex } from 'node:stream';
+import type { Clock } from '../utils/async/clock.ts';
 import { isErrno } from '../utils/errors/errno.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
+import { type Forward, UdpFlows } from './datagrams.ts';
 import { type LocalhostPort, MAX_PORTS } from './localhost-ports.ts';
-import { LOOPBACK, type PublishedPort, probePort } from './ports.ts';
+import { LOOPBACK, type PublishedPort, portName, probePort } from './ports.ts';
+import type { ReservedPorts } from './reserved-ports.ts';
+import { tunnelTarget } from './stdio-tunnel.ts';
 
 const MAX_CONNECTIONS_PER_PORT = 1000;
+const TAKEN = 'another program listens on it; stop that, or choose another port';
 
 export interface ForwarderStatus {
-  readonly ports: readonly number[];
+  /** "8080", "53/udp" */
+  readonly ports: readonly string[];
   /** One sentence with cause and remedy for each port that is not forwarded. */
   readonly problems: readonly string[];
 }
 
+export interface ListenerOptions {
+  /** By the engine, for this cluster. */
+  readonly published: readonly PublishedPort[];
+  readonly reserved: () => Promise<ReservedPorts>;
+  /** The command line that restarts the cluster with a further --publish. */
+  readonly publishCommand: (port: string) => string;
+  /** Joins `client` to a new stream of the tunnel, or destroys it. */
+  readonly forward: (client: Duplex, target: string) => void;
+  readonly clock: Clock;
+}
+
 /** Keeps a listener on the host's loopback for each wanted port that the engine does not publish. */
 export class PortListeners {
-  readonly #servers = new Map<number, Server>();
-  readonly #published: readonly PublishedPort[];
-  readonly #onConnection: (socket: Socket, port: number) => void;
+  /** The functions that close them, by tunnel target. */
+  readonly #listeners = new Map<string, () => void>();
+  readonly #options: ListenerOptions;
+  readonly #flows: UdpFlows;
 
-  constructor(published: readonly PublishedPort[], onConnection: (socket: Socket, port: number) => void) {
-    this.#published = published;
-    this.#onConnection = onConnection;
+  constructor(options: ListenerOptions) {
+    this.#options = options;
+    this.#flows = new UdpFlows(options.clock);
   }
 
   /** Calls must not overlap. */
   async sync(all: readonly LocalhostPort[]): Promise<ForwarderStatus> {
-    const wanted = all.filter(
-      ({ port, protocol }) =>
-        !this.#published.some((one) => one.nodePort === port && one.protocol === protocol.toLowerCase()),
-    );
-    for (const [port, server] of this.#servers) {
-      if (wanted.some((one) => one.port === port && one.protocol === 'TCP')) continue;
-      server.close();
-      this.#servers.delete(port);
+    const published = new Set(this.#options.published.map(({ nodePort, protocol }) => portName(nodePort, protocol)));
+    const wanted = all.filter(({ port, protocol }) => !published.has(portName(port, protocol)));
+    const targets = new Set(wanted.map(tunnelTarget));
+    for (const [target, close] of this.#listeners) {
+      if (targets.has(target)) continue;
+      close();
+      this.#listeners.delete(target);
     }
+    const isOpen = (one: LocalhostPort) => this.#listeners.has(tunnelTarget(one));
+    const missing = wanted.filter((one) => !isOpen(one));
+    const reserved = missing.length > 0 ? await this.#options.reserved().catch(messageOf) : new Map();
     const problems: string[] = [];
-    for (const one of wanted) {
-      const problem = await this.#listen(one);
+    for (const one of missing) {
+      const problem =
+        typeof reserved === 'string'
+          ? `the ports of other clusters are unknown, because ${reserved.replace(/\.$/, '')}`
+          : await this.#listen(one, reserved);
       if (problem && problems.length < MAX_PORTS)
         problems.push(`${one.protocol} port ${one.port} of ${one.owner} is not on localhost: ${problem}.`);
     }
-    return { ports: [...this.#servers.keys()].sort((a, b) => a - b), problems };
+    return { ports: wanted.filter(isOpen).map(({ port, protocol }) => portName(port, protocol)), problems };
   }
 
-  async #listen({ port, protocol }: LocalhostPort): Promise<string | undefined> {
-    const publish = (suffix: string) => `restart the cluster with "up --publish ${port}${suffix}"`;
-    if (protocol !== 'TCP') return `only TCP is forwarded${protocol === 'UDP' ? `; ${publish('/udp')}` : ''}`;
-    if (this.#servers.has(port)) return undefined;
-    if (this.#servers.size >= MAX_PORTS) return `at most ${MAX_PORTS} ports are forwarded`;
-    const taken = 'another program listens on it; stop that, or choose another port';
-    // Linux refuses to share a port with a wildcard listener. Other systems would let this take its connections.
-    if (process.platform !== 'linux' && (await probePort(port)) === 'taken') return taken;
-    const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => this.#onConnection(socket, port));
-    server.maxConnections = MAX_CONNECTIONS_PER_PORT;
+  async #listen(wanted: LocalhostPort, reserved: ReservedPorts): Promise<string | undefined> {
+    const { port, protocol } = wanted;
+    if (protocol !== 'TCP' && protocol !== 'UDP') return 'only TCP and UDP are forwarded';
+    const name = portName(port, protocol);
+    if (reserved.has(name))
+      return `it is reserved for the cluster in the container ${reserved.get(name)}; choose another port here or there`;
+    if (this.#listeners.size >= MAX_PORTS) return `at most ${MAX_PORTS} ports are forwarded`;
+    const target = tunnelTarget(wanted);
+    const forward = (client: Duplex) => this.#options.forward(client, target);
     try {
-      await once(server.listen({ port, host: LOOPBACK, exclusive: true }), 'listening');
+      // Linux refuses to share a port with a wildcard listener. Other systems would let this take its connections.
+      if (protocol === 'TCP' && process.platform !== 'linux' && (await probePort(port)) === 'taken') return TAKEN;
+      this.#listeners.set(
+        target,
+        await (protocol === 'TCP' ? listenTcp(port, forward) : this.#listenUdp(port, forward)),
+      );
+      return undefined;
     } catch (error) {
-      if (isErrno(error, 'EADDRINUSE')) return taken;
-      return isErrno(error, 'EACCES') ? `this user may not listen on it; ${publish('')}` : messageOf(error);
+      if (isErrno(error, 'EADDRINUSE')) return TAKEN;
+      if (!isErrno(error, 'EACCES')) return messageOf(error);
+      const sysctl = `set the sysctl net.ipv4.ip_unprivileged_port_start=${port}, or, unless the engine is rootless, `;
+      return `this user may not listen on it; ${process.platform === 'linux' ? sysctl : ''}run "${this.#options.publishCommand(name)}"`;
     }
-    // A failed accept concerns one connection only.
-    this.#servers.set(
-      port,
-      server.on('error', () => {}),
-    );
-    return undefined;
   }
+
+  async #listenUdp(port: number, forward: Forward): Promise<() => void> {
+    const socket = createSocket('udp4');
+    await once(socket.bind({ port, address: LOOPBACK, exclusive: true }), 'listening').catch((error: unknown) => {
+      socket.close();
+      throw error;
+    });
+    // A failed send concerns one datagram only.
+    socket.on('error', () => {});
+    return this.#flows.serve(socket, forward);
+  }
+}
+
+async function listenTcp(port: number, forward: Forward): Promise<() => void> {
+  const server = createServer({ allowHalfOpen: true, noDelay: true }, forward);
+  server.maxConnections = MAX_CONNECTIONS_PER_PORT;
+  await once(server.listen({ port, host: LOOPBACK, exclusive: true }), 'listening');
+  // A failed accept concerns one connection only.
+  server.on('error', () => {});
+  return () => server.close();
 }

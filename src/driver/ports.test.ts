@@ -1,5 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { chooseOrdinal, formatPort, type PortRequest, type PortState, parsePublish, planPorts } from './ports.ts';
+import {
+  chooseOrdinal,
+  formatPort,
+  type PortRequest,
+  type PortState,
+  parsePublish,
+  planPorts,
+  possiblePorts,
+} from './ports.ts';
 
 const probe = (states: Readonly<Record<number, PortState>>) => async (port: number) => states[port] ?? 'free';
 
@@ -43,6 +51,17 @@ describe('planPorts', () => {
       ],
     });
   });
+
+  it.each([{}, { named: true, ordinal: 2, securePort: 6445, registryPort: 5003 }, { publish: ['8080:80', '53/udp'] }])(
+    'chooses among the possible ports of %j',
+    async (change) => {
+      const chosen = async (states: Record<number, PortState>) =>
+        (await planPorts({ ...request, ...change }, probe(states))).ports.map(formatPort);
+      expect(new Set(possiblePorts({ ...request, ...change }).map(formatPort))).toEqual(
+        new Set([...(await chosen({})), ...(await chosen({ 80: 'taken', 443: 'taken' }))]),
+      );
+    },
+  );
 
   it("prefers the user's port", async () => {
     expect((await plan({ publish: ['8080:80', '443/udp'] })).ports).toBe('6443:6443 8080:80 443:443 443:443');

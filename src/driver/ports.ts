@@ -17,6 +17,10 @@ export interface PublishedPort {
 export const formatPort = ({ address, hostPort, nodePort, protocol }: PublishedPort): string =>
   `${joinHostPort(address, hostPort)}:${nodePort}/${protocol}`;
 
+/** "8080" or "53/udp", as for --publish. */
+export const portName = (port: number, protocol: string): string =>
+  protocol.toLowerCase() === 'tcp' ? String(port) : `${port}/${protocol.toLowerCase()}`;
+
 export const loopbackPort = (hostPort: number, nodePort = hostPort): PublishedPort => ({
   address: LOOPBACK,
   hostPort,
@@ -65,7 +69,11 @@ export async function chooseOrdinal(named: boolean, taken: readonly number[], pr
   throw new ConfigurationError('No port is free for another API server: delete a cluster with "skiff reset".');
 }
 
-const FALLBACK_OFFSET = 18_000;
+const fallbackPort = (nodePort: number, ordinal: number) => 18_000 + nodePort + ordinal;
+
+/** The ports of the ingress that the user has not published. */
+const ingressPorts = (given: readonly PublishedPort[]) =>
+  [80, 443].filter((nodePort) => !given.some((port) => port.nodePort === nodePort && port.protocol === 'tcp'));
 
 export interface PortRequest {
   readonly securePort: number;
@@ -76,13 +84,22 @@ export interface PortRequest {
   readonly rootless: boolean;
 }
 
+/** Every port that `planPorts` may choose. */
+export function possiblePorts(request: Omit<PortRequest, 'rootless'>): PublishedPort[] {
+  const { securePort, registryPort, ordinal, named } = request;
+  const given = request.publish.map(parsePublish);
+  const ingress = ingressPorts(given).flatMap((nodePort) =>
+    [...(named ? [] : [nodePort]), fallbackPort(nodePort, ordinal)].map((port) => loopbackPort(port, nodePort)),
+  );
+  return [loopbackPort(securePort), ...(registryPort ? [loopbackPort(registryPort)] : []), ...given, ...ingress];
+}
+
 /** The ports of the API server and the registry, the user's, and those of the ingress unless the user has published them. */
 export async function planPorts(
   request: PortRequest,
   probe: Probe,
 ): Promise<{ ports: PublishedPort[]; notes: string[] }> {
   const given = request.publish.map(parsePublish);
-  const has = (nodePort: number) => given.some((port) => port.nodePort === nodePort && port.protocol === 'tcp');
   const problem = async (port: number) => {
     const state = await probe(port);
     if (state === 'taken') return `Port ${port} on ${LOOPBACK} is taken by another program`;
@@ -107,8 +124,8 @@ export async function planPorts(
   }
   ports.push(...given);
   const notes: string[] = [];
-  for (const nodePort of [80, 443].filter((port) => !has(port))) {
-    const fallback = FALLBACK_OFFSET + nodePort + request.ordinal;
+  for (const nodePort of ingressPorts(given)) {
+    const fallback = fallbackPort(nodePort, request.ordinal);
     const reason = request.named ? undefined : await problem(nodePort);
     const hostPort = request.named || reason ? fallback : nodePort;
     if (hostPort === fallback && (await problem(fallback)))

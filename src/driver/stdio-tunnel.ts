@@ -9,20 +9,37 @@ import { canRewritePackets } from '../dataplane/nft.ts';
 import { Multiplexer } from '../tunnel/multiplexer.ts';
 import { serveDials } from '../tunnel/serve-dials.ts';
 import { run } from '../utils/process/run.ts';
+import { relayDatagrams } from './datagrams.ts';
+import type { LocalhostPort } from './localhost-ports.ts';
 import { LOOPBACK } from './ports.ts';
 
 const HANDSHAKE_TIMEOUT_MS = 30_000;
 
-/** Where the node serves its published ports. In a user namespace, the kernel refuses the rules for localhost. */
-export const nodeAddress = async (): Promise<string> =>
-  (await canRewritePackets(run)) ? LOOPBACK : (await lookup(hostname(), 4)).address;
+export interface NodeAddresses {
+  readonly node: string;
+  /** Where the node serves its published ports. In a user namespace, the kernel refuses the rules for localhost. */
+  readonly localhost: string;
+}
 
-/** The container's end. The target of a stream is a port of `address`. Resolves when the other end is gone. */
-export async function serveTunnel(readable: Readable, writable: Writable, address: string): Promise<void> {
+export async function nodeAddresses(): Promise<NodeAddresses> {
+  const { address: node } = await lookup(hostname(), 4);
+  return { node, localhost: (await canRewritePackets(run)) ? LOOPBACK : node };
+}
+
+/** "8080", "53 UDP" or "53 UDP node". */
+export const tunnelTarget = ({ port, protocol, onNodeAddress }: Omit<LocalhostPort, 'owner'>): string =>
+  protocol === 'TCP' ? String(port) : `${port} ${protocol}${onNodeAddress ? ' node' : ''}`;
+
+/** The container's end. The target of a stream is a port of the node. Resolves when the other end is gone. */
+export async function serveTunnel(readable: Readable, writable: Writable, addresses: NodeAddresses): Promise<void> {
   const server = createServer();
   const dial = serveDials(() => true);
   new WebSocketServer({ server }).on('connection', (socket) => {
-    new Multiplexer(socket, (stream, port, connected) => dial(stream, `${address} ${port}`, connected));
+    new Multiplexer(socket, (stream, target, connected) => {
+      const [, port, where] = /^(\d+) UDP( node)?$/.exec(target) ?? [];
+      if (port) relayDatagrams(stream, where ? addresses.node : addresses.localhost, Number(port));
+      else dial(stream, `${addresses.localhost} ${target}`, connected);
+    });
   });
   const connection = Duplex.from({ readable, writable });
   server.emit('connection', connection);

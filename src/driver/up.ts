@@ -136,13 +136,16 @@ function configureKubectl({ dataDir }: DriverCluster, started: boolean): string 
   }
 }
 
-function describe({ record }: DriverCluster, container: Container | undefined): string[] {
+function describe(cluster: DriverCluster, container: Container | undefined): string[] {
+  const { record } = cluster;
   const url = (scheme: string, nodePort: number) =>
     (container?.ports ?? [])
       .filter((port) => port.nodePort === nodePort && port.protocol === 'tcp')
       .map(({ hostPort }) => `${scheme}://localhost${hostPort === nodePort ? '' : `:${hostPort}`}`);
   return [
     `Ingress: ${[...url('http', 80), ...url('https', 443)].join(' and ')}.`,
-    `Shared with the nodes: ${record.mounts.join(', ') || 'no directory'} (see --mount).`,
+    record.mounts.length > 0
+      ? `Shared with the nodes, read-write: ${record.mounts.join(', ')}. To share less: ${commandFor(cluster, 'down')} && ${commandFor(cluster, 'up --mount DIR')} (--mount= for nothing).`
+      : 'No directory is shared with the nodes (see --mount).',
   ];
 }

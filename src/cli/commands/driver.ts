@@ -31,8 +31,8 @@ export function driverCommand(): Command {
     .command('relay')
     .description("Connect the forwarder's streams to localhost")
     .action(async () => {
-      const { nodeAddress, serveTunnel } = await import('../../driver/stdio-tunnel.ts');
-      await serveTunnel(process.stdin, process.stdout, await nodeAddress());
+      const { nodeAddresses, serveTunnel } = await import('../../driver/stdio-tunnel.ts');
+      await serveTunnel(process.stdin, process.stdout, await nodeAddresses());
       process.exit(0);
     });
   return driver;
