@@ -43,7 +43,12 @@ it('finds the ports of load balancers, node ports, Gateways and the host ports o
       service('LoadBalancer', 3),
     ],
     [pod('Running', 3), pod('Succeeded', 4)],
-    { metadata: makePod({}).metadata, data: { node: JSON.stringify({ sockets, problems: [] }) } },
+    {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: makePod({}).metadata,
+      data: { node: JSON.stringify({ sockets, problems: [] }) },
+    },
   );
   expect(found.map(tunnelTarget)).toEqual(['3', '3 UDP', '81', '5353 UDP node', '8443', '30002', '30003']);
 });

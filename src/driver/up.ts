@@ -97,7 +97,9 @@ async function start({ name, progress }: DriverRequest, plan: Awaited<ReturnType
   const gone = record.mounts
     .filter((dir) => !mounts.includes(dir))
     .map((dir) => `${dir} is gone, and no longer shared.`);
-  const { variables, notes: proxyNotes } = proxyVariables(process.env);
+  const { variables: proxies, notes: proxyNotes } = proxyVariables(process.env);
+  const { SKIFF_HELM_MIRROR } = process.env;
+  const variables = { ...proxies, ...(SKIFF_HELM_MIRROR && { SKIFF_HELM_MIRROR }) };
   for (const note of [...notes, ...gone, ...proxyNotes]) progress.say(`Warning: ${note}`);
   const previous = driverCluster(dataDir, stored ?? { ...record, publish: [] });
   if (!stored) createHostDir(previous, name);

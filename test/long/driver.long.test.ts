@@ -2,9 +2,13 @@ import { chmodSync, copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { goArchitecture } from '../../src/utils/net/download.ts';
+import { findProgram } from '../../src/utils/process/find-program.ts';
 import { busyboxImage } from '../e2e/busybox-image.ts';
 import { installTarball, packTarball } from '../e2e/package.ts';
-import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
+import { helmProgram, whyNoContainers, whyNoHelm, whyNoKubectl } from '../e2e/requirements.ts';
+import { chartArchive } from '../support/charts.ts';
+import { gateway, httpListener, route, smallCrds, toService } from '../support/gateway-api.ts';
 import { BASE_IMAGE, EngineHost } from './engine-host.ts';
 
 const POLL = { timeout: 120_000, interval: 500 };
@@ -15,7 +19,7 @@ const composeFile = `services:
     command: httpd -f -p 80 -h /html
     restart: always
     environment: { GREETING: "\${GREETING}" }
-    ports: ["127.0.0.1:8081:80", "5353:53/udp"]
+    ports: ["127.0.0.1:8081:80", "5353:53/udp", "25:80"]
     volumes: ["./html:/html"]`;
 
 /** It needs a shared mount, and writes outside the data directory. */
@@ -35,7 +39,27 @@ const hostPathPod = (script: string) =>
     },
   });
 
-describe.skipIf(whyNoContainers() ?? whyNoKubectl())('the container driver', () => {
+/** It runs the node's Node.js, since Debian's busybox has no UDP server. */
+const udpEchoPod = JSON.stringify({
+  spec: {
+    terminationGracePeriodSeconds: 0,
+    volumes: [{ name: 'node', hostPath: { path: '/' } }],
+    containers: [
+      {
+        name: 'main',
+        image: 'busybox:1.36',
+        command: ['chroot', '/node', '/usr/local/bin/node', '-e'],
+        args: ['const s = dgram.createSocket("udp4", (data, from) => s.send(data, from.port, from.address)).bind(80)'],
+        ports: [{ containerPort: 80, hostPort: 5302, protocol: 'UDP' }],
+        volumeMounts: [{ name: 'node', mountPath: '/node', readOnly: true }],
+      },
+    ],
+  },
+});
+
+const HELM_MIRROR_PORT = 8099;
+
+describe.skipIf(whyNoContainers() ?? whyNoKubectl() ?? whyNoHelm())('the container driver', () => {
   const dir = mkdtempSync(join(tmpdir(), 'skiff-driver-'));
   const busybox = join(dir, 'busybox.tar');
   let command: string;
@@ -52,7 +76,8 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('the container driver', () 
   describe.each(['docker', 'podman'] as const)('with %s', (engine) => {
     let host: EngineHost;
     // The command on the host must not need a native module.
-    const withFlags = (script: string) => `export NODE_OPTIONS=--no-addons; ${script}`;
+    const withFlags = (script: string) =>
+      `export NODE_OPTIONS=--no-addons SKIFF_HELM_MIRROR=http://127.0.0.1:${HELM_MIRROR_PORT}; ${script}`;
     const sh = (script: string) => host.sh(withFlags(script));
     const attempt = (script: string) => host.attempt(withFlags(script));
     const answers = (url: string) => expect.poll(() => sh(`curl -fsS -m 5 ${url}`), POLL);
@@ -60,6 +85,8 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('the container driver', () 
       sh(`kubectl run ${name} --image=none --restart=Never --overrides='${hostPathPod(script)}' >/dev/null
         kubectl wait pod/${name} --for=jsonpath={.status.phase}=Succeeded --timeout=120s >/dev/null
         kubectl logs ${name}; kubectl delete pod ${name} >/dev/null`);
+    const apply = (...items: object[]) =>
+      sh(`kubectl apply -f - <<'END'\n${JSON.stringify({ apiVersion: 'v1', kind: 'List', items })}\nEND`);
     const create = `--base-image ${BASE_IMAGE} --driver ${engine}`;
 
     beforeAll(async () => {
@@ -72,6 +99,9 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('the container driver', () 
       const output = await sh(`skiff up --registry ${host.user === 'root' ? create : `--base-image ${BASE_IMAGE}`}`);
       expect(output).toContain('✓ Node image');
       expect(output).toContain('https://127.0.0.1:6443, context "skiff"');
+      expect(output).toMatch(
+        /Shared with the nodes, read-write: \/\S+\. To share less: skiff down && skiff up --mount DIR/,
+      );
       await sh(`skiff image load ${busybox} --name busybox:1.36
         skiff kubectl create deployment web --image=busybox:1.36 --replicas=3 -- httpd -f -p 8080 -h /etc
         skiff kubectl expose deployment web --port=8080
@@ -90,6 +120,47 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('the container driver', () 
       await answers('localhost:8080/hostname').toMatch(/^web-/);
       for (const port of [80, 5001, 6443, 8080])
         expect((await attempt(`curl -m 3 192.168.77.2:${port}`)).stderr).toContain('Failed to connect');
+    });
+
+    it('puts UDP ports and Gateway listeners on localhost', async () => {
+      await sh(`kubectl run echo --image=none --overrides='${udpEchoPod}'
+        kubectl expose pod echo --port=80 --protocol=UDP
+        kubectl expose pod echo --name=udp --type=LoadBalancer --port=5301 --target-port=80 --protocol=UDP`);
+      await apply(...smallCrds);
+      await sh('kubectl wait crd --all --for=condition=Established');
+      await apply(
+        gateway('main', [
+          { ...httpListener, port: 8443 },
+          { name: 'udp', protocol: 'UDP', port: 5303 },
+        ]),
+        route('HTTPRoute', 'web', [toService('web', { port: 8080 })], { parentRefs: [{ name: 'main' }] }),
+        route('UDPRoute', 'echo', [toService('echo')], { parentRefs: [{ name: 'main' }] }),
+      );
+      await answers('localhost:8443/hostname').toMatch(/^web-/);
+      for (const port of [5301, 5302, 5303])
+        await expect
+          .poll(() => sh(`exec 3<>/dev/udp/127.0.0.1/${port}; echo ${port} >&3; timeout 3 head -n1 <&3`), POLL)
+          .toBe(String(port));
+      expect(await sh('skiff status')).toContain('5301/udp, 5302/udp, 5303/udp');
+      await sh('kubectl delete gateway/main service/udp pod/echo');
+    });
+
+    it('downloads Helm for a HelmChart', async () => {
+      const archive = `helm-v4.2.0-linux-${goArchitecture(process.arch)}.tar.gz`;
+      const target = `linux-${goArchitecture(process.arch)}`;
+      const serve = `http.createServer(({ url }, out) => fs.createReadStream("." + url).pipe(out)).listen(${HELM_MIRROR_PORT}, "127.0.0.1")`;
+      await sh(`mkdir ${target}; cp ${findProgram(helmProgram)} ${target}/helm; tar -c ${target} | gzip -1 >${archive}
+        sha256sum ${archive} >${archive}.sha256sum
+        ${engine} exec --detach --workdir "$PWD" $(${engine} ps -q) node -e '${serve}'
+        skiff addon enable helm`);
+      const chart = await chartArchive('made', '1.0.0', {
+        'templates/a.yaml': '{apiVersion: v1, kind: ConfigMap, metadata: {name: made}}',
+      });
+      const spec = { chartContent: chart.toString('base64') };
+      const helmChart = { apiVersion: 'helm.cattle.io/v1', kind: 'HelmChart', metadata: { name: 'made' }, spec };
+      await expect.poll(() => apply(helmChart), POLL).toContain('made');
+      await sh('kubectl wait helmchart/made --for=condition=Deployed --timeout=120s');
+      expect(await sh('kubectl get configmap made -o name')).toBe('configmap/made');
     });
 
     it("loads the engine's images, builds outside the shared directories, and has a registry", async () => {
@@ -124,7 +195,10 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('the container driver', () 
       await sh(`mkdir -p app/html; cd app; echo first >html/index.html; echo 'FROM busybox:1.36' >Dockerfile
         cat >compose.yaml <<'END'\n${composeFile}\nEND`);
       const { code, stderr } = await attempt('cd app; GREETING=hi skiff compose up --wait');
-      expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringContaining('--publish 5353/udp') });
+      expect(code, stderr).toBe(0);
+      expect(stderr.match(/port \d+ .* is not on localhost.*/g)).toEqual(
+        host.user === 'root' ? null : [expect.stringMatching(/^port 25 .*"skiff down && skiff up --publish 25"/)],
+      );
       await answers('localhost:8081').toBe('first');
       expect(await sh('echo second >app/html/index.html; curl -fsS localhost:8081')).toBe('second');
       expect(await sh('kubectl -n app exec deploy/site -- env')).toContain('GREETING=hi');
@@ -143,6 +217,22 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('the container driver', () 
       );
       await sh('skiff reset --name b --yes');
       expect(await sh('kubectl config current-context')).toBe('skiff');
+    });
+
+    it("leaves another cluster's published port alone while the engine is down", async () => {
+      await sh(`skiff up --data-dir e ${create} --publish 9095:80
+        kubectl config use-context skiff
+        kubectl expose deployment web --name=rival --type=LoadBalancer --port=9095 --target-port=8080`);
+      if (engine === 'docker') await host.stopDocker();
+      else await sh('skiff down --data-dir e');
+      // Longer than the forwarder's retry interval.
+      expect((await attempt('sleep 12; curl -m 3 localhost:9095')).code).toBe(7);
+      if (engine === 'docker') await host.startDocker();
+      else await sh('skiff up --data-dir e');
+      await expect.poll(() => sh("curl -s -m 5 -o /dev/null -w '%{http_code}' localhost:9095"), POLL).toBe('404');
+      await expect.poll(() => sh('skiff status'), POLL).toMatch(/port 9095 .* is reserved for the cluster/);
+      await sh('skiff reset --data-dir e --yes; kubectl config use-context skiff');
+      await answers('localhost:9095/hostname').toMatch(/^web-/);
     });
 
     it('keeps objects and hostPath files through a restart of the engine, down, and a new container', async () => {
@@ -164,6 +254,9 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('the container driver', () 
         ${engine} build -t localhost/next next; skiff up --image localhost/next --publish 9090:8080`);
       await answers('localhost:9090/hostname').toMatch(/^web-/);
       expect(await onNode('read', 'cat /data/file; stat -c %u /data/file')).toBe('kept\n1234');
+      // The mirror is gone, so this needs the Helm of the previous container.
+      await sh('kubectl delete helmchart made --timeout=120s');
+      expect(await sh('kubectl get configmap made --ignore-not-found')).toBe('');
     });
 
     it('takes new flags after the engine has stopped the container', async () => {

@@ -1,5 +1,8 @@
 import { Helm } from '../../packages/helm.ts';
 import { type Workspace, withWorkspace } from '../../packages/workspace.ts';
+import { untilAborted } from '../../utils/async/until-aborted.ts';
+import { findProgram } from '../../utils/process/find-program.ts';
+import { downloadedHelm } from './helm-download.ts';
 
 /** In KiB. A template or a download can grow without end. */
 const MAX_DATA_SEGMENT = 2 << 20;
@@ -25,7 +28,9 @@ export function withSandboxedHelm<T>(
 ): Promise<T> {
   return withWorkspace(async (home) => {
     const env = { HOME: home.dir, TMPDIR: home.dir, PATH: '/nonexistent' };
-    return work(await Helm.find({ env, cwd: home.dir, signal, launcher, maxOutputBytes: MAX_OUTPUT_BYTES }), home);
+    const program = findProgram('helm') ?? (await untilAborted(downloadedHelm(process.env), signal));
+    const options = { env, cwd: home.dir, signal, launcher, maxOutputBytes: MAX_OUTPUT_BYTES };
+    return work(await Helm.find(options, program), home);
   });
 }
 

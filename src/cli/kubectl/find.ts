@@ -1,10 +1,11 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { delimiter, isAbsolute, join } from 'node:path';
+import { delimiter, dirname, isAbsolute, join } from 'node:path';
 import { messageOf } from '../../utils/errors/message-of.ts';
+import { makeDirectorySync } from '../../utils/fs/make-directory.ts';
+import { downloadVerified, saveProgram, withoutCredentials } from '../../utils/net/download.ts';
 import { isOlderThan, minimumVersions } from '../../utils/process/program-versions.ts';
 import { kubernetesVersion } from '../../utils/version.ts';
-import { downloadProgram } from './download.ts';
 import { kubectlFileName, kubectlRelease, type Machine } from './release.ts';
 
 /** Set while a candidate is asked for its version, since it may be a script that calls "skiff kubectl". */
@@ -24,7 +25,12 @@ export async function findKubectl(machine: Machine, say: (line: string) => void)
   const { url, file } = kubectlRelease(machine);
   if (existsSync(file)) return file;
   say(`No kubectl ${minimumVersions.kubectl} or newer is on PATH. Downloading ${kubernetesVersion} to ${file}`);
-  await downloadProgram(url, file, env).catch((error: unknown) => {
+  const download = async () => {
+    // First, so that a cache that cannot be written costs no download.
+    makeDirectorySync(dirname(file), 0o700);
+    await saveProgram(file, await downloadVerified(url, '.sha256', env));
+  };
+  await download().catch((error: unknown) => {
     throw new Error(
       `Cannot download ${withoutCredentials(`${url}: ${messageOf(error)}`)}. Set HTTPS_PROXY or SKIFF_KUBECTL_MIRROR, or install kubectl ${minimumVersions.kubectl} or newer.`,
     );
@@ -42,6 +48,3 @@ function isSuitable(file: string, env: Machine['env']): boolean {
   const version = status === 0 && /"gitVersion":\s*"v(\d+\.\d+)/.exec(stdout)?.[1];
   return !!version && !isOlderThan(version, minimumVersions.kubectl);
 }
-
-/** Node's errors quote the proxy's URL. */
-const withoutCredentials = (text: string): string => text.replace(/\/\/[^/\s]*@/g, '//');

@@ -1,4 +1,5 @@
 import { posix, win32 } from 'node:path';
+import { goArchitecture } from '../../utils/net/download.ts';
 import { kubernetesVersion } from '../../utils/version.ts';
 
 export interface Machine {
@@ -9,14 +10,13 @@ export interface Machine {
 }
 
 const GO_SYSTEMS: Readonly<Record<string, string>> = { linux: 'linux', darwin: 'darwin', win32: 'windows' };
-const GO_ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386', ppc64: 'ppc64le' };
 
 export const kubectlFileName = (platform: NodeJS.Platform): string =>
   platform === 'win32' ? 'kubectl.exe' : 'kubectl';
 
 /** Where Kubernetes publishes the kubectl for this machine, and where Skiff keeps it. */
 export function kubectlRelease({ platform, arch, home, env }: Machine): { url: string; file: string } {
-  const target = [GO_SYSTEMS[platform] ?? platform, GO_ARCHITECTURES[arch] ?? arch];
+  const target = [GO_SYSTEMS[platform] ?? platform, goArchitecture(arch)];
   const name = kubectlFileName(platform);
   const mirror = (env.SKIFF_KUBECTL_MIRROR || 'https://dl.k8s.io/release').replace(/\/+$/, '');
   const { join } = platform === 'win32' ? win32 : posix;

@@ -1,28 +1,42 @@
 import { hash } from 'node:crypto';
-import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, renameSync, rmSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import * as http from 'node:http';
 import * as https from 'node:https';
 import { dirname } from 'node:path';
-import { readBody } from '../../utils/async/read-body.ts';
-import { makeDirectorySync } from '../../utils/fs/make-directory.ts';
+import { readBody } from '../async/read-body.ts';
+import { makeDirectorySync } from '../fs/make-directory.ts';
 
 const MAX_PROGRAM_BYTES = 256 << 20;
 const MAX_CHECKSUM_BYTES = 1024;
 const MAX_REDIRECTS = 5;
 const IDLE_TIMEOUT_MS = 30_000;
 
-/** Downloads a program and compares it with the SHA-256 at URL.sha256. `file` appears complete or not at all. */
-export async function downloadProgram(url: string, file: string, env: NodeJS.ProcessEnv): Promise<void> {
-  makeDirectorySync(dirname(file), 0o700);
-  const checksumFile = await get(new URL(`${url}.sha256`), env, MAX_CHECKSUM_BYTES);
+const GO_ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386', ppc64: 'ppc64le' };
+
+/** How releases of Go programs name a value of `process.arch`. */
+export const goArchitecture = (arch: string): string => GO_ARCHITECTURES[arch] ?? arch;
+
+/** Node's errors quote the proxy's URL. */
+export const withoutCredentials = (text: string): string => text.replace(/\/\/[^/\s]*@/g, '//');
+
+/** Downloads a file and compares it with the SHA-256 that is published at its URL followed by `suffix`. */
+export async function downloadVerified(url: string, suffix: string, env: NodeJS.ProcessEnv): Promise<Buffer> {
+  const checksumFile = await get(new URL(`${url}${suffix}`), env, MAX_CHECKSUM_BYTES);
   const expected = /^[\da-f]{64}\b/.exec(checksumFile.toString())?.[0];
-  if (!expected) throw new Error('the .sha256 file beside it holds no checksum');
-  const program = await get(new URL(url), env, MAX_PROGRAM_BYTES);
-  const actual = hash('sha256', program);
+  if (!expected) throw new Error(`the ${suffix} file beside it holds no checksum`);
+  const content = await get(new URL(url), env, MAX_PROGRAM_BYTES);
+  const actual = hash('sha256', content);
   if (actual !== expected) throw new Error(`its SHA-256 is ${actual}, but the published one is ${expected}`);
+  return content;
+}
+
+/** `file` appears complete or not at all. */
+export async function saveProgram(file: string, program: Buffer): Promise<void> {
+  makeDirectorySync(dirname(file), 0o700);
   const temporary = `${file}.${process.pid}.new`;
   try {
-    writeFileSync(temporary, program, { mode: 0o755, flush: true });
+    await writeFile(temporary, program, { mode: 0o755, flush: true });
     renameSync(temporary, file);
   } catch (error) {
     rmSync(temporary, { force: true });
