@@ -10,4 +10,6 @@ if (!existsSync('node_modules/esbuild')) {
   );
   process.exit(1);
 }
-execSync('node scripts/build.ts && node scripts/build-types.ts', { stdio: 'inherit' });
+execSync('node scripts/build.ts && node scripts/build-types.ts && node scripts/release/bundle-native.ts', {
+  stdio: 'inherit',
+});

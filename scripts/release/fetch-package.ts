@@ -19,10 +19,14 @@ export function lockedVersion(name: string): string {
  */
 export function fetchPackage(name: string, parent: string, version = lockedVersion(name)): string {
   const cwd = mkdtempSync(join(parent, 'npm-'));
-  const args = ['pack', '--loglevel=error', '--prefer-offline', `${name}@${version}`];
-  const tarball = join(cwd, execFileSync('npm', args, { cwd, encoding: 'utf8' }).trim());
+  // During "npm pack" or "npm install -g", this npm inherits the flags of that one.
+  const flags = ['--pack-destination=.', '--no-dry-run', '--no-json', '--no-global', '--loglevel=error'];
+  const args = ['pack', ...flags, '--prefer-offline', `${name}@${version}`];
+  // On Windows, npm is a batch file.
+  const output = execFileSync('npm', args, { cwd, encoding: 'utf8', shell: process.platform === 'win32' });
+  const tarball = output.trim();
   const integrity = lock.packages[`node_modules/${name}`]?.integrity;
-  if (integrity && integrity !== `sha512-${hash('sha512', readFileSync(tarball), 'base64')}`)
+  if (integrity && integrity !== `sha512-${hash('sha512', readFileSync(join(cwd, tarball)), 'base64')}`)
     throw new Error(`${name}@${version} does not match its checksum in package-lock.json`);
   execFileSync('tar', ['-xf', tarball, '--strip-components=1', '--no-same-owner'], { cwd });
   return cwd;

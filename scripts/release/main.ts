@@ -15,7 +15,7 @@ mkdirSync(out, { recursive: true });
 
 const work = mkdtempSync(join(tmpdir(), 'skiff-release-'));
 try {
-  const packageDir = await stagePackage(work);
+  const packageDir = stagePackage(work);
   const files = [buildNpmTarball(packageDir, out)];
   for (const architecture of architectures) {
     const tree = stageLinuxTree(packageDir, architecture, work);

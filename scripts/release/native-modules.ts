@@ -1,4 +1,4 @@
-// lmdb and koffi take 24 MB from npm, mostly sources, debug information and builds for other Node versions. The release
+// lmdb and koffi take 24 MB from npm, mostly sources, debug information and builds for other Node versions. The package
 // has their JavaScript as one file each, and their Node-API builds for Linux in the places where they look first.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -49,13 +49,4 @@ export async function addNativeModules(modules: string, cpus: readonly string[],
     const koffi = fetchPackage(`@koromix/koffi-linux-${cpu}`, work);
     write(join(dirs.koffi, 'koffi.node'), readFileSync(join(koffi, `linux_${cpu}/koffi.node`)));
   }
-}
-
-/** LMDB's packages for the other platforms, of which npm installs the one that fits. */
-export function otherPlatformPackages(cpus: readonly string[]): Record<string, string> {
-  const { optionalDependencies }: { optionalDependencies: Record<string, string> } = JSON.parse(
-    readFileSync('node_modules/lmdb/package.json', 'utf8'),
-  );
-  const bundled = cpus.map((cpu) => `@lmdb/lmdb-linux-${cpu}`);
-  return Object.fromEntries(Object.entries(optionalDependencies).filter(([name]) => !bundled.includes(name)));
 }

@@ -1,20 +1,14 @@
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import packageJson from '../../package.json' with { type: 'json' };
-import { architectures } from './linux.ts';
-import { addNativeModules, otherPlatformPackages } from './native-modules.ts';
 import { writeTarball } from './tarball.ts';
 
 /** Copies the built package below `work`, with all that it needs at run time on Linux, and returns its directory. */
-export async function stagePackage(work: string): Promise<string> {
+export function stagePackage(work: string): string {
   const dir = join(work, 'package');
   for (const name of ['dist', 'LICENSE', 'NOTICE', 'README.md'])
     cpSync(name, join(dir, name), { recursive: true, filter: (file) => !file.endsWith('.map') });
-  const cpus = architectures.map(({ cpu }) => cpu);
-  await addNativeModules(join(dir, 'dist/node_modules'), cpus, work);
-  const { scripts: _scripts, devDependencies: _dev, dependencies, ...rest } = packageJson;
-  const { lmdb: _lmdb, ...typesOnly } = dependencies;
-  const manifest = { ...rest, dependencies: typesOnly, optionalDependencies: otherPlatformPackages(cpus) };
+  const { scripts: _scripts, devDependencies: _dev, ...manifest } = packageJson;
   writeFileSync(join(dir, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
   return dir;
 }

@@ -1,11 +1,10 @@
 // Builds the node image from this installation's own files, so that the host and the container run the same Skiff.
 import { createHash } from 'node:crypto';
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import packageJson from '../../package.json' with { type: 'json' };
 import type { DriverRecord } from '../data-dir/driver-record.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import type { Progress } from '../utils/progress.ts';
@@ -15,17 +14,13 @@ import type { Engine } from './engine.ts';
 const FAILURE_LINES = 15;
 const MAX_LINE = 500;
 
-/** Only what the image's `npm install` needs, so that its layer stays cached from one build of Skiff to the next. */
-const { name, type, dependencies, optionalDependencies } = packageJson;
-const manifest = JSON.stringify({ name, type, dependencies, optionalDependencies });
-
 /** In the bundle, this URL is that of dist/skiff.mjs. */
 const distDir = () => dirname(fileURLToPath(import.meta.url));
 
 function imageFiles(): string[] {
-  if (!existsSync(join(distDir(), 'node-image')))
+  if (!['node-image', 'node_modules/lmdb'].every((name) => existsSync(join(distDir(), name))))
     throw new ConfigurationError(
-      'The node image is made from the built command: run "npm run build", or give --image.',
+      'The node image is made from the built package: run "npm run prepare" in the checkout, or give --image.',
     );
   return readdirSync(distDir(), { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
@@ -37,7 +32,7 @@ function imageFiles(): string[] {
 /** With "localhost/", no engine looks for it on Docker Hub. */
 export function nodeImageName({ image, baseImage = '' }: DriverRecord): string {
   if (image) return image;
-  const hash = createHash('sha256').update(`${baseImage}\n${manifest}`);
+  const hash = createHash('sha256').update(baseImage);
   for (const file of imageFiles()) hash.update(readFileSync(join(distDir(), file)));
   return `localhost/skiff-node:${skiffVersion}-${hash.digest('hex').slice(0, 12)}`;
 }
@@ -51,7 +46,7 @@ export async function ensureNodeImage(engine: Engine, record: DriverRecord, prog
     const remedy = 'Check the name, or remove it with --image="" to have the image built.';
     await progress.step(`Pull ${name}`, (detail) => follow(engine, ['pull', '--', name], detail, remedy));
   } else {
-    progress.say(`Building ${name}. The first build downloads Debian and npm packages, and takes a few minutes.`);
+    progress.say(`Building ${name}. The first build downloads Debian packages, and takes a few minutes.`);
     await progress.step('Node image', (detail) => build(engine, name, record.baseImage, detail, progress));
   }
   const id = await engine.imageId(name);
@@ -63,7 +58,6 @@ async function build(engine: Engine, name: string, base: string | undefined, det
   const context = mkdtempSync(join(tmpdir(), 'skiff-node-image-'));
   try {
     for (const file of imageFiles()) cpSync(join(distDir(), file), join(context, 'dist', file));
-    writeFileSync(join(context, 'package.json'), manifest);
     const args = [
       'build',
       `--file=${join(context, 'dist', 'node-image', 'Dockerfile')}`,

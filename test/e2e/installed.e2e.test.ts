@@ -113,6 +113,10 @@ describe.skipIf(reason !== undefined)(
       expect(code).toBe(0);
     });
 
+    it('takes under 30 MB with its dependencies', async () => {
+      expect(Number.parseInt(await onHost(`du -sb '${project}/node_modules'`), 10)).toBeLessThan(30e6);
+    });
+
     it('prints its version and completes commands in bash', async () => {
       expect(await onHost('"$0" --version')).toMatch(/^skiff \d/);
       const script = 'source <("$0" completion bash); COMP_WORDS=(skiff image loa) COMP_CWORD=2; _skiff "$0" loa';

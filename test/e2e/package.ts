@@ -22,6 +22,7 @@ export function copySource(dir: string): string {
     'src',
     'scripts',
     'package.json',
+    'package-lock.json',
     'tsconfig.json',
     'tsconfig.types.json',
     'LICENSE',

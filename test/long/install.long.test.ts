@@ -19,6 +19,8 @@ function newProject() {
 const version = (command: string, PATH = pathWithNode) =>
   spawnSync(command, ['--version'], { env: { PATH }, encoding: 'utf8' });
 
+const bytesIn = (dir: string) => Number.parseInt(spawnSync('du', ['-sb', dir], { encoding: 'utf8' }).stdout, 10);
+
 async function versionOnNode(release: string) {
   const project = newProject();
   await npm(project, 'install', `node@${release}`);
@@ -33,12 +35,14 @@ afterAll(() => rmSync(scratch, { recursive: true }));
 
 test('installs globally from a git URL through a tarball', () => {
   expect(version(globalCommand).stdout).toMatch(/^skiff \d/);
+  expect(bytesIn(join(scratch, 'global'))).toBeLessThan(30e6);
 });
 
 test('installs into a project from a git URL', async () => {
   const project = newProject();
   await npm(project, 'install', '--save-dev', gitUrl);
   expect(version(join(project, 'node_modules', '.bin', 'skiff')).stdout).toMatch(/^skiff \d/);
+  expect(bytesIn(project)).toBeLessThan(30e6);
 });
 
 test('runs on the oldest supported Node', async () => {

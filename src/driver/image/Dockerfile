@@ -1,6 +1,6 @@
 # The node image of "skiff up --driver". Its context is the root of the npm package:
 #   docker build --file dist/node-image/Dockerfile --tag skiff-node .
-# BASE_IMAGE is Debian 12 or later, with Node.js 22.12 or later and npm.
+# BASE_IMAGE is Debian 12 or later, with Node.js 22.12 or later.
 ARG BASE_IMAGE=docker.io/library/node:24-trixie-slim
 FROM ${BASE_IMAGE}
 
@@ -11,10 +11,6 @@ RUN apt-get update \
   && rm -rf /var/lib/apt/lists/*
 
 WORKDIR /usr/lib/skiff
-COPY package.json ./
-RUN npm pkg delete devDependencies scripts \
-  && npm install --ignore-scripts --no-audit --no-fund --no-package-lock \
-  && rm -rf /root/.npm
 COPY dist dist
 RUN chmod -R a+rX . \
   && install dist/node-image/skiff-node /usr/local/bin/skiff-node \
