@@ -3,6 +3,7 @@ import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 const slow = new Set([
+  'driver',
   'installed',
   'multi-node',
   'load-balancer',

@@ -1,5 +1,6 @@
 /** `npm run bench -- driver [docker|podman]`: `skiff up` of a new cluster, natively and in the container driver. */
-import { BASE_IMAGE, EngineHost } from '../test/long/engine-host.ts';
+import { BASE_IMAGE, EngineHost } from '../test/e2e/engine-host.ts';
+import { engineFiles } from '../test/long/engine-files.ts';
 import { median, printTable } from './table.ts';
 
 const STARTS = 5;
@@ -7,7 +8,7 @@ const STARTS = 5;
 const engine = process.argv[2] ?? 'docker';
 if (engine !== 'docker' && engine !== 'podman') throw new Error('usage: npm run bench -- driver [docker|podman]');
 
-const host = await EngineHost.create(engine);
+const host = await EngineHost.create(engine, engineFiles(engine));
 const inContainer = `--driver ${engine} --base-image ${BASE_IMAGE}`;
 
 async function secondsToStart(flags: string): Promise<number> {

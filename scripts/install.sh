@@ -40,6 +40,8 @@ if [ "$purpose" = test ]; then
   need curl curl
   need chromium chromium
   need systemd-analyze systemd
+  need pgrep procps
+  need update-ca-certificates ca-certificates
 fi
 
 if [ -n "$missing" ]; then
@@ -89,4 +91,19 @@ fi
 if [ "$purpose" = test ] && [ ! -x .tools/oldest-node/node_modules/node/bin/node ]; then
   echo "Installing Node 22.12 into .tools"
   npm install --prefix .tools/oldest-node --no-audit --no-fund --loglevel=error node@22.12.0
+fi
+
+# For the test of the container driver. Unpacked, so that the host gets no second engine and no further service.
+# buildah and Chromium bring the libraries.
+if [ "$purpose" = test ] && [ ! -d .tools/podman ] && [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null 2>&1; then
+  echo "Unpacking Podman into .tools"
+  rm -rf .tools/podman.new
+  mkdir -p .tools/podman.new
+  (
+    cd .tools/podman.new
+    download() { apt-get download -qq podman conmon netavark tini; }
+    download 2>/dev/null || { apt-get update -qq && download; }
+    for deb in *.deb; do dpkg-deb --extract "$deb" root; done
+  )
+  mv .tools/podman.new .tools/podman
 fi

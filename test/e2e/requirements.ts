@@ -53,6 +53,13 @@ export function whyNoOldestNode(): string | undefined {
   return existsSync(oldestNode) ? undefined : 'no Node 22.12 in .tools (sh scripts/install.sh test)';
 }
 
+/** Debian packages that `make test` downloads, and their files in root/. */
+export const podmanDir = join(import.meta.dirname, '../../.tools/podman');
+
+export function whyNoPodman(): string | undefined {
+  return existsSync(podmanDir) ? undefined : 'no Podman in .tools (sh scripts/install.sh test, as root on Debian)';
+}
+
 export function whyNoProgram(...names: string[]): string | undefined {
   const missing = names.filter((name) => !findProgram(name));
   return missing.length ? `no ${missing.join(', ')}` : undefined;
@@ -67,6 +74,7 @@ export function missingTestTools(): string[] {
     whyNoHelm(),
     whyNoRelease(),
     whyNoOldestNode(),
+    whyNoPodman(),
     whyNoProgram(...programs),
   ].filter((reason) => reason !== undefined);
 }

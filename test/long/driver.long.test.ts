@@ -5,11 +5,12 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { goArchitecture } from '../../src/utils/net/download.ts';
 import { findProgram } from '../../src/utils/process/find-program.ts';
 import { busyboxImage } from '../e2e/busybox-image.ts';
+import { BASE_IMAGE, EngineHost } from '../e2e/engine-host.ts';
 import { installTarball, packTarball } from '../e2e/package.ts';
 import { helmProgram, whyNoContainers, whyNoHelm, whyNoKubectl } from '../e2e/requirements.ts';
 import { chartArchive } from '../support/charts.ts';
 import { gateway, httpListener, route, smallCrds, toService } from '../support/gateway-api.ts';
-import { BASE_IMAGE, EngineHost } from './engine-host.ts';
+import { engineFiles } from './engine-files.ts';
 
 const POLL = { timeout: 120_000, interval: 500 };
 
@@ -90,7 +91,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl() ?? whyNoHelm())('the contain
     const create = `--base-image ${BASE_IMAGE} --driver ${engine}`;
 
     beforeAll(async () => {
-      host = await EngineHost.create(engine, command);
+      host = await EngineHost.create(engine, engineFiles(engine), command);
     }, 1_200_000);
     afterAll(() => host?.machine.remove());
 

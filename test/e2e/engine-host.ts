@@ -1,12 +1,18 @@
 import { chmodSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { shellQuote } from '../../src/data-dir/invocation.ts';
-import type { CommandResult } from '../e2e/network-namespace.ts';
-import { PrivateHost } from '../e2e/private-host.ts';
-import { engineFiles } from './engine-files.ts';
+import type { CommandResult } from './network-namespace.ts';
+import { PrivateHost } from './private-host.ts';
 
 /** The name of the base image in the engine. */
 export const BASE_IMAGE = 'localhost/base';
+
+export interface EngineFiles {
+  /** The engine's unpacked Debian packages. */
+  readonly programs: string;
+  /** A root file system as a tar archive. */
+  readonly baseImage: string;
+}
 
 const podmanConfig = (root: string) => `[containers]
 default_ulimits = ["nofile=16384:16384", "nproc=16384:16384"]
@@ -23,19 +29,20 @@ network_backend = "netavark"`;
 export class EngineHost {
   readonly machine: PrivateHost;
   readonly #engine: 'docker' | 'podman';
-  readonly #files = engineFiles();
+  readonly #files: EngineFiles;
   readonly #path: string;
 
-  private constructor(machine: PrivateHost, engine: 'docker' | 'podman') {
+  private constructor(machine: PrivateHost, engine: 'docker' | 'podman', files: EngineFiles) {
     this.machine = machine;
     this.#engine = engine;
-    const programs = join(this.#files, engine, 'root/usr');
+    this.#files = files;
+    const programs = join(files.programs, 'usr');
     this.#path = `${programs}/bin:${programs}/sbin:${machine.dir}/bin:${dirname(process.execPath)}:/usr/sbin:/usr/bin`;
   }
 
   /** `skiff` is the installed command; without it, that of this checkout. */
-  static async create(engine: 'docker' | 'podman', skiff?: string): Promise<EngineHost> {
-    const host = new EngineHost(await PrivateHost.create(), engine);
+  static async create(engine: 'docker' | 'podman', files: EngineFiles, skiff?: string): Promise<EngineHost> {
+    const host = new EngineHost(await PrivateHost.create(), engine, files);
     try {
       await host.#setUp(skiff);
       return host;
@@ -53,11 +60,11 @@ export class EngineHost {
     if (this.#engine === 'podman')
       await machine.sh(
         'mkdir -p /etc/containers; cat >/etc/containers/containers.conf; mount -t tmpfs tmpfs /dev/shm',
-        podmanConfig(join(this.#files, 'podman/root')),
+        podmanConfig(this.#files.programs),
       );
     else await this.startDocker();
     const path = 'ENV PATH=/usr/local/bin:/usr/sbin:/usr/bin';
-    await this.sh(`${this.#engine} import --change '${path}' ${this.#files}/base.tar ${BASE_IMAGE}`, 'root');
+    await this.sh(`${this.#engine} import --change '${path}' ${this.#files.baseImage} ${BASE_IMAGE}`, 'root');
   }
 
   async startDocker(): Promise<void> {

@@ -1,0 +1,46 @@
+// The README's first steps in Podman. test/long/driver.long.test.ts has the rest, and Docker.
+import { cpSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { assembleBaseImage } from './base-image.ts';
+import { busyboxImage } from './busybox-image.ts';
+import { BASE_IMAGE, EngineHost } from './engine-host.ts';
+import { podmanDir, whyNoContainers, whyNoKubectl, whyNoPodman } from './requirements.ts';
+
+const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoPodman();
+if (reason) console.log(`the test of the container driver is skipped: ${reason}`);
+
+test.skipIf(reason)(
+  'builds the node image, serves on localhost, and removes itself',
+  { timeout: 600_000 },
+  async () => {
+    const dir = mkdtempSync(join(tmpdir(), 'skiff-driver-'));
+    const busybox = await busyboxImage();
+    onTestFinished(() => {
+      for (const path of [dir, dirname(busybox)]) rmSync(path, { recursive: true });
+    });
+    // A copy, because the checkout's command may rebuild its files while the image is made of them.
+    cpSync(join(import.meta.dirname, '../../dist'), join(dir, 'dist'), { recursive: true });
+    const files = { programs: join(podmanDir, 'root'), baseImage: assembleBaseImage(dir, podmanDir) };
+    const host = await EngineHost.create('podman', files, join(dir, 'dist/skiff.mjs'));
+    onTestFinished(() => host.machine.remove());
+
+    const output = await host.sh(`skiff up --driver podman --base-image ${BASE_IMAGE}`);
+    expect(output).toContain('✓ Node image');
+    expect(output).toMatch(/Shared with the nodes, read-write: \S+\/home\. To share less: .* up --mount DIR/);
+    await host.sh(`skiff image load ${busybox}
+    kubectl create deployment web --image=busybox:1.36 -- httpd -f -p 8080 -h /etc
+    kubectl expose deployment web --type=LoadBalancer --port=8080
+    kubectl create ingress web --rule='web.localhost/*=web:8080'`);
+    for (const url of ['web.localhost', 'localhost:8080'])
+      await expect
+        .poll(() => host.sh(`curl -fsS -m 5 ${url}/hostname`), { timeout: 120_000, interval: 250 })
+        .toMatch(/^web-/);
+    expect(await host.sh('skiff status')).toMatch(/✓ localhost +ports 6443, 80, 443, 8080, \d+$/);
+
+    await host.sh('skiff reset --yes');
+    const leftovers = `podman ps -aq; podman volume ls -q; pgrep -af 'driver [f]orward|[c]ontainerd' || true`;
+    await expect.poll(() => host.sh(leftovers)).toBe('');
+  },
+);
