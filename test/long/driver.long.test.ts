@@ -222,6 +222,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl() ?? whyNoHelm())('the contain
 
     it("leaves another cluster's published port alone while the engine is down", async () => {
       await sh(`skiff up --data-dir e ${create} --publish 9095:80
+        kubectl create ingress other --rule='other.localhost/*=none:80'
         kubectl config use-context skiff
         kubectl expose deployment web --name=rival --type=LoadBalancer --port=9095 --target-port=8080`);
       if (engine === 'docker') await host.stopDocker();
