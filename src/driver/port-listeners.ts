@@ -8,7 +8,6 @@ import { messageOf } from '../utils/errors/message-of.ts';
 import { type Forward, UdpFlows } from './datagrams.ts';
 import { type LocalhostPort, MAX_PORTS } from './localhost-ports.ts';
 import { LOOPBACK, type PublishedPort, portName, probePort } from './ports.ts';
-import type { ReservedPorts } from './reserved-ports.ts';
 import { tunnelTarget } from './stdio-tunnel.ts';
 
 const MAX_CONNECTIONS_PER_PORT = 1000;
@@ -20,6 +19,9 @@ export interface ForwarderStatus {
   /** One sentence with cause and remedy for each port that is not forwarded. */
   readonly problems: readonly string[];
 }
+
+/** The containers of clusters, running or not, by the ports ("53/udp") that they publish on the host's loopback. */
+export type ReservedPorts = ReadonlyMap<string, string>;
 
 export interface ListenerOptions {
   /** By the engine, for this cluster. */

@@ -4,14 +4,12 @@ import type { Clock } from '../utils/async/clock.ts';
 import { PORTS_LABEL } from './container-spec.ts';
 import type { Engine } from './engine.ts';
 import { driverDataDirs, isNamed } from './host-dir.ts';
+import type { ReservedPorts } from './port-listeners.ts';
 import { LOOPBACK, type PublishedPort, parsePublish, portName, possiblePorts } from './ports.ts';
 
 const ENGINE_TIMEOUT_MS = 5000;
 /** A port that stays taken is retried at every event of a pod. */
 const ENGINE_CACHE_MS = 5000;
-
-/** The containers of clusters, running or not, by the ports ("53/udp") that they publish on the host's loopback. */
-export type ReservedPorts = ReadonlyMap<string, string>;
 
 type Publisher = readonly [container: string, ports: readonly PublishedPort[]];
 
