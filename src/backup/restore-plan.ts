@@ -27,9 +27,9 @@ export interface VolumePlacement {
   /** The volumes in the backup, and the directory they are restored to. */
   readonly names: ReadonlySet<string>;
   readonly dir: string;
-  /** Told of each local PersistentVolume without data in the backup. */
+  /** Called for each local PersistentVolume without data in the backup. */
   readonly onNotIncluded: (name: string, path: string) => void;
-  /** Told of each included volume whose PersistentVolume is encrypted or not JSON. */
+  /** Called for each included volume whose PersistentVolume is encrypted or not JSON. */
   readonly onUnreadable: (name: string) => void;
 }
 

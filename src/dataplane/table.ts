@@ -14,7 +14,7 @@ export interface Plan {
   commit(): void;
 }
 
-/** Of owners or elements. */
+/** Owners or elements processed between pauses. */
 const PER_STEP = 256;
 
 interface Claim {
@@ -23,13 +23,11 @@ interface Claim {
 }
 
 /**
- * What an nftables table should hold and, as far as transactions told, does hold. Fragments belong to owners, so the
- * cost of a change does not depend on the table's size. Two owners may want the same map element with
- * different values (two services with one external address): the owner that comes first in the alphabet has it, since
- * a conflict inside a transaction would fail it for everybody.
- *
- * A chain that is no longer wanted is emptied at once and deleted by the next transaction: kernels before 6.2 refuse
- * to delete a chain in the transaction that removes the last reference to it.
+ * The desired state of an nftables table, and its actual state according to the committed transactions. Fragments
+ * belong to owners, so the cost of a change does not depend on the table's size. If two owners want the same map
+ * element with different values (two Services with one external IP), the first by name wins, since a conflict would
+ * fail the whole transaction. An unwanted chain is flushed at once and deleted by the next transaction: kernels before
+ * 6.2 refuse to delete a chain in the transaction that removes its last reference.
  */
 export class TableModel {
   readonly #prefix: string;

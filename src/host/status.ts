@@ -73,7 +73,7 @@ export async function status(dataDir: string): Promise<StatusReport> {
     return report('absent', [
       failed('cluster', `No cluster in ${paths.dataDir}.`, `Create one: ${commandFor(paths, 'up')}`),
     ]);
-  // Processes are found through /proc; elsewhere only the API tells.
+  // Processes are found through /proc; other platforms have only the API checks.
   if (process.platform !== 'linux')
     return report('running', [...(await checkApi(installation)), ...checkQuarantine(paths.quarantine)]);
   const states = { server: await componentState(paths, 'server'), agent: await componentState(paths, 'agent') };

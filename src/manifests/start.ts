@@ -43,7 +43,7 @@ export function startManifests(options: ManifestsOptions): Running {
     schedule(QUIET_MS);
   }
 
-  /** Anew each time, because a directory may have been replaced. */
+  /** Recreate the watchers each time, because a directory may have been replaced. */
   function watchOnly(directories: readonly string[]): void {
     for (const watcher of watchers) watcher.close();
     watchers = directories.flatMap((path) => {

@@ -38,7 +38,7 @@ export const digest = (text: string): string => hash('sha256', text, 'hex').slic
 
 const NONE: readonly string[] = [];
 
-/** Of a selector's labels. */
+/** Maximum number of a selector's labels that are indexed. */
 const MAX_INDEXED = 8;
 
 export function* policyRules(policy: Policy, families: readonly IPFamily[]): Steps<PolicyRules> {

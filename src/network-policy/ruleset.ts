@@ -27,10 +27,10 @@ export interface RulesetChange {
 
 export type FragmentChanges = Map<string, Fragment | undefined>;
 
-/** A policy's sets may have this many members together, and so many more for each pod address of the cluster. */
+/** Limit on the total members of a policy's sets, with an extra allowance per pod address in the cluster. */
 const MAX_ELEMENTS = 100_000;
 const MAX_ELEMENTS_PER_ADDRESS = 10;
-/** Sizes are checked after so many elements have been computed. */
+/** Number of elements computed between size checks. */
 const CHECK_EVERY = 10_000;
 
 /** The ruleset is unusable afterwards. */

@@ -60,7 +60,7 @@ export interface ClusterCertificates {
 export interface EnsureOptions {
   /** The cluster has been running: its CAs and service account key must exist, even if `dir` is empty. */
   readonly existing?: boolean;
-  /** Told of damaged leaf certificates that were reissued. */
+  /** Logs corrupt leaf certificates that were reissued. */
   readonly log?: Logger;
 }
 

@@ -249,7 +249,7 @@ describe('a Gateway', () => {
     for (const port of [81, 30_081]) expect(await refusalOf(request(port))).toContain(`the Service ${NAMESPACE}/a`);
   });
 
-  test("is told that an address is another node's", async () => {
+  test('reports that an address belongs to another node', async () => {
     const answers = await proxy.reservePorts(
       [PEER, NODE].map((address) => request(5300, { protocol: 'udp', address })),
     );

@@ -28,7 +28,7 @@ export interface PublishedPortsOptions {
   readonly slices: Informer<EndpointSlice>;
   readonly readListeners: () => Promise<Listeners>;
   readonly localAddresses: () => readonly string[];
-  /** Told once that a Service ("namespace/name") or pod does not get a port. */
+  /** Called once when a Service ("namespace/name") or pod is denied a port. */
   readonly onRefusal: (of: string | NonNullable<HostPort['pod']>, why: string) => void;
 }
 

@@ -9,9 +9,9 @@ import type { TarEntry } from '../../src/utils/fs/tar.ts';
 export const busyboxImageName = 'docker.io/library/busybox:1.36';
 
 /**
- * Makes an image of the installed static busybox (Debian: busybox-static), for machines that reach no registry.
- * Answers with the path of an OCI archive in a new directory under /tmp; the caller removes that directory.
- * `marker` becomes the environment variable MARKER, and so changes the image ID. `groups` are lines for /etc/group.
+ * Builds an image from the installed static busybox (Debian: busybox-static), for machines without a registry. Returns
+ * the path of an OCI archive in a new directory under /tmp, which the caller removes. `marker` becomes the environment
+ * variable MARKER, and so changes the image ID. `groups` are lines for /etc/group.
  */
 export async function busyboxImage(name = busyboxImageName, marker?: string, groups = ''): Promise<string> {
   const program = '/bin/busybox';

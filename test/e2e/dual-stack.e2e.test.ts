@@ -114,7 +114,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a dual-stack cluster of tw
     expect(await askFrom(lan, urlOf('fd00:10:200::1', 8081))).toEqual(['a fd00:77::1']);
   });
 
-  test('a neighbour reaches an IPv6 load balancer, and is told when its address moves', async () => {
+  test('a neighbour reaches an IPv6 load balancer, and is notified when its address moves', async () => {
     const ip = (await service('six')).status.loadBalancer.ingress?.[0]?.ip;
     expect(ip).toBe('fd00:77::100');
     await expect.poll(() => askFrom(lan, urlOf(ip, 80)), patiently).not.toContain('failed');

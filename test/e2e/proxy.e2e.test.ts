@@ -353,7 +353,7 @@ describe.skipIf(reason !== undefined)('nftables rules', () => {
     expect((await ask(node, '10.96.0.10', 80))[0]).toMatch(/^pod[12] /);
   });
 
-  test('in all of this no packet for a service or pod left by the uplink', async () => {
+  test('no packet for a Service or pod IP has left through the uplink', async () => {
     expect(await uplinkPackets()).toBe(0);
   });
 });

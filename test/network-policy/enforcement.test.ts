@@ -162,7 +162,7 @@ describe.skipIf(reason !== undefined)('NetworkPolicy enforcement on three nodes'
     }
   });
 
-  it('tells SCTP from TCP', async () => {
+  it('distinguishes SCTP from TCP', async () => {
     const record = 'chain c { type filter hook prerouting priority 0; add @ports { sctp dport }; }';
     await bed.sh('xa', `nft 'table ip t { set ports { type inet_service; flags dynamic; }\n${record}\n}'`);
     await create('x', 'sctp', { ingress: [{ ports: [{ protocol: 'SCTP', port: 81 }] }] });

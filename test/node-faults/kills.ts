@@ -9,10 +9,10 @@ import { NODE } from './test-node.ts';
 import type { Workload } from './workload.ts';
 
 const VICTIMS = [['agent'], ['containerd'], ['agent', 'containerd']] as const;
-/** Each begins a stretch of work in the runtime; the kill comes up to MAX_DELAY_MS later. */
+/** Each begins a phase of work in the runtime; the kill comes up to MAX_DELAY_MS later. */
 const STRETCHES = ['sandbox', 'container start', 'RestartAllContainers', 'deletion'] as const;
 const MAX_DELAY_MS = 400;
-/** The stretches count thrice, since a plugin call is a single instant. */
+/** The phases have triple weight, since a plugin call is a single instant. */
 const POINTS = [...PLUGIN_CALLS, ...STRETCHES, ...STRETCHES, ...STRETCHES];
 
 export interface Kill {
@@ -39,7 +39,10 @@ export const describeKill = ({ victims, point, delayMs, force }: Kill): string =
 
 const isStretch = (point: Kill['point']): point is (typeof STRETCHES)[number] => STRETCHES.some((one) => one === point);
 
-/** Takes pods through their life, with one kill on the way, and checks the node afterwards. The first to reach the point triggers it. */
+/**
+ * Runs pods through their lifecycle with one kill, then checks the node. The first pod to reach the kill point triggers
+ * it.
+ */
 export async function lifeWithKill(run: FaultRun, { victims, point, delayMs, force }: Kill, count = 1): Promise<void> {
   const { node } = run;
   const pids = await eventually(async () => victims.map(node.pidOf));

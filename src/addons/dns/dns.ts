@@ -21,7 +21,7 @@ export interface DnsOptions {
   readonly clusterDomain: string;
   /** Listen addresses, each for UDP and TCP. Port 0 picks a free port. */
   readonly bind: readonly { readonly address: string; readonly port: number }[];
-  /** Who is asked for other names; absent: the name servers of `resolvConf`, as they change. */
+  /** Upstream resolvers. Default: the name servers in `resolvConf`, reloaded when it changes. */
   readonly upstreams?: readonly Upstream[];
   /** Default /etc/resolv.conf. */
   readonly resolvConf?: string;

@@ -30,8 +30,8 @@ export const exchangeUdp: Exchange = (upstream, message, accept, signal) =>
       const taken = accept(answer);
       if (taken !== undefined) finish(() => resolve(taken));
     });
-    // A connected socket hears nobody else, and learns at once when nobody listens there.
-    // Not connect's callback, which is also called on failure (no route), when send would throw.
+    // A connected socket accepts only this peer, and fails at once if its port is closed. Not connect's callback, which
+    // is also called on failure (no route), when send would throw.
     socket.once('connect', () => socket.send(message));
     socket.connect(upstream.port, upstream.address);
     if (signal.aborted) abort();

@@ -12,7 +12,7 @@ export interface ForwarderOptions {
   readonly log: Logger;
   /** In [0, 1). */
   readonly random: () => number;
-  /** Default: one of its own. */
+  /** Default: a private cache. */
   readonly cache?: AnswerCache;
   readonly udp?: Exchange;
   readonly tcp?: Exchange;

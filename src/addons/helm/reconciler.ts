@@ -86,7 +86,7 @@ async function install(context: ReconcileContext, chart: HelmChart, isTrusted: b
   return result.state === 'waiting' || result.state === 'held' ? 'blocked' : 'done';
 }
 
-/** The details are known only while Helm runs, so a later look at the same revision keeps them. */
+/** The details are known only while Helm runs, so later reconciles of the same revision keep them. */
 function reportOf({ state, revision, message }: SyncResult, { status }: HelmChart): Report {
   const reason = state === 'waiting' ? 'Progressing' : state === 'held' ? 'Failed' : 'Deployed';
   const earlier = findCondition(status?.conditions, 'Deployed');

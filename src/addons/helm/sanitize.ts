@@ -21,8 +21,8 @@ export interface SanitizedChart {
 }
 
 /**
- * Helm follows a schema's references to any file or URL, and its errors quote what it finds. This leaves out the schemas
- * that refer to other documents, also in subcharts. It writes everything anew, so Helm reads exactly what was checked.
+ * Helm follows a schema's references to any file or URL, and its errors quote what it finds. This drops schemas that
+ * refer to other documents, also in subcharts. It rebuilds the archive, so Helm reads exactly what was checked.
  */
 export async function sanitizeChart(archive: Buffer): Promise<SanitizedChart> {
   const droppedSchemas: string[] = [];

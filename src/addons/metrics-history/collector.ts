@@ -9,7 +9,7 @@ import { NodeRates, type NodeValues } from './node-rates.ts';
 import { type NodeSamples, parseSummary, SUMMARY_PATH } from './summary.ts';
 
 const MAX_CONCURRENT_SCRAPES = 32;
-/** Nodes not asked by then miss the step, so that unreachable ones do not delay the next. */
+/** Nodes not scraped by then miss the step, so that unreachable ones do not delay the next. */
 const SCRAPE_DEADLINE_MS = 9_000;
 
 export const hasKubelet = (node: Node): boolean =>

@@ -88,7 +88,7 @@ export interface ControlPlane {
   readonly aggregator: Aggregator;
   readonly definitions: Pick<CrdController, 'idle'>;
   readonly fairness: Fairness | undefined;
-  /** Of the running add-ons. Only HTTP serves them. */
+  /** Endpoints of the running add-ons, served only over HTTP. */
   readonly endpoints: Set<AddonEndpoint>;
   /** A client in this process; `userAgent` names the component. */
   client(userAgent: string): Client;

@@ -20,7 +20,9 @@ const RETRY_SPACING_MS = 2000;
 const CACHE_LAG_MS = 1000;
 /** How long a released item's strikes are remembered. */
 const PROBATION_MS = 3_600_000;
-/** So many completed reconciles clear the strikes of an ordinary kill. One is too few: the next may be what crashes. */
+/**
+ * Completed reconciles needed to clear the strikes of an ordinary kill. One is too few: the next may be what crashes.
+ */
 const COMPLETIONS_TO_CLEAR = 3;
 
 export interface QuarantineOptions {

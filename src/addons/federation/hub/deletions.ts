@@ -49,7 +49,7 @@ export class Deletions {
     return this.#byKey.keys();
   }
 
-  /** The first record of a deletion stands: a later look at the hub may no longer show its propagation policy. */
+  /** The first record of a deletion wins: a later read of the hub may no longer show its propagation policy. */
   async record(templateUid: string, spec: TemplateDeletion['spec']): Promise<TemplateDeletion> {
     const known = this.#byKey.get(keyOfRef(spec.template))?.get(templateUid)?.stored;
     if (known) return known;

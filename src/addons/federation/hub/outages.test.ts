@@ -17,7 +17,7 @@ test('an outage counts once another member has answered a later probe', () => {
   expect(outages.get('a')?.since).toBe(4000);
 });
 
-test('after the hub was cut off, tolerations start anew', () => {
+test('tolerations restart after the hub was partitioned', () => {
   const outages = healthy();
   for (const name of ['a', 'b']) outages.observe(name, UNREACHABLE, 1000, 4000);
   outages.observe('b', undefined, 900_000, 900_000);

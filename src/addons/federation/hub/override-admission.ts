@@ -6,7 +6,7 @@ import { messageOf } from '../../../utils/errors/message-of.ts';
 import { kindKey } from '../api/names.ts';
 import { objectAt, objectsAt } from '../templates/json-path.ts';
 
-/** When a refused copy is tried again, since no event tells of a change in the hub's admission. */
+/** Retry interval for a rejected copy, since no event signals a change in the hub's admission. */
 const RETRY_MS = 10_000;
 /** Remembered for each template. A copy differs by cluster and by replica count. */
 const MAX_ADMITTED = 256;

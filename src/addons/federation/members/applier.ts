@@ -52,7 +52,7 @@ const DRIFT_INTERVAL_MS = 1_000;
 const RETRY_MS = { first: 200, later: 5_000 };
 
 interface Applied {
-  /** Of the target. */
+  /** The hash of the target. */
   readonly hash: string;
   /** What came of it. */
   readonly content: string;

@@ -87,7 +87,7 @@ export interface CopiesOptions extends Pick<InformerDependencies, 'clock' | 'log
   readonly hubId: string;
   /** The copy with this key was added, changed or deleted. */
   onChange(key: string): void;
-  /** A kind was listed anew, or could not be. */
+  /** A kind was relisted, or its list failed. */
   onKindChange(kind: string): void;
 }
 

@@ -41,7 +41,6 @@ export interface AccountScore extends Score {
 export interface TaskError {
   readonly input: string;
   readonly account: string;
-  /** Written by the volunteer. */
   readonly message: string;
 }
 

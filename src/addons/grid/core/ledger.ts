@@ -28,7 +28,7 @@ export interface UnitError {
   readonly message: string;
 }
 
-/** Told of the changes that decide who may get a unit. */
+/** Notified of the changes that decide who may get a unit. */
 export interface LedgerObserver {
   /** The unit needs another task, and needed none before. */
   reopened(unit: number): void;

@@ -17,7 +17,7 @@ function certificatesIn(pem: string): [X509Certificate, ...X509Certificate[]] {
   return [first, ...rest];
 }
 
-/** Checks a bundle of CA certificates, and encodes it anew so that no other text reaches the proxy. */
+/** Validates a CA bundle, and re-encodes it so that no other text reaches the proxy. */
 export function readCaBundle(pem: string): Parsed<string> {
   try {
     return { value: certificatesIn(pem).join('') };

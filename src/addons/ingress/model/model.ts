@@ -42,7 +42,7 @@ export interface HttpListener extends ListenerBase {
   readonly virtualHosts: readonly VirtualHost[];
   /** Hosts that other owners' listeners on the socket may not serve. */
   readonly reservedHosts?: readonly Hostname[];
-  /** What other owners' routes are told because this listener has their requests. */
+  /** Problems reported on other owners' routes whose requests this listener takes. */
   readonly routeProblems?: readonly Problem[];
 }
 

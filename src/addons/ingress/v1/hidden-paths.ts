@@ -1,4 +1,4 @@
-// Tells an Ingress or route which of its paths another rule hides.
+// Reports which paths of an Ingress or route another rule hides.
 import type { HttpRule, ObjectRef } from '../model/model.ts';
 import { normalizePath, prefixOf } from '../model/paths.ts';
 import { CHALLENGE_GUARD } from './acme.ts';

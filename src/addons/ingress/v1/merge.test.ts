@@ -132,7 +132,7 @@ describe('another namespace', () => {
   const protectedHost = ['shop', 'shop', 'shop', 'late'];
   const sharedHost = ['late', 'late', 'late', 'late'];
 
-  test("gets only the paths that a host's owner does not serve, and is told", () => {
+  test("gets only the paths that a host's owner does not serve, with a warning", () => {
     const { outcomes, messages } = serve([shop, late]);
     expect(outcomes(...targets)).toEqual(protectedHost);
     expect(messages).toContainEqual(expect.stringMatching(/^Path \/app\/login .*shop\/shop.*share-hosts-with: other/));
@@ -191,7 +191,7 @@ function passthrough(created: string): { more: Listener[] } {
 }
 
 describe('between an Ingress and a Gateway route', () => {
-  test('a hidden route is told', () => {
+  test('a hidden route gets a warning', () => {
     const messages = (one: Ingress) => serve([one], gateway(NEW)).problems.map(({ message }) => message);
     expect(messages(open)).toEqual([
       'Path / of a.test is served by the Ingress default/open, which had the host first.',
@@ -199,7 +199,7 @@ describe('between an Ingress and a Gateway route', () => {
     expect(messages(ingress('part', { paths: ['/app'] }))).toEqual([]);
   });
 
-  test("an Ingress does not take a TLSRoute's host, nor the reverse, and the later one is told", () => {
+  test("an Ingress does not take a TLSRoute's host, nor the reverse, and the later one gets a warning", () => {
     const [older, newer] = [serve([open], passthrough(OLD)), serve([open], passthrough(NEW))];
     expect(older.outcomes('https://a.test/', '/')).toEqual(['stream', 'open']);
     expect(older.messages).toEqual([expect.stringContaining('served by the TLSRoute routes/stream')]);
@@ -207,7 +207,7 @@ describe('between an Ingress and a Gateway route', () => {
     expect(newer.problems).toMatchObject([{ object: { name: 'stream' } }]);
   });
 
-  test('a new host goes to the older one, and a hidden Ingress is told', () => {
+  test('a new host goes to the older one, and a hidden Ingress gets a warning', () => {
     const { outcomes, messages, owners } = serve([open], gateway(OLD));
     expect([outcomes('/'), owners]).toEqual([['route'], { 'a.test': GATEWAY }]);
     expect(messages).toEqual(['Path / of a.test is served by the HTTPRoute routes/route, which had the host first.']);
@@ -434,7 +434,7 @@ test.each([
   ['/A(/|$)(.*)', 'may be'],
   ['/(a|b)', 'may be'],
   ['/z(.*)', undefined],
-])("a restricted path of another namespace is told that the owner's %s hides it", (path, verb) => {
+])("a restricted path of another namespace gets a warning that the owner's %s hides it", (path, verb) => {
   const hidden = ingress('other/admin', { paths: ['/a/b/c/d/e/f/g/h/i/j'], annotations: staff });
   const { messages } = serve([ingress('shop/shop', { paths: [path], annotations: regex }), hidden]);
   expect(messages).toEqual(verb ? [expect.stringContaining(`of a.test ${verb} served by the Ingress shop/shop`)] : []);

@@ -90,7 +90,7 @@ describe('routing', () => {
     expect(explain(ingresses, url)[0]?.rule?.source.name).toBe(name);
   });
 
-  test('the younger of two Ingresses with one path is told', () => {
+  test('the newer of two Ingresses with one path gets a warning', () => {
     const translated = ingresses.map((one) => atOnce(translateIngress(one, references, settings)));
     const { conflicts } = mergeIngresses(translated, references, settings);
     expect([...conflicts].map(([{ name }, [warning]]) => `${name}: ${warning?.message}`)).toEqual([

@@ -30,7 +30,7 @@ export class History {
  * ends it: every preemption replaces a waiting workload with ones further down a chain.
  */
 const MAX_CHAIN_LENGTH = 3;
-/** Searching for victims is the costly step, so only so many blocked shapes of a queue try it in a pass. */
+/** Searching for victims is the costly step, so this limits how many blocked shapes of a queue try it per pass. */
 const MAX_PREEMPTION_ATTEMPTS = 16;
 /** Keeps a pass short. Another one follows. */
 const MAX_STEPS = 500;

@@ -52,7 +52,7 @@ export class JobReconciler {
     indexByController(context.informers.pods);
   }
 
-  /** Returns when to look again, if no event will tell. */
+  /** Returns when to requeue, if no event will trigger it. */
   async reconcile(key: string): Promise<number | undefined> {
     const owned = this.#owned;
     const { namespace, name } = parseSourceKey(key);

@@ -65,7 +65,7 @@ export class PodReconciler {
     return this.#pods.byIndex(BY_SOURCE, key).sort(byAge);
   }
 
-  /** Returns when to look again, if no event will tell. */
+  /** Returns when to requeue, if no event will trigger it. */
   async reconcile(key: string): Promise<number | undefined> {
     const owned = this.#owned;
     const now = this.#context.clock.now();

@@ -9,7 +9,7 @@ type Token = ReturnType<typeof parser.parse>[number];
 const MAX_LENGTH = 1 << 20;
 const PLAIN_TAGS = new Set('p ul ol li blockquote em strong s table thead tbody tr th td'.split(' '));
 
-/** Somebody else's Markdown. Images become their alternative text, and only absolute web links stay links. */
+/** Renders untrusted Markdown. Images become their alternative text, and only absolute web links stay links. */
 export function Markdown({ text }: { readonly text: string }) {
   const content = useMemo(() => render(parser.parse(text.slice(0, MAX_LENGTH), {})), [text]);
   return (
