@@ -136,7 +136,7 @@ const spreading = (constraint: Draft<TopologySpreadConstraint>, spec = small) =>
 const inTree = { awsElasticBlockStore: { volumeID: 'volume' } };
 const csi = { csi: { driver: 'ebs.csi.aws.com', volumeHandle: 'volume' } };
 
-/** Initial pods, then the measured ones, in two namespaces that their affinity terms both cover. */
+/** Initial pods in sched-0, then the measured ones in sched-1. Affinity terms name both namespaces. */
 const alike = (before: number, measured: number, template: Draft<Pod>, then = template): readonly Step[] => [
   { namespaces: ['sched-0', 'sched-1'] },
   { pods: before, pod: template, namespace: 'sched-0' },

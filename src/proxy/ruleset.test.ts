@@ -185,7 +185,7 @@ describe('external traffic', () => {
     expect(fragment.chains.get(second?.slice(5) ?? '')?.rules).toEqual(['meta l4proto tcp dnat to 10.244.0.5:8080']);
   });
 
-  test('externalTrafficPolicy Local keeps the source IP and sends only external clients to local endpoints', () => {
+  test('externalTrafficPolicy Local keeps the source IP and restricts only external clients to local endpoints', () => {
     const fragment = make({ type: 'NodePort', ports, externalTrafficPolicy: 'Local' }, [here, there]);
     const rules = lead(fragment, 'service-nodeports', 'tcp . 30080') ?? [];
     expect(rules).toEqual([

@@ -117,7 +117,7 @@ describe('requests that authorization and routing could parse differently', () =
       const answer = await Raw.once(target.port, request(`${method} /api/v1/namespaces/kube-system/secrets/s`));
       expect(answer).toMatch(/^(HTTP\/1\.1 4\d\d |$)/);
       expect(answer).not.toContain(VALUE);
-      // What was sent is not sent back: it has the token.
+      // The response must not echo the request, which contains the token.
       expect(answer).not.toContain('mallory-token');
     },
   );

@@ -12,7 +12,7 @@ export const MAX_VALUES = 150_000;
 const MAX_MANAGED_VALUES = 2 * MAX_VALUES;
 /** V8 sorts the keys of a large object each time they are enumerated. */
 export const MAX_KEYS = 50_000;
-/** Values below this depth have a lower limit, because paths and indentation cost in proportion to depth. */
+/** Values nested deeper have a lower limit, because paths and indentation cost in proportion to depth. */
 const DEEP = 100;
 const MAX_DEEP_VALUES = 10_000;
 /** Each is an interned object, which costs as much as ten other values. */

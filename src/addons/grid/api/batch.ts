@@ -41,6 +41,7 @@ export interface AccountScore extends Score {
 export interface TaskError {
   readonly input: string;
   readonly account: string;
+  /** Written by the volunteer. */
   readonly message: string;
 }
 
