@@ -54,6 +54,18 @@ function slotsOf(root: ObjectSchema, object: unknown): Slot[] {
   return slots;
 }
 
+/** The object without its empty lists and maps. */
+export function withoutEmpty(schema: ObjectSchema, object: unknown): unknown {
+  const isEmpty = ({ schema, path }: Slot, current: unknown) =>
+    (schema.node === 'list' || schema.node === 'map') &&
+    valueAt(current, path) !== undefined &&
+    childKeys(valueAt(current, path)).length === 0;
+  return slotsOf(schema, object).reduceRight(
+    (rest, slot) => (isEmpty(slot, rest) ? withValue(rest, slot.path, undefined) : rest),
+    object,
+  );
+}
+
 export class Editor {
   readonly #chance: Chance;
   readonly #schema: ObjectSchema;
@@ -63,8 +75,16 @@ export class Editor {
   /** The length of the path prefix that identifies a place; undefined to identify it by its field. */
   readonly #depth: number | undefined;
   readonly #edited: string[] = [];
+  readonly #isUpdate: boolean;
 
-  constructor(chance: Chance, schema: ObjectSchema, rejections: Map<string, number>, depth?: number) {
+  constructor(
+    chance: Chance,
+    schema: ObjectSchema,
+    rejections: Map<string, number>,
+    isUpdate: boolean,
+    depth?: number,
+  ) {
+    this.#isUpdate = isUpdate;
     this.#rejections = rejections;
     this.#depth = depth;
     this.#chance = chance;
@@ -120,7 +140,11 @@ export class Editor {
       const odd = oddValues[schema.type];
       return odd && chance.oneIn(5) ? chance.pick(odd) : this.#likely(slot);
     }
-    if (chance.oneIn(12)) return schema.node === 'list' ? [] : {};
+    if (schema.node === 'object' && chance.oneIn(12)) return {};
+    // In an update, Kubernetes sometimes takes an empty list or map in place of an absent one for a change.
+    if (schema.node !== 'object' && (value !== undefined || !this.#isUpdate) && chance.oneIn(12)) {
+      return schema.node === 'list' ? [] : {};
+    }
     const fresh = this.#likely(slot);
     if (Array.isArray(value) && Array.isArray(fresh) && value.length > 0) {
       return chance.oneIn(6) ? chance.pick([value.toReversed(), [...value, value[0]]]) : [...value, ...fresh];

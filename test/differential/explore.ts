@@ -53,8 +53,7 @@ export async function explore(pair: Pair, kind: Kind, seed: number, requests: nu
       const isRead = request.method === 'GET' && request.path === kind.path;
       // The servers now hold different objects, so later differences would be echoes.
       if ((isStored || isRead) && (reasons.length > 0 || difference?.isWording === false)) break;
-      // A failed eviction may have marked the pod.
-      if (isStored || isRead || request.path.endsWith('/eviction')) history.push(request);
+      if (isStored || isRead) history.push(request);
       step = scenario.next(peer);
     }
     await pair.reset();

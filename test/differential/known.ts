@@ -44,6 +44,20 @@ const known: readonly Known[] = [
     reason: 'Server-side apply works on the scale of a custom resource. kube-apiserver answers 500.',
     pattern: /\/scale.*\n.*\n.*request to convert CR to an invalid group\/version/,
   },
+  {
+    reason:
+      'A Job without labels gets the generated labels of its template. In Kubernetes, not if its name is generated.',
+    pattern: /\/jobs.*"generateName".*\nobject metadata\.labels.*: peer none/,
+    facts: /^object metadata\.labels\..*(controller-uid|job-name)$/,
+  },
+  {
+    reason: 'A Binding posted to /bindings has its UID checked, as on pods/binding. Kubernetes drops the UID there.',
+    pattern: /^POST \S*\/bindings.*\n.*\n.*\n.*Precondition failed: UID/,
+  },
+  {
+    reason: 'A pod whose runtimeClassName cannot be a name is forbidden. kube-apiserver answers 500.',
+    pattern: /\ncode: peer 500, Skiff 403.*\n.*resource name.*\n.*RuntimeClass/,
+  },
 ];
 
 export interface Verdict {

@@ -59,7 +59,11 @@ export class Pair {
     };
     const steps = requests.length > 2 ? [requests.length - 2, 1] : [];
     for (const size of steps) {
-      for (let at = requests.length - 1 - size; at >= 1; at -= size) await accept(requests.toSpliced(at, size));
+      for (let at = requests.length - 1 - size; at >= 1; at -= size) {
+        // Without the wait for a condition, the outcome is a race.
+        if (!requests.slice(at, at + size).some(({ untilCondition }) => untilCondition))
+          await accept(requests.toSpliced(at, size));
+      }
     }
     const prune = async (indexes: readonly number[], path: JsonPath): Promise<void> => {
       const keys = new Set(indexes.flatMap((index) => childKeys(valueAt(requests[index]?.body, path))));

@@ -3,7 +3,7 @@
 import { isJsonObject } from '../../src/schema/json/json.ts';
 import { getOrCreate } from '../../src/utils/collections/get-or-create.ts';
 import type { Chance } from '../fuzz/chance.ts';
-import { Editor } from './edits.ts';
+import { Editor, withoutEmpty } from './edits.ts';
 import { causesOf } from './facts.ts';
 import { childKeys, valueAt, withValue } from './json-paths.ts';
 import type { Kind, Type } from './kinds.ts';
@@ -90,7 +90,13 @@ export class Scenario {
   /** Sends an edit of `base`, and then repairs of it. Returns the object that was accepted, if any, and the response. */
   *#attempt(type: Type, base: unknown, focus: RegExp, toRequest: (object: unknown) => Request, updated = '') {
     const rejections = getOrCreate(this.#rejections, updated, () => new Map<string, number>());
-    const editor = new Editor(this.#chance, type.schema, rejections, updated === this.#kind.path ? 2 : undefined);
+    const editor = new Editor(
+      this.#chance,
+      type.schema,
+      rejections,
+      updated !== '',
+      updated === this.#kind.path ? 2 : undefined,
+    );
     let object = base;
     for (let n = this.#chance.pick([1, 1, 1, 1, 1, 2]); n > 0; n--) object = editor.edit(object, focus);
     for (let repairs = 0, failed = ''; ; repairs++) {
@@ -119,6 +125,7 @@ export class Scenario {
       if (accepted?.response.warnings.every((text) => !text.includes('unknown field')))
         object = withoutSystemFields(accepted.object);
     }
+    object = withoutEmpty(this.#kind.schema, object);
     const field = chance.pick(['name', 'name', 'namespace']);
     const renamed = withValue(object, ['metadata', field], chance.pick(oddValues.string ?? []));
     const generated = withValue(object, ['metadata'], { generateName: 'generated-' });
@@ -157,8 +164,14 @@ export class Scenario {
     const { name, isCreated, type } = chance.pick(subresources);
     if (!type) return yield* this.#update(this.#kind, `${path}/${name}`, focusOf[name] ?? NOT_STATUS, dryRun);
     if (isCreated) {
-      const post = (body: unknown) => ({ method: 'POST', path: withQuery(`${path}/${name}`, {}, dryRun), body });
-      yield* this.#attempt(type, type.template, NOT_STATUS, post, name);
+      const post = (body: unknown, isDry = true) => ({
+        method: 'POST',
+        path: withQuery(`${path}/${name}`, {}, isDry),
+        body,
+      });
+      // A dry run comes first, because kube-apiserver marks a pod as disrupted even if its eviction is invalid.
+      const accepted = yield* this.#attempt(type, type.template, NOT_STATUS, post, name);
+      if (accepted && !dryRun) yield post(accepted.object, false);
     } else {
       this.#remember(yield { method: 'GET', path: `${path}/${name}` });
       if (this.#current) yield* this.#update(type, `${path}/${name}`, /^spec/, dryRun);

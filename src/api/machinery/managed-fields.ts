@@ -153,7 +153,10 @@ const entriesOf = (object: JsonObject): readonly ManagedFieldsEntry[] | undefine
 export const isReset = (entries: readonly ManagedFieldsEntry[] | undefined): boolean =>
   entries !== undefined && (entries.length === 0 || (entries.length === 1 && deepEqual(entries[0], {})));
 
-/** Restores a `managedFields: []` that the client sent. Decoding drops empty lists, but this one requests a reset. */
+/**
+ * Restores a `managedFields: []` that the client sent. Decoding drops empty lists, but for a built-in kind this one
+ * requests a reset.
+ */
 export function keepReset(object: { readonly metadata: { managedFields?: unknown } }, sent: unknown): void {
   const entries = isJsonObject(sent) ? entriesOf(sent) : undefined;
   if (entries?.length === 0) object.metadata.managedFields = [];

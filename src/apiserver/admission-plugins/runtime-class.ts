@@ -1,5 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { RuntimeClass } from '../../api/node/v1.gen.ts';
+import { isGiven } from '../../api/validation/constraints.ts';
 import { compareQuantities } from '../../schema/scalars/quantity.ts';
 import { type AdmissionReaders, admissionForbidden, mutableOf, objectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
@@ -51,8 +52,9 @@ export function runtimeClass(readers: Pick<AdmissionReaders, 'runtimeClass'>): A
 
     validate(request) {
       const found = classOf(request);
-      const { overhead } = objectOf<Pod>(request).spec;
-      if (!overhead || Object.keys(overhead).length === 0) return;
+      const { spec } = objectOf<Pod>(request);
+      const { overhead = {} } = spec;
+      if (!isGiven(spec, 'overhead')) return;
       if (!found?.overhead?.podFixed)
         throw admissionForbidden(
           request,

@@ -17,11 +17,11 @@ export const subdomainName: NameRule = (name, prefix) => dns1123SubdomainProblem
 const declaredSubdomainName: NameRule = (name, prefix) => dns1123SubdomainProblems(masked(name, prefix), 'bytes');
 const labelName: NameRule = (name, prefix) => dns1123LabelProblems(masked(name, prefix));
 
-/** Kinds with declarative name validation do not validate generateName. */
+/** Kinds with declarative name validation check only that generateName can be part of a path. */
 const whole =
   (rule: NameRule): NameRule =>
   (name, prefix) =>
-    prefix ? [] : rule(name, prefix);
+    (prefix ? pathSegment : rule)(name, prefix);
 
 const NO_ADDRESS = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
 

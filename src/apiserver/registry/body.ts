@@ -94,7 +94,7 @@ export function* decodingObject(
     yield;
   }
   const { object, unknown } = yield* decodingInOrder(expected, parsed);
-  keepReset(object, value);
+  if (!expected.shape) keepReset(object, value);
   yield;
   const problems = fieldValidation === 'Ignore' ? [] : problemsOf(expected, parsed, unknown);
   return applyFieldValidation(expected, { object, problems }, fieldValidation, warn);

@@ -66,7 +66,7 @@ export function* patchedObject(
       }
       for (const problem of problems) warn(problem);
     }
-    keepReset(object, value);
+    if (!expected.shape) keepReset(object, value);
     return object;
   } catch (error) {
     if (error instanceof DecodeError)

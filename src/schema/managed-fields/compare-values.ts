@@ -80,9 +80,11 @@ const setOf = (children: Children | undefined): FieldSet =>
 function compareObjects(shape: Shape, before: unknown, after: unknown): Comparison {
   const left = isJsonObject(before) ? before : {};
   const right = isJsonObject(after) ? after : {};
-  const mixed = left !== before || right !== after;
-  if ((isBareObject(before) && isBareObject(after)) || (mixed && shape.kind === 'deduced')) {
-    return compareLeaves(before, after);
+  if (isBareObject(before) && isBareObject(after)) return compareLeaves(before, after);
+  // A scalar or list replaced an object, or the reverse: the value changes, and the members come or go.
+  if (shape.kind === 'deduced' && (left !== (before ?? left) || right !== (after ?? right))) {
+    const { changed, removed } = compareObjects(shape, left, right);
+    return { changed: changed.asMember(), removed };
   }
   const found = new Gathered();
   let onlyLeft = 0;

@@ -81,7 +81,7 @@ export function mergeValues(shape: Shape, live: unknown, config: unknown): unkno
   if (isBareObject(live) && isBareObject(config)) return config;
   const left = isJsonObject(live) ? live : {};
   const right = isJsonObject(config) ? config : {};
-  if (shape.kind === 'deduced' && (left !== live || right !== config)) return config;
+  if (shape.kind === 'deduced' && (left !== live || right !== (config ?? right))) return config;
   if (shape.kind === 'map' && shape.values.kind === 'leaf' && isWhole(left) && isWhole(right)) {
     return left === live && hasAllOf(left, right) ? live : { ...left, ...right };
   }

@@ -15,7 +15,9 @@ export function lookupBy<T>(keyOf: (item: T) => unknown, which: 'first' | 'last'
     return index;
   });
   return (list: readonly T[] | undefined, key: unknown): T | undefined => {
-    if (!list || list.length >= INDEXED_FROM) return list && indexOf(list).get(key);
+    // A list without omitempty decodes as null.
+    if (!list) return undefined;
+    if (list.length >= INDEXED_FROM) return indexOf(list).get(key);
     const matches = (item: T) => keyOf(item) === key;
     return which === 'first' ? list.find(matches) : list.findLast(matches);
   };

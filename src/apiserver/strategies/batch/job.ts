@@ -64,11 +64,6 @@ function inheritLabels({ metadata, spec }: Mutable<Job>): void {
   if (labels && Object.keys(metadata.labels ?? {}).length === 0) metadata.labels = labels;
 }
 
-function updateJobStatus(job: Mutable<Job>, old: Job): void {
-  inheritLabels(job);
-  updateStatus<Job>(job, old);
-}
-
 const MANY_COMPLETIONS = 100_000;
 const MANY_AT_ONCE = 10_000;
 
@@ -109,11 +104,13 @@ function durationCell({ startTime, completionTime }: Job['status'], now: number)
 
 /** https://kubernetes.io/docs/concepts/workloads/controllers/job/ */
 export const job = define<Job>({
-  setDefaults: ({ spec }) => setJobSpecDefaults(spec),
+  setDefaults: (job) => {
+    setJobSpecDefaults(job.spec);
+    inheritLabels(job);
+  },
   prepareForCreate: (job, context) => {
     job.metadata.generation = 1;
     job.status = {};
-    inheritLabels(job);
     generateSelector(job);
     dropDisabledTemplateFields(job.spec.template, undefined, context);
     // If the name is not a valid label value, report that only for the template's labels.
@@ -121,12 +118,11 @@ export const job = define<Job>({
   },
   validateCreate: validateJob,
   prepareForUpdate: (job, old, context) => {
-    inheritLabels(job);
     dropDisabledTemplateFields(job.spec.template, old.spec.template, context);
     updateSpec<Job>(job, old);
   },
   validateUpdate: validateJobUpdate,
-  subresources: { status: { prepareForUpdate: updateJobStatus, validateUpdate: validateJobStatusUpdate } },
+  subresources: { status: { prepareForUpdate: updateStatus<Job>, validateUpdate: validateJobStatusUpdate } },
   // The legacy default of batch/v1.
   defaultPropagation: 'orphan',
   deletionWarning:

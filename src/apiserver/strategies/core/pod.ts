@@ -30,8 +30,9 @@ function countGeneration(pod: Mutable<Pod>, old: Pod): void {
 
 /** Restores the metadata that pod subresources cannot change. */
 function keepMetadata(pod: Mutable<Pod>, old: Pod): void {
-  const { labels, annotations, finalizers, ownerReferences } = old.metadata as Mutable<Pod>['metadata'];
-  Object.assign(pod.metadata, { labels, annotations, finalizers, ownerReferences });
+  const { labels, annotations, finalizers, ownerReferences, deletionTimestamp } =
+    old.metadata as Mutable<Pod>['metadata'];
+  Object.assign(pod.metadata, { labels, annotations, finalizers, ownerReferences, deletionTimestamp });
 }
 
 /** Keeps observedGeneration in the status and in each condition if an older client omits it. */
@@ -47,12 +48,13 @@ function keepObservedGenerations(pod: Mutable<Pod>, old: Pod): void {
   }
 }
 
-/** A status update cannot change ownerReferences or the QoS class. */
+/** A status update cannot change ownerReferences, deletionTimestamp or the QoS class. */
 const status: SubresourceStrategy<Pod> = {
   setDefaults: setPodStatusDefaults,
   prepareForUpdate: (pod, old) => {
     pod.spec = old.spec as Mutable<Pod>['spec'];
     pod.metadata.ownerReferences = old.metadata.ownerReferences as Mutable<Pod>['metadata']['ownerReferences'];
+    pod.metadata.deletionTimestamp = old.metadata.deletionTimestamp;
     if (!pod.status.qosClass) pod.status.qosClass = old.status.qosClass;
     keepObservedGenerations(pod, old);
     dropDisabledStatus(pod.status);

@@ -271,13 +271,17 @@ const approval = define<Definition, Write<Definition>>(() =>
     Path.of('metadata', 'annotations').key(APPROVAL),
     derived(
       approvalOf,
-      cases(({ reason }, _, { old }) => (old && approvalOf(old)?.reason === reason ? undefined : reason), {
-        MissingAnnotation: missing(({ message = '' }) => message),
-        InvalidAnnotation: invalid(
-          ({ message = '' }) => message,
-          (_, { metadata }) => metadata.annotations?.[APPROVAL],
-        ),
-      }),
+      cases(
+        ({ reason }, definition, { old }) =>
+          old && approvalOf({ ...old, spec: definition.spec })?.reason === reason ? undefined : reason,
+        {
+          MissingAnnotation: missing(({ message = '' }) => message),
+          InvalidAnnotation: invalid(
+            ({ message = '' }) => message,
+            (_, { metadata }) => metadata.annotations?.[APPROVAL],
+          ),
+        },
+      ),
     ),
   ),
 );

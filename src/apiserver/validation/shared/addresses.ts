@@ -10,7 +10,6 @@ import {
   firstError,
   optional,
   orElse,
-  orEmpty,
   paired,
   type Rule,
   type Update,
@@ -113,7 +112,7 @@ export const interfaceAddress = define<string>(() => [
 
 /** https://kubernetes.io/docs/reference/networking/virtual-ips/#ip-address-objects */
 const addressObject = define<IPAddress>(() => ({
-  metadata: { name: orEmpty(canonicalIp) },
+  metadata: { name: optional(canonicalIp) },
   spec: {
     parentRef: required({
       group: optional(dnsSubdomain),
