@@ -19,7 +19,7 @@ const ENTRY_TYPES = ['file', 'directory', 'symlink', 'link'] as const;
 export interface EntryHeader {
   /** File names need not be UTF-8, so `name` and `target` hold one character per byte (latin1). */
   readonly name: string;
-  /** Of a symlink or hard link; otherwise "". */
+  /** The target of a symlink or hard link; otherwise "". */
   readonly target: string;
   readonly type: (typeof ENTRY_TYPES)[number];
   readonly size: number;

@@ -10,7 +10,7 @@ export async function checkReplaceable(file: string, withVolumes: boolean): Prom
   await existing.manifest().catch(() => {
     throw new ConfigurationError(`${file} exists and is not a Skiff backup: choose another name, or delete it first`);
   });
-  // A backup that is damaged before its first volume has none to lose.
+  // A backup that is corrupt before its first volume has no volumes to lose.
   if (!withVolumes && (await existing.hasVolumes().catch(() => false))) {
     throw new ConfigurationError(
       `${file} contains volumes and the new backup would not: add --volumes, choose another name, or delete it first`,

@@ -73,7 +73,7 @@ function requireSigningFiles(dir: string): void {
   if (missing) throw new PkiDamagedError(missing, 'is missing');
 }
 
-/** Notices the pki directory of another cluster. On etcd the servers compare their credentials through the store. */
+/** Detects a pki directory from another cluster. On etcd the servers compare their credentials through the store. */
 function checkSameAuthority({ adminKubeconfig, certificates }: ClusterPaths): void {
   const encoded = /certificate-authority-data: ([\w+/=]+)\n/.exec(read(adminKubeconfig) ?? '')?.[1];
   if (encoded === undefined) return;

@@ -45,7 +45,7 @@ export function claimCgroup(paths: RunPaths, mount = CGROUP_MOUNT): void {
   // Marked before the check, so that of two that start at once at most one wins.
   if (existsSync(dirname(dirname(marker))))
     unlessErrno(['EROFS', 'EACCES', 'EPERM'], () => mkdirSync(marker, { recursive: true }));
-  // An earlier release leaves no marker, but its pods show.
+  // An earlier release leaves no marker, but its pods' cgroups reveal it.
   const isTaken = isMarkedByOther(paths, mount) || membersOf(podCgroups(paths.instance, mount)).foreign.length > 0;
   if (isTaken) removeIfEmpty(marker);
   replaceFile(nameFile(paths), isTaken ? suffixedName(paths) : paths.instance);

@@ -10,14 +10,14 @@ export interface DriverRecord {
   readonly driver: EngineName;
   /** Random; the value of the label on the container and the volume. */
   readonly id: string;
-  /** Name of both. */
+  /** The name of the container and of its volume. */
   readonly container: string;
   /** Host name in the container, and so the default name of the first node. */
   readonly hostname: string;
   /** Position among the user's clusters, which determines the default ports. */
   readonly ordinal: number;
   readonly securePort: number;
-  /** Of `--registry`. */
+  /** The port of `--registry`. */
   readonly registryPort?: number;
   readonly image?: string;
   readonly baseImage?: string;

@@ -52,7 +52,7 @@ const addonDirectories = addons.flatMap(({ data, enabledByDefault }) =>
 const layout: readonly LayoutEntry[] = [
   file(/skiff-(ownership|server|agent)\.json/),
   file('cluster.json', 'up'),
-  // Its children are told apart by worker-dirs.ts.
+  // worker-dirs.ts decides which of its children are Skiff's.
   directory('nodes', undefined),
   file(/(store|shared-flags|manifests-report)\.json/, 'server'),
   file(/crash-marker|quarantine\.json/, 'server'),

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { scratchDir } from './files.testing.ts';
 import { claimMountPoint, releaseMountPoint } from './mount-points.ts';
 
-test("a mount point goes with the last node that needs it, and the host's own directory stays untouched", () => {
+test("removes a mount point with the last node that needs it, but never the host's own directory", () => {
   const parent = scratchDir();
   const dirs = [join(parent, 'made'), join(parent, 'own')];
   mkdirSync(join(parent, 'own'));

@@ -12,7 +12,7 @@ const MARKER = /^\.skiff(-[0-9a-f]{6})?\.mount-point$/;
  */
 export function claimMountPoint(dir: string, instance: string): void {
   if (!existsSync(dir)) {
-    // It appears with its marker, or another node could take it for the host's own.
+    // Create it atomically with its marker, or another node could mistake it for the host's own.
     makeDirectorySync(dirname(dir), 0o755);
     const staged = mkdtempSync(join(dirname(dir), `.${instance}-`));
     try {

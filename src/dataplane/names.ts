@@ -21,7 +21,7 @@ export function kernelNames(clusterId = ''): KernelNames {
     : { table: `skiff-${clusterId}`, device: `skiff-${clusterId}`, tunnel: `skiffvx-${clusterId}` };
 }
 
-/** What tells a cluster's VXLAN packets from those of other overlays on the host. */
+/** Distinguishes a cluster's VXLAN packets from those of other overlays on the host. */
 export interface VxlanIdentity {
   /** UDP port. */
   readonly port: number;

@@ -40,7 +40,7 @@ export class TableModel {
     this.#prefix = table;
   }
 
-  /** Names wait to be deleted by the next transaction. */
+  /** Whether chains or sets await deletion by the next transaction. */
   get hasGarbage(): boolean {
     return this.#garbage.length > 0;
   }

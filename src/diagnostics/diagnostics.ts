@@ -26,7 +26,7 @@ import { KnownValues, redactCommands, redactPatterns } from './redact.ts';
 import type { Included } from './redact-object.ts';
 import { reviewChecks, reviewNode, Section } from './summary.ts';
 
-/** Of all nodes together, before compression. */
+/** Limit for all nodes together, before compression. */
 const MAX_NODES_BYTES = 64 << 20;
 const API_TIMEOUT_MS = 5_000;
 const NODE_TIMEOUT_MS = 20_000;

@@ -54,7 +54,7 @@ describe('minimal RBAC grant', () => {
     expect(minimalGrant({ ...request, ...more }).commands).toEqual([role, binding]);
   });
 
-  it('quotes untrusted names for the shellQuote', () => {
+  it('quotes untrusted names for the shell', () => {
     const { commands } = minimalGrant({ ...request, user: "x'; rm -rf / #", name: '$(id)' });
     expect(commands[0]).toContain(`--resource-name='$(id)'`);
     expect(commands[1]).toContain(`--user='x'\\''; rm -rf / #'`);

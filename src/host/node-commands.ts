@@ -32,7 +32,7 @@ export interface NodeCommandOptions {
 /** A row of `skiff node list`. */
 export interface NodeSummary {
   readonly name: string;
-  /** Of its agent and namespace on this host. */
+  /** The state of its agent and namespace on this host. */
   readonly state: 'running' | 'stopped' | 'partitioned';
   /** As the API server sees it; "Unknown" if that does not answer or has no such Node. */
   readonly status: 'Ready' | 'NotReady' | 'Unknown';

@@ -47,7 +47,7 @@ const LIST_TIMEOUT_MS = 30_000;
 export interface StatusReport {
   readonly healthy: boolean;
   readonly state: 'absent' | 'stopped' | 'running';
-  /** Of this command; the `version` check covers the running processes. */
+  /** This command's version; the `version` check covers the running processes. */
   readonly version: string;
   readonly commit: string;
   readonly dataDir: string;

@@ -122,7 +122,7 @@ export async function stopWorker(node: WorkerNode): Promise<void> {
 /** The workers in the settings, and those that only a data or run directory reveals, as after a restore or `rm -rf`. */
 export function allWorkers({ paths, settings }: Installation): WorkerNode[] {
   const known = workersOf(paths, settings);
-  // Index 0 names no link; such a node's veth goes with its namespace.
+  // Index 0 matches no link; such a node's veth is deleted with its namespace.
   const stray = (name: string) => workerNode(paths, name, 0, []);
   const attached = startedDataDirs()
     .filter(({ dataDir }) => dirname(dataDir) === workersDir(paths.dataDir))

@@ -55,7 +55,7 @@ export class Enforcer {
   /** Undefined: the next sync writes the whole table. */
   #table: NodeTable | undefined;
   #tableWatcher: { stop(): Promise<void> } | undefined;
-  /** An earlier agent may have left one. */
+  /** An earlier agent may have left a table. */
   #tableMayExist = true;
   #policiesChanged = true;
   #failure: string | undefined;

@@ -58,7 +58,7 @@ test('pods join and leave sets when a policy changes', () => {
   ]);
 });
 
-test('a policy whose peers overlap beyond the limit is named, and no other', () => {
+test('reports only the policy whose overlapping peers exceed the limit', () => {
   const large = policyOf(
     'large',
     times(1000, (i) => ({ matchExpressions: [{ key: `k${i}`, operator: 'DoesNotExist' }] })),

@@ -7,7 +7,7 @@ import { type HostState, isDefaultRoute } from './host-state.ts';
 
 export interface NetworkFacts {
   readonly names: KernelNames;
-  /** Of the family that was probed. */
+  /** The cluster CIDR of the probed IP family. */
   readonly clusterCIDR: string;
   readonly host: HostState;
   readonly firewall: readonly Pick<FirewallTable, 'name' | 'chains'>[];

@@ -32,7 +32,7 @@ export interface PodNetworkOptions {
   readonly alwaysEncapsulate?: boolean;
   /** Another CNI plugin connects pods. Only the Service routes are kept then. */
   readonly externalPodNetwork?: boolean;
-  /** For the record. */
+  /** Only stored in the network record. */
   readonly externalProxy?: boolean;
   readonly run: Run;
   /** A pod's veth is gone: its sandbox was stopped, or another program deleted the link. */
@@ -47,7 +47,7 @@ export interface PodNetworkState {
   readonly serviceCIDRs: readonly string[];
   /** Absent: routes to other nodes stay as they are. */
   readonly peers?: readonly Peer[];
-  /** For the record. */
+  /** Only stored in the network record. */
   readonly dnsDisabled?: boolean;
 }
 

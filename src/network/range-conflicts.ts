@@ -10,7 +10,7 @@ export interface UsedRange {
   readonly usedBy: string;
 }
 
-/** As the flags have them: a CIDR, or one per IP family with a comma between. */
+/** In flag syntax: a CIDR, or one per IP family separated by a comma. */
 export interface ClusterRanges {
   readonly clusterCidr: string;
   readonly serviceClusterIpRange: string;

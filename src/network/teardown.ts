@@ -81,7 +81,7 @@ export async function removeNetworkFiles(paths: NetworkPaths): Promise<void> {
 }
 
 interface Ownership extends KernelNames {
-  /** From the record. Without one, they are the ranges whose gateway address is on `device`. */
+  /** From the network record. Without one, the ranges whose gateway address is on `device`. */
   readonly clusterCIDRs: readonly string[] | undefined;
   isLeased(address: string): boolean;
 }

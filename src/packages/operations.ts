@@ -55,7 +55,7 @@ async function unmanagedHistory(session: Session, name: string): Promise<Revisio
   );
 }
 
-/** For an install: nothing, or the revisions of installs that failed. */
+/** The release's history. For an install it is empty, or has only failed installs. */
 async function historyBefore(session: Session, { operation, name }: ReleaseRequest): Promise<Revision[]> {
   if (operation === 'upgrade') return unmanagedHistory(session, name);
   const history = await findHistory(session, name);

@@ -70,7 +70,7 @@ export async function listRegistry(
   const { name: group, url: source } = registry;
   const prefix = new URL(`${source}/`).pathname.slice(1);
   const paths = await readCatalog(helm, registry).catch((error: unknown) => {
-    // Helm may still reach it.
+    // Behind a proxy, Helm may still reach the registry.
     if (process.env.HTTPS_PROXY ?? process.env.https_proxy) return 'not asked through the proxy';
     throw error;
   });

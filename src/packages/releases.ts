@@ -90,7 +90,7 @@ export async function managingHelmChart(
   const list = await client
     .resource(secrets)
     .list(namespace, options)
-    // Then Helm stores its releases elsewhere.
+    // Without access to Secrets, Helm must be storing its releases elsewhere.
     .catch((error: unknown) => (isReason(error, 'Forbidden') ? undefined : Promise.reject(error)));
   const owner = list?.items[0]?.metadata.labels?.[HELM_CHART_LABEL];
   return owner && `${owner}/${name}`;

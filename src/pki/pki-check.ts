@@ -2,7 +2,7 @@ import { createPrivateKey, createPublicKey, type KeyObject, sign, verify, X509Ce
 import { basename, dirname, join } from 'node:path';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 
-/** What cannot be reissued, in the order of creation. */
+/** The files that cannot be reissued, in the order of creation. */
 export const SIGNING_FILES = ['ca.key', 'ca.crt', 'front-proxy-ca.key', 'front-proxy-ca.crt', 'sa.key'];
 
 /** Returns the text of a file in a pki directory, or undefined where it is missing. */

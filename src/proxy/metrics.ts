@@ -18,7 +18,7 @@ export class ProxyMetrics {
   readonly #families: readonly string[];
   /** When the oldest change that is not in the kernel yet was queued. */
   #pendingSince: number | undefined;
-  /** The same among the changes that arrived during the running sync. */
+  /** Like `#pendingSince`, for the changes that arrived during the running sync. */
   #nextPendingSince: number | undefined;
   /** Service to the earliest trigger time of its pending endpoint changes. */
   readonly #triggers = new Map<string, number>();

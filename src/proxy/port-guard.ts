@@ -134,7 +134,7 @@ export function ingressSocketProblem(
     namespaces.map((namespace) => refusal(node, { namespace, protocol, port }, by)).find(Boolean);
   const reserved = refusalFor(user);
   if (reserved !== undefined || isServed) return reserved;
-  // A socket with an address takes that address's connections from the one without.
+  // A socket bound to one address would take that address's connections from the wildcard socket.
   if (address !== undefined && ingressPorts.has(key)) return refusalFor('the ingress');
   const workload = workloadAt(key, address);
   return workload && `port ${port} is in use by ${workload}`;

@@ -109,7 +109,7 @@ export class PublishedPorts {
     return allowed;
   }
 
-  /** Replaces the ingress proxy's reservations with those of `requests` that it may have. */
+  /** Replaces the ingress proxy's port reservations with the `requests` that are allowed. */
   reserveForIngress(requests: readonly PortRequest[], info: NodeInfo): { answers: PortAnswer[]; changed: boolean } {
     const node = this.#snapshot(info, undefined);
     let workloads: Map<string, Workload[]> | undefined;

@@ -80,7 +80,7 @@ async function keepTunnel(options: TunnelAgentOptions, server: string, signal: A
       backoff = options.isStopped?.(server) ? Math.min(2 * backoff || RETRY_MS, MAX_STOPPED_RETRY_MS) : 0;
     }
     await clock.sleep(pause, signal);
-    // In steps, so that a server that returns gets its tunnel at once.
+    // Sleep in short steps, so that a server that returns gets its tunnel at once.
     for (let left = backoff; left > 0 && !signal.aborted && options.isStopped?.(server); left -= RETRY_MS)
       await clock.sleep(RETRY_MS, signal);
   }

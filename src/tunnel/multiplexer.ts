@@ -67,7 +67,7 @@ export class Multiplexer {
   #add(id: number): TunnelStream {
     const stream = new TunnelStream(this.#sender(id));
     this.#streams.set(id, stream);
-    // An error must not end the process if the stream's user has let go of it.
+    // An error must not crash the process after the stream's user has removed its listeners.
     stream.on('error', () => {}).once('close', () => this.#streams.delete(id));
     if (this.#streams.size > MAX_STREAMS)
       stream.destroy(new Error(`more than ${MAX_STREAMS} connections in one tunnel`));

@@ -14,7 +14,7 @@ export function whyNoContainers(): string | undefined {
   return undefined;
 }
 
-/** The kubectl that tests run: the one of the variable KUBECTL, else the one on PATH. */
+/** The kubectl for tests: $KUBECTL, or else the one on PATH. */
 export const kubectlProgram = process.env.KUBECTL ?? 'kubectl';
 
 /** Why there is no kubectl of 1.32 or newer; undefined where there is. */
@@ -25,7 +25,7 @@ export function whyNoKubectl(): string | undefined {
   return Number(minor) >= 32 ? undefined : `kubectl 1.${minor} is older than 1.32`;
 }
 
-/** The Helm that tests run: the one of the variable HELM, else the one on PATH. */
+/** The Helm for tests: $HELM, or else the one on PATH. */
 export const helmProgram = process.env.HELM ?? 'helm';
 
 export function whyNoHelm(): string | undefined {

@@ -25,7 +25,7 @@ function validationFor(chart: HelmChart, config: HelmChartConfig | undefined) {
   const { namespace = '', name } = chart.metadata;
   const named = (type: ResourceType, references: readonly ({ readonly name?: string } | undefined)[]) =>
     references.flatMap((one) => (one?.name ? `${isIn(type, namespace)} && variables.name == ${quote(one.name)}` : []));
-  // A config with a ServiceAccount may be anybody's, and does not apply to this HelmChart.
+  // A config with a ServiceAccount may be written by any tenant, and does not apply to this HelmChart.
   const configSecrets = config?.spec?.serviceAccountName ? [] : (config?.spec?.valuesSecrets ?? []);
   const inputs = [
     `${isIn(storageOf(chart), targetNamespaceOf(chart))} &&

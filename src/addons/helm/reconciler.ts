@@ -67,7 +67,7 @@ async function install(context: ReconcileContext, chart: HelmChart, isTrusted: b
         return found && targetNamespaceOf(found) === targetNamespaceOf(chart) ? found : undefined;
       },
       async onStart() {
-        // A retry keeps the failure in view.
+        // Keep the Failed condition visible during a retry.
         const failed = findCondition(chart.status?.conditions, 'Failed');
         if (failed?.status === 'True' && failed.observedGeneration === chart.metadata.generation) return;
         await report(context, chart, { reason: 'Progressing', message: 'Helm is running.' });

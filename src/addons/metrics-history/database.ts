@@ -18,7 +18,7 @@ const WORKLOAD_GRACE_MS = 3600_000;
 export interface Entry {
   readonly subject: HistorySubject;
   readonly name: string;
-  /** Of a pod. */
+  /** Set for a pod. */
   workload: string | undefined;
   readonly series: Series;
 }

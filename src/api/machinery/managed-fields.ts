@@ -299,7 +299,7 @@ function* update(
 }
 
 export interface Applied {
-  /** The merged object without managedFields: give it to `decodeKind` for the canonical form and defaults. */
+  /** The merged object without managedFields. Pass it to `decodeKind` for the canonical form and defaults. */
   readonly object: JsonObject;
   readonly managedFields: readonly ManagedFieldsEntry[] | undefined;
 }

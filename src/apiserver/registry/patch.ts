@@ -96,7 +96,8 @@ function* decodingPatched({ expected, original }: Patching, value: unknown): Ste
   const { setStatusDefaults } = expected;
   if (!setStatusDefaults || !isJsonObject(value) || !('spec' in original) || value.spec !== original.spec)
     return yield* decodingExpected(expected, value);
-  // Stored parts are already decoded, and a status patch mutates only the top level of the metadata.
+  // Skip decoding the unchanged spec and metadata. A shallow copy is enough: a status patch mutates only
+  // top-level metadata.
   const metadata = deepEqual(value.metadata, original.metadata) ? { ...original.metadata } : undefined;
   const rest = { ...value, spec: undefined, metadata: metadata ? undefined : value.metadata };
   const decoded = decodeExpected({ ...expected, setDefaults: undefined }, rest);

@@ -1,4 +1,4 @@
-// What the subcommands of "skiff compose" do. Loaded on demand.
+// The implementation of the "skiff compose" subcommands. Loaded on demand.
 import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
 import { table } from '../../component-base/cli/table.ts';
 import { type Application, convertProject, toYaml } from '../../compose/convert/convert.ts';
@@ -81,7 +81,7 @@ function load(flags: ComposeFlags, services: readonly string[], purpose: 'conver
           'only "skiff compose up" gives each node a claim, so its anonymous volumes are lost with the pod',
         );
   } finally {
-    // Also before an error, which an unset variable may have caused.
+    // Print warnings on failure too, since an unset variable may have caused it.
     const sorted = [...warnings].sort(([, a], [, b]) => a.file.localeCompare(b.file) || a.line - b.line);
     for (const [text] of sorted) console.error(`Warning: ${text}`);
   }

@@ -30,7 +30,7 @@ test('skiff down refuses to delete VOLUME data that it could not save, unless fo
   expect(await saveWithoutApi(['db'], { force: true })).toEqual([expect.stringMatching(/^Warning: cannot save/)]);
 });
 
-test('a joined machine refuses only if it has such data', async () => {
+test('a joined node refuses to stop only if it has unsaved VOLUME data', async () => {
   await expect(saveWithoutApi(['db'], { joined: true })).rejects.toThrow('skiff compose up --kubeconfig');
   expect(await saveWithoutApi([], { joined: true })).toEqual([]);
 });

@@ -1,4 +1,4 @@
-// What commands do for a cluster of the container driver. Each returns its exit code.
+// The commands' implementations for a cluster of the container driver. Each returns its exit code.
 import type { Command } from 'commander';
 import { consoleProgress } from '../../component-base/cli/progress.ts';
 import { readDriverRecord } from '../../data-dir/driver-record.ts';
@@ -42,7 +42,9 @@ const ownActions: Readonly<Record<string, Action>> = {
   },
 };
 
-/** It builds images and fills volumes, so it runs on the node. With --kubeconfig it is meant for another cluster. */
+/**
+ * `compose up` builds images and fills volumes, so it runs on the node, unless --kubeconfig selects another cluster.
+ */
 async function composeUp(cluster: DriverCluster, command: Command): Promise<number | undefined> {
   if (command.getOptionValue('kubeconfig') !== undefined) return undefined;
   const given = (key: string): string[] => lineage(command).flatMap((one) => one.getOptionValue(key) ?? []);

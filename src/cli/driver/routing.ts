@@ -23,7 +23,7 @@ export function addDriverRouting(program: Command): void {
 }
 
 function endWithInput(host: DriverHost): void {
-  // The skiff commands that this one starts have another input.
+  // Child skiff commands have a different stdin, so they must not inherit this setting.
   process.env[DRIVER_HOST_VARIABLE] = JSON.stringify({ ...host, onInputEnd: '' });
   process.stdin.once('end', () => process.kill(process.pid, 'SIGTERM')).resume();
   process.stdin.unref?.();

@@ -17,7 +17,7 @@ export interface NodeCredentials {
   readonly node: ClientConfig;
   readonly proxy: ClientConfig;
   readonly serving: ServingIdentity | undefined;
-  /** Only of a joined node: a local server reissues the serving certificate by itself. */
+  /** Only for a joined node: a local server reissues the serving certificate itself. */
   setNodeIPs?(ips: readonly string[]): void;
   /** Starts certificate rotation. */
   start(client: Client): void;

@@ -93,7 +93,7 @@ export function readServerConfig(flags: ServerOptions, log: Logger) {
     flags,
     clusterDomain: parseClusterDomain(flags.clusterDomain),
     paths: clusterPaths(flags.dataDir),
-    // Pods reach the server over IPv6 there. As in kube-apiserver, 0.0.0.0 then stands for both families.
+    // In an IPv6 cluster pods reach the server over IPv6. As in kube-apiserver, 0.0.0.0 then means both families.
     listenAddress: isIPv6 && flags.bindAddress === '0.0.0.0' ? '::' : flags.bindAddress,
     loadBalancerAddresses:
       loadBalancerIpRange === undefined

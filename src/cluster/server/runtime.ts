@@ -3,7 +3,7 @@ import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Registry } from '../../utils/metrics.ts';
 
-/** What every step of a server's start works with. */
+/** The state shared by all steps of a server's startup. */
 export interface Runtime {
   readonly manager: ComponentManager;
   readonly clock: Clock;

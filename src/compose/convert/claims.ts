@@ -10,7 +10,7 @@ const CLAIM_SIZE = '1Gi';
 export const claimAnnotations = {
   /** Docker's name for a named volume. Several names, such as "a_b" and "a-b", have the same claim name. */
   volume: 'compose.skiff.dev/volume',
-  /** Of an anonymous volume: its container, its path there, and the replica's number. */
+  /** On an anonymous volume's claim: its container, mount path and replica number. */
   container: 'compose.skiff.dev/container',
   target: 'compose.skiff.dev/target',
   replica: 'compose.skiff.dev/replica',

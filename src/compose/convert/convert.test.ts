@@ -38,7 +38,7 @@ test('aliases become Services, or annotations where they are no DNS labels', () 
   expect(['pg', 'store', 'both'].map(selected)).toEqual([['my-db'], ['my-db'], ['my-db', 'web']]);
 });
 
-test('each kind of published port', () => {
+test('converts each kind of published port', () => {
   const { object } = web({ ports: ['8080:80', '127.0.0.1:81:81/udp', '82', '192.0.2.1:8083:83'] });
   expect(object('Service', 'web-published').spec).toMatchObject({
     type: 'LoadBalancer',
@@ -80,7 +80,7 @@ test('a named network admits other namespaces, but not their own network of that
   expect(peer({}).podSelector).not.toEqual(peer({ name: 'n' }).podSelector);
 });
 
-test('volumes, bind mounts and tmpfs', () => {
+test('converts volumes, bind mounts and tmpfs', () => {
   const volumes = ['data:/a', 'data:/b:ro,nocopy', '/anonymous', './dir:/dir', './file:/file', 'old:/old:nocopy'];
   const pod = podOf(
     { volumes, tmpfs: '/tmp:size=64m' },
@@ -115,7 +115,7 @@ test('secrets and configs keep their bytes', () => {
   });
 });
 
-test('entrypoint and command', () => {
+test('entrypoint and command become command and args', () => {
   expect(podOf({ entrypoint: 'a b', command: `c "d e" 'f'` }).containers[0]).toMatchObject({
     command: ['a', 'b'],
     args: ['c', 'd e', 'f'],
@@ -272,7 +272,7 @@ test('pre_start steps are init containers with the mounts and variables of their
   expect([initContainers[0].ports, initContainers[1].securityContext]).toEqual([undefined, undefined]);
 });
 
-test('volumes_from, devices, sockets, NFS and bound volumes', () => {
+test('converts volumes_from, devices, sockets, NFS and bound volumes', () => {
   const { object, warnings } = convert(
     {
       web: {

@@ -7,7 +7,7 @@ export interface Group {
   readonly service: Service;
   /** The service, then those that join it, in dependency order. */
   readonly members: readonly Service[];
-  /** What the members need from other groups. */
+  /** The members' dependencies on other groups. */
   readonly dependsOn: readonly Dependency[];
 }
 

@@ -13,7 +13,7 @@ const UNLIMITED_ATTEMPTS = 2 ** 31 - 1;
 export interface Workload extends Group, ReplicaSlot {
   readonly kind: WorkloadKind;
   readonly template: Draft<PodTemplateSpec>;
-  /** Of its anonymous volumes. */
+  /** The claims of its anonymous volumes. */
   readonly claims: readonly Manifest[];
 }
 

@@ -6,7 +6,7 @@ const first = (...args: Parameters<typeof composeProject>) => composeProject(...
 const names = (...args: Parameters<typeof composeProject>) =>
   composeProject(...args).project.services.map(({ name }) => name);
 
-describe('files as people save them', () => {
+describe('file encodings and line endings', () => {
   const clean = {
     'compose.yaml': web('ports: ["22:22"]\n    environment: { A: "$A" }\n    command: |\n      a\n      b'),
     '.env': 'A=é\n',

@@ -20,7 +20,7 @@ export interface LocalImage {
 }
 
 const MAX_IMAGE_VOLUMES = 64;
-/** The warnings have been shown. */
+/** Ignores warnings, which have been shown already. */
 const quiet = () => {};
 
 /** The project's objects, given what is known of its images. A pulled image's VOLUME paths may be learned only from its pod. */

@@ -41,7 +41,7 @@ function obstacle(pod: Pod): string | undefined {
   return undefined;
 }
 
-/** The pod would wait out a back-off, although the user may have removed its cause. */
+/** Whether the pod is blocked or in a back-off, which it would wait out even after the user fixed the cause. */
 export const isStuck = (pod: Pod): boolean =>
   obstacle(pod) !== undefined || statusesOf(pod).some(({ state }) => state?.waiting?.reason === 'CrashLoopBackOff');
 

@@ -98,7 +98,7 @@ export async function up(
   const results = await Promise.allSettled(
     groups.map(async (group) => {
       const rollout = await rolloutOf(group);
-      // Those that are awaited have been waited for.
+      // Skip services that another one has already waited for.
       for (const { name, awaited } of options.wait ? group.members : [])
         if (!awaited) await rollout.until('service_healthy', name);
     }),

@@ -100,7 +100,7 @@ describe('problems', () => {
     ).toEqual([]);
   });
 
-  test('a starting pod becomes one after a minute', () => {
+  test('a pod that is still starting after a minute is a problem', () => {
     const starting = [pod('p', { phase: 'Pending' })];
     expect([find(starting, Date.parse(CREATED) + 59_000).length, find(starting).length]).toEqual([0, 1]);
   });

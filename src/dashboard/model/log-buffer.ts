@@ -32,7 +32,7 @@ export class LogBuffer {
       this.#bytes += sizeOf(line);
     }
     if (this.#bytes <= this.#maxBytes) return;
-    // Dropping a tenth at a time keeps adding cheap.
+    // Drop a tenth at a time, so that appends stay cheap.
     const keepFrom = this.lines().findIndex((line) => {
       if (this.#bytes <= this.#maxBytes * 0.9) return true;
       this.#bytes -= sizeOf(line);

@@ -11,7 +11,7 @@ export interface Totals {
   /** Without pods that have finished. */
   readonly pods: Readiness;
   readonly workloads: Readiness;
-  /** Of scheduled pods. */
+  /** The requests of scheduled pods. */
   readonly requests: Amounts;
   readonly allocatable: Amounts;
 }

@@ -26,7 +26,7 @@ export function registriesConf(system: string, flags: RegistryFlags, images: rea
   const table = (name: string, location: string, isInsecure: boolean) =>
     tomlTable(`[${name}]`, { location, insecure: isInsecure });
   const settings = system.replace(/^\s*#.*/gm, '');
-  // The first format of the file cannot be mixed with the second.
+  // The v1 format of registries.conf cannot be mixed with v2.
   if (/^\s*\[registries\./m.test(settings)) return system;
   const registries = [...new Set([...insecure, ...mirrors.map(({ registry }) => registry)])];
   const isConfigured = (registry: string) =>

@@ -63,7 +63,7 @@ export async function startCniPlugins({ paths, hostDirs, stateDirs, clock, log }
   const hostPlugins = new Map(
     hostDirs.toReversed().flatMap((dir) => entriesOf(dir).map(({ name }) => [name, join(dir, name)] as const)),
   );
-  // Also into a directory that the host no longer uses.
+  // Also matches links into a directory that the host no longer uses.
   const isHostLink = (name: string) =>
     /^\/(usr\/lib(exec)?\/cni|opt\/cni\/bin)\//.test(targetOf(join(binDir, name)) ?? '');
   const loop = new SyncLoop('the CNI plugins', { clock, log }, async () => {

@@ -38,7 +38,7 @@ export async function startNodeNetworkController(options: NodeNetworkControllerO
   const port = settings && registryPort(settings);
   const insecureRegistry = [...(flags.insecureRegistry ?? []), ...(port ? [`localhost:${port}`] : [])];
   const context = { clock, log: options.log.child({ component: 'node-network' }) };
-  // `skiff node` changes the settings, and then a link, which is the event.
+  // `skiff node` writes the settings and then changes a link, whose event triggers this read.
   const current = (): NodeNetwork => nodeNetworkOf(paths, readSettings(paths.dataDir)) ?? initial;
 
   let appliedTable: string | undefined;

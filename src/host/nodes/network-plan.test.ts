@@ -94,6 +94,6 @@ it.each([
   ['[nsid 4]default via 10.244.0.1 dev eth0', false],
   ['[nsid 4]Deleted 2: eth0    inet 10.244.0.5/24 scope global eth0', false],
   ['[nsid current]3: skiffbr1a2b3c: <BROADCAST,MULTICAST,UP> mtu 1500', false],
-])('judges the event %s', (line, expected) => {
+])('classifies the event %s', (line, expected) => {
   expect(concernsNodeNetwork(line, network)).toBe(expected);
 });

@@ -13,7 +13,7 @@ export interface WorkerNode {
   readonly index: number;
   /** One per IP family, the primary first. */
   readonly addresses: readonly string[];
-  /** Of its own data directory, DATA_DIR/nodes/NAME. */
+  /** The paths of its own data directory, DATA_DIR/nodes/NAME. */
   readonly paths: ClusterPaths;
   /** The host end of its veth pair. */
   readonly veth: string;

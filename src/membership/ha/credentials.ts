@@ -50,7 +50,7 @@ function keysOf({ kms, identity, ...ciphers }: ProviderConfiguration): string[] 
   );
 }
 
-/** By the most specific rule, as the API server chooses. */
+/** Uses the most specific rule, as the API server does. */
 function encryptionKeys({ encryption = [] }: Credentials, resource: string): readonly string[] {
   const { group } = parseGroupResource(resource);
   const lists = [resource, group ? `*.${group}` : '*', '*.*'].map((pattern) =>

@@ -41,7 +41,7 @@ export function parseServerToken(text: string): ServerToken | undefined {
 export const formatServerToken = ({ bootstrapToken, key }: ServerToken): string =>
   `${bootstrapToken}.${key.toString('hex')}`;
 
-/** Of the Secret in kube-system, and of the Role and RoleBinding that let the token read it. */
+/** The name of the Secret in kube-system, and of the Role and RoleBinding that let the token read it. */
 export const bundleName = ({ id }: ServerToken): string => `skiff-server-join-${id}`;
 
 export const sealBundle = (bundle: JoinBundle, { id, key }: ServerToken): string =>

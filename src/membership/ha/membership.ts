@@ -47,7 +47,7 @@ export interface MembershipOptions {
 
 /** Registers this server with the others that share an etcd, checks its credentials and follows CA rotations. */
 export class Membership {
-  /** Of the servers last listed. No node may get a serving certificate for one of them. */
+  /** The addresses of the servers last listed. No node may get a serving certificate for one of them. */
   addresses: readonly string[] = [];
   readonly #options: MembershipOptions;
   readonly #masterLeases: ServerAddresses;

@@ -20,7 +20,7 @@ export interface Route {
 
 type Port = Pick<TrafficQuery, 'port' | 'protocol'>;
 
-/** To a pod, node or address. That may be a Service's external address, a node port or a host port. */
+/** Routes to a pod, node or address, which may be a Service's external address, a node port or a host port. */
 export function routesToHost(cluster: ClusterSnapshot, source: Host, host: Host, wanted: Port): Route[] {
   const { port, protocol } = containerPort(host, wanted);
   const direct = host.addresses.length > 1 ? host.addresses.map((one) => ({ ...host, addresses: [one] })) : [host];

@@ -23,7 +23,7 @@ const verdicts = (suspects: readonly Suspect[]) =>
     ]),
   );
 
-test('an ordinary kill costs the running item ten seconds, and the others nothing', () => {
+test('an ordinary kill skips the running item for ten seconds, and no others', () => {
   expect(verdicts(crash([], 'killed', 'a!', 'b'))).toEqual({ a: 10, b: 0 });
 });
 

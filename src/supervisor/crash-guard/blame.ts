@@ -10,7 +10,7 @@ export interface Suspect {
   readonly isConfirmed: boolean;
   /** False once released. Its strikes are remembered for a while. */
   readonly isSkipped: boolean;
-  /** Of its object, once that has been read. */
+  /** The fingerprint of its object, once that has been read. */
   readonly fingerprint?: string;
 }
 
@@ -48,7 +48,7 @@ export function blame(known: readonly Suspect[], crash: Crash): Suspect[] {
   const running = work.filter(({ isRunning }) => isRunning);
   const candidates = running.length > 0 ? running : work;
   const isAlone = candidates.length === 1;
-  // A slow leak can end in anybody's code, so those that were waiting get a strike too.
+  // A slow leak can crash in any item's code, so waiting items get a strike too.
   for (const entry of cause === 'hung' ? candidates : work) {
     const { item, isRunning } = entry;
     const before = known.find((suspect) => idOf(suspect.item) === idOf(item))?.strikes ?? 0;

@@ -43,7 +43,7 @@ interface Case {
   readonly waiting: Set<() => void>;
 }
 
-/** What a user can change to release an object. Other controllers go on writing its status. */
+/** Fingerprints the fields that a user can change to release an object. Other controllers keep writing its status. */
 function fingerprintOf(object: KubeObject): string {
   const { resourceVersion: _, managedFields: __, ...metadata } = object.metadata;
   return createHash('sha256')

@@ -58,7 +58,7 @@ export function adoptCopies(hub: Client, options: AdoptOptions): Promise<readonl
 
 /** `copies` have the same key. */
 async function adopt(hub: Client, copies: readonly FoundCopy[]): Promise<void> {
-  // Only for a Job or Pod is the template's UID what stands in the way.
+  // Adoption resolves a conflict only for a Job or Pod, where the template's UID is the only obstacle.
   if (copies.some((copy) => copy.state === 'Conflict' && !runsOnce(kindKey(copy))))
     throw new Error('it cannot be updated to its template; change the template, or prune the copy');
   const objects = await Promise.all(copies.map((one) => one.client.resource(one.type).get(one.namespace, one.name)));

@@ -60,7 +60,7 @@ export function heldAssignments(history: History): readonly Assignment[] {
   const inherited = renamed(predecessor.assignments, clusters);
   const isAllowed = ({ cluster }: Assignment) =>
     clusters.some((one) => one.name === cluster && isSelected(one, claim?.rules ?? {}));
-  // Orphaned pods are still running. Otherwise, deleting and creating a workload is a way to put it elsewhere.
+  // Orphaned pods are still running. Otherwise, recreating a workload lets it move to other clusters.
   return predecessor.propagationPolicy === 'Orphan' || inherited.every(isAllowed) ? inherited : [];
 }
 

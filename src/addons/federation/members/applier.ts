@@ -46,7 +46,7 @@ export interface ApplierOptions {
 const CREATE_ONLY = String(Number.MAX_SAFE_INTEGER);
 /** How long the watch may take to show the hub's own write. */
 const CACHE_LAG_MS = 5_000;
-/** Keeps a fight with a controller in the member slow. */
+/** Rate-limits drift repair, in case a controller in the member keeps reverting it. */
 const DRIFT_INTERVAL_MS = 1_000;
 
 const RETRY_MS = { first: 200, later: 5_000 };
@@ -54,7 +54,7 @@ const RETRY_MS = { first: 200, later: 5_000 };
 interface Applied {
   /** The hash of the target. */
   readonly hash: string;
-  /** What came of it. */
+  /** The copy's content hash after the apply. */
   readonly content: string;
   readonly at: number;
   readonly retainsClaims: boolean;

@@ -29,7 +29,7 @@ export interface Copy {
   /** A hash of everything but status and bookkeeping, by which drift is noticed. */
   readonly content: string;
   readonly replicas: number | undefined;
-  /** Of a Service. */
+  /** Set for a Service. */
   readonly clusterIPs: readonly string[] | undefined;
   readonly status: JsonObject | undefined;
   readonly hasVolumes: boolean;
@@ -37,7 +37,7 @@ export interface Copy {
   readonly retention: JsonObject | undefined;
   readonly preserve: boolean;
   readonly templateUid: string | undefined;
-  /** Of a StatefulSet; otherwise 0. */
+  /** Set for a StatefulSet; otherwise 0. */
   readonly templateGeneration: number;
   readonly deleting: boolean;
 }

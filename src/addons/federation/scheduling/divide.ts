@@ -25,7 +25,7 @@ export interface Slot {
   readonly weight: number;
   /** It may get further replicas. */
   readonly open: boolean;
-  /** A spread constraint counts on it. */
+  /** It is needed to satisfy a spread constraint. */
   readonly required: boolean;
   /** How many more replicas fit. Called only when some must be added. */
   free(): number;

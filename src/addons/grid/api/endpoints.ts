@@ -33,7 +33,7 @@ export type FileRole = (typeof fileRoles)[number];
 /** A piece of a file. Files are sent one after the other, and the pieces of each in order. */
 export interface FilePart {
   readonly name: string;
-  /** Of the whole file. */
+  /** The size of the whole file. */
   readonly size: number;
   readonly offset: number;
   /** Base64. */

@@ -2,7 +2,7 @@ import { platformOfBoinc } from '../api/platforms.ts';
 import type { Host } from '../core/match.ts';
 import { ElementReader } from './xml.ts';
 
-/** Of each list. A client reports the rest in its next request. */
+/** Limit per list. A client reports the rest in its next request. */
 const MAX_ENTRIES = 2048;
 const MAX_PLATFORMS = 16;
 const MAX_CPUS = 256;

@@ -1,7 +1,7 @@
 import { Parser } from 'htmlparser2';
 
 const MAX_DEPTH = 16;
-/** Of one element's text, the end is kept: that is where a program's error message is. */
+/** Limit on one element's text. The end is kept, since a program's error message is there. */
 const MAX_TEXT = 4096;
 
 export class MalformedXmlError extends Error {}

@@ -12,7 +12,7 @@ export interface Submission {
   /** Programs, shared files and inputs, in this order. */
   readonly files: readonly LocalFile[];
   readonly spec: Partial<Omit<BatchSpec, 'platforms' | 'inputs'>>;
-  /** Of the worker pods. */
+  /** The image of the worker pods. */
   readonly image?: string;
   readonly signal?: AbortSignal;
   readonly onProgress?: (text: string) => void;

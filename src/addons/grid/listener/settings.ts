@@ -6,7 +6,7 @@ import type { KeyPair } from '../../../utils/x509/x509.ts';
 import { NAMESPACE, SETTINGS_CONFIG_MAP, TLS_SECRET } from '../api/names.ts';
 
 export interface Settings {
-  /** Of HTTPS; "" for all addresses. */
+  /** The HTTPS bind address; "" for all addresses. */
   readonly bindAddress: string;
   /** 0 picks a free port. */
   readonly port: number;

@@ -13,7 +13,7 @@ export interface RoutingState {
 }
 
 export interface BackendExplanation extends Pick<Backend, 'service'> {
-  /** Of the rule's requests, from 0 to 1. */
+  /** This backend's fraction of the rule's requests, from 0 to 1. */
   readonly share: number;
   readonly endpoints: readonly Endpoint[];
 }

@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 
 const hex = (text: string): string => Buffer.from(text).toString('hex');
 
-/** One word of the configuration, whatever the text holds. The text must not be empty or contain NUL. */
+/** Escapes any text as one configuration token. The text must not be empty or contain NUL. */
 export const word = (text: string): string => text.replace(/[^\w./:=-]+/g, (run) => hex(run).replace(/../g, '\\x$&'));
 
 /** An argument of a sample fetch, which HAProxy unquotes a second time. For HTTP tokens. */

@@ -45,7 +45,7 @@ interface CompiledRule {
   readonly matchProblem?: string;
   /** The end of its key in the paths map; absent for a conditional rule. */
   readonly pathKey?: string;
-  /** Of a conditional rule. */
+  /** Set for a conditional rule. */
   readonly matchId?: string;
 }
 

@@ -69,7 +69,7 @@ test('the class is the default until another controller claims that', async () =
   await expect.poll(isDefault).toBe(false);
 });
 
-test('a cluster that has a controller keeps it, and nodes run nothing', async () => {
+test('an existing ingress controller stays the default, and nodes run no proxy', async () => {
   const { client, enable, isDefault, createClass, create, report, addresses } = await start();
   await createClass();
   await Promise.all([create('unclassed'), create('theirs', { ingressClassName: 'nginx' })]);

@@ -192,7 +192,7 @@ export interface Timeouts {
 export interface Retry {
   /** Further attempts after connection errors, timeouts and `codes`. */
   readonly attempts: number;
-  /** Of 401, 403, 404, 408, 425 and 500 to 504. */
+  /** A subset of 401, 403, 404, 408, 425 and 500 to 504. */
   readonly codes?: readonly number[];
 }
 

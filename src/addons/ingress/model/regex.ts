@@ -3,9 +3,9 @@ import { expandsBeyond } from '../../../cel/values/regexp-source.ts';
 import { CelError } from '../../../cel/values/values.ts';
 
 const MAX_LENGTH = 1024;
-/** Of one Ingress or route. Compiling blocks the server, and that many take some 50 ms. */
+/** Regex budget per Ingress or route. Compiling blocks the server, and this many elements take about 50 ms. */
 const MAX_ELEMENTS = 8000;
-/** Also for the shortest. */
+/** The minimum charge per pattern. */
 const MIN_ELEMENTS = 40;
 /** Case folding visits every character of such a class. */
 const UNICODE_ELEMENTS = 2000;

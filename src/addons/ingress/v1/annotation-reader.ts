@@ -21,7 +21,7 @@ export class AnnotationReader {
   readonly warnings: Warning[] = [];
   /** Why the Ingress must not serve requests. */
   blockedBy: string | undefined;
-  /** Why no Ingress may serve its hosts. */
+  /** Why its hosts are blocked for all Ingresses. */
   hostsBlockedBy: string | undefined;
   httpsOnly = false;
   readonly #annotations: Readonly<Record<string, string>>;

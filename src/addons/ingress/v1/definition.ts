@@ -34,7 +34,7 @@ function watch(context: AddonContext, setActive: (active: boolean) => void): Run
   const classInformer = context.informers.informer(ingressclasses);
   const ingressInformer = context.informers.informer(ingresses);
   const api = context.client.resource(ingressclasses);
-  // It stays active, so that it can clear the status of its last Ingress.
+  // Once active the source stays active, so that it can clear the status of its last Ingress.
   let active = false;
   const loop = startLoop(context, 'ingress-class', async () => {
     if (!classInformer.synced || !ingressInformer.synced) return;

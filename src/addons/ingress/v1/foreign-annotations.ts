@@ -1,7 +1,7 @@
 // What an annotation that Skiff does not implement would have restricted in the controller that it was written for.
 import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 
-/** Of one object. Each unknown one is examined. */
+/** Limit per object, since each unknown annotation is examined. */
 export const MAX_ANNOTATIONS = 1000;
 
 /**

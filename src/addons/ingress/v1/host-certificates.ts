@@ -15,7 +15,7 @@ interface Input {
   readonly routes: ReadonlyMap<Hostname | undefined, RouteHost>;
   readonly gateways: readonly (HttpListener | TlsListener)[];
   readonly ownership: Ownership;
-  /** Of the setting default-certificate. */
+  /** From the default-certificate setting. */
   readonly defaultPair: KeyPair | undefined;
 }
 

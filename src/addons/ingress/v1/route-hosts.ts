@@ -10,7 +10,7 @@ import type {
 import type { Settings } from '../model/settings.ts';
 import { isNamed } from '../model/sockets.ts';
 
-/** What a Gateway's routes have for one host on the Ingresses' ports. */
+/** A Gateway's routes for one host on the Ingresses' ports. */
 export interface RouteHost extends NonNullable<VirtualHost['oldest']> {
   readonly gatewayNamespace: string;
   /** Those of the HTTP port, if it has any. */

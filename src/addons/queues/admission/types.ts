@@ -72,7 +72,7 @@ export interface Config {
 export interface PodSetRequest {
   readonly name: string;
   readonly count: number;
-  /** Of all its pods, without zeros. */
+  /** Total requests of all its pods, without zeros. */
   readonly amounts: Amounts;
   /** The flavors that its pods cannot run on, with the reason. */
   readonly excluded: Readonly<Record<string, string>>;

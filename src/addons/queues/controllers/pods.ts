@@ -102,7 +102,7 @@ export class PodReconciler {
     const at = stoppedAt(started);
     if (at === Number.POSITIVE_INFINITY) {
       if (workload || this.deleted.has(key)) return this.#stop(started, workload);
-      // It may have been lost with its CRD, which is no request to delete pods.
+      // The Workload may have been lost with its CRD, which must not delete pods.
       const message = 'Its Workload is missing, so it runs without quota until it ends or is deleted';
       return this.#warn(started.filter(isPodActive), 'WorkloadMissing', message);
     }

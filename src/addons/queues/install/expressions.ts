@@ -18,7 +18,7 @@ export const byController = `request.userInfo.username in ${JSON.stringify([
   'system:serviceaccount:kube-system:job-controller',
 ])}`;
 
-/** At its creation. Anybody can write an owner reference, so the creator counts too. */
+/** Checked at pod creation. Anyone can write an owner reference, so the creator is checked too. */
 export const belongsToJob = `(${byController} && object.metadata.?ownerReferences.orValue([])
   .exists(o, o.kind == '${jobs.kind}' && o.apiVersion == 'batch/v1' && o.?controller.orValue(false)))`;
 

@@ -88,7 +88,7 @@ async function showChart({ body, signal }: RouteCall): Promise<ChartView> {
     try {
       return parseYaml(text).value;
     } catch {
-      // The help does without it. Helm reports the fault when the chart is used.
+      // Schema help works without it. Helm reports the error when the chart is used.
       return undefined;
     }
   };

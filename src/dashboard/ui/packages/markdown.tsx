@@ -49,7 +49,7 @@ function render(tokens: readonly Token[]): ComponentChildren[] {
 function element(opening: Token, children: ComponentChildren[]): ComponentChildren {
   const { tag, hidden } = opening;
   if (tag === 'a') return <ExternalLink href={String(opening.attrGet('href'))}>{children}</ExternalLink>;
-  // The page and the card have the first two levels.
+  // Shift headings down, because the page and the card use h1 and h2.
   if (/^h\d$/.test(tag)) return h(`h${Math.min(Number(tag[1]) + 2, 6)}`, null, children);
   if (hidden || !PLAIN_TAGS.has(tag)) return children;
   return h(tag, tag === 'ol' ? { start: opening.attrGet('start') } : null, children);

@@ -11,7 +11,7 @@ export interface ObservedNode extends NodeReport {
 /** What the leader knows besides the translation. */
 export interface Observed {
   readonly nodes: readonly ObservedNode[];
-  /** Of all nodes, including those that run no proxy yet. */
+  /** The addresses of all nodes, including those that run no proxy yet. */
   readonly nodeAddresses: ReadonlySet<string>;
   /** Why the Service of a Gateway could not be written, by the Gateway's uid. */
   readonly serviceErrors: ReadonlyMap<string, string>;

@@ -15,7 +15,7 @@ import { allowsNamespace } from './references.ts';
 import type { RouteCache } from './route-cache.ts';
 import { type TranslatedRoute, translateRoute } from './rules.ts';
 
-/** Of one route. Every node's proxy configuration has each match once for each hostname and listener. */
+/** Limit per route. Every node's proxy configuration has each match once for each hostname and listener. */
 const MAX_EXPANDED_MATCHES = 20_000;
 const TOO_LARGE = failureOf(
   'UnsupportedValue',
@@ -26,11 +26,11 @@ const TOO_LARGE = failureOf(
 export interface Attachment {
   readonly route: TranslatedRoute;
   readonly created: string;
-  /** What both match. `undefined` is every host. */
+  /** The intersection of the route's and listener's hostnames. `undefined` is every host. */
   readonly hostnames: readonly (Hostname | undefined)[];
 }
 
-/** What became of one of a route's parentRefs. */
+/** The outcome of one of a route's parentRefs. */
 export interface ParentOutcome extends Pick<TranslatedRoute, 'rejected' | 'partial' | 'unresolved'> {
   readonly ref: ParentReference;
 }

@@ -13,7 +13,7 @@ interface ResolvedPolicy {
   readonly unresolved?: Failure;
 }
 
-/** What became of a policy under one Gateway. */
+/** The outcome of a policy under one Gateway. */
 export type PolicyOutcome = Omit<ResolvedPolicy, 'tls'>;
 
 interface Target {

@@ -48,7 +48,7 @@ export function resolveKeyPair(input: Input, from: KubeObject, ref: Reference, r
 export interface CaBundle {
   /** The certificates of the valid references; "" if there is none. */
   readonly pem: string;
-  /** Of the first invalid reference. */
+  /** The failure of the first invalid reference. */
   readonly failure?: Failure;
 }
 

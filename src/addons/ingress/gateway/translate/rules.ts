@@ -17,9 +17,9 @@ export interface RankedRule {
 
 /** A route under one Gateway. */
 export interface TranslatedRoute {
-  /** Of an HTTPRoute or GRPCRoute. */
+  /** Set for an HTTPRoute or GRPCRoute. */
   readonly rules: readonly RankedRule[];
-  /** Of the other kinds. */
+  /** Set for the other route kinds. */
   readonly stream?: StreamRoute;
   /** Why none of it is served, apart from the rules that close paths. */
   readonly rejected?: Failure;
