@@ -8,7 +8,7 @@ const MARKER = /^\.skiff(-[0-9a-f]{6})?\.mount-point$/;
 
 /**
  * Makes sure that `dir` exists on the host, so that something can be mounted on it in another mount namespace. Removing
- * it would detach those mounts, so each node that needs a directory of Skiff's making leaves a marker in it.
+ * it would detach those mounts, so each node that needs a directory created by Skiff leaves a marker in it.
  */
 export function claimMountPoint(dir: string, instance: string): void {
   if (!existsSync(dir)) {

@@ -43,17 +43,17 @@ test('a pod link that is gone is reported', async () => {
   expect(await syncWithoutLink()).toEqual([ADDRESS]);
 });
 
-test('a pod that started after the links were listed is not lost', async () => {
+test('reports no lost veth for a pod that started after the links were listed', async () => {
   write(`sys/net/ipv4/conf/${LINK}/forwarding`, '1');
   expect(await syncWithoutLink()).toEqual([]);
 });
 
-test("a pod that has taken over a stopped pod's address is not lost", async () => {
+test("reports no lost veth for a pod that reuses a stopped pod's address", async () => {
   write('net/route', `Iface\tDestination\nveth00000002\t${ADDRESS_HEX}\t00000000\n`);
   expect(await syncWithoutLink()).toEqual([]);
 });
 
-test('an IPv6 address that another pod has is not lost', () => {
+test("an IPv6 address routed to another pod's veth counts as reassigned, not lost", () => {
   write(
     'net/ipv6_route',
     'fd000244000000000000000000000005 80 0 00 0 00000400 00000001 00000000 00000001 veth00000002\n',

@@ -7,7 +7,7 @@ import { readChartDetails, unpackChart } from './chart-archive.ts';
 const file = async (path: string, data = Buffer.from('a')) =>
   gzipSync(await packTar([{ path, type: 'file', mode: 0o644, data }]));
 
-test("a chart's details are its own, not a subchart's", async () => {
+test('reads details from the chart itself, not from a subchart', async () => {
   const archive = await chartArchive('web', '1.2.3', { 'charts/a/README.md': 'other', ...webChart });
   expect(await readChartDetails(archive)).toMatchObject({
     name: 'web',

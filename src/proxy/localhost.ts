@@ -50,7 +50,10 @@ export function localhostFragment(nodeIP: string, listeners: readonly string[], 
   };
 }
 
-/** Adds to a fragment that `port` ("tcp . 30080") of a loopback address leads to the DNAT chain `target`. */
+/**
+ * Adds rules to `fragment` that send traffic for `port` ("tcp . 30080") on a loopback address to the DNAT chain
+ * `target`.
+ */
 export function publishOnLocalhost(
   fragment: { readonly chains: Map<string, Chain>; readonly elements: Map<string, string> },
   port: string,

@@ -54,8 +54,8 @@ export const isPeer = (node: NodePorts, address: string): boolean =>
   node.peerIPs.has(address) && !node.localIPs.has(address);
 
 /**
- * A Service's port without the addresses and node port that it may not have. `balancerAt` names the Service whose load
- * balancer has an address and port.
+ * Strips the addresses and node port that a Service port is not allowed to use. `balancerAt` returns the Service whose
+ * load balancer owns an address and port.
  */
 export function guardServicePort(
   node: NodePorts,

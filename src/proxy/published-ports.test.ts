@@ -181,7 +181,7 @@ test("a listener on one address keeps only that address, and VXLAN's port is res
   expect([...elements].join()).not.toContain('4789');
 });
 
-test("other nodes' addresses are left to them, and localhost still answers", async () => {
+test("programs no rules for other nodes' addresses, but still publishes the port on localhost", async () => {
   putBalancer(8080, [PEER]);
   put('a', { clusterIP: '10.96.0.51', externalIPs: [PEER] });
   await sync();

@@ -87,7 +87,7 @@ async function keepTunnel(options: TunnelAgentOptions, server: string, signal: A
 }
 
 /**
- * Resolves when the tunnel needs a successor. One that is only slow keeps its streams: it is dropped after a long
+ * Resolves when the tunnel should be replaced. A tunnel that is only slow keeps its streams: it is dropped after a long
  * silence, or when its last stream has ended.
  */
 function untilSuspect(socket: WebSocket, multiplexer: Multiplexer, clock: Clock, signal: AbortSignal): Promise<void> {

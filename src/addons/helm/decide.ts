@@ -31,7 +31,7 @@ export interface DesiredRelease {
  */
 export type Step = 'none' | 'apply' | 'discard' | 'wait' | 'hold';
 
-/** No step uninstalls. */
+/** Never returns a step that uninstalls the release. */
 export function nextStep(latest: ReleaseRecord | undefined, desired: DesiredRelease, now: number): Step {
   if (!latest) return 'apply';
   const isOwn = latest.owner === desired.owner;

@@ -21,7 +21,7 @@ test.each([
     { chart: '/ignored', chartContent: 'AA==' },
     { type: 'content', base64: 'AA==' },
   ],
-])('the source of %j', (spec, source) => {
+])('parses the chart source %j', (spec, source) => {
   expect(chartSource(spec)).toEqual(source);
 });
 

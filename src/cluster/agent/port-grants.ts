@@ -8,7 +8,7 @@ import type { Logger } from '../../utils/log.ts';
 /** The server of an earlier release does not let nodes read the grants. */
 const SYNC_TIMEOUT_MS = 2000;
 
-/** Follows the ports that an administrator has handed to namespaces. */
+/** Watches the port grants, with which an administrator allows namespaces to use ports. */
 export function watchPortGrants(
   { client, clock, log }: { readonly client: Client; readonly clock: Clock; readonly log: Logger },
   onChange: (grants: PortGrants) => void,

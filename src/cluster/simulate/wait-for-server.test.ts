@@ -12,7 +12,7 @@ async function wait(kubeconfig: string, raw: () => Promise<unknown>) {
   return { result: await done, reasons: onWait.mock.calls };
 }
 
-test('retries until the server answers, and says so once', async () => {
+test('retries until the server answers, and reports the reason once', async () => {
   const refused = new Error('connection refused');
   const raw = vi.fn().mockRejectedValueOnce(refused).mockRejectedValueOnce(refused).mockResolvedValue('ok');
   expect(await wait(import.meta.filename, raw)).toEqual({ result: 'ready', reasons: [['connection refused']] });

@@ -8,7 +8,7 @@ const convert = (services: object, rest = {}, files = {}) =>
 const web = (fields: object, rest = {}, files = {}) => convert({ web: { image: 'web', ...fields } }, rest, files);
 const podOf = (...args: Parameters<typeof web>) => web(...args).object('Job', 'web').spec.template.spec;
 
-test('a portless service has a name, and nothing empty is printed', () => {
+test('a service without ports still gets a Service, and the YAML has no empty fields', () => {
   const { objects, object, yaml } = web({});
   expect(objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`)).toEqual([
     'Namespace app',
@@ -310,7 +310,7 @@ test.each([
   [{ mode: 288 }, 0o440],
   [{ mode: '0400', uid: 0 }, 0o400],
   [{ mode: '0400', uid: 1000 }, 0o444],
-])('a secret with %j', (fields, defaultMode) => {
+])('sets defaultMode for a secret with %j', (fields, defaultMode) => {
   const pod = podOf({ secrets: [{ source: 's', ...fields }] }, { secrets: { s: { external: true } } });
   expect(pod.volumes[0].secret.defaultMode).toBe(defaultMode);
 });

@@ -7,7 +7,7 @@ const MAX_NESTING = 100;
 const NAME = /^[A-Za-z_]\w*/;
 const EXPRESSION = /^([A-Za-z_]\w*)(?:(:?)([-+?])(.*))?$/s;
 
-/** Replaces $NAME, ${NAME} and ${NAME:-default} with its relatives (`-`, `:?`, `?`, `:+`, `+`). "$$" is a "$". */
+/** Expands $NAME, ${NAME}, ${NAME:-default} and the other operators (`-`, `:?`, `?`, `:+`, `+`). "$$" is a "$". */
 export function interpolate(text: string, at: Place, lookup: Lookup, warn: Warn, depth = 0): string {
   const invalid = () => new ComposeError(at, 'invalid variable reference: write "$$" for a literal "$"');
   if (depth > MAX_NESTING) throw invalid();

@@ -32,7 +32,7 @@ test.each<[Condition, Pod, number, string]>([
   ['service_completed_successfully', pod('Running', exited(0)), 0, 'waiting'],
   ['service_completed_successfully', pod('Succeeded', exited(0)), 0, 'met'],
   ['service_completed_successfully', pod('Failed', exited(2)), 0, 'exited with code 2'],
-])('%s, case %#', (condition, given, seconds, expected) => {
+])('evaluates the condition %s (case %#)', (condition, given, seconds, expected) => {
   const progress = podProgress(given, condition, { name: 'a', healthcheck }, seconds * 1000);
   expect(progress.state === 'failed' ? progress.reason : progress.state).toBe(expected);
 });

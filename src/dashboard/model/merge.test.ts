@@ -17,7 +17,7 @@ test('items of named lists merge by name', () => {
   });
 });
 
-test('removing what another changed, and changing an unnamed list twice, are conflicts', () => {
+test('deleting a concurrently changed field, or both sides editing an unkeyed list, is a conflict', () => {
   const { conflicts } = mergeEdit({ a: 1, args: ['x'] }, { args: ['y'] }, { a: 2, args: ['z'] });
   expect(conflicts).toEqual([
     { path: 'args', mine: ['y'], theirs: ['z'] },

@@ -110,7 +110,7 @@ export interface DiffHunk {
   readonly lines: readonly string[];
 }
 
-/** What a manifest did, or would do in a dry run. */
+/** The result of applying a manifest, or of its dry run. */
 export interface WriteResult {
   readonly kind: string;
   readonly name: string;

@@ -9,8 +9,8 @@ const NAME = 'local-registry-hosting';
 const OWNER = 'skiff.dev/registry-server';
 
 /**
- * Tells tools such as Tilt where to push (KEP-1755), or withdraws that if `port` is undefined. A ConfigMap of anyone
- * else stays as it is.
+ * Publishes the local registry's address for tools such as Tilt (KEP-1755), or removes it if `port` is undefined.
+ * Leaves a ConfigMap with another owner unchanged.
  */
 export async function announceRegistry(
   client: Client,

@@ -63,7 +63,7 @@ interface PrepareRequest extends Omit<UpOptions, 'settings'> {
 export interface Prepared extends Installation {
   /** The stored settings before this command changed them. */
   readonly previous: ClusterSettings | undefined;
-  /** Nothing of it was running or configured in the kernel before this command. */
+  /** No part of the cluster was running or configured in the kernel before this command. */
   readonly wasDown: boolean;
 }
 

@@ -43,7 +43,7 @@ function nodeWithPod() {
   return { node: new TransientVolumes(dataDir), volume };
 }
 
-test("finds the emptyDir volumes on disk, and knows nothing of another machine's pod", async () => {
+test('finds the emptyDir volumes on disk, and returns undefined for a pod on another machine', async () => {
   const { node, volume } = nodeWithPod();
   expect([await node.transientVolumes(podWith('1')), await node.transientVolumes(podWith('2'))]).toEqual([
     [volume],

@@ -53,7 +53,7 @@ export function routesToHost(cluster: ClusterSnapshot, source: Host, host: Host,
   );
 }
 
-/** To a Service's cluster IP. */
+/** Routes to a Service's cluster IP. */
 export function routesToService(cluster: ClusterSnapshot, source: Host, service: Service, wanted: Port): Route[] {
   const { ports = [], type, externalName, internalTrafficPolicy } = service.spec;
   const { name } = service.metadata;

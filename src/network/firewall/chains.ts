@@ -109,8 +109,8 @@ export interface ChainChange {
 }
 
 /**
- * What puts `owner`'s accept rule directly before each chain's default denial, and nowhere else. There it overrides
- * the default but none of the administrator's specific rules.
+ * Plans the changes that put `owner`'s accept rule directly before each chain's default denial, and nowhere else. There
+ * it overrides the default but none of the administrator's specific rules.
  */
 export function planAcceptRules(table: readonly FirewallChain[], owner: string, wanted: boolean): ChainChange[] {
   return table.flatMap((chain): ChainChange[] => {

@@ -38,8 +38,9 @@ function withoutEnclosing(work: Crash['work']): Crash['work'] {
 }
 
 /**
- * The suspects after a crash. An ordinary kill looks like a fast crash, so it costs an item seconds at most, and only
- * repetition adds up. An item is confirmed if its own code hung, or if it is the only candidate again.
+ * Returns the suspects after a crash. An ordinary kill looks like a fast crash, so an item is skipped for seconds at
+ * most, and only repeated crashes add up. An item is confirmed if its own code hung, or if it is the only candidate
+ * again.
  */
 export function blame(known: readonly Suspect[], crash: Crash): Suspect[] {
   const { cause } = crash;

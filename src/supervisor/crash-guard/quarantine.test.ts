@@ -59,7 +59,7 @@ test('a confirmed object is skipped through time and status writes, until it is 
   expect(saved()).toEqual([]);
 });
 
-test('deleting the object forgets it', async () => {
+test('deleting the object removes it from quarantine', async () => {
   const { cluster, skips, resume, saved } = await setUp({});
   expect(skips()).toBe(true);
   await cluster.client.resource(pods).delete(NAMESPACE, 'bad');

@@ -98,7 +98,7 @@ describe.skipIf(!hasHaproxy)('matching', () => {
     expect(await reach('/', { headers: { host: 'other' } })).toBe('a');
   });
 
-  test('other spellings of a path meet the same rule', async () => {
+  test('percent-encoded and unnormalized paths match the same rule', async () => {
     await serve(rule('/admin', 'a', { filters: [{ type: 'AllowSources', cidrs: ['192.0.2.0/24'] }] }), rule('/', 'b'));
     for (const path of ['/admin', '//admin', '/%61dmin', '/x/../admin', '/./admin', '/x/%2e%2E/admin', '/admin%2fx']) {
       expect(await reach(path), path).toBe(403);

@@ -86,7 +86,7 @@ describe('a restricted path does not fall through to an open rule', () => {
     expect(serve([open, admin()]).outcomes(...targets)).toEqual(['open', 'open', 'open', 'open']);
   });
 
-  test('in another spelling', () => {
+  test('if the request encodes the path differently', () => {
     const loose = ingress('loose', { paths: ['/admin'], annotations: staff }, 'ImplementationSpecific');
     const encoded = ingress('encoded', { paths: ['/@me', '=/a+b'], annotations: staff });
     const pattern = ingress('pattern', { paths: ['/u/[^/]+:drop'], annotations: { ...staff, ...regex } });
