@@ -33,7 +33,7 @@ test.each<[string, string[], Partial<LocalNode>, object[]]>([
   ['when VXLAN is forced', ['192.0.2.2'], { alwaysEncapsulate: true }, [vxlan('192.0.2.2'), vxlan('192.0.2.2')]],
   ['of a single-stack cluster', ['192.0.2.2'], { clusterCIDRs: ['10.244.0.0/16'] }, [direct('192.0.2.2')]],
   ['without an address', [], {}, []],
-])('paths to a node %s', (_, addresses, overrides, expected) => {
+])('chooses the paths to a node %s', (_, addresses, overrides, expected) => {
   const paths = choosePaths({ links, routes }, { ...local, ...overrides }, [{ podCIDRs, addresses }]);
   expect([...paths.values()]).toEqual(expected);
 });

@@ -225,7 +225,7 @@ test.each([
   ['root', { runAsUser: 0 }, undefined],
   [':', undefined, undefined],
   ['www-data:33', undefined, { 'image-user.skiff.dev/web': 'www-data:33' }],
-])('user: %s', (user, securityContext, annotations) => {
+])('converts the user %s', (user, securityContext, annotations) => {
   const { metadata, spec } = web({ user }).object('Job', 'web').spec.template;
   expect([spec.containers[0].securityContext, metadata.annotations]).toEqual([securityContext, annotations]);
 });

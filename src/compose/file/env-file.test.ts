@@ -25,7 +25,7 @@ test.each([
   ['A="b\r\nc"\r\n', 'b\nc'],
   ['B=1\nA=$B\nA=$A$A', '11'],
   ['OUTER=inner\nA=$OUTER', 'outer'],
-])('%j', (text, value) => expect(parse(text).A).toBe(value));
+])('parses %j', (text, value) => expect(parse(text).A).toBe(value));
 
 test('a name alone takes the outer value, if there is one', () => {
   expect(parse('# comment\n\nOUTER\nOTHER\n')).toEqual({ OUTER: 'outer' });

@@ -24,7 +24,7 @@ test.each([
   ['#{EMPTY:+d}|#{EMPTY+d}|#{UNSET+d}', '|d|'],
   ['#{UNSET:-#{EMPTY:-{"a":1}}}', '{"a":1}'],
   ['#{EMPTY?no}#{SET:-#{UNSET:?not evaluated}}', 'x$SET'],
-])('%s', (text, expected) => expect(run(text)).toBe(expected));
+])('expands %s', (text, expected) => expect(run(text)).toBe(expected));
 
 test('an unset variable is empty, with a warning', () => {
   const warnings: string[] = [];

@@ -50,7 +50,7 @@ test.each([
     ],
   ],
   ['{ target: 80, published: "81" }, 81:80', [[undefined, 81, 80, 'tcp']]],
-])('ports: %s', (text, expected) => {
+])('parses the ports %s', (text, expected) => {
   expect(
     first(web(`ports: [${text}]`))?.ports.map((port) => [port.hostIp, port.published, port.target, port.protocol]),
   ).toEqual(expected);
@@ -195,4 +195,4 @@ test.each([
   [web('', `x-0: &a0 x\n${bomb}`), 'too large or too deeply nested'],
   ['services: { web: { tty: true } }', 'needs "image" or "build"'],
   ['# nothing', 'the Compose file is empty'],
-])('malformed file %#', (file, message) => expect(() => composeProject(file)).toThrow(message));
+])('rejects malformed file %#', (file, message) => expect(() => composeProject(file)).toThrow(message));

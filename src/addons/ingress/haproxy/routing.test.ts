@@ -143,7 +143,7 @@ const lacksLuaFilters = hasHaproxy && isOlderThan(await run('haproxy', ['-v']), 
 describe.skipIf(!hasHaproxy)('filters', () => {
   const filtered = (path: string, ...filters: Filter[]) => rule(path, 'a', { filters });
 
-  test('headers, and the client address', async () => {
+  test('modifies headers and passes on the client address', async () => {
     const changes = {
       set: [{ name: 'x-set', value: '100% "new"' }],
       add: [{ name: 'x-add', value: '2' }],
@@ -165,7 +165,7 @@ describe.skipIf(!hasHaproxy)('filters', () => {
     expect(reply.headers).toMatchObject({ 'x-set': '100% "new"', 'x-add': '2' });
   });
 
-  test('rewrites and redirects', async () => {
+  test('applies rewrite and redirect filters', async () => {
     await serve(
       filtered('/strip', { type: 'Rewrite', path: { type: 'Prefix', value: '/' } }),
       filtered('/old/', { type: 'Rewrite', hostname: 'inner', path: { type: 'Prefix', value: '/new' } }),
@@ -197,7 +197,7 @@ describe.skipIf(!hasHaproxy)('filters', () => {
     expect(JSON.parse(body)).toMatchObject({ url: '/new/a?q', headers: { host: 'inner' } });
   });
 
-  test('CORS', async () => {
+  test('applies the CORS filter', async () => {
     const cors = {
       origins: ['https://*.example'],
       methods: ['GET', 'PUT'],
@@ -267,7 +267,7 @@ describe.skipIf(!hasHaproxy)('filters', () => {
 });
 
 describe.skipIf(!hasHaproxy)('backends', () => {
-  test('timeouts and retries', async () => {
+  test('applies timeouts and retries', async () => {
     await serve(
       rule('/slow', 'slow', { timeouts: { backend: 50 } }),
       rule('/', 'flaky', { retry: { attempts: 2, codes: [503] } }),

@@ -167,7 +167,7 @@ describe('annotations', () => {
       { filters: [{ users: [{ name: 'ada', hash: HASH }] }] },
     ],
     [{ 'ssl-passthrough': 'false', 'cert-manager.io/issuer': 'ca' }, { filters: undefined }],
-  ])('%j', (annotations, rule) => {
+  ])('translates the annotations %j', (annotations, rule) => {
     expect(ruleWith(annotations)).toMatchObject(rule);
   });
 

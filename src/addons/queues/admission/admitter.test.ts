@@ -95,7 +95,7 @@ describe('quota', () => {
     expect(cluster.settle()).toEqual({ a: 4, b: 4 });
   });
 
-  test('nominal quota goes before borrowing', () => {
+  test('a workload within nominal quota is admitted before one that borrows', () => {
     const cluster = new Simulation(
       [],
       [queue('a', { cpu: 0 }, { parent: 'ab' }), queue('b', { cpu: 4 }, { parent: 'ab' })],

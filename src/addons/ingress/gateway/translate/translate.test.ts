@@ -262,7 +262,7 @@ describe('references across namespaces', () => {
     ['a grant for another Service', [grant('other', 'HTTPRoute', { kind: 'Service', name: 'x' })], undefined],
     ['a grant in the wrong namespace', [grant('default', 'HTTPRoute', { kind: 'Service' })], undefined],
     ['a matching grant', [grant('other', 'HTTPRoute', { kind: 'Service', name: 'far' })], 'far'],
-  ])('a backend with %s', (_, grants, backend) => {
+  ])('resolves a cross-namespace backend only if a grant matches: %s', (_, grants, backend) => {
     const result = run([
       gateway('main'),
       route('HTTPRoute', 'r', [toService('far', { namespace: 'other' })]),
