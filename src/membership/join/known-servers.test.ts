@@ -9,7 +9,7 @@ import { FakeClock } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { KnownServers } from './known-servers.ts';
 
-test('a server counts as stopped only while a successful list omits it', async () => {
+test('a known server counts as stopped only while the kubernetes EndpointSlice omits it', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'skiff-servers-'));
   onTestFinished(() => rmSync(dir, { recursive: true }));
   const clock = new FakeClock();
