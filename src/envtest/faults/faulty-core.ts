@@ -116,7 +116,14 @@ export function faultyCore(options: FaultyCoreOptions): ApiCore {
     const past = strength && revisions.before(strength * MAX_LAG_MS);
     if (!past) return undefined;
     const resourceVersion = String(Math.max(past, Number(parameters.resourceVersion)));
-    return core.list(asServer, target, { ...parameters, limit: 0, resourceVersion, resourceVersionMatch: 'Exact' });
+    const list = await core.list(asServer, target, {
+      ...parameters,
+      limit: 0,
+      resourceVersion,
+      resourceVersionMatch: 'Exact',
+    });
+    // A computed resource has no past.
+    return list.resourceVersion === '' ? undefined : list;
   }
 
   return {
@@ -131,7 +138,7 @@ export function faultyCore(options: FaultyCoreOptions): ApiCore {
       const fresh = core.get(context, target, parameters);
       if (!parameters.resourceVersion || target.subresource !== '' || !audience.reads(context)) return fresh;
       const current = await fresh.catch(unlessNotFound);
-      const stale = current?.key === '' ? undefined : await lagging(call, parameters);
+      const stale = await lagging(call, parameters);
       const [old] = stale?.items ?? [];
       if (!stale || old?.revision === current?.revision) return fresh;
       report('stale-read', call, `answered as of resourceVersion ${stale.resourceVersion}`);
@@ -142,7 +149,7 @@ export function faultyCore(options: FaultyCoreOptions): ApiCore {
     async list(context, target, parameters) {
       const call = { verb: 'list', context, target };
       const fresh = await core.list(context, target, parameters);
-      if (!allowsStale(parameters) || fresh.resourceVersion === '' || !audience.reads(context)) return fresh;
+      if (!allowsStale(parameters) || !audience.reads(context)) return fresh;
       const stale = await lagging(call, parameters);
       const isStale = stale !== undefined && !deepEqual(revisionsOf(stale), revisionsOf(fresh));
       if (isStale) report('stale-read', call, `answered as of resourceVersion ${stale.resourceVersion}`);

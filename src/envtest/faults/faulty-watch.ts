@@ -21,8 +21,9 @@ export class FaultyWatch implements CoreWatch, CoreWatchSink {
   /** Events that were there at the start get no faults, because the HTTP handler waits for them. */
   #initial = 0;
   #paused = true;
-  #delayed: { readonly timer: Timer; readonly deliver: () => void } | undefined;
-  #error: Error | undefined;
+  /** A watch that converts through a webhook finishes its batch of events after a pause, so several can wait. */
+  #delayed: { readonly timer: Timer; readonly deliveries: (() => void)[] } | undefined;
+  #ended = false;
 
   constructor(sink: CoreWatchSink, faults: WatchFaults) {
     this.#sink = sink;
@@ -40,12 +41,17 @@ export class FaultyWatch implements CoreWatch, CoreWatchSink {
   }
 
   event(type: WatchEventType, stored: Stored): void {
+    if (this.#ended) return;
     const isBookmark = type === 'BOOKMARK';
     const deliver = () => this.#sink.event(type, isBookmark ? stored : this.#faults.view(stored));
+    if (this.#delayed) {
+      this.#delayed.deliveries.push(deliver);
+      return;
+    }
     const fault = this.#initial-- > 0 || isBookmark ? undefined : this.#faults.fault(type, stored);
     if (fault === undefined) deliver();
     else if (fault === 'expire') {
-      this.#error = errors.expired(`too old resource version: ${stored.revision - 1} (${stored.revision})`);
+      this.end(errors.expired(`too old resource version: ${stored.revision - 1} (${stored.revision})`));
       this.stop();
     } else {
       this.#watch?.pause();
@@ -53,13 +59,15 @@ export class FaultyWatch implements CoreWatch, CoreWatchSink {
         this.#release();
         if (!this.#paused) this.resume();
       });
-      this.#delayed = { timer, deliver };
+      this.#delayed = { timer, deliveries: [deliver] };
     }
   }
 
   end(error?: Error): void {
+    if (this.#ended) return;
+    this.#ended = true;
     this.#release();
-    this.#sink.end(this.#error ?? error);
+    this.#sink.end(error);
   }
 
   pause(): void {
@@ -80,6 +88,6 @@ export class FaultyWatch implements CoreWatch, CoreWatchSink {
     const delayed = this.#delayed;
     this.#delayed = undefined;
     delayed?.timer.stop();
-    delayed?.deliver();
+    for (const deliver of delayed?.deliveries ?? []) deliver();
   }
 }
