@@ -1,5 +1,5 @@
 import { type ConfigMap, configmaps } from '../api/core/v1.gen.ts';
-import { isNotFound } from '../api/machinery/errors.ts';
+import { unlessNotFound } from '../api/machinery/errors.ts';
 import type { Client } from '../client/client.ts';
 import type { Addon, ServerServices } from '../component-base/addon.ts';
 import { ComponentManager } from '../component-base/component.ts';
@@ -83,11 +83,5 @@ async function cleanUp(host: AddonHost, addon: Addon): Promise<void> {
 }
 
 export function findConfigMap(client: Client, name: string): Promise<ConfigMap | undefined> {
-  return client
-    .resource(configmaps)
-    .get(ADDON_NAMESPACE, name)
-    .catch((error: unknown) => {
-      if (isNotFound(error)) return undefined;
-      throw error;
-    });
+  return client.resource(configmaps).get(ADDON_NAMESPACE, name).catch(unlessNotFound);
 }

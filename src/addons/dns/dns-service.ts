@@ -1,7 +1,7 @@
 import { type Service, services } from '../../api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../api/discovery/v1.gen.ts';
 import { SERVICE_NAME_LABEL } from '../../api/helpers/service-slices.ts';
-import { isAlreadyExists, isNotFound } from '../../api/machinery/errors.ts';
+import { isAlreadyExists, isNotFound, unlessNotFound } from '../../api/machinery/errors.ts';
 import type { Draft } from '../../api/machinery/resource.ts';
 import type { Client } from '../../client/client.ts';
 import { familyOf } from '../../utils/net/ip.ts';
@@ -116,11 +116,7 @@ async function serviceExists(client: Client): Promise<boolean> {
 
 /** Deletes this node's EndpointSlice. The Service stays for the other nodes. */
 export async function removeDnsEndpoint(client: Client, nodeName: string): Promise<void> {
-  try {
-    await client.resource(endpointslices).delete(NAMESPACE, dnsSliceName(nodeName));
-  } catch (error) {
-    if (!isNotFound(error)) throw error;
-  }
+  await client.resource(endpointslices).delete(NAMESPACE, dnsSliceName(nodeName)).catch(unlessNotFound);
 }
 
 /** Frees the DNS address for a replacement. A kube-dns Service with a selector or other endpoints is that replacement's, and stays. */

@@ -1,5 +1,5 @@
 import { findCondition } from '../../api/machinery/conditions.ts';
-import { isAlreadyExists, isNotFound } from '../../api/machinery/errors.ts';
+import { isAlreadyExists, unlessNotFound } from '../../api/machinery/errors.ts';
 import { type ServiceCIDR, servicecidrs } from '../../api/networking/v1.gen.ts';
 import { deepEqual } from '../../schema/json/equal.ts';
 import { formatTime } from '../../schema/scalars/time.ts';
@@ -34,11 +34,7 @@ export async function ensureDefaultServiceCidr(
   { cidrs, clock, log }: { cidrs: readonly string[]; clock: Clock; log: Logger },
 ): Promise<void> {
   const resource = client.resource(servicecidrs);
-  const read = () =>
-    resource.get('', NAME).catch((error) => {
-      if (isNotFound(error)) return undefined;
-      throw error;
-    });
+  const read = () => resource.get('', NAME).catch(unlessNotFound);
   let live = await read();
   if (!live) {
     try {

@@ -1,4 +1,4 @@
-import { isNotFound } from '../../api/machinery/errors.ts';
+import { unlessNotFound } from '../../api/machinery/errors.ts';
 import type { ApiCore, RequestContext, ServedResource, Target } from '../interfaces/core.ts';
 
 /** Number of concurrent deletes. */
@@ -37,9 +37,7 @@ export async function removeInstances(
     const work = async (): Promise<void> => {
       for (const { object } of queue) {
         const { name, namespace = '', uid } = object.metadata;
-        await core.delete(context, { ...all, namespace, name }, { preconditions: { uid } }).catch((error: unknown) => {
-          if (!isNotFound(error)) throw error;
-        });
+        await core.delete(context, { ...all, namespace, name }, { preconditions: { uid } }).catch(unlessNotFound);
       }
     };
     await Promise.all(Array.from({ length: Math.min(WORKERS, list.items.length) }, work));

@@ -11,7 +11,7 @@ import {
 import { isNodeReady } from '../../api/helpers/node-conditions.ts';
 import { claimNamesOf } from '../../api/helpers/persistent-volumes.ts';
 import { attachmentName, uniqueVolumeName } from '../../api/helpers/volume-attachments.ts';
-import { isAlreadyExists, isNotFound } from '../../api/machinery/errors.ts';
+import { isAlreadyExists, unlessNotFound } from '../../api/machinery/errors.ts';
 import { csidrivers, type VolumeAttachment, volumeattachments } from '../../api/storage/v1.gen.ts';
 import { indexByNode, podsOnNode } from '../../client/node-pods.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
@@ -219,11 +219,7 @@ class AttachDetach {
   }
 
   async #detach(name: string): Promise<void> {
-    try {
-      await this.#context.client.resource(volumeattachments).delete('', name);
-    } catch (error) {
-      if (!isNotFound(error)) throw error;
-    }
+    await this.#context.client.resource(volumeattachments).delete('', name).catch(unlessNotFound);
   }
 
   /** Returns the problems that prevent the attachment. */

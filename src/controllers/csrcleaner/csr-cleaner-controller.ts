@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { type CertificateSigningRequest, certificatesigningrequests } from '../../api/certificates/v1.gen.ts';
-import { isNotFound } from '../../api/machinery/errors.ts';
+import { unlessNotFound } from '../../api/machinery/errors.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 
@@ -30,11 +30,7 @@ export function startCsrCleanerController(context: ControllerContext): Controlle
     async reconcile(_, queue) {
       for (const object of requests.store.list()) {
         if (!shouldDeleteCsr(object, clock.now())) continue;
-        try {
-          await client.resource(certificatesigningrequests).delete('', object.metadata.name);
-        } catch (error) {
-          if (!isNotFound(error)) throw error;
-        }
+        await client.resource(certificatesigningrequests).delete('', object.metadata.name).catch(unlessNotFound);
       }
       queue.addAfter(all, interval);
     },

@@ -1,5 +1,5 @@
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
-import { isConflict, isNotFound } from '../../api/machinery/errors.ts';
+import { isConflict, unlessNotFound } from '../../api/machinery/errors.ts';
 import { labelSelector, printedSelector } from '../../api/machinery/labels.ts';
 import {
   type PodDisruptionBudget,
@@ -113,11 +113,10 @@ export function startDisruptionController(context: ControllerContext): Controlle
 
   async function write(budget: PodDisruptionBudget, status: PodDisruptionBudgetStatus): Promise<void> {
     if (sameStatus(budget.status, status)) return;
-    try {
-      await client.resource(poddisruptionbudgets).updateStatus({ ...budget, status });
-    } catch (error) {
-      if (!isNotFound(error)) throw error;
-    }
+    await client
+      .resource(poddisruptionbudgets)
+      .updateStatus({ ...budget, status })
+      .catch(unlessNotFound);
   }
 
   const handle = startReconciler(context, {

@@ -1,6 +1,6 @@
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import { isPodActive, podCondition } from '../../api/helpers/pod-status.ts';
-import { isNotFound } from '../../api/machinery/errors.ts';
+import { unlessNotFound } from '../../api/machinery/errors.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import { formatTime, timeToMs } from '../../schema/scalars/time.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
@@ -46,11 +46,10 @@ export function startStaleDisruptionCleaner(context: ControllerContext): Control
       // The precondition protects a new disruption from being reset.
       const { uid, resourceVersion } = pod.metadata;
       const body = { metadata: { uid, resourceVersion }, status: { conditions: [condition] } };
-      try {
-        await client.resource(pods).patch(namespace, name, { type: 'strategic', body }, { subresource: 'status' });
-      } catch (error) {
-        if (!isNotFound(error)) throw error;
-      }
+      await client
+        .resource(pods)
+        .patch(namespace, name, { type: 'strategic', body }, { subresource: 'status' })
+        .catch(unlessNotFound);
     },
   });
 }

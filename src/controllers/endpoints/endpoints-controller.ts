@@ -9,7 +9,7 @@ import {
   services,
 } from '../../api/core/v1.gen.ts';
 import { isPodReady } from '../../api/helpers/pod-status.ts';
-import { isAlreadyExists, isConflict, isNamespaceTerminating, isNotFound } from '../../api/machinery/errors.ts';
+import { isAlreadyExists, isConflict, isNamespaceTerminating, unlessNotFound } from '../../api/machinery/errors.ts';
 import type { Draft } from '../../api/machinery/resource.ts';
 import type { Informer } from '../../client/informer.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
@@ -100,9 +100,7 @@ class EndpointsController {
       this.#triggers.forget(key);
       this.#writes.forget(key);
       if (!current) return;
-      await resource.delete(namespace, name).catch((error: unknown) => {
-        if (!isNotFound(error)) throw error;
-      });
+      await resource.delete(namespace, name).catch(unlessNotFound);
       return;
     }
     if (service.spec.type === 'ExternalName' || service.spec.selector === undefined) return;

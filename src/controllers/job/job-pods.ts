@@ -1,6 +1,6 @@
 import type { Job, JobSpec } from '../../api/batch/v1.gen.ts';
 import { type Container, type Pod, pods } from '../../api/core/v1.gen.ts';
-import { isNotFound } from '../../api/machinery/errors.ts';
+import { unlessNotFound } from '../../api/machinery/errors.ts';
 import type { Draft } from '../../api/machinery/resource.ts';
 import type { Client } from '../../client/client.ts';
 import { getOrCreate } from '../../utils/collections/get-or-create.ts';
@@ -123,9 +123,5 @@ export function surplusPods(spec: JobSpec, active: readonly Pod[], atLeast: numb
 export async function removeTrackingFinalizer(client: Client, pod: Pod): Promise<void> {
   const { namespace = '', name, uid } = pod.metadata;
   const body = { metadata: { uid, '$deleteFromPrimitiveList/finalizers': [TRACKING_FINALIZER] } };
-  try {
-    await client.resource(pods).patch(namespace, name, { type: 'strategic', body });
-  } catch (error) {
-    if (!isNotFound(error)) throw error;
-  }
+  await client.resource(pods).patch(namespace, name, { type: 'strategic', body }).catch(unlessNotFound);
 }

@@ -18,7 +18,7 @@ import {
 import { storageOf, volumeAnnotations } from '../../api/helpers/persistent-volumes.ts';
 import { allowsTopologyOf, storageClassOf } from '../../api/helpers/storage-class.ts';
 import { withAnnotations } from '../../api/machinery/annotations.ts';
-import { isAlreadyExists, isNotFound } from '../../api/machinery/errors.ts';
+import { isAlreadyExists, unlessNotFound } from '../../api/machinery/errors.ts';
 import type { Draft } from '../../api/machinery/resource.ts';
 import { type StorageClass, storageclasses } from '../../api/storage/v1.gen.ts';
 import type { Informer } from '../../client/informer.ts';
@@ -146,11 +146,7 @@ class LocalPathProvisioner {
 
   async #ask(node: string, volume: string, order: Order | null): Promise<void> {
     const body = { metadata: { annotations: { [orderAnnotation(volume)]: order } } };
-    try {
-      await this.#context.client.resource(nodes).patch('', node, { type: 'merge', body });
-    } catch (error) {
-      if (!isNotFound(error)) throw error;
-    }
+    await this.#context.client.resource(nodes).patch('', node, { type: 'merge', body }).catch(unlessNotFound);
   }
 
   async #requestDirectory(name: string, claim: PersistentVolumeClaim, node: string): Promise<void> {
@@ -257,11 +253,10 @@ class LocalPathProvisioner {
 
   async #deleteVolume(volume: PersistentVolume): Promise<void> {
     const { name, uid } = volume.metadata;
-    try {
-      await this.#context.client.resource(persistentvolumes).delete('', name, { preconditions: { uid } });
-    } catch (error) {
-      if (!isNotFound(error)) throw error;
-    }
+    await this.#context.client
+      .resource(persistentvolumes)
+      .delete('', name, { preconditions: { uid } })
+      .catch(unlessNotFound);
     await this.#removeFinalizer(volume);
   }
 
@@ -275,12 +270,7 @@ class LocalPathProvisioner {
   }
 
   async #fetch(name: string): Promise<PersistentVolume | undefined> {
-    try {
-      return await this.#context.client.resource(persistentvolumes).get('', name);
-    } catch (error) {
-      if (isNotFound(error)) return undefined;
-      throw error;
-    }
+    return await this.#context.client.resource(persistentvolumes).get('', name).catch(unlessNotFound);
   }
 
   async #resize(claim: PersistentVolumeClaim, volume: PersistentVolume): Promise<void> {

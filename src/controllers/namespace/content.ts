@@ -1,6 +1,6 @@
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import { isPodTerminal } from '../../api/helpers/pod-status.ts';
-import { isNotFound, isReason } from '../../api/machinery/errors.ts';
+import { isReason, unlessNotFound } from '../../api/machinery/errors.ts';
 import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { Client } from '../../client/client.ts';
 import type { CatalogEntry } from '../../component-base/resource-catalog.ts';
@@ -98,10 +98,7 @@ function ownContent(client: Client, type: CatalogEntry): ContentClient {
   return {
     list: async (namespace) => (await resource.list(namespace, { metadataOnly: true })).items,
     deleteCollection: (namespace) => resource.deleteCollection(namespace, background),
-    delete: (namespace, name) =>
-      resource.delete(namespace, name, background).catch((error: unknown) => {
-        if (!isNotFound(error)) throw error;
-      }),
+    delete: (namespace, name) => resource.delete(namespace, name, background).catch(unlessNotFound),
   };
 }
 

@@ -1,4 +1,4 @@
-import { isNotFound } from '../../api/machinery/errors.ts';
+import { unlessNotFound } from '../../api/machinery/errors.ts';
 import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { CatalogEntry } from '../../component-base/resource-catalog.ts';
 import type { ExtensionResources } from '../shared/extensions.ts';
@@ -27,10 +27,7 @@ export function extensionContent(
       return items;
     },
     deleteCollection: (namespace) => remove(path(namespace)),
-    delete: (namespace, name) =>
-      remove(`${path(namespace)}/${encodeURIComponent(name)}`).catch((error: unknown) => {
-        if (!isNotFound(error)) throw error;
-      }),
+    delete: (namespace, name) => remove(`${path(namespace)}/${encodeURIComponent(name)}`).catch(unlessNotFound),
   };
 }
 

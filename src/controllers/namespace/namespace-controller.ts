@@ -1,5 +1,5 @@
 import { type Namespace, namespaces, pods } from '../../api/core/v1.gen.ts';
-import { isNotFound, unlessNotFound } from '../../api/machinery/errors.ts';
+import { unlessNotFound } from '../../api/machinery/errors.ts';
 import { retryOnConflict } from '../../client/retry.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { ResourceCatalog } from '../../component-base/resource-catalog.ts';
@@ -56,12 +56,7 @@ export function startNamespaceController(context: ControllerContext): Controller
   }
 
   async function live(name: string): Promise<Namespace | undefined> {
-    try {
-      return await client.resource(namespaces).get('', name);
-    } catch (error) {
-      if (isNotFound(error)) return undefined;
-      throw error;
-    }
+    return await client.resource(namespaces).get('', name).catch(unlessNotFound);
   }
 
   async function writeConditions(

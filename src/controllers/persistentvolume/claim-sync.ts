@@ -4,7 +4,7 @@ import { withMigratedTo } from '../../api/helpers/migrated-provisioners.ts';
 import { findVolume, volumeAnnotations } from '../../api/helpers/persistent-volumes.ts';
 import { isPodTerminal } from '../../api/helpers/pod-status.ts';
 import { storageClassOf } from '../../api/helpers/storage-class.ts';
-import { isNotFound } from '../../api/machinery/errors.ts';
+import { unlessNotFound } from '../../api/machinery/errors.ts';
 import { candidateVolumes } from '../../client/volume-index.ts';
 import { podsUsing } from '../shared/pods-by-claim.ts';
 import type { BinderContext } from './binder-context.ts';
@@ -65,11 +65,6 @@ export class ClaimSync {
     const cached = bindings.volumes.get('', volumeName);
     if (!wasBound(claim) || (cached && !conflict(claim, cached))) return cached;
     // A stale cache must not mark a claim as Lost.
-    try {
-      return await client.resource(persistentvolumes).get('', volumeName);
-    } catch (error) {
-      if (isNotFound(error)) return undefined;
-      throw error;
-    }
+    return await client.resource(persistentvolumes).get('', volumeName).catch(unlessNotFound);
   }
 }

@@ -2,7 +2,7 @@ import { type PersistentVolume, persistentvolumes } from '../../api/core/v1.gen.
 import { volumeAnnotations } from '../../api/helpers/persistent-volumes.ts';
 import { isPodTerminal } from '../../api/helpers/pod-status.ts';
 import { hasAnnotation } from '../../api/machinery/annotations.ts';
-import { isNotFound } from '../../api/machinery/errors.ts';
+import { unlessNotFound } from '../../api/machinery/errors.ts';
 import { quote } from '../../schema/messages/quote.ts';
 import { podsUsing } from '../shared/pods-by-claim.ts';
 import type { BinderContext } from './binder-context.ts';
@@ -53,11 +53,10 @@ export class Reclaimer {
       await this.#fail(volume, 'VolumeFailedDelete', message);
     } else {
       // Only the object is deleted. The files are in a node's /tmp, not the server's.
-      try {
-        await this.#context.client.resource(persistentvolumes).delete('', name, { preconditions: { uid } });
-      } catch (error) {
-        if (!isNotFound(error)) throw error;
-      }
+      await this.#context.client
+        .resource(persistentvolumes)
+        .delete('', name, { preconditions: { uid } })
+        .catch(unlessNotFound);
     }
   }
 

@@ -1,5 +1,5 @@
 import { type PersistentVolume, type Pod, pods } from '../../api/core/v1.gen.ts';
-import { isNotFound } from '../../api/machinery/errors.ts';
+import { unlessNotFound } from '../../api/machinery/errors.ts';
 import type { Draft } from '../../api/machinery/resource.ts';
 import type { Client } from '../../client/client.ts';
 import type { Informer } from '../../client/informer.ts';
@@ -43,11 +43,7 @@ export class Recycler {
 
   async #delete({ metadata }: Pod): Promise<void> {
     const { name, uid } = metadata;
-    try {
-      await this.#client.resource(pods).delete(NAMESPACE, name, { preconditions: { uid } });
-    } catch (error) {
-      if (!isNotFound(error)) throw error;
-    }
+    await this.#client.resource(pods).delete(NAMESPACE, name, { preconditions: { uid } }).catch(unlessNotFound);
   }
 }
 

@@ -1,7 +1,7 @@
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import { isPodTerminal } from '../../api/helpers/pod-status.ts';
 import { deleteProtectionFinalizer } from '../../api/helpers/resource-claims.ts';
-import { isNotFound } from '../../api/machinery/errors.ts';
+import { isNotFound, unlessNotFound } from '../../api/machinery/errors.ts';
 import { controllerOf } from '../../api/machinery/owner-references.ts';
 import { type ResourceClaim, type ResourceClaimConsumerReference, resourceclaims } from '../../api/resource/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
@@ -74,9 +74,5 @@ async function deleteUnneeded(client: Client, knownPods: Lister<Pod>, claim: Res
   const pod = knownPods.get(namespace, owner.name);
   // The garbage collector handles the claims of deleted pods.
   if (!pod || (pod.metadata.uid === owner.uid && !isPodDone(pod))) return;
-  try {
-    await client.resource(resourceclaims).delete(namespace, name, { preconditions: { uid } });
-  } catch (error) {
-    if (!isNotFound(error)) throw error;
-  }
+  await client.resource(resourceclaims).delete(namespace, name, { preconditions: { uid } }).catch(unlessNotFound);
 }

@@ -1,7 +1,7 @@
 import { type ControllerRevision, controllerrevisions } from '../../api/apps/v1.gen.ts';
 import type { PodTemplateSpec } from '../../api/core/v1.gen.ts';
 import { templateHash } from '../../api/helpers/template-hash.ts';
-import { isAlreadyExists, isNotFound } from '../../api/machinery/errors.ts';
+import { isAlreadyExists, unlessNotFound } from '../../api/machinery/errors.ts';
 import { controllerOf, newControllerRef } from '../../api/machinery/owner-references.ts';
 import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
 import type { Client } from '../../client/client.ts';
@@ -84,9 +84,5 @@ export async function createRevision<T extends Versioned>(
 /** Ignores NotFound. The UID precondition protects a recreated revision. */
 export async function deleteRevision(client: Client, { metadata }: ControllerRevision): Promise<void> {
   const { namespace = '', name, uid } = metadata;
-  try {
-    await client.resource(controllerrevisions).delete(namespace, name, { preconditions: { uid } });
-  } catch (error) {
-    if (!isNotFound(error)) throw error;
-  }
+  await client.resource(controllerrevisions).delete(namespace, name, { preconditions: { uid } }).catch(unlessNotFound);
 }

@@ -1,4 +1,4 @@
-import { isNotFound } from '../../api/machinery/errors.ts';
+import { unlessNotFound } from '../../api/machinery/errors.ts';
 import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
 import type { Client } from '../../client/client.ts';
 
@@ -32,9 +32,5 @@ async function write<T extends KubeObject>(
 ): Promise<void> {
   const { namespace = '', name, uid, resourceVersion } = object.metadata;
   const body = { metadata: { uid, resourceVersion, finalizers } };
-  try {
-    await client.resource(type).patch(namespace, name, { type: 'merge', body });
-  } catch (error) {
-    if (!isNotFound(error)) throw error;
-  }
+  await client.resource(type).patch(namespace, name, { type: 'merge', body }).catch(unlessNotFound);
 }

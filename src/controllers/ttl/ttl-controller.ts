@@ -1,5 +1,5 @@
 import { type Node, nodes } from '../../api/core/v1.gen.ts';
-import { isNotFound } from '../../api/machinery/errors.ts';
+import { unlessNotFound } from '../../api/machinery/errors.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
@@ -59,11 +59,7 @@ export function startTtlController(context: ControllerContext): ControllerHandle
       const node = allNodes.store.get('', name);
       if (!node || node.metadata.annotations?.[ANNOTATION] === wanted()) return;
       const body = { metadata: { annotations: { [ANNOTATION]: wanted() } } };
-      try {
-        await context.client.resource(nodes).patch('', name, { type: 'strategic', body });
-      } catch (error) {
-        if (!isNotFound(error)) throw error;
-      }
+      await context.client.resource(nodes).patch('', name, { type: 'strategic', body }).catch(unlessNotFound);
     },
   });
 }

@@ -1,5 +1,5 @@
 import { configmaps } from '../../api/core/v1.gen.ts';
-import { isNotFound } from '../../api/machinery/errors.ts';
+import { unlessNotFound } from '../../api/machinery/errors.ts';
 import type { Client } from '../../client/client.ts';
 import type { Logger } from '../../utils/log.ts';
 
@@ -22,9 +22,7 @@ export async function announceRegistry(
   log: Logger,
 ): Promise<void> {
   const api = client.resource(configmaps);
-  const found = await api.get(NAMESPACE, NAME).catch((error: unknown) => {
-    if (!isNotFound(error)) throw error;
-  });
+  const found = await api.get(NAMESPACE, NAME).catch(unlessNotFound);
   const owner = found?.metadata.annotations?.[OWNER];
   if (found && (owner === undefined || (owner !== server && !isOnlyServer))) {
     if (port) log.warn(`the registry is not announced: the ConfigMap ${NAMESPACE}/${NAME} describes another one`);

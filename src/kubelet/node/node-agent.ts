@@ -1,6 +1,6 @@
 import { type Node, type NodeSpec, type NodeStatus, nodes } from '../../api/core/v1.gen.ts';
 import { isConditionTrue } from '../../api/machinery/conditions.ts';
-import { isNotFound, isReason } from '../../api/machinery/errors.ts';
+import { isReason, unlessNotFound } from '../../api/machinery/errors.ts';
 import type { Client } from '../../client/client.ts';
 import type { Informer } from '../../client/informer.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
@@ -122,9 +122,7 @@ export class NodeAgent {
 
   async #reconcile(input: NodeInput, seen: NodeObservation): Promise<Node> {
     const api = this.#options.client.resource(nodes);
-    const existing = await api.get('', input.nodeName).catch((error: unknown) => {
-      if (!isNotFound(error)) throw error;
-    });
+    const existing = await api.get('', input.nodeName).catch(unlessNotFound);
     if (!existing && !input.config.registerNode)
       throw new Error(`registerNode is false: waiting for Node ${input.nodeName} to be created`);
     if (!existing) return this.#register(input, nodeStatus(input, seen, undefined));

@@ -1,5 +1,5 @@
 import { configmaps } from '../../../api/core/v1.gen.ts';
-import { isNotFound } from '../../../api/machinery/errors.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
 import type { SourceDefinition } from '../model/source.ts';
 import { STATUS } from '../state/status.ts';
@@ -9,10 +9,5 @@ export async function cleanUp(context: AddonContext, definitions: readonly Sourc
   const { client } = context;
   for (const definition of definitions) await definition.cleanUp?.(context);
   await syncGrants(client, new Map());
-  await client
-    .resource(configmaps)
-    .delete(STATUS.namespace, STATUS.name)
-    .catch((error: unknown) => {
-      if (!isNotFound(error)) throw error;
-    });
+  await client.resource(configmaps).delete(STATUS.namespace, STATUS.name).catch(unlessNotFound);
 }

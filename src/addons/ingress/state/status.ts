@@ -1,6 +1,6 @@
 import { INGRESS_STATUS, parseIngressReport } from '../../../api/contracts/ingress-status.ts';
 import { type ConfigMap, configmaps } from '../../../api/core/v1.gen.ts';
-import { isNotFound } from '../../../api/machinery/errors.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
 import type { Client } from '../../../client/client.ts';
 import { Informer } from '../../../client/informer.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
@@ -83,11 +83,5 @@ export function watchStatus({ client, clock, log }: AddonContext, onChange: () =
 }
 
 export function getStatus(client: Client): Promise<ConfigMap | undefined> {
-  return client
-    .resource(configmaps)
-    .get(STATUS.namespace, STATUS.name)
-    .catch((error: unknown) => {
-      if (!isNotFound(error)) throw error;
-      return undefined;
-    });
+  return client.resource(configmaps).get(STATUS.namespace, STATUS.name).catch(unlessNotFound);
 }

@@ -1,5 +1,5 @@
 import { nodes } from '../../../api/core/v1.gen.ts';
-import { isNotFound } from '../../../api/machinery/errors.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
 import { type CSINodeDriver, csinodes } from '../../../api/storage/v1.gen.ts';
 import type { Client } from '../../../client/client.ts';
 import { deepEqual } from '../../../schema/json/equal.ts';
@@ -18,9 +18,7 @@ export async function reconcileCsiNode(
 ): Promise<void> {
   const api = client.resource(csinodes);
   const node = await client.resource(nodes).get('', name);
-  const stored = await api.get('', name).catch((error: unknown) => {
-    if (!isNotFound(error)) throw error;
-  });
+  const stored = await api.get('', name).catch(unlessNotFound);
   // The garbage collector would delete one that belongs to an earlier Node of this name.
   const own = stored?.metadata.ownerReferences?.some(({ uid }) => uid === node.metadata.uid) ? stored : undefined;
   const before = own?.spec.drivers ?? [];

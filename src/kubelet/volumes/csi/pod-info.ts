@@ -1,5 +1,5 @@
 import { type Pod, type SecretReference, secrets } from '../../../api/core/v1.gen.ts';
-import { isNotFound } from '../../../api/machinery/errors.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
 import { type CSIDriver, csidrivers } from '../../../api/storage/v1.gen.ts';
 import type { Client } from '../../../client/client.ts';
 import { formatTime } from '../../../schema/scalars/time.ts';
@@ -49,13 +49,7 @@ export async function driverObject(
   client: Client,
   { driver, name, persistent }: CsiSource,
 ): Promise<CSIDriver | undefined> {
-  const found = await client
-    .resource(csidrivers)
-    .get('', driver)
-    .catch((error: unknown) => {
-      if (isNotFound(error)) return undefined;
-      throw error;
-    });
+  const found = await client.resource(csidrivers).get('', driver).catch(unlessNotFound);
   const mode = persistent ? 'Persistent' : 'Ephemeral';
   const modes = found?.spec.volumeLifecycleModes ?? ['Persistent'];
   if (modes.includes(mode)) return found;
