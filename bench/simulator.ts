@@ -1,4 +1,4 @@
-// npm run bench -- simulator: the CPU time of one simulated hour of a 20-node cluster. See README.md.
+// npm run bench -- simulator [busy|steady]: the CPU time of one simulated hour of a 20-node cluster.
 import { deployments } from '../src/api/apps/v1.gen.ts';
 import { jobs } from '../src/api/batch/v1.gen.ts';
 import { namespaces, services } from '../src/api/core/v1.gen.ts';
@@ -15,43 +15,51 @@ const APPS = 20;
 const REPLICAS = 5;
 const RUNS = 3;
 
-const hour: Scenario = async (world) => {
-  const cluster = await SimulatedCluster.start(world, {
-    name: 'main',
-    simulation: {
-      nodeGroups: [{ name: 'node', count: NODES }],
-      podStages: [{ startup: '1s..3s', run: '10s..30s', termination: '1s..3s' }],
-    },
-  });
-  addInvariants(cluster);
-  const { client } = cluster;
-  const deploy = (name: string, image: string) => {
-    const spec = { replicas: REPLICAS, selector: { matchLabels: { app: name } }, template: podTemplate(name, image) };
-    return apply(client, deployments, NAMESPACE, { metadata: { name }, spec });
-  };
-  await client.resource(namespaces).create('', { metadata: { name: NAMESPACE } });
-  for (let i = 0; i < APPS; i++) {
-    const name = `app-${i}`;
-    await deploy(name, 'v1');
-    await apply(client, services, NAMESPACE, {
-      metadata: { name },
-      spec: { selector: { app: name }, ports: [{ port: 80 }] },
+/** 100 pods behind 20 Services. A busy hour adds 20 rollouts, 60 Jobs, a lost node and a crash of the server. */
+const hour =
+  (isBusy: boolean): Scenario =>
+  async (world) => {
+    const cluster = await SimulatedCluster.start(world, {
+      name: 'main',
+      simulation: {
+        nodeGroups: [{ name: 'node', count: NODES }],
+        podStages: [{ startup: '1s..3s', run: '10s..30s', termination: '1s..3s' }],
+      },
     });
-  }
-  const job = { ttlSecondsAfterFinished: 300, template: podTemplate('job', 'v1', { restartPolicy: 'Never' }) };
-  const steps = Array.from({ length: 60 }, (_, minute) => [
-    step('run a Job', () => client.resource(jobs).create(NAMESPACE, { metadata: { generateName: 'job-' }, spec: job })),
-    ...(minute % 3 === 0 ? [step('roll out', () => deploy(`app-${minute / 3}`, 'v2'))] : []),
-    ...(minute === 20 ? [lostNode(cluster, 'node-0', 600_000)] : []),
-    ...(minute === 40 ? [crash(cluster.apiServer, 5000)] : []),
-    ...pause(world, 60_000),
-  ]).flat();
-  return { steps, pending: () => [...leftovers(cluster)][0] };
-};
+    addInvariants(cluster);
+    const { client } = cluster;
+    const deploy = (name: string, image: string) => {
+      const spec = { replicas: REPLICAS, selector: { matchLabels: { app: name } }, template: podTemplate(name, image) };
+      return apply(client, deployments, NAMESPACE, { metadata: { name }, spec });
+    };
+    await client.resource(namespaces).create('', { metadata: { name: NAMESPACE } });
+    for (let i = 0; i < APPS; i++) {
+      const name = `app-${i}`;
+      await deploy(name, 'v1');
+      await apply(client, services, NAMESPACE, {
+        metadata: { name },
+        spec: { selector: { app: name }, ports: [{ port: 80 }] },
+      });
+    }
+    const job = { ttlSecondsAfterFinished: 300, template: podTemplate('job', 'v1', { restartPolicy: 'Never' }) };
+    const steps = Array.from({ length: 60 }, (_, minute) => [
+      step('run a Job', () =>
+        client.resource(jobs).create(NAMESPACE, { metadata: { generateName: 'job-' }, spec: job }),
+      ),
+      ...(minute % 3 === 0 ? [step('roll out', () => deploy(`app-${minute / 3}`, 'v2'))] : []),
+      ...(minute === 20 ? [lostNode(cluster, 'node-0', 600_000)] : []),
+      ...(minute === 40 ? [crash(cluster.apiServer, 5000)] : []),
+      ...pause(world, 60_000),
+    ]).flat();
+    return { steps: isBusy ? steps : pause(world, 3_600_000), pending: () => [...leftovers(cluster)][0] };
+  };
 
+const [kind = 'busy'] = process.argv.slice(2);
+if (kind !== 'busy' && kind !== 'steady') throw new Error(`unknown hour "${kind}"; choose busy or steady`);
+// The first run includes V8's compilation.
 for (let run = 1; run <= RUNS; run++) {
   const before = process.cpuUsage();
-  const { violation, writes } = await runSeed(hour, { seed: run });
+  const { violation, writes } = await runSeed(hour(kind === 'busy'), { seed: run });
   if (violation) throw new Error(`${violation.invariant}: ${violation.message}`);
   const { user, system } = process.cpuUsage(before);
   console.log(`run ${run}: ${((user + system) / 1e6).toFixed(1)} s of CPU, ${writes} writes besides Leases and Events`);

@@ -10,6 +10,7 @@ import { StoreView } from '../store/store-view.ts';
 import { isRoutine } from './connection.ts';
 import type { Incarnation } from './process.ts';
 
+const MAX_COMMIT_MS = 4;
 const never = <T>(): Promise<T> => new Promise(() => {});
 
 /** One API server's view of the store. A commit takes time, so requests overlap, and the server can crash between two. */
@@ -23,7 +24,7 @@ export class ServerStore extends StoreView {
 
   override async txn(operations: readonly Operation[]): Promise<TxnResult> {
     const { process } = this.#server;
-    await this.#server.sleep(1);
+    await this.#server.sleep(this.#server.random.int(1, MAX_COMMIT_MS));
     const key = operations[0]?.key ?? '';
     const fate = key.split('/', 3).some(isRoutine) ? undefined : process.fateOf(() => `commit ${key}`);
     if (fate === 'refused') throw new StoreUnavailableError('the store is unreachable');

@@ -12,17 +12,26 @@ const STOP_MS = 1000;
 export function identityInvariant({ observers, lostNodes, world }: SimulatedCluster): void {
   /** By key: pods that were removed from the API before their kubelet had stopped them. */
   const ghosts = new Map<string, { readonly node: string; readonly since: number }>();
+  /** UIDs of pods that run, by their kubelet's word. The control plane also writes phases. */
+  const running = new Set<string>();
   observers.push({
     onWrite({ before, after, object, actor }) {
       if (!isOfType(pods, object) || !object.metadata.labels?.['statefulset.kubernetes.io/pod-name']) return;
       const key = keyOf(object);
-      if (!after && actor !== 'kubelet' && object.status.phase === 'Running')
-        ghosts.set(key, { node: object.spec.nodeName ?? '', since: world.time.now() });
+      const { uid } = object.metadata;
+      if (actor === 'kubelet') {
+        if (after && object.status.phase === 'Running') running.add(uid);
+        else running.delete(uid);
+      }
+      if (!after && running.has(uid)) ghosts.set(key, { node: object.spec.nodeName ?? '', since: world.time.now() });
       const ghost = !before && ghosts.get(key);
       if (ghost && (lostNodes.has(ghost.node) || world.time.now() < ghost.since + STOP_MS))
         world.fail('no StatefulSet identity runs twice', `${key} was created again while it runs on ${ghost.node}`);
     },
-    onRestore: () => ghosts.clear(),
+    onRestore() {
+      ghosts.clear();
+      running.clear();
+    },
   });
 }
 

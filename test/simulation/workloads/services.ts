@@ -14,9 +14,11 @@ export const serviceWorkload: StartFeature = (cluster) => {
   const applyServices: StepGenerator = (random) => {
     const chosen = [random.pick(names), random.pick(names)];
     const type = random.pick(['ClusterIP', 'NodePort', 'NodePort']);
-    const spec = { type, selector: { app: 'web' }, ports: [{ port: 80 }] };
-    return step(`apply ${type} Services ${chosen.join(' and ')} at once`, () =>
-      Promise.all(chosen.map((name) => apply(client, services, NAMESPACE, { metadata: { name }, spec }))),
+    const nodePort = type === 'NodePort' && random.chance(0.4) ? random.int(30000, 30001) : undefined;
+    const spec = { type, selector: { app: 'web' }, ports: [{ port: 80, ...(nodePort && { nodePort }) }] };
+    return step(
+      `apply ${type} Services ${chosen.join(' and ')} at once${nodePort ? `, on port ${nodePort}` : ''}`,
+      () => Promise.all(chosen.map((name) => apply(client, services, NAMESPACE, { metadata: { name }, spec }))),
     );
   };
   return {
