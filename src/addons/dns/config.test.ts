@@ -44,7 +44,7 @@ test.each([
   ['upstreamNameservers', '[', 'invalid YAML'],
   ['hosts', '\nnas 192.0.2.1', 'line 2: expected an IP address followed by names'],
   ['hosts', '192.0.2.1 a..b', 'line 1: "a..b" is not a DNS name'],
-])('an invalid %s (%j) is named and keeps the previous value', (key, text, problem) => {
+])('reports an invalid %s (%j) and keeps the previous value', (key, text, problem) => {
   const previous = parseDnsConfig(valid, 'cluster.local').config;
   const { config, problems } = parseDnsConfig({ ...valid, [key]: text }, 'cluster.local', previous);
   expect(problems).toEqual([expect.stringContaining(problem)]);

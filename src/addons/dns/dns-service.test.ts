@@ -36,7 +36,7 @@ beforeEach(async () => {
 
 const of = (nodeName: string, address: string) => ({ clusterIP: '10.96.0.10', nodeName, address, port: 53 });
 
-test('creates the Service once, with one EndpointSlice per node that its own pods prefer', async () => {
+test('creates the Service once, with an EndpointSlice per node so that pods prefer the local server', async () => {
   await ensureDnsService(client, of('a', '10.244.0.1'));
   await ensureDnsService(client, of('b', '10.244.1.1'));
   await ensureDnsService(client, of('b', '10.244.1.7'));

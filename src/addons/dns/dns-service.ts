@@ -119,7 +119,7 @@ export async function removeDnsEndpoint(client: Client, nodeName: string): Promi
   await client.resource(endpointslices).delete(NAMESPACE, dnsSliceName(nodeName)).catch(unlessNotFound);
 }
 
-/** Frees the DNS address for a replacement. A kube-dns Service with a selector or other endpoints is that replacement's, and stays. */
+/** Frees the DNS cluster IP for another DNS server. Keeps a kube-dns Service that has a selector or other endpoints. */
 export async function removeDnsService(client: Client): Promise<void> {
   const slices = client.resource(endpointslices);
   const { items } = await slices.list(NAMESPACE, { labelSelector: `${SERVICE_NAME_LABEL}=${SERVICE}` });

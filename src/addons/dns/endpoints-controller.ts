@@ -25,7 +25,7 @@ function dnsAddress({ spec, status }: Node, clusterIP: string, externalPodNetwor
 /** The DNS server runs in the agent, so it is up as long as the agent reports, even NotReady. */
 const isReporting = (node: Node): boolean => readyCondition(node)?.status !== 'Unknown';
 
-/** Keeps the Service kube-dns, and in it every node that has a name server: all that run Skiff's agent. */
+/** Reconciles the kube-dns Service, with an endpoint for each node that runs Skiff's agent and so a DNS server. */
 export function startDnsEndpointsController(options: ServerAddonContext): Running {
   const { client, clock, log } = options;
   const clusterIP = dnsServiceIP(options.serviceClusterIpRange);

@@ -20,7 +20,7 @@ export const exchangeUdp: Exchange = (upstream, message, accept, signal) =>
     const finish = (settle: () => void) => {
       signal.removeEventListener('abort', abort);
       socket.removeAllListeners();
-      socket.on('error', () => {}); // late news of a closed socket
+      socket.on('error', () => {}); // ignore errors that arrive after close
       socket.close();
       settle();
     };

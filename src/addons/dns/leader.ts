@@ -6,7 +6,7 @@ import { parseDnsConfig } from './config.ts';
 import { watchDnsConfigMap } from './config-map.ts';
 import { startDnsEndpointsController } from './endpoints-controller.ts';
 
-/** Keeps the kube-dns Service, and reports mistakes in the DNS ConfigMap as events. */
+/** Reconciles the kube-dns Service, and reports errors in the DNS ConfigMap as events. */
 export function startDnsLeader(context: ServerAddonContext): Running {
   const { informers, clusterDomain = DEFAULT_CLUSTER_DOMAIN } = context;
   const manager = new ComponentManager();

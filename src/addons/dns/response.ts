@@ -108,7 +108,7 @@ class Writer {
       this.#record(record);
       if (this.#at > this.#limit) {
         this.#at = start;
-        this.#full = true; // names of the record taken back may be remembered: nothing may point at them
+        this.#full = true; // write no more records: compression pointers could refer to the dropped one
       } else written++;
     }
     return written;

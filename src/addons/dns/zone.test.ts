@@ -175,7 +175,7 @@ describe('records of the DNS service discovery specification', () => {
     ['example.com.cluster.local', 'A', [NXDOMAIN]],
     [`web.${svc}.${svc}`, 'A', [NXDOMAIN]],
   ];
-  test.each(table)('%s %s', async (name, type, expected) => {
+  test.each(table)('answers a query for %s %s', async (name, type, expected) => {
     expect(await ask(name, type)).toEqual(expected.sort());
   });
 });

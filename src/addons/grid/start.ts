@@ -12,7 +12,7 @@ import { startBatchController } from './project/controller.ts';
 import { accountEndpoints, batchEndpoints } from './project/endpoints.ts';
 import { Project } from './project/project.ts';
 
-/** For clusters without a data directory, which are those of tests. */
+/** For test clusters, which have no data directory. */
 const EPHEMERAL_SETTINGS: Settings = { bindAddress: '127.0.0.1', port: 0, loopbackPort: 0 };
 
 export async function startGrid(context: ServerAddonContext): Promise<Running> {

@@ -19,7 +19,7 @@ const APPLY = { fieldManager: 'skiff-helm', force: true };
 const resources = { apiGroups: [GROUP], resources: [helmcharts.resource, helmchartconfigs.resource] };
 const inNamespace = (resource: string) => `authorizer.group('').resource('${resource}').namespace(request.namespace)`;
 
-/** An update must pass for the ServiceAccount that the object had, and for the one that it gets. */
+/** An update must be authorized for both the old and the new ServiceAccount. */
 const subjects = { old: 'oldObject', new: 'object' };
 
 /** One authorizer call each, to stay within the cost limit of an expression. */

@@ -6,12 +6,12 @@ import type { Condition } from '../../api/meta/v1.gen.ts';
 import type { JsonObject } from '../../schema/json/json.ts';
 
 export const GROUP = HELM_GROUP;
-/** k3s' own, so that objects exported from it can be deleted here. */
+/** The finalizer that k3s uses, so that objects exported from k3s can be deleted here. */
 export const FINALIZER = 'wrangler.cattle.io/on-helm-chart-remove';
 /** The controller ignores a HelmChart with this annotation, and deleting it leaves the release. */
 export const UNMANAGED_ANNOTATION = 'helmcharts.helm.cattle.io/unmanaged';
 
-/** For both the CRD and the controller. Neither form can name a file or begin with a dash. */
+/** Patterns shared by the CRD and the controller. Neither matches a file path or a leading dash. */
 export const CHART_URL = '^(https?|oci)://[A-Za-z0-9[][!-~]*$';
 export const CHART_NAME = '^([A-Za-z0-9][A-Za-z0-9._-]*/)?[A-Za-z0-9][A-Za-z0-9._-]*$';
 export const CHART_RULE =

@@ -54,7 +54,7 @@ export async function startHelmController(context: ServerAddonContext): Promise<
   const removeHandlers = [
     charts.addHandler({
       ...onChange(enqueue),
-      // Not for the status, or a failure would be retried at once.
+      // Ignore status updates, or a failure would be retried immediately.
       onUpdate: (before, chart) => triggerOf(before) !== triggerOf(chart) && enqueue(chart),
     }),
     configs.addHandler(onChange(enqueue)),
@@ -71,9 +71,9 @@ export async function startHelmController(context: ServerAddonContext): Promise<
     const { namespace, name } = splitKey(key);
     const guarded = charts.store.get(namespace, name);
     await inputPolicy.sync();
-    // Not from the cache, which may lack the status of the run before.
+    // A live read: the cache may lack the status that the previous reconcile wrote.
     const chart = await client.resource(helmcharts).get(namespace, name).catch(unlessNotFound);
-    // The policy comes from the cache. If that is behind, its event queues the key again.
+    // The policy is built from the cache. If the cache is stale, its next event requeues the key.
     if (!chart || !guarded || triggerOf(chart) !== triggerOf(guarded) || !ownConfig) return;
     const stores = { charts: charts.store, configs: configs.store };
     const outcome = await reconcileChart({ client, clock, ownConfig, signal, recorder, ...stores }, chart);

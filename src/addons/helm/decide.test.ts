@@ -20,7 +20,7 @@ test.each([
   ['reinstall', 'apply', 'apply'],
   ['retry', 'hold', 'apply'],
   ['abort', 'hold', 'hold'],
-] as const)('after a failure, %s means %s, and %s once the inputs change', (policy, same, changed) => {
+] as const)('after a failure, failurePolicy %s selects %s, and %s once the inputs change', (policy, same, changed) => {
   expect(step('failed', policy)).toBe(same);
   expect(step('failed', policy, { inputs: 'earlier' })).toBe(changed);
 });

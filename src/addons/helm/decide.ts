@@ -45,8 +45,8 @@ export function nextStep(latest: ReleaseRecord | undefined, desired: DesiredRele
 }
 
 /**
- * Whether deleting the HelmChart uninstalls the release. One that has only failed to take over somebody else's release,
- * as after a mistake in its name, leaves it.
+ * Whether deleting the HelmChart uninstalls the release. It does not if the HelmChart only failed to take over another
+ * owner's release, as after a typo in its name.
  */
 export function ownsRelease(records: readonly ReleaseRecord[], owner: string): boolean {
   if (records.findLast((record) => record.owner)?.owner !== owner) return false;

@@ -33,11 +33,11 @@ test.each([
   { chart: 'file:///etc/web.tgz' },
   { chart: 'web', repo: 'file:///etc' },
   { chart: 'web', repo: '--ca-file=/etc/shadow' },
-])('%j is refused', (spec) => {
+])('rejects the chart source %j', (spec) => {
   expect(() => chartSource(spec)).toThrow('chart must be');
 });
 
-test('fields that do not apply to the source are named', () => {
+test('reports fields that do not apply to the chart source', () => {
   expect(unusedFields({ chart: 'web', repo, version: '1', authSecret: { name: 'a' } })).toEqual([]);
   expect(unusedFields({ chart: `${repo}/web.tgz`, version: '1', plainHTTP: true })).toEqual(['version', 'plainHTTP']);
   expect(unusedFields({ chart: 'oci://example.com/web', repo })).toEqual(['repo']);

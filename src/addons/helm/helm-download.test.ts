@@ -45,13 +45,16 @@ test('downloads nothing outside the node image', async () => {
 test.each([
   ['but the published one is', false],
   ['the archive has no linux-amd64/helm', true],
-])('keeps nothing after "%s", prints no password, and tries again', async (cause, hasChecksum) => {
-  const { dir, mirror, find } = await setUp();
-  const archive = await archiveOf('linux-amd64/other');
-  Object.assign(mirror, { archive }, hasChecksum && { summed: archive });
-  const message = await find().catch(String);
-  expect(message).toMatch(new RegExp(`Cannot download Helm from http://127.*${cause}.*SKIFF_HELM_MIRROR`));
-  expect(readdirSync(dir)).toEqual([]);
-  Object.assign(mirror, { archive: release, summed: release });
-  expect(await find()).toMatch(/\/helm$/);
-});
+])(
+  'a download that fails with "%s" leaves no files, prints no password and can be retried',
+  async (cause, hasChecksum) => {
+    const { dir, mirror, find } = await setUp();
+    const archive = await archiveOf('linux-amd64/other');
+    Object.assign(mirror, { archive }, hasChecksum && { summed: archive });
+    const message = await find().catch(String);
+    expect(message).toMatch(new RegExp(`Cannot download Helm from http://127.*${cause}.*SKIFF_HELM_MIRROR`));
+    expect(readdirSync(dir)).toEqual([]);
+    Object.assign(mirror, { archive: release, summed: release });
+    expect(await find()).toMatch(/\/helm$/);
+  },
+);

@@ -40,7 +40,9 @@ function validationFor(chart: HelmChart, config: HelmChartConfig | undefined) {
   };
 }
 
-/** Brings the policy into line with the HelmCharts. Like the identity policy, it stays when the add-on is disabled. */
+/**
+ * Reconciles the admission policy with the HelmCharts. Like the identity policy, it stays when the add-on is disabled.
+ */
 export class InputPolicy {
   readonly #client: Client;
   readonly #clock: Clock;
@@ -97,7 +99,7 @@ function policyOf(charts: readonly HelmChart[], validations: readonly object[]) 
   const variables = {
     name: "object.metadata.?name.orValue('')",
     release: "object.metadata.?labels.?owner.orValue('') == 'helm' ? object.metadata.labels.?name.orValue('') : ''",
-    // As controllers that generate Secrets may.
+    // Cluster-wide update permission, which controllers that generate Secrets may have.
     writesEverywhere: "authorizer.group('').resource(request.resource.resource).check('update').allowed()",
   };
   return {

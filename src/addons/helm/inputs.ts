@@ -16,7 +16,7 @@ export interface Inputs {
   readonly hash: string;
 }
 
-/** `client` has the HelmChart's identity, so it reads only the Secrets that this may read. */
+/** `client` has the HelmChart's identity, so only Secrets that this identity may read are used. */
 export async function gatherInputs(
   client: Client,
   chart: HelmChart,

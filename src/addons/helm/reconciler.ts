@@ -25,7 +25,7 @@ export interface ReconcileContext extends ReleaseContext {
   readonly recorder: EventRecorder;
 }
 
-/** "blocked": only a change to the release, which nothing watches, lets it go on. */
+/** "blocked": progress needs a change to the release, which is not watched. */
 export type Outcome = 'done' | 'blocked' | 'failed';
 
 export async function reconcileChart(context: ReconcileContext, chart: HelmChart): Promise<Outcome> {
@@ -97,7 +97,7 @@ function reportOf({ state, revision, message }: SyncResult, { status }: HelmChar
   return { reason, revision, message: `${cause}\n\n${message}` };
 }
 
-/** Returns whether the HelmChart may go. */
+/** Returns whether the HelmChart's finalizer may be removed. */
 async function uninstall(context: ReconcileContext, chart: HelmChart): Promise<boolean> {
   const { client, recorder } = context;
   const namespace = await client.resource(namespaces).get('', chart.metadata.namespace ?? '');

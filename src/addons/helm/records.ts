@@ -6,7 +6,7 @@ import { HELM_CHART_LABEL } from '../../packages/releases.ts';
 import { type HelmChart, targetNamespaceOf } from './api.ts';
 import type { ReleaseRecord } from './decide.ts';
 
-/** On the release, not in the status, where a hash of secret values would have more readers. */
+/** A label on the release, not a status field, where more users could read the hash of secret values. */
 export const INPUTS_LABEL = 'helm.skiff.dev/inputs';
 
 export const storageOf = ({ spec }: HelmChart): ResourceType => (spec.driver === 'configmap' ? configmaps : secrets);

@@ -1,4 +1,4 @@
-// Brings one HelmChart's release into line, or removes it.
+// Installs, upgrades or uninstalls one HelmChart's release.
 import type { TokenRequest } from '../../api/authentication/v1.gen.ts';
 import { persistentvolumeclaims, serviceaccounts } from '../../api/core/v1.gen.ts';
 import type { KubeObject } from '../../api/machinery/resource.ts';
@@ -21,7 +21,7 @@ import { untrustedMessage } from './revision-trust.ts';
 import { withSandboxedHelm } from './sandbox.ts';
 import { sanitizeChart } from './sanitize.ts';
 
-/** For the download and for Helm's work between its waits. */
+/** Time allowed for the download and for Helm's work outside its waits. */
 const OVERHEAD_MS = 10 * 60_000;
 /** Parsing longer YAML would stall the server. */
 const MAX_PARSED_LENGTH = 16 << 10;
@@ -31,7 +31,7 @@ const MAX_NAMED_SCHEMAS = 10;
 const PENDING_GRACE_MS = 60_000;
 
 export interface ReleaseContext {
-  /** The add-on's own. */
+  /** The add-on's own client, without the HelmChart's identity. */
   readonly client: Client;
   readonly clock: Clock;
   /** Credentials of the add-on's user. */
@@ -64,7 +64,7 @@ async function asHelmChart<T>(
   chart: HelmChart,
   work: (session: Session, signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  // The timeout applies to the hooks before and to those after.
+  // Helm's timeout applies separately to the pre and post hooks.
   const limitMs = 2 * timeoutOf(chart) + OVERHEAD_MS;
   const { serviceAccountName: account, driver } = chart.spec;
   let config = ownConfig(limitMs);
@@ -158,7 +158,7 @@ async function upgrade(
   // An upgrade of a failed install would skip the install hooks, and so hide their failure.
   const operation = neverWorked(records) ? ['install', '--replace'] : ['upgrade', '--install', '--reset-values'];
   const command = [...operation, ...options, ...valuesFlags, ...setFlags(spec.set)];
-  // Not as JSON, which would hold the whole chart.
+  // No JSON output, which would contain the whole chart.
   await helm.run(command, [name, await workspace.write('chart.tgz', archive)]).catch((error: unknown) => {
     throw locateSchemaErrors(error, details.name, totalLength(values) > MAX_LOCATED_LENGTH ? [] : values);
   });

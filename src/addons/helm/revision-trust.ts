@@ -12,7 +12,7 @@ export const hasTrustedRevisions = ({ status }: HelmChart): boolean =>
 /** Whether Helm may act on the release as a cluster administrator. Call it while the input policy is enforced. */
 export async function mayTrustRevisions(client: Client, chart: HelmChart): Promise<boolean> {
   if (hasTrustedRevisions(chart) || chart.metadata.annotations?.[ADOPT_ANNOTATION] === 'true') return true;
-  // Whoever may write Secrets there is an administrator already.
+  // Write access to Secrets in kube-system is already equivalent to cluster-admin.
   if (targetNamespaceOf(chart) === 'kube-system' && chart.spec.driver !== 'configmap') return true;
   return (await releaseRecords(client, chart)).length === 0;
 }

@@ -4,7 +4,7 @@ import { untilAborted } from '../../utils/async/until-aborted.ts';
 import { findProgram } from '../../utils/process/find-program.ts';
 import { downloadedHelm } from './helm-download.ts';
 
-/** In KiB. A template or a download can grow without end. */
+/** Helm's memory limit in KiB, since a template or a download can grow without bound. */
 const MAX_DATA_SEGMENT = 2 << 20;
 /** In blocks of 512 bytes. */
 const MAX_FILE_SIZE = 512 << 10;

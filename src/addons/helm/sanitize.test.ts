@@ -13,7 +13,7 @@ test.each([
   [{ properties: { a: { $id: 'https://example.com/a', default: { id: 'x' } } } }, true],
   [{ $schema: 'https://json-schema.org/draft/2020-12/schema', $id: '#root', $ref: '#/$defs/a' }, true],
   [{ $schema: 'http://json-schema.org/schema#', properties: { $ref: { type: 'string' } } }, true],
-])('%j is self-contained: %s', (schema, expected) => {
+])('checks whether the schema %j is self-contained: %s', (schema, expected) => {
   expect(isSelfContained(schema)).toBe(expected);
 });
 
@@ -40,7 +40,7 @@ test('schemas with external references are left out, at any depth and in any spe
   expect([...nested.keys()]).toEqual(['inner/Chart.yaml']);
 });
 
-test('subcharts may not nest without end', async () => {
+test('rejects subcharts nested deeper than 10 levels', async () => {
   let archive = await chartArchive('a', '1.0.0', {});
   for (let i = 0; i < 11; i++) archive = await chartArchive('a', '1.0.0', { 'charts/a.tgz': archive });
   await expect(sanitizeChart(archive)).rejects.toThrow('nest deeper than 10');

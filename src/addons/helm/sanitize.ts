@@ -97,7 +97,7 @@ function dropIdentifier(schema: unknown): void {
   if (isJsonObject(schema)) for (const key of ['id', '$id']) Reflect.deleteProperty(schema, key);
 }
 
-/** Looks at every object, since a reference can point at any. */
+/** Whether a schema refers to no other document. Checks every object, since a reference can point at any. */
 export function isSelfContained(schema: unknown): boolean {
   let [hasReference, hasExternalUrl] = [false, false];
   const pending = [schema];

@@ -20,7 +20,7 @@ export const ingress: Addon = {
       cluster: [
         ...readRules,
         ...sources.flatMap((source) => source.leaderRules),
-        // It passes on to the nodes the right to read those Secrets and ConfigMaps that routes refer to.
+        // The leader grants nodes read access to the Secrets and ConfigMaps that routes refer to, so it needs it too.
         { apiGroups: [''], resources: ['nodes', 'secrets', 'configmaps'], verbs: watch },
         { apiGroups: ['rbac.authorization.k8s.io'], resources: ['roles', 'rolebindings'], verbs: [...watch, 'create'] },
         {

@@ -37,7 +37,7 @@ it('evicts deleted pods first, then the newest running pods, and keeps the sums'
     expect(entry?.series.read(START + 199 * STEP_MS, 3600_000).points).toHaveLength(200);
 });
 
-it("bounds markers without losing rollouts or another namespace's markers to a flood", () => {
+it("a flood of warnings evicts neither rollout markers nor another namespace's markers", () => {
   const database = new HistoryDatabase(() => 'uid', { seriesBytes: 0, markerBytes: 100_000 });
   database.mark('quiet', warning('a'), false);
   database.mark('noisy', warning('web', { type: 'Rollout' }), false);

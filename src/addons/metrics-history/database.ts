@@ -91,8 +91,8 @@ export class HistoryDatabase {
   }
 
   /**
-   * Drops what has expired or exceeds the limits. `time` is that of the last sample. Returns the remaining size, and how
-   * many series that are still being sampled had to go.
+   * Drops what has expired or exceeds the limits. `time` is that of the last sample. Returns the remaining size, and
+   * the number of evicted series that were still being sampled.
    */
   prune(time: number): { readonly bytes: number; readonly droppedLive: number } {
     for (const [namespace, scope] of this.#scopes) {
@@ -121,7 +121,7 @@ export class HistoryDatabase {
     return { bytes, droppedLive };
   }
 
-  /** The namespace with the most markers pays, so that one tenant cannot displace the others. */
+  /** Evicts from the namespace with the most marker bytes, so that one tenant cannot displace the others. */
   #limitMarkers(): number {
     const all = this.scopes().map(({ markers }) => markers);
     let bytes = all.reduce((sum, markers) => sum + markers.bytes, 0);

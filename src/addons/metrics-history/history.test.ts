@@ -161,7 +161,7 @@ it('sums pods by workload and namespace, also after they are deleted', async () 
   ]);
 });
 
-it('counts restarts, and leaves a gap for an unusable answer', async () => {
+it('counts restarts, and leaves a gap for an invalid kubelet response', async () => {
   await runPod('one');
   await steps(2);
   for (const text of ['<html>', '{"pods":[null,{"podRef":1}],"node":{"cpu":{"usageNanoCores":1e300}}}']) {
@@ -221,7 +221,7 @@ it('shows a reader only its namespace, and warnings only with access to events',
   expect((await api(nodehistories).get('', 'a')).markers).toMatchObject([{ kind: 'Node', name: 'a' }]);
 });
 
-it('does not hand history to a new namespace of the same name', async () => {
+it('a recreated namespace does not inherit history', async () => {
   await runPod('one');
   await steps(1);
   await deletePod('one');
@@ -233,7 +233,7 @@ it('does not hand history to a new namespace of the same name', async () => {
   await expect(api(podhistories).get('shop', 'one')).rejects.toThrow('not found');
 });
 
-it('survives a restart without repeating markers, and a torn file', async () => {
+it('restores history after a restart without duplicate markers, also from a truncated file', async () => {
   await createReplicaSet('web-1', '1');
   await runPod('one', 'web-1');
   await warnOf('Pod', 'one');

@@ -25,7 +25,7 @@ function load(bytes: Buffer, uid = 'uid') {
   return { problem: decodeSnapshot(bytes, database), found: contents(database) };
 }
 
-it('round-trips', () => {
+it('decoding a snapshot restores the original contents', () => {
   expect(load(file)).toEqual({ problem: undefined, found: contents(original) });
 });
 
@@ -53,6 +53,6 @@ it('skips the history of an earlier namespace with the same name', () => {
   expect(load(file, 'other')).toEqual({ problem: undefined, found: [] });
 });
 
-it('names an unsupported version', () => {
+it('reports an unsupported format version', () => {
   expect(load(Buffer.from('skiff metrics history 2\n')).problem).toBe('format version 2 is not supported');
 });

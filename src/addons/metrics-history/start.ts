@@ -17,7 +17,7 @@ const SAVE_INTERVAL_MS = 300_000;
 /** A timer may fire a millisecond early. */
 const TIMER_SLACK_MS = 5;
 
-/** Does nothing until the cluster has a real node, so that a server with none, or with simulated ones, pays nothing. */
+/** Starts only once the cluster has a real node, so that it costs nothing without nodes or with only simulated ones. */
 export function startHistory(context: ServerAddonContext): Running {
   const { scrapeKubelet, informers, log } = context;
   const stopping = new AbortController();

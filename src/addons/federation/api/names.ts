@@ -60,6 +60,6 @@ const copyAnnotations = [
   PRESERVE_ANNOTATION,
 ];
 
-/** A user's annotations for a copy. The hub acts on its own, so only the hub may set them. */
+/** Strips the annotations that control the hub's handling of a copy, which only the hub may set. */
 export const withoutHubAnnotations = (annotations: object = {}): Record<string, unknown> =>
   Object.fromEntries(Object.entries(annotations).filter(([key]) => !copyAnnotations.includes(key)));

@@ -25,7 +25,7 @@ import { replicasOf, runsOnce } from '../templates/workload.ts';
 import { type CopySelection, describeCopy, type FoundCopy, withUnmanagedCopies } from './copies.ts';
 
 export interface AdoptOptions extends CopySelection {
-  /** Gets a line for each adopted copy. */
+  /** Called with an output line for each adopted copy. */
   report(line: string): void;
 }
 
@@ -102,7 +102,7 @@ async function adopt(hub: Client, copies: readonly FoundCopy[]): Promise<void> {
   await retryOnConflict(assign, { attempts: MAX_CONFLICTS, retryIf: isWriteRace });
 }
 
-/** Keeps a template that no policy selects where its copies are, with their replicas. */
+/** For a template that no policy selects: placement rules that keep its current clusters and replica counts. */
 function adoptionClaim(source: KubeObject, assignments: readonly Assignment[]): Claim {
   const staticWeightList = assignments.map(({ cluster, replicas }) => ({
     targetCluster: { clusterNames: [cluster] },

@@ -104,7 +104,7 @@ export async function withUnmanagedCopies<T>(
       }),
     );
     const all = (await Promise.all(lists)).flat();
-    // A Placement is stored before its copies, so reading them last cannot miss that of a new copy.
+    // A Placement is stored before its copies, so listing Placements last cannot miss that of a new copy.
     const stored = (await hub.resource(placements).list('').catch(unlessNotFound))?.items ?? [];
     const byKey = new Map(stored.map((placement) => [keyOfRef(placement.spec.template), placement]));
     const deletions = (await hub.resource(templatedeletions).list(HUB_NAMESPACE).catch(unlessNotFound))?.items ?? [];

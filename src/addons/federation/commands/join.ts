@@ -29,7 +29,7 @@ export interface JoinOptions extends MemberOptions {
   readonly config: ClientConfig;
   /** The ID of a lost hub, as in the member's namespace `skiff-hub-ID`, whose copies become this hub's. */
   readonly replaceHub?: string;
-  /** Gets notes for the user. */
+  /** Called with each note for the user. */
   report?(line: string): void;
   readonly clock?: Clock;
   /** Opens the connection to the member. Default: HTTPS. */

@@ -62,7 +62,7 @@ async function deleteCopies(hub: Client, member: Client, hubId: string, clock: C
   informers.start();
   await catalog.hasSynced.finally(() => informers.stop());
   const kinds = (await recordedKinds(hub)).filter((kind) => !containerKinds.has(kind)).map(parseTemplateKey);
-  // The hub may restore a copy until it has seen the member go, so only a pass that finds none ends this.
+  // The hub may recreate a copy until it observes that the member has left, so repeat until a pass finds none.
   for (let found = true; found; ) {
     found = false;
     await clock.sleep(200);

@@ -10,7 +10,7 @@ export interface PruneOptions extends CopySelection {
   readonly deleteVolumes?: boolean;
   /** Default: Background. */
   readonly propagationPolicy?: Cascade;
-  /** Gets a line for each copy. */
+  /** Called with an output line for each copy. */
   report(line: string): void;
 }
 

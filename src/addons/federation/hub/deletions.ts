@@ -9,7 +9,7 @@ import type { Removal } from '../members/removal.ts';
 
 /** How long the hub remembers where a deleted workload left its volumes. */
 const REMEMBER_MS = 30 * 24 * 3600 * 1000;
-/** For how many deleted workloads it does so. */
+/** Maximum number of deleted workloads whose volume locations are remembered. */
 const MAX_REMEMBERED = 2_000;
 
 interface Entry {

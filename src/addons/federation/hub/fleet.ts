@@ -30,7 +30,7 @@ import { Outages } from './outages.ts';
 export interface FleetListener {
   wanted(key: string, cluster: string): Wanted;
   plannedKeys(cluster: string): Iterable<string>;
-  /** Starts what else runs for each member. It is stopped with the member. */
+  /** Starts additional per-member components, which are stopped with the member. */
   attach(member: Member): Running;
   onProgress(key: string, member: Member): void;
   /** Members, or their labels, taints or health, have changed. */
@@ -64,7 +64,7 @@ export class Fleet implements Running {
     this.#secrets = informers.informer(secrets, { namespace: HUB_NAMESPACE, fieldSelector: `type=${SECRET_TYPE}` });
   }
 
-  /** Resolves when every member has been probed once, so that first decisions are not made on a part of them. */
+  /** Resolves when every member has been probed once, so that the first scheduling decisions consider all of them. */
   async start(): Promise<void> {
     await Promise.all([this.#profiles.hasSynced, this.#secrets.hasSynced]);
     const on = (enqueue: (object: KubeObject) => void) => ({ onAdd: enqueue, onUpdate: enqueue, onDelete: enqueue });
@@ -219,7 +219,7 @@ function hasNoReadyNode({ capacity }: Member): boolean {
   return nodes > 0 && readyNodes === 0;
 }
 
-/** Taints that cannot be read keep new workloads away, because that is what a taint is for. */
+/** An invalid taints annotation fails closed: it keeps new workloads off the cluster. */
 function readTaints(profile: ClusterProfile): { readonly taints: readonly Taint[]; readonly problem?: string } {
   try {
     return { taints: taintsOf(profile) };

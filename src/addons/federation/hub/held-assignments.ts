@@ -6,7 +6,7 @@ import type { Copy } from '../members/copies.ts';
 import { type Cluster, isSelected } from '../scheduling/eligibility.ts';
 import { replicasOf, runsOnce } from '../templates/workload.ts';
 
-/** What is known of where a template has run. */
+/** Evidence of the clusters in which a template has run. */
 export interface History {
   readonly kind: string;
   readonly template: KubeObject;
@@ -43,7 +43,7 @@ export function isUnconfirmed(history: History): boolean {
   return !recorded.some(({ cluster }) => running.includes(cluster));
 }
 
-/** Where a workload that does not move already is: by its Placement, else by its copies, else by its predecessor. */
+/** The current clusters of a pinned workload: from its Placement, else its copies, else its deleted predecessor. */
 export function heldAssignments(history: History): readonly Assignment[] {
   const { previous, predecessor, clusters, claim } = history;
   const recorded = renamed(previous?.assignments ?? [], clusters);
@@ -74,7 +74,7 @@ function renamed(assignments: readonly Assignment[], clusters: readonly Cluster[
   return assignments.map((one) => ({ ...one, cluster: nameOf(one) }));
 }
 
-/** Adds to new assignments what later decisions must know of them. */
+/** Adds to new assignments the fields that later scheduling decisions need. */
 export function recordedAssignments(
   history: History,
   assignments: readonly Assignment[],

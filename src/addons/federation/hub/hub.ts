@@ -70,7 +70,7 @@ async function start(context: HubContext, manager: ComponentManager): Promise<vo
       return wanted !== 'unknown' && 'action' in wanted && outdated.size > 0 ? 'unknown' : wanted;
     },
     plannedKeys: (cluster) => [...planner.keys(), ...services.keys(cluster)],
-    // The more a member has left to do, the more of its reports are combined into one status update.
+    // The longer a member's queue, the more of its reports are batched into one status update.
     onProgress: (key, { applier }) =>
       services.onProgress(key) || queue.addAfter(key, Math.min(50 + 10 * applier.queue.length, 10_000)),
     onClustersChanged() {

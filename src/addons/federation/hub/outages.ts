@@ -1,6 +1,6 @@
 import { type Cluster, type NOT_READY, UNREACHABLE } from '../scheduling/eligibility.ts';
 
-/** After the hub was cut off, members reconnect one by one. This long, the slower ones are not held against it. */
+/** Grace period for members to reconnect after the hub itself was partitioned. */
 const RECONNECT_GRACE_MS = 15_000;
 
 interface Outage {
@@ -10,8 +10,8 @@ interface Outage {
 }
 
 /**
- * Tells a member's outage from the hub's own. A member counts as lost only once another has answered a probe that
- * started later. Until then its toleration does not run.
+ * Distinguishes a member's outage from the hub's own. A member counts as lost only once another has answered a probe
+ * that started later. Until then its toleration period does not start.
  */
 export class Outages {
   readonly #outages = new Map<string, Outage | undefined>();

@@ -28,7 +28,7 @@ const isQuotaDenial = (error: unknown) =>
 const withoutDetails = (error: unknown) =>
   `${/(ValidatingAdmissionPolicy '[^']*'|admission webhook "[^"]*")/.exec(messageOf(error))?.[0] ?? 'the API server'} refused the Secret`;
 
-/** Passes what a namespaced override has made through the hub's admission policies and webhooks, as a dry run. */
+/** Dry-runs the result of a namespaced override through the hub's admission policies and webhooks. */
 export class OverrideAdmission {
   readonly #client: Client;
   readonly #requeue: (key: string, delayMs: number) => void;

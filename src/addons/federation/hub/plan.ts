@@ -42,7 +42,7 @@ export interface Plan extends Pick<Decision, 'reasons' | 'problem' | 'recheckAt'
 const MAY_HAVE_RUN =
   'the hub was restored, and it may have run since the backup; to run it, delete and create the template';
 
-/** Stands for the workloads of one policy in one namespace. Template keys never start with "@". */
+/** The key for the workloads of one policy in one namespace. Template keys never start with "@". */
 export const siblingGroup = (claim: Claim, namespace: string): string => `@${claim.policy}/${namespace}`;
 
 /** Decides where the copies of a template belong. */
@@ -51,13 +51,13 @@ export function plan(input: PlanInput): Plan {
   const ref = parseTemplateKey(key);
   const workload = isWorkload(kind, template);
   const rules = claim?.rules ?? {};
-  // An override, or a template that a restore has undone, can give the copies volumes that this one lacks.
+  // Copies can have volumes that this template lacks: from an override, or from a version lost in a restore.
   const withVolumes =
     hasVolumes(kind, template) ||
     clusters.some(({ name }) => input.copy(name)?.hasVolumes) ||
     (previous?.hasVolumes === true && input.unlisted.length > 0);
   const pinned = runsOnce(kind) || (withVolumes && !claim?.moveVolumes);
-  // Where a policy picks some of its clusters, its other objects go where its workloads went.
+  // If a policy picks a subset of its clusters, its non-workload objects follow its workloads.
   const follows =
     !workload &&
     !pinned &&

@@ -55,7 +55,7 @@ export class Planner {
   readonly #admission: OverrideAdmission;
   /** Clusters to withdraw an object from when it is next planned. A crash loses them, and the copies are then kept. */
   readonly #withdrawals = new Map<string, Map<string, 'Withdraw' | 'Release'>>();
-  /** What is left of Placements that users have deleted, until their successors are stored. */
+  /** State kept from Placements that users have deleted, until their replacements are stored. */
   readonly #resets = new Map<string, Placement['spec']>();
   /** The policies of those Placements, so that deleting one does not free a template from a cluster-wide policy. */
   readonly #resetPolicies = new Map<string, string>();
@@ -140,7 +140,7 @@ export class Planner {
     return true;
   }
 
-  /** Takes a workload's dependencies out of a cluster that the user has taken it out of. */
+  /** Withdraws a workload's dependencies from a cluster from which the user has removed the workload. */
   #withdraw({ dependencies = [], claim }: Placement['spec'], cluster: string, action: 'Withdraw' | 'Release'): void {
     for (const key of dependencies.filter((one) => this.#options.placements.get(one))) {
       const actions = getOrCreate(this.#withdrawals, key, () => new Map<string, 'Withdraw' | 'Release'>());
@@ -350,7 +350,7 @@ export class Planner {
     await within(clock, PROBE_TIMEOUT_MS, Promise.allSettled(members.map(({ capacity }) => capacity.trackUsage())));
   }
 
-  /** Tells the members, and the objects that follow this one, of new targets. */
+  /** Notifies the members, and the objects that follow this one, of new targets. */
   #publish(
     key: string,
     targets: ReadonlyMap<string, Rendered> | undefined,

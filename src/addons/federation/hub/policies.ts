@@ -54,7 +54,7 @@ export class Policies {
     this.#override = [informers.informer(overridepolicies), informers.informer(clusteroverridepolicies)] as const;
   }
 
-  /** Calls `listener` for every policy, and then for every change. Returns functions that stop that. */
+  /** Calls `listener` for every policy, and then for every change. Returns unsubscribe functions. */
   async watch(
     listener: (policy: PropagationPolicy | OverridePolicy, deleted: boolean) => void,
   ): Promise<readonly (() => void)[]> {
@@ -69,7 +69,7 @@ export class Policies {
     return informers.map((informer) => informer.addHandler(handler));
   }
 
-  /** Those that can apply in a namespace; with undefined, all. */
+  /** The policies that can apply in a namespace; all policies if it is undefined. */
   propagation(namespace: string | undefined): readonly PropagationPolicy[] {
     const [local, global] = this.#propagation;
     return [...(namespace === '' ? [] : local.store.list(namespace)), ...global.store.list()];

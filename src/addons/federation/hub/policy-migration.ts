@@ -19,7 +19,7 @@ import { kindKey, parseTemplateKey } from '../api/names.ts';
 
 type Resource = Pick<ResourceType, 'group' | 'resource'>;
 
-/** How often a write is repeated while the API server still prunes by the previous CRD. */
+/** Maximum write attempts while the API server still prunes fields by the previous CRD schema. */
 const SCHEMA_ATTEMPTS = 100;
 
 const covers = ({ apiGroups, resources, verbs }: PolicyRule, { group, resource }: Resource, verb: string) =>
@@ -28,8 +28,8 @@ const covers = ({ apiGroups, resources, verbs }: PolicyRule, { group, resource }
   );
 
 /**
- * An earlier release recorded no author, so each of its policies gets the kinds that everyone may write who could have
- * written it. In a namespace without tenants that is every kind.
+ * An earlier release recorded no policy author, so each of its policies is authorized for the kinds that all of its
+ * possible authors may write. In a namespace without tenants that is every kind.
  */
 export async function migratePolicies(client: Client, clock: Clock, catalog: ResourceCatalog): Promise<void> {
   const types: readonly ResourceType<FederationPolicy>[] = [propagationpolicies, overridepolicies];

@@ -45,7 +45,7 @@ export function reportOf(
   return {
     cluster,
     wanted: replicas === undefined ? 1 : Math.max(0, replicas - draining),
-    // A controller that has not reported yet has not seen the replicas either.
+    // Without an observedGeneration, the member's controller has not seen the replicas yet.
     current: applied && (observed === undefined ? replicas === undefined : observed >= (copy?.generation ?? 0)),
     applied: applied || (target.finished && !copy),
     status,

@@ -42,7 +42,7 @@ export interface ApplierOptions {
   onProgress(key: string): void;
 }
 
-/** No object has it. An apply with it creates the object, or fails with a conflict if there is one. */
+/** A resourceVersion that no object has. An apply with it creates the object, or conflicts if one exists. */
 const CREATE_ONLY = String(Number.MAX_SAFE_INTEGER);
 /** How long the watch may take to show the hub's own write. */
 const CACHE_LAG_MS = 5_000;
@@ -83,7 +83,7 @@ export class Applier implements Running {
     });
   }
 
-  /** Whether the copy has the target's content, and if not, what stands in the way. */
+  /** Whether the copy has the target's content, and if not, the error that prevents it. */
   progress(key: string, target: Target): { readonly applied: boolean; readonly problem: string | undefined } {
     const last = this.#applied.get(key);
     const applied = last?.hash === target.hash && last.content === this.#options.copies.get(key)?.content;
@@ -170,12 +170,12 @@ export class Applier implements Running {
     if (!copies.get(key)) this.queue.addAfter(key, CACHE_LAG_MS);
   }
 
-  /** The copy has left the cache, so a missing one is no longer explained by lag. */
+  /** Call when the copy leaves the cache, so that its absence is no longer treated as cache lag. */
   forget(key: string): void {
     this.#applied.delete(key);
   }
 
-  /** Takes one step. The watch event that follows leads to the next, or to the confirmation. */
+  /** Performs one removal step. The resulting watch event triggers the next step, or the confirmation. */
   async #remove(key: string, type: ResourceType, removal: Removal): Promise<void> {
     const { client, copies, hubId } = this.#options;
     const { namespace, name } = parseTemplateKey(key);

@@ -8,8 +8,8 @@ import type { Copy } from './copies.ts';
 const FIELD = 'persistentVolumeClaimRetentionPolicy';
 
 /**
- * Whether a StatefulSet's `whenScaled: Delete` must be held back. It is meant for the user's own scale-down, not for
- * replicas that a move, an override or a restored template takes away, so it returns once their pods are gone.
+ * Whether a StatefulSet's `whenScaled: Delete` must be suspended. It is meant for the user's own scale-down, not for
+ * replicas removed by a move, an override or a restored template, so it is restored only once their pods are gone.
  */
 export function mustRetainClaims({ manifest, scaledFrom = 0 }: Target, copy: Copy | undefined): boolean {
   if (valueAt(manifest, 'spec', FIELD, 'whenScaled') !== 'Delete') return false;
@@ -18,7 +18,7 @@ export function mustRetainClaims({ manifest, scaledFrom = 0 }: Target, copy: Cop
   if (!copy.retention) return false;
   const { replicas = 0, generation = 0, status } = copy;
   const annotations = objectAt(manifest, 'metadata', 'annotations');
-  // A restored backup can hold a scale-down that the copy has long been through.
+  // A restored backup can contain a scale-down that the copy completed long ago.
   const isBehind =
     copy.templateUid === annotations?.[TEMPLATE_UID_ANNOTATION] &&
     copy.templateGeneration < Number(annotations?.[TEMPLATE_GENERATION_ANNOTATION]);

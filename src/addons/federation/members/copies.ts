@@ -108,7 +108,7 @@ export class Copies {
     this.#use(this.#open(type));
   }
 
-  /** Lists every kind again. After an outage the cache must not vouch for replicas that are long gone. */
+  /** Relists every kind. After an outage the cache may still report replicas that no longer exist. */
   async refresh(): Promise<void> {
     await Promise.all(
       [...this.#watches.values()].map(async ({ type }) => {
@@ -125,7 +125,7 @@ export class Copies {
     this.#stale = { until: this.#options.clock.now() + STALE_STATUS_MS, uids };
   }
 
-  /** From when on the status of a copy can be trusted. */
+  /** The time from which the status of a copy can be trusted. */
   trustedFrom({ uid }: Copy): number {
     return this.#stale.uids.has(uid) ? this.#stale.until : 0;
   }

@@ -69,7 +69,7 @@ export class MemberNamespaces {
       const namespace = await (cached() ? this.#api.get('', name) : this.#create(name, wanted));
       const summary = summaryOf(namespace);
       if (isSettled(summary)) return;
-      // The precondition keeps a level that is set meanwhile.
+      // The resourceVersion precondition avoids overwriting a level that is set concurrently.
       const metadata = { resourceVersion: namespace.metadata.resourceVersion, ...tightened(wanted, summary.minimums) };
       await this.#api.patch('', name, { type: 'merge', body: { metadata } }, { fieldManager: FIELD_MANAGER });
     });

@@ -20,7 +20,7 @@ function namespace(standard: string, foreign: readonly string[], annotations = {
 }
 
 test.each([
-  // In the member, the labels that somebody else set, on the hub, result.
+  // Columns: the member's level, the labels owned by another field manager, the hub's level, the result.
   ['restricted:latest', [], 'privileged:v1.20', 'privileged:v1.20'],
   ['restricted:latest', [LEVEL], 'baseline:v1.20', 'restricted:latest'],
   ['restricted:v1.30', [LEVEL, VERSION], 'baseline:latest', 'restricted:v1.30'],
@@ -29,9 +29,12 @@ test.each([
   ['baseline', [LEVEL], 'baseline:v1.9', 'baseline:latest'],
   ['privileged:latest', [LEVEL], 'baseline:latest', 'baseline:latest'],
   ['misspelled:latest', [LEVEL], 'baseline:latest', 'restricted:latest'],
-])('%s with the foreign labels %j and %s on the hub becomes %s', (current, foreign, wanted, result) => {
-  expect(tightened(labelsOf(wanted), minimumsOf(namespace(current, foreign))).labels).toEqual(labelsOf(result));
-});
+])(
+  "merges the member's level %s (labels of other managers: %j) and the hub's %s into %s",
+  (current, foreign, wanted, result) => {
+    expect(tightened(labelsOf(wanted), minimumsOf(namespace(current, foreign))).labels).toEqual(labelsOf(result));
+  },
+);
 
 test('a level that the hub has tightened returns only to what the member had set', () => {
   const { annotations } = tightened(labelsOf('restricted:latest'), minimumsOf(namespace('baseline:latest', [LEVEL])));
@@ -41,7 +44,7 @@ test('a level that the hub has tightened returns only to what the member had set
   expect(withMinimums({ a: 'b' }, minimums).labels).toEqual({ a: 'b', ...labelsOf('baseline:latest') });
 });
 
-test("without managedFields, a level is the member's", () => {
+test("without managedFields, an existing level counts as the member's minimum", () => {
   const { metadata, ...rest } = namespace('restricted:latest', []);
   expect(minimumsOf({ ...rest, metadata: { ...metadata, managedFields: undefined } })).toEqual({
     enforce: { level: 'restricted', version: 'latest' },

@@ -29,6 +29,6 @@ test.for<[string, object, Removal, string | undefined]>([
   ['example.test/Rollout', { spec: { replicas: 1 } }, move, 'stop'],
   ['example.test/Database', { spec: { replicas: 1, storage: {} } }, move, undefined],
   ['example.test/Bucket', {}, { action: 'Withdraw' }, undefined],
-])('%s %j, %j: %s', ([key, content, removal, expected]) => {
+])('for a copy of %s %j, the removal %j selects the step %s', ([key, content, removal, expected]) => {
   expect(step(key, content, removal)).toBe(expected);
 });

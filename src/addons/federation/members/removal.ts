@@ -11,7 +11,7 @@ export interface Removal {
   readonly propagationPolicy?: Cascade;
   readonly preserve?: boolean;
   readonly moveVolumes?: boolean;
-  /** Called once the member has been seen to need nothing further. */
+  /** Called once the removal is confirmed complete in the member. */
   done?(): void;
 }
 

@@ -4,7 +4,7 @@ import { shareOf } from './schedule.ts';
 export interface Observed {
   /** Ready replicas in a cluster; 0 where that is not known. */
   ready(cluster: string): number;
-  /** False for a cluster that is unreachable or has left, whose replicas serve nobody. */
+  /** False for a cluster that is unreachable or has left: its replicas count as not serving. */
   isServing(cluster: string): boolean;
 }
 

@@ -49,7 +49,7 @@ export function standingOf(cluster: Cluster, rules: PlacementRules, now: number,
   const tolerationOf = (taint: Taint) => rules.clusterTolerations?.find((toleration) => tolerates(toleration, taint));
   const timed = (reason: string, since: number, toleration: Toleration | undefined): Standing => {
     const seconds = toleration ? (toleration.tolerationSeconds ?? Number.POSITIVE_INFINITY) : undefined;
-    // A Date cannot hold every int64, and 68 years are as good as for ever.
+    // A Date cannot hold every int64, so 2^31 seconds (68 years) or more count as infinite.
     const until = seconds === undefined ? now : seconds < 2 ** 31 ? since + seconds * 1000 : Number.POSITIVE_INFINITY;
     return until <= now || failedOver ? { state: 'evicted', reason } : { state: 'kept', reason, until };
   };

@@ -98,7 +98,7 @@ describe('schedule', () => {
     ).toEqual({ a: 5, b: 5 });
   });
 
-  test('rules that match no cluster move nothing', () => {
+  test('keeps the current placement if the rules match no cluster', () => {
     const previous = { ...run(equal, 4, [a, b]), rules: equal };
     expect(run({ clusterAffinity: { clusterNames: ['typo'] } }, 4, [a, b], undefined, { previous })).toMatchObject({
       shares: { a: 2, b: 2 },

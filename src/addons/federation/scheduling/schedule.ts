@@ -14,11 +14,13 @@ export interface Request {
    * Undefined for objects that go to every selected cluster.
    */
   readonly replicas: number | undefined;
-  /** It has volumes or runs once, so it stays in the clusters that it has, even in one that has left. */
+  /** The workload has volumes or runs once, so it stays assigned to its clusters, even one that has left. */
   readonly pinned: boolean;
   /** Once placed, it gets no further cluster. */
   readonly runsOnce?: boolean;
-  /** Break ties: `selection` among clusters, equal for a policy's objects; `remainder` among odd replicas. */
+  /**
+   * Tie-break seeds: `selection` for clusters, equal for all of a policy's objects; `remainder` for leftover replicas.
+   */
   readonly seeds: { readonly selection: string; readonly remainder: string };
   readonly clusters: readonly Cluster[];
   /** How many more replicas fit into a cluster. */

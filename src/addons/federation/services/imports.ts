@@ -23,7 +23,7 @@ import { type Export, isHeadless, type Merged, type Port, portsOf } from './merg
 
 const digest = (text: string) => hash('sha256', text).slice(0, 10);
 
-/** Starts the names of the Service and the EndpointSlices behind an import. */
+/** The name prefix of the Service and the EndpointSlices behind an import. */
 export const derivedPrefix = (service: string): string => `derived-${digest(service)}`;
 export const DERIVED_NAME = /^derived-[0-9a-f]{10}/;
 
@@ -135,7 +135,7 @@ export function importTargets(options: ImportOptions): ReadonlyMap<string, Targe
       {
         metadata: { labels },
         addressType: slice.addressType,
-        // Another cluster's node and pod names mean nothing here, or something else.
+        // Node and pod names from another cluster are meaningless here, or could match unrelated objects.
         endpoints: (slice.endpoints ?? []).map(({ nodeName, targetRef, hints, ...endpoint }) => ({
           ...endpoint,
           ...(isLocal ? { nodeName, targetRef, hints } : hints?.forZones && { hints: { forZones: hints.forZones } }),

@@ -14,7 +14,7 @@ export const configKinds: ReadonlySet<string> = new Set(['/ConfigMap', '/Secret'
 const dottedBuiltInGroup =
   /^(admissionregistration|apiregistration|certificates|coordination|discovery|flowcontrol\.apiserver|networking|gateway\.networking|node|rbac\.authorization|resource|scheduling|storage)\.k8s\.io$|^multicluster\.x-k8s\.io$/;
 
-/** The hub knows what deleting an object of this kind does. An operator may delete data with a custom resource. */
+/** Deleting a built-in kind has known effects, while deleting a custom resource may make its operator delete data. */
 export function isBuiltIn(kind: string): boolean {
   const { group } = parseTemplateKey(kind);
   return !group.includes('.') || dottedBuiltInGroup.test(group);

@@ -21,7 +21,7 @@ test.each<[string, ImageOverrider, string]>([
   expect(override('/Pod', pod({ image }), { imageOverrider: [overrider] })).toEqual(pod({ image: expected }));
 });
 
-test('changes arguments, labels and any field, and leaves its input alone', () => {
+test('overrides command, args, labels and arbitrary fields without mutating its input', () => {
   const original = pod({ args: ['-x', '-y'] });
   const result = override('/Pod', original, {
     commandOverrider: [{ containerName: 'c', operator: 'add', value: ['sh'] }],

@@ -9,7 +9,7 @@ import { applyJsonPatch } from '../../../schema/patch/json-patch.ts';
 import { objectAt, objectsAt } from './json-path.ts';
 import { podTemplateOf } from './workload.ts';
 
-/** In steps: reading or writing one value, or four characters. */
+/** Cost limit per rule. A step is reading or writing one value, or four characters. */
 const MAX_RULE_STEPS = 500_000;
 const CONTAINER_STEPS = 16;
 
@@ -17,7 +17,7 @@ type Spend = (steps: number) => void;
 
 /** The manifest after one rule's overriders. The input is not changed. Throws if one does not fit the object. */
 export function override(kind: string, original: JsonObject, overriders: Overriders): JsonObject {
-  // Overriders multiply with containers, so a small rule could make gigabytes.
+  // Overriders apply to each container, so a small rule could produce gigabytes.
   let left = MAX_RULE_STEPS;
   const spend: Spend = (steps) => {
     left -= steps;

@@ -4,7 +4,7 @@ import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { cloneJson, isJsonObject, type JsonObject } from '../../../schema/json/json.ts';
 import { objectAt, objectsAt, valueAt } from './json-path.ts';
 
-/** Annotations that clients and controllers on the hub keep for themselves. */
+/** Annotations of the hub's clients and controllers, which are not propagated. */
 const localAnnotation =
   /^(kubectl\.kubernetes\.io\/last-applied-configuration$|deployment\.kubernetes\.io\/|deprecated\.daemonset\.|(pv|volume|volume\.beta)\.kubernetes\.io\/(bind-|bound-|selected-node|storage-provisioner))/;
 
@@ -51,7 +51,7 @@ const localFields: Readonly<Record<string, (spec: JsonObject, template: KubeObje
     drop(spec, ...unspecified(template, 'storageClassName'), ...(isBoundByHub(template) ? ['volumeName'] : []));
   },
   '/PersistentVolume'(spec, template) {
-    // With the UID of the hub's claim, the member would take the volume for released, and reclaim it.
+    // With the UID of the hub's claim, the member would consider the volume Released, and reclaim it.
     if (isBoundByHub(template)) drop(spec, 'claimRef');
     else drop(objectAt(spec, 'claimRef'), 'uid', 'resourceVersion');
   },

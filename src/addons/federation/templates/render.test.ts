@@ -24,7 +24,7 @@ const set = (path: string, value: unknown) => ({
 });
 const long = 'x'.repeat(1_000_000);
 
-test('an override cannot make a Secret that is never propagated', async () => {
+test('an override cannot change a Secret to a type that is never propagated', async () => {
   expect(await problemOf('Secret', {}, [set('/type', 'kubernetes.io/tls')])).toBeUndefined();
   expect(await problemOf('Secret', {}, [set('/type', 'kubernetes.io/service-account-token')])).toBe(
     'OverridePolicy x may not make a Secret of this type',
@@ -35,7 +35,7 @@ test.each<Overriders>([
   { imageOverrider: [{ component: 'Tag', operator: 'add', value: long }] },
   { imageOverrider: times(256, { component: 'Tag', operator: 'remove' }) },
   { argsOverrider: [{ containerName: 'c', operator: 'add', value: [long] }] },
-])('stops a rule whose work multiplies with the containers (%#)', async (overriders) => {
+])('rejects a rule that exceeds the cost limit on a pod with many containers (%#)', async (overriders) => {
   const spec = { containers: times(1_000, { name: 'c', image: 'app' }) };
   expect(await problemOf('Pod', { spec }, [{ overriders }])).toContain('a rule changes too much');
 });

@@ -31,7 +31,7 @@ export interface Target {
   readonly podSecurity?: Policy['enforce'];
   /** For an object whose status the hub maintains. */
   readonly status?: JsonObject;
-  /** Changes with any of the above. */
+  /** A hash of the fields above. */
   readonly hash: string;
   /** A Job or Pod that has run: a missing copy is not created again. */
   readonly finished: boolean;
@@ -59,7 +59,7 @@ export interface RenderOptions {
 const baseline = { level: 'baseline', version: 'latest' } as const;
 const podSecurityDefaults: Policy = { enforce: baseline, audit: baseline, warn: baseline };
 
-/** For one copy. */
+/** Maximum number of override rules for one copy. */
 const MAX_RULES = 1_000;
 /** Values that the overrides of one copy may read: the size of the object, once for each rule that applies. */
 const MAX_OVERRIDE_VALUES = 2_000_000;
@@ -70,7 +70,7 @@ type Rule = NonNullable<OverridePolicy['spec']['overrideRules']>[number] & { rea
 
 const sourceOf = ({ kind, metadata }: OverridePolicy) => `${kind} ${metadata.name}`;
 
-/** What no override may do, because the hub checked the template and not the copy. */
+/** Why an override's result is forbidden: the hub authorized the template, not the changed copy. */
 function forbiddenChange(kind: string, template: KubeObject, manifest: JsonObject): string | undefined {
   const fixed = [['apiVersion'], ['kind'], ['metadata', 'name'], ['metadata', 'namespace']];
   const changed = fixed.find((path) => valueAt(manifest, ...path) !== valueAt(template, ...path));
@@ -94,10 +94,10 @@ export function renderer(
     let read = 0;
     for (const { policy, overriders } of matching) {
       const source = sourceOf(policy);
-      // The API server checks these for privilege escalation, which the right to write them does not permit.
+      // RBAC objects need the API server's escalation check, which permission to write them does not replace.
       if (policy.metadata.namespace && isRbacKind(kind))
         return { problem: `${source} may not change a ${template.kind}; use a ClusterOverridePolicy` };
-      // Each pass over a large object takes a time slice of its own.
+      // Each pass over a large object may yield to the event loop.
       const { plaintext, ...others } = overriders;
       try {
         for (const part of [others, { plaintext }]) {

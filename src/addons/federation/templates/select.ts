@@ -61,7 +61,7 @@ export function isLocal(kind: string, object: KubeObject): boolean {
   return (kind === '/ConfigMap' && name === 'kube-root-ca.crt') || (kind === '/ServiceAccount' && name === 'default');
 }
 
-/** A namespaced policy reaches only its namespace, and there only the kinds that its author may write. */
+/** A namespaced policy applies only to its namespace, and only to the kinds that its author may write. */
 const reaches = (policy: FederationPolicy, kind: string, { metadata }: KubeObject) =>
   (policy.metadata.namespace ?? metadata.namespace) === metadata.namespace && isAuthorized(policy, kind);
 
@@ -129,7 +129,7 @@ export async function claimOf(
   if (!winner) return undefined;
   const { spec, metadata } = winner.policy;
   const propagateDeps = spec.propagateDeps ?? true;
-  // A ServiceAccount would bring its image pull Secrets.
+  // Propagating a ServiceAccount also propagates its image pull Secrets, so it needs permission for those.
   const withheld = DEPENDENCY_KINDS.filter(
     (one) =>
       !isAuthorized(winner.policy, one) || (one === '/ServiceAccount' && !isAuthorized(winner.policy, '/Secret')),
@@ -157,7 +157,7 @@ export async function overridesOf(
   const rankOf = (policy: OverridePolicy) => {
     const selects = Boolean(policy.spec.resourceSelectors?.length);
     if (isNamespaced(policy) && isRestriction(kind)) {
-      // A policy for everything in the namespace is not aimed at quotas and RBAC objects.
+      // A policy without selectors does not apply to quotas and RBAC objects.
       const isAimed = selects || kind === 'networking.k8s.io/NetworkPolicy';
       if (!isAimed || isClusterWide(claim?.policy)) return 0;
     }

@@ -142,7 +142,7 @@ function deploymentConditions(reports: readonly Report[]): readonly JsonObject[]
   });
 }
 
-/** The API server checks a Job's status for consistency, so a finished one takes a member's status whole. */
+/** The API server validates a Job's status for consistency, so a finished Job takes one member's whole status. */
 function jobStatus(
   template: KubeObject,
   reports: readonly Report[],

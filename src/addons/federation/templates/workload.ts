@@ -17,17 +17,17 @@ const podTemplates: ReadonlyMap<string, readonly string[]> = new Map([
   ['batch/CronJob', ['spec', 'jobTemplate', 'spec', 'template']],
 ]);
 
-/** A second copy would repeat the work. */
+/** Kinds that run to completion, for which a second copy would repeat the work. */
 export const runsOnce = (kind: string): boolean => kind === 'batch/Job' || kind === '/Pod';
 
-/** For a Job or Pod. */
+/** Whether a Job or Pod has succeeded or failed. */
 export const isFinished = (object: unknown): boolean =>
   ['Succeeded', 'Failed'].some((phase) => valueAt(object, 'status', 'phase') === phase) ||
   objectsAt(object, 'status', 'conditions').some(
     ({ type, status }) => (type === 'Complete' || type === 'Failed') && status === 'True',
   );
 
-/** Also of custom resources that follow the convention. */
+/** `spec.replicas`, also of custom resources that follow the convention. */
 export const replicasOf = (object: unknown): number | undefined => numberAt(object, 'spec', 'replicas');
 
 export const isWorkload = (kind: string, object: KubeObject): boolean =>

@@ -49,11 +49,11 @@ export interface BatchStatus {
   readonly phase: BatchPhase;
   readonly progress?: string;
   readonly message?: string;
-  /** Counts of inputs. */
+  /** This and the next two fields count inputs. */
   readonly validated?: number;
   readonly failed?: number;
   readonly disputed?: number;
-  /** Tasks. */
+  /** Number of running tasks. */
   readonly running?: number;
   readonly accounts?: readonly AccountScore[];
   readonly recentErrors?: readonly TaskError[];

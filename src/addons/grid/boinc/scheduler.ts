@@ -13,7 +13,7 @@ import { element, fields, type Xml } from './xml.ts';
 export const PROJECT_NAME = 'Skiff grid';
 const MAX_TASKS_PER_ACCOUNT = 1024;
 const MAX_TASKS_PER_REPLY = 64;
-/** Without these, a client that got no work waits for up to a day. Seconds. */
+/** Poll intervals in seconds. Without them, a client that got no work waits for up to a day. */
 const POLL = { waiting: 10, other: 60 };
 
 const message = (text: string, priority: 'low' | 'notice'): Xml => ({

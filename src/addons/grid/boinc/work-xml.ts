@@ -11,7 +11,7 @@ export interface Dispatch extends Assignment {
   readonly program: string;
 }
 
-/** Every host is said to have this speed, which turns BOINC's operation counts into seconds. */
+/** The speed assumed for every host, which converts BOINC's operation counts into seconds. */
 const FLOPS = 1e9;
 const VERSION = 100;
 

@@ -36,13 +36,13 @@ function start(
   return { read, request, ended: once(child, 'close').then(([code]) => ({ code, stderr })) };
 }
 
-/** The letter of ps: S sleeping, T stopped, Z or nothing ended. */
+/** The process state as in ps: S is sleeping, T stopped, and Z a zombie or gone. */
 const stateOf = (pid: string) =>
   existsSync(`/proc/${pid}`) ? /\) (\w)/.exec(readFileSync(`/proc/${pid}/stat`, 'utf8'))?.[1] : 'Z';
 const shells = [['sh'], ['bash'], ['busybox', 'sh']].filter(([name = '']) => findProgram(name));
 
 describe.concurrent.for(shells)('under %s', (shell) => {
-  test('passes the input and the arguments as they are, and marks the end', async ({ onTestFinished }) => {
+  test('passes input and arguments unchanged, and writes boinc_finish_called', async ({ onTestFinished }) => {
     const args = ["it's", '$(touch x) `y`', 'a\nb', ''];
     const { read, ended } = start(shell, 'cat; printf "[%s]" "$@"', args, onTestFinished);
     expect(await ended).toEqual({ code: 0, stderr: '' });

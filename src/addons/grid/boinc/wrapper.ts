@@ -1,9 +1,9 @@
 const quote = (text: string) => `'${text.replaceAll("'", `'\\''`)}'`;
 
 /**
- * The main program of a task, which stands in for BOINC's library. It runs ./program in work/, writes the file that
- * tells the client of a regular end, and obeys the client's requests to suspend, resume and quit. Those arrive in the
- * first 1,024 bytes of boinc_mmap_file: a flag byte, which the receiver clears, and the text.
+ * The main program of a task, which replaces BOINC's library. It runs ./program in work/, writes the file that signals
+ * a normal exit to the client, and handles the client's requests to suspend, resume and quit. Those arrive in the first
+ * 1,024 bytes of boinc_mmap_file: a flag byte, which the receiver clears, and the text.
  */
 export const wrapperScript = (args: readonly string[]): string => `#!/bin/sh
 chmod +x program

@@ -49,7 +49,7 @@ test('finds inputs in subfolders and behind symlinks, and counts hidden names', 
   expect(() => findInputs(dir)).toThrow('not a regular file');
 });
 
-test('refuses a folder without inputs, and names that could not be written back', () => {
+test('rejects an empty or missing input folder, and names with control characters or invalid UTF-8', () => {
   expect(() => findInputs(folder({}))).toThrow('has no files');
   expect(() => findInputs(join(root, 'absent'))).toThrow('not a folder');
   expect(() => findInputs(folder({ 'a\nb': '' }))).toThrow('control character');

@@ -71,7 +71,7 @@ export async function submitBatch(client: Client, submission: Submission): Promi
     }
     return { batch, job: image && (await createWorkers(client, batch, image, false)) };
   } catch (error) {
-    // The first error is the one to report. A batch that stays says in its status what to do.
+    // Report the original error. If the deletion fails too, the Batch's status says what to do.
     await api.delete(namespace, name, { preconditions: { uid: batch.metadata.uid } }).catch(() => {});
     throw error;
   }

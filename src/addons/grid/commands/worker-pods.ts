@@ -9,7 +9,7 @@ import { IDLE_PRIORITY } from '../api/names.ts';
 import { ANY_PLATFORM } from '../api/platforms.ts';
 import { EXIT, WORKER_SCRIPT } from './worker-script.ts';
 
-/** For the shell and curl. */
+/** Memory for the shell and curl. */
 const OVERHEAD_BYTES = 32 * 2 ** 20;
 const NOBODY = 65_534;
 

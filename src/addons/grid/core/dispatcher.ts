@@ -76,7 +76,7 @@ export class Dispatcher implements LedgerObserver {
     return undefined;
   }
 
-  /** A broken host must not use up a unit's failures while another account could still try it. */
+  /** A broken host must not exhaust a unit's maxFailures while another account could still try it. */
   #retry(account: string, { retries }: Position, now: number): number | undefined {
     const ledger = this.#ledger;
     for (const unit of retries) {

@@ -65,7 +65,10 @@ const steps = fc.array(step, { maxLength: 150, size: 'max' });
 const rules = (maxFailures: fc.Arbitrary<number>) =>
   fc.record({ units: fc.integer({ min: 1, max: 8 }), quorum: fc.integer({ min: 2, max: 4 }), maxFailures });
 
-/** Liars collude, but are fewer than a quorum. Tasks are picked among all ever sent, so reports come late and twice. */
+/**
+ * Dishonest accounts collude, but are fewer than a quorum. Tasks are picked among all ever sent, so reports can be late
+ * or duplicated.
+ */
 function play(
   world: World,
   script: readonly (typeof step extends fc.Arbitrary<infer T> ? T : never)[],
@@ -106,7 +109,7 @@ test('no unit has two live tasks of one account, or more tasks than its limits a
   );
 });
 
-test('whatever happened before, honest accounts finish every unit with the right answer', () => {
+test('honest accounts finish every unit with the right answer after any sequence of events', () => {
   fc.assert(
     fc.property(rules(fc.constant(200)), steps, (given, script) => {
       const world = new World(given);
@@ -155,7 +158,7 @@ test('a program that always fails ends the batch, with any number of accounts', 
   );
 });
 
-test('a broken account is slowed down, and cannot fail units that an active account has yet to try', () => {
+test('throttles a failing account, which cannot fail units that an active account has not tried', () => {
   const world = new World({ units: 50, quorum: 1, maxFailures: 2 });
   const slow = world.ask('honest');
   const breakAll = () => {

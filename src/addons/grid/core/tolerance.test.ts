@@ -26,7 +26,7 @@ test.each([
   ['1e308', '1e999', false],
   ['1e308', 'Infinity', false],
   ['1', 'nan', false],
-])('%j and %j within 0.1 %%: %s', (left, right, expected) => {
+])('compares %j and %j with a relative tolerance of 0.1 %%: %s', (left, right, expected) => {
   expect([agree(left, right, 1e-3), agree(right, left, 1e-3)]).toEqual([expected, expected]);
 });
 
@@ -34,7 +34,7 @@ test('an absolute tolerance covers numbers near zero', () => {
   expect([agree('0', '-1e-10', 0, 1e-9), agree('0', '1e-8', 0, 1e-9)]).toEqual([true, false]);
 });
 
-test('rounding errors agree, and one number outside the tolerance does not', () => {
+test('accepts rounding differences, and rejects a single number outside the tolerance', () => {
   const numbers = fc.array(fc.double({ min: 1e-200, max: 1e200, noNaN: true }), { minLength: 1, maxLength: 20 });
   fc.assert(
     fc.property(numbers, fc.nat(), fc.constantFrom(' ', ',', '\n'), (values, pick, separator) => {

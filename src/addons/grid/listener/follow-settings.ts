@@ -8,7 +8,7 @@ import { NAMESPACE, SETTINGS_CONFIG_MAP, TLS_SECRET } from '../api/names.ts';
 import type { Listener } from './listener.ts';
 import { readSettings, type Settings } from './settings.ts';
 
-/** For the server's address, the certificate's age and a port that was taken. */
+/** Interval for rechecking the server's address, the certificate's age and a port that was in use. */
 const RECHECK_MS = 10_000;
 const name = 'grid-listener';
 

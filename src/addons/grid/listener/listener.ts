@@ -61,7 +61,7 @@ class Port {
   }
 }
 
-/** HTTPS for everybody, and plain HTTP on loopback only. */
+/** Serves HTTPS on the bind address, and plain HTTP on loopback only. */
 export class Listener implements Addresses {
   /** Why the current settings are not in effect. */
   problem: string | undefined;

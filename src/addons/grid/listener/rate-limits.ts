@@ -12,7 +12,7 @@ const TRACKED = 20_000;
 
 const slowDown = () => new HttpError(503, 'too many requests; try again later');
 
-/** Requests with credentials are counted by account, so strangers behind the same NAT cannot lock a volunteer out. */
+/** Authenticated requests are limited per account, so other clients behind the same NAT cannot lock a volunteer out. */
 export class RateLimits {
   readonly #clock: Clock;
   readonly #addresses = new LruMap<string, TokenBucket>(TRACKED);

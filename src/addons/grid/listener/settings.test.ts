@@ -20,4 +20,4 @@ test.each([
   [{ url: 'grid.example.org' }, 'url must be https://HOST'],
   [{ url: 'https://grid.example.org/project' }, 'without a path'],
   [{ url: 'https://user:secret@grid.example.org' }, 'url must be https://HOST'],
-])('refuses %j', (data, message) => expect(() => read(data)).toThrow(message));
+])('rejects the invalid settings %j', (data, message) => expect(() => read(data)).toThrow(message));

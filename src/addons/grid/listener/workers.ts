@@ -10,7 +10,7 @@ import { MAX_UPLOAD_BYTES, storeOutput, unknownTask } from './transfers.ts';
 
 const MAX_ERROR_BYTES = 4096;
 
-/** Whether a pod without a task could take a unit that waits. If it does not, it is probably Pending. */
+/** Whether an idle pod could take a waiting unit. If that pod does not ask for it, it is probably Pending. */
 function awaitsOtherPod({ ledger, spec }: BatchRun, { account }: Caller): boolean {
   const [unit] = ledger.wanted;
   if (unit === undefined) return false;
@@ -27,7 +27,7 @@ export async function nextTask(project: Project, caller: Caller, machine: string
   const run = project.runs.get(caller.batch ?? '');
   if (!run || run.cancelled || run.ledger.finished) return send(exchange, 410, 'the batch has ended\n');
   if (!run.active) return send(exchange, 202, '');
-  // The pod's requests make the scheduler check the rest.
+  // Only the platform is matched here: the scheduler has checked the pod's resource requests.
   const match = matchHost(run.needs, { ...run.needs, platforms: [platformOfMachine(machine) ?? 'this architecture'] });
   if ('problem' in match) throw new HttpError(409, match.problem);
   // A pod runs one task at a time, so one that is still running was lost with a preempted pod.

@@ -61,7 +61,7 @@ async function storedResults(): Promise<string[]> {
   return parts.map(({ data }) => Buffer.from(data, 'base64').toString());
 }
 
-test('a journal that is cut anywhere opens with the commits before the cut', async () => {
+test('a journal truncated at any offset recovers the commits before it', async () => {
   await finishedBatch();
   const journal = readFileSync(paths.journal);
   const seen = new Set<string>();
@@ -86,7 +86,7 @@ test('damage before the last commit, or a truncated data file, is an error that 
   await expect(storedResults()).rejects.toThrow('is truncated');
 });
 
-test('reads the first format of the files', async () => {
+test('reads the first version of the journal and data file format', async () => {
   writeFileSync(paths.data, 'pabyes');
   writeFileSync(
     paths.journal,

@@ -16,8 +16,8 @@ const EXPIRIES_PER_INTERVAL = 5000;
 const MAX_GRACE_MS = 3_600_000;
 
 /**
- * Keeps the files in step with the Batch objects, expires tasks and publishes progress. It resolves once the stored
- * batches are open, because a client that is told a task is unknown discards it.
+ * Reconciles the files with the Batch objects, expires tasks and publishes progress. Resolves once the stored batches
+ * are open, because a client discards a task that the server reports as unknown.
  */
 export async function startBatchController(
   { client, informers, clock, log }: AddonContext,
@@ -84,7 +84,7 @@ export async function startBatchController(
   const enqueue = (batch: Batch) => queue.add(keyOf(batch));
   const removeHandler = informer.addHandler({
     onAdd: enqueue,
-    // Following its own status updates would publish progress as fast as it changes.
+    // Ignore status updates: reacting to its own would publish progress without any rate limit.
     onUpdate({ metadata: before }, batch) {
       if (before.generation !== batch.metadata.generation || before.uid !== batch.metadata.uid) enqueue(batch);
     },

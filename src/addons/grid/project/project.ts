@@ -12,17 +12,17 @@ import { BatchRun, batchPaths } from './batch-run.ts';
 /** Every batch is held in memory until it is deleted. */
 const MAX_BATCHES = 1000;
 const MAX_UNITS = 2_000_000;
-/** Leaves the cluster store room to work. */
+/** Disk space reserved for the cluster store. */
 const MIN_FREE_BYTES = 2 ** 29;
 
-/** Whoever a token belongs to: a volunteer's account, or a worker pod of one batch. */
+/** The identity behind a token: a volunteer's account, or a worker pod of one batch. */
 export interface Caller {
   readonly account: string;
   /** The UID of a worker pod's batch. */
   readonly batch?: string;
 }
 
-/** No volunteer's name has a slash. */
+/** Cannot collide with a volunteer's account name, which has no slash. */
 export const podAccount = (index: number): string => `pod/${index}`;
 
 export class ProjectFullError extends Error {}

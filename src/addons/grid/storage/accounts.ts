@@ -5,7 +5,7 @@ import { formatTime } from '../../../schema/scalars/time.ts';
 import type { Score } from '../api/batch.ts';
 import { readState, writeState } from './state-file.ts';
 
-/** Its scores are those of deleted batches. The others are in the journals. */
+/** Its scores cover only deleted batches. Those of existing batches are in their journals. */
 export interface AccountRecord extends Score {
   readonly name: string;
   readonly uid: string;

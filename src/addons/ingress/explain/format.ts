@@ -37,7 +37,7 @@ export function formatExplanation({ listener, hostname, rule, backends, status, 
     ...backends.flatMap(backendLines),
     ['Result:', status ? `${status}. ${reason}` : reason],
   ];
-  // Tenants' text must not steer the terminal.
+  // Replace control characters, so that tenants cannot inject terminal escape sequences.
   return rows
     .flatMap(([label, text]) => (text ? `${label.padEnd(10)}${text.replace(/\p{Cc}/gu, '?')}` : []))
     .join('\n');

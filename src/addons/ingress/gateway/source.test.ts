@@ -44,7 +44,7 @@ test('starts when the CRDs appear, also with some missing or too old', async () 
   await eventually(async () => expect(await resolvedRefs()).toBe('ResolvedRefs'));
 });
 
-test("the leader records a route's host, which an older Ingress does not get by an edit", async () => {
+test("the leader records a route's host, so editing an older Ingress cannot take it over", async () => {
   const owners = async () => (await client.resource(configmaps).get(OWNERS.namespace, OWNERS.name)).data?.owners;
   await patch(httproutes, 'web', { spec: { hostnames: ['first.test'] } });
   await eventually(async () => expect(await owners()).toBe('first.test Gateway\n'));
@@ -56,7 +56,7 @@ test("the leader records a route's host, which an older Ingress does not get by 
   await client.resource(ingresses).delete('default', 'old');
 });
 
-test("keeps the Gateway's Service, with others' labels, until the Gateway changes class", async () => {
+test("reconciles the Gateway's Service, keeps labels set by others, and deletes it on a class change", async () => {
   await patch(services, 'main-skiff', { metadata: { labels: { mine: 'x' } } });
   await patch(gateways, 'main', { spec: { infrastructure: { labels: { team: null, tier: 'b' } } } });
   await eventually(async () => {

@@ -17,7 +17,7 @@ export async function startGatewaySource(context: SourceContext): Promise<RouteS
 
   let writer: StatusWriter | undefined;
   const watch = <T extends KubeObject>(type: ResourceType<T>) => {
-    // Only a Gateway's status affects routing, and only the leader repairs the others'.
+    // Only a Gateway's status affects routing. Other status changes matter only to the leader, which repairs them.
     const onUpdate = ({ metadata: before }: T, { metadata }: T) => {
       if (writer || type.kind === 'Gateway' || before.generation !== metadata.generation) changed();
     };

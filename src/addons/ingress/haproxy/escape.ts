@@ -21,7 +21,9 @@ export const equalTo = (text: string): string => (text === '' ? '-m len 0' : `-m
 /** A pattern for the whole text. The limit stops runaway backtracking, which would stall other routes. */
 export const wholeRegex = (pattern: string): string => word(`(*LIMIT_MATCH=100000)^(?:${pattern})$`);
 
-/** Matches only if the pattern is known not to, so its negation also holds when the limit is reached. */
+/**
+ * Matches text that the pattern definitely does not match. At the backtracking limit it fails, so its negation holds.
+ */
 export const otherThanRegex = (pattern: string): string => word(`(*LIMIT_MATCH=100000)^(?!(?:${pattern})$)`);
 
 /** One word of a runtime API command. */

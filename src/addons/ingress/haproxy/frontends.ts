@@ -110,13 +110,13 @@ function httpLines(socket: Socket, conditions: readonly string[], options: Front
     // After a reload, closing idle connections at once would race with requests already sent on them.
     'option idle-close-on-response',
     ...logLines(options, HTTP_LOG),
-    // Backends differ in the path that they see in such a target.
+    // Reject malformed request targets, whose path backends would parse differently.
     `${respond(400)} if { url_sub ${word('#')} } || !{ url_beg / } !{ url_reg ${word('^[A-Za-z]+://')} } !{ url * }`,
     'http-request set-var(txn.query) query if { path_sub % }',
     ...['percent-to-uppercase', 'percent-decode-unreserved'].map(
       (step) => `http-request normalize-uri ${step} strict if { path_sub % }`,
     ),
-    // Those steps change the query too, which may be signed.
+    // Restore the query, which normalization changes too and which may be signed.
     'http-request set-query %[var(txn.query)] if { var(txn.query) -m found }',
     ...['path-strip-dot', 'path-strip-dotdot full'].map(
       (step) => `http-request normalize-uri ${step} if { path_sub /. }`,

@@ -36,7 +36,7 @@ const serverName = (address: string): string => address.replace(/[[\]]/g, '');
 const serverLine = (address: string, { serverOptions }: Profile) =>
   `${serverName(address)} ${address} ${serverOptions}`;
 
-/** A backend takes 10 kB. */
+/** The number of spare backends for a profile. Each costs 10 kB. */
 function spareCount(profile: Profile, used: number): number {
   if (profile === PLAIN_PROFILE) return 64 + Math.ceil(used / 32);
   return used < 2 ? 0 : 4 + Math.ceil(used / 8);

@@ -20,11 +20,11 @@ backend b2 from p1
 `;
 const rewrite = (version: string, hasIdleClose = true) => inDialect(config, { version, hasIdleClose, caBundle: '/ca' });
 
-test.each(['2.6.12', '2.8.5', '3.0.11'])('HAProxy %s gets the configuration as it is', (version) => {
+test.each(['2.6.12', '2.8.5', '3.0.11'])('leaves the configuration unchanged for HAProxy %s', (version) => {
   expect(rewrite(version)).toBe(config);
 });
 
-test('HAProxy 2.4 gets the rules in every backend, and no newer keyword', () => {
+test('for HAProxy 2.4, moves default rules into each backend and omits newer keywords', () => {
   expect(rewrite('2.4.0', false)).toBe(String.raw`global
 frontend web from frontends
   http-request set-var(txn.host) req.fhdr(host),lower,regsub(:\\d*$,),rtrim(.)
@@ -41,7 +41,7 @@ backend b2 from p1
   expect(rewrite('2.4.24')).toContain('idle-close-on-response');
 });
 
-test('the dialect comes from the program, and 2.2 is refused', async () => {
+test("detects HAProxy's version and features, and rejects 2.2", async () => {
   const dir = mkdtempSync(join(tmpdir(), 'skiff-haproxy-'));
   onTestFinished(() => rmSync(dir, { recursive: true }));
   const read = (version: string, checkStatus: number) => {

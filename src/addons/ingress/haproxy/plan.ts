@@ -158,7 +158,7 @@ class Planner {
       if (matchProblem) this.#report(rule.source, matchProblem);
       if (matchProblem || (matchId && !this.#admit(matchId, rule.source, 'a match'))) {
         if (!restricts(rule.filters)) continue;
-        // Its requests would go to the later rules, which may be open.
+        // Fail closed: the rule's requests would otherwise reach later rules, which may be unrestricted.
         const closed = { source: rule.source, match: { path: ROOT }, backends: [] };
         if (!this.paths.has(`${vhost}/`))
           this.paths.set(`${vhost}/`, `${rank}|${this.#httpRoute(closed, httpTarget(closed))}`);

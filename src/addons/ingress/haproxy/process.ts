@@ -25,7 +25,9 @@ const START_TIMEOUT_MS = 60_000;
 const MAX_THREADS = 8;
 /** Old processes stay until their connections end. Beyond this many, the oldest is stopped. */
 const MAX_OLD_PROCESSES = 64;
-/** Per old process. Reloads slow down so that idle connections time out long before that limit is reached. */
+/**
+ * Minimum reload interval per old process, so that idle connections time out long before MAX_OLD_PROCESSES is reached.
+ */
 const RELOAD_INTERVAL_MS = 50;
 /** In blocks of 512 bytes. Bounds the access log while no agent rotates it. */
 const MAX_FILE_BLOCKS = 128 << 11;
@@ -40,7 +42,7 @@ export interface ProcessOptions {
   readonly dir: string;
   readonly accessLogFile: string;
   readonly clock: Clock;
-  /** The current process has ended unasked. */
+  /** Called when the current process exits unexpectedly. */
   onExit(): void;
 }
 

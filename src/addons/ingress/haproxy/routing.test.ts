@@ -89,7 +89,7 @@ describe.skipIf(!hasHaproxy)('matching', () => {
     expect(results).toEqual(['a', 'b', 'c', 'a', 404, 404]);
   });
 
-  test('a listener with a more specific hostname isolates it', async () => {
+  test('a listener with a more specific hostname hides the routes of less specific listeners', async () => {
     await apply(
       listener({ virtualHosts: [{ rules: [rule('/', 'a')] }, { hostname: 'x.example', rules: [rule('/', 'b')] }] }),
       listener({ name: 'wildcard', hostname: '*.example' }),
@@ -455,7 +455,7 @@ describe.skipIf(!hasHaproxy)('operation', () => {
     socket.terminate();
   });
 
-  test('a port that another program holds is reported and affects no other', async () => {
+  test('reports a port in use by another program, and serves the other listeners', async () => {
     const other = createServer();
     const taken = listener({ name: 'taken', port: await listen(other) });
     const { problems } = await proxy.apply(
@@ -468,7 +468,7 @@ describe.skipIf(!hasHaproxy)('operation', () => {
     expect(await reach('/')).toBe('a');
   });
 
-  test('what only HAProxy refuses is isolated', async () => {
+  test('reports rules and certificates that only HAProxy rejects, and serves the rest', async () => {
     const broken = { ...source, name: 'broken' };
     const keyPair = { source: { ...broken, kind: 'Secret' }, pem: 'not a certificate', dnsNames: ['x'] };
     const rules: HttpRule[] = [
@@ -506,7 +506,7 @@ describe.skipIf(!hasHaproxy)('operation', () => {
     expect(metrics).toContain(`skiff_ingress_endpoints{${labels}} 1\n`);
   });
 
-  test('no process is privileged, and none remains without listeners', async () => {
+  test('HAProxy runs unprivileged, and exits when no listeners remain', async () => {
     await serve(rule('/', 'a'));
     const status = readFileSync(`/proc/${proxyProcesses(proxy.dir).at(-1)}/status`, 'utf8');
     expect(status).toMatch(/^Uid:(\t[1-9]\d*){4}$/m);

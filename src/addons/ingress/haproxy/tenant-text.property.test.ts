@@ -110,7 +110,7 @@ withProxy('text in a match is compared literally', async () => {
     return reply.headers['x-backend'] ?? reply.status;
   };
 
-  // Paths alone go through the runtime API, in and out.
+  // Plain paths are added and removed through the runtime API, without a reload.
   await serve([bystander]);
   const { starts } = proxy.haproxy;
   await expectIntact((await serve([bystander, ...plain])).problems);

@@ -11,7 +11,7 @@ export function startOnDemand(context: AddonContext, definitions: readonly Sourc
   // Until its watch has reported, a source stays as the previous leader left it.
   const isActive = (name: string) => active.get(name) ?? sourcesIn(status.get()).includes(name);
   const names = definitions.map(({ name }) => name);
-  // A source records which hosts the later ones had first, so it runs whenever they do.
+  // A source records host ownership for the sources after it, so it runs whenever one of them does.
   const activeSources = () => names.slice(0, names.findLastIndex(isActive) + 1);
   const loop = startLoop(context, 'ingress-activation', async () => {
     if (!status.synced || (!controller && !status.get() && activeSources().length === 0)) return;

@@ -61,7 +61,7 @@ async function start() {
   };
 }
 
-test('the class is the default until another controller claims that', async () => {
+test('the IngressClass is the default until another class is marked as default', async () => {
   const { enable, isDefault, createClass } = await start();
   await enable();
   await expect.poll(isDefault).toBe(true);
@@ -161,7 +161,7 @@ test("the leader records a host's owner, which an edit of an older Ingress does 
   await expect.poll(owners).toBe('shop.test default\n');
 });
 
-test("a user's Role or RoleBinding with the grants' label is not taken for a grant", async () => {
+test("does not mistake a user's Role or RoleBinding with the grant label for its own", async () => {
   const { client } = await start();
   const metadata = { name: 'mine', labels: { 'skiff.dev/ingress-references': 'true' } };
   const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name: 'mine' };

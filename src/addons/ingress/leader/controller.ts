@@ -26,7 +26,7 @@ export function startController(
   let translations: readonly Translation[] = [];
   let wantedGrants: Map<string, PolicyRule[]> | undefined;
 
-  // Loops of their own, so that thousands of status writes or one failing namespace delay no new route.
+  // Separate loops, so that thousands of status writes or one failing namespace do not delay new routes.
   const grants = startLoop(context, 'ingress-grants', async () => wantedGrants && syncGrants(client, wantedGrants));
   const statuses = startLoop(context, 'ingress-status', async () => {
     if (!nodeInformer.synced) return statuses.trigger(100);

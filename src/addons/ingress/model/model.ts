@@ -215,7 +215,7 @@ export type Filter =
   | { readonly type: 'Mirror'; readonly backend: Backend; readonly fraction: number }
   /** `reason` is for `skiff explain route`; clients do not see it. */
   | { readonly type: 'Respond'; readonly status: number; readonly reason: string }
-  /** Others get 403. */
+  /** Source CIDR allow-list or deny-list. Denied clients get 403. */
   | { readonly type: 'AllowSources' | 'DenySources'; readonly cidrs: readonly string[] }
   | { readonly type: 'BasicAuth'; readonly realm: string; readonly users: readonly PasswordEntry[] }
   | { readonly type: 'BodyLimit'; readonly bytes: number };

@@ -18,7 +18,7 @@ export const prefixRegex = (pattern: string): string => `(?i)(?:${pattern}).*`;
 
 const isLiteral = (pattern: string) => /^[\w\-.~/%]*$/.test(pattern);
 
-/** Only RE2 syntax is accepted: it has no verbs, callouts or recursion that would steer the proxy's PCRE2. */
+/** Only RE2 syntax is accepted: it has no verbs, callouts or recursion with which to control the proxy's PCRE2. */
 export function regexProblem(pattern: string): string | undefined {
   if (pattern.length > MAX_LENGTH) return `a regular expression is longer than ${MAX_LENGTH} characters`;
   if (pattern.includes('\0')) return 'a regular expression contains a NUL character';

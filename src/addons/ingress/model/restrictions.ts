@@ -7,7 +7,7 @@ export const ROOT: PathMatch = { type: 'Prefix', value: '/' };
 export const restricts = (filters: readonly Filter[] = []): boolean =>
   filters.some(({ type }) => ['AllowSources', 'DenySources', 'BasicAuth', 'Respond'].includes(type));
 
-/** A match for at least the paths of a regular expression in any dialect: its literal beginning, in any case. */
+/** A match for a superset of a regular expression's paths in any dialect: its literal prefix, ignoring case. */
 export function enclosingPath(pattern: string): PathMatch {
   const [, literal = '', repeat] = /^\^?(\/[\w\-.~/]{0,255})([*?{])?/.exec(pattern) ?? [];
   const prefix = (repeat ? literal.slice(0, -1) : literal).replace(/\/{2,}/g, '/');

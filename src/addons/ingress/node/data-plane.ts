@@ -17,7 +17,9 @@ import { proxyDirOf, udpTableOf } from './names.ts';
 import { reserveSockets, retainedSockets } from './reserve-sockets.ts';
 import { UdpProxy } from './udp.ts';
 
-/** For what has no events: a port that becomes free, HAProxy being installed, rules lost in a firewall reload. */
+/**
+ * Polls for changes without events: a port that becomes free, HAProxy being installed, rules lost in a firewall reload.
+ */
 const RECHECK_MS = 5000;
 
 const nodeAddresses = () => new Set(localAddresses());

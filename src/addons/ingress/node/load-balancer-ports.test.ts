@@ -21,11 +21,11 @@ test("a load balancer keeps its port at the node's address", () => {
   ]);
 });
 
-test('a load balancer with an address of its own takes no port', () => {
+test('a load balancer with its own address does not displace a socket', () => {
   expect(besideBalancerAt('192.0.2.100')).toEqual([[80, 443], []]);
 });
 
-test('a load balancer that was edited takes no port before its controller has assigned it', () => {
+test('an edited load balancer does not displace a socket until its controller assigns the port', () => {
   const base = serviceOf('nginx', { type: 'LoadBalancer' });
   const metadata = { ...base.metadata, annotations: { 'skiff.dev/load-balancer-node': '' } };
   const ingress = [{ ip: '192.0.2.1', ports: [{ protocol: 'TCP' as const, port: 8080 }] }];

@@ -27,7 +27,7 @@ test("refused sockets are reported, and other nodes' UDP sockets get no rules", 
   expect(result.problems).toEqual([{ object: gateway, listener: 'ssh', reason: 'PortUnavailable', message: 'taken' }]);
 });
 
-test('a socket is retained while it is wanted and not served, if it was served before', () => {
+test('keeps the port reservation of a previously served socket while it is wanted but not served', () => {
   const held = new Set(['tcp/:80', 'tcp/:8080']);
   expect(retainedSockets(sockets, held, [])).toEqual(['tcp/:80']);
   expect(retainedSockets(sockets, held, ['tcp/:80'])).toEqual([]);

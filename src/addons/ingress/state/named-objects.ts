@@ -50,8 +50,8 @@ export class NamedObjects<T extends KubeObject> {
   }
 
   /**
-   * When the newest watch began that `get` has found still loading since the last call; 0 if none. It may have loaded during
-   * a pause of the translation, which lacks its object all the same.
+   * The start time of the newest watch that `get` found unsynced since the last call; 0 if none. The watch may have
+   * synced while the translation was paused, but the translation still lacks its object.
    */
   takeLoadingSince(): number {
     const since = this.#loadingSince;

@@ -9,11 +9,11 @@ import type { Problem } from '../model/model.ts';
 import type { NodeReport } from '../model/source.ts';
 
 /**
- * The ConfigMap through which leader and nodes talk. It exists only while a source has listeners. The leader lists those
- * sources, and each node reports under its own name.
+ * The ConfigMap that coordinates the leader and the nodes. It exists only while a source has listeners. The leader
+ * lists those sources, and each node reports under its own name.
  */
 export const STATUS = INGRESS_STATUS;
-/** Not a valid node name. */
+/** Cannot collide with a node's key, because it is not a valid node name. */
 export const SOURCES_KEY = '_sources';
 
 export type ProxyReport = Pick<NodeReport, 'sockets' | 'problems'>;

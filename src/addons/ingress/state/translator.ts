@@ -25,7 +25,7 @@ export interface TranslatorContext extends SourceContext {
 
 /** How long a new reference may hold up other changes. After that, its object counts as missing until it arrives. */
 const LOAD_WAIT_MS = 1000;
-/** At the start, a partial model would replace a complete one that the proxy is still serving. */
+/** The wait at startup, when a partial model would replace a complete one that the proxy is still serving. */
 const FIRST_LOAD_WAIT_MS = 30_000;
 const RESTART_MS = 2000;
 

@@ -1,4 +1,4 @@
-// Whoever answers a host's ACME HTTP-01 challenges gets its certificates.
+// Answering a host's ACME HTTP-01 challenges is enough to obtain certificates for it.
 import type { HttpRule } from '../model/model.ts';
 import type { Settings } from '../model/settings.ts';
 import { OWNER } from './class.ts';

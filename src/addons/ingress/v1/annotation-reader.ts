@@ -106,7 +106,7 @@ export class AnnotationReader {
       : 'It is ignored';
     const message = `Annotation ${key} ${why}. ${effect}.`;
     if (restriction) {
-      // First, because only a limited number of warnings become events.
+      // Put it first, because only a limited number of warnings become events.
       this.warnings.unshift({ reason, message });
       this.blockedBy ??= message;
     } else this.warnings.push({ reason, message });

@@ -15,7 +15,7 @@ export interface RuleOptions extends Pick<HttpRule, 'timeouts' | 'affinity'> {
   readonly sslRedirect?: boolean;
   readonly forceSslRedirect: boolean;
   readonly backend?: Pick<Backend, 'protocol' | 'tls'>;
-  /** Its rules are left out. */
+  /** A canary Ingress, whose rules are not served. */
   readonly canary: boolean;
   readonly blockedBy?: string;
   readonly hostsBlockedBy?: string;

@@ -93,9 +93,12 @@ const expected: Record<Restriction | 'none', string> = {
     nginx.ingress.kubernetes.io/client-body-buffer-size: 1m`,
 };
 
-test.each(Object.entries(expected))('annotations that restrict %s', (restriction, lines) => {
-  for (const line of lines.trim().split(/\n +/)) {
-    const [key = '', value = ''] = line.split(': ');
-    expect(restrictionOf(key, { [key]: value }) ?? 'none', line).toBe(restriction);
-  }
-});
+test.each(Object.entries(expected))(
+  'classifies other controllers\' annotations with the restriction "%s"',
+  (restriction, lines) => {
+    for (const line of lines.trim().split(/\n +/)) {
+      const [key = '', value = ''] = line.split(': ');
+      expect(restrictionOf(key, { [key]: value }) ?? 'none', line).toBe(restriction);
+    }
+  },
+);

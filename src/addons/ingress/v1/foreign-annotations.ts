@@ -1,4 +1,4 @@
-// What an annotation that Skiff does not implement would have restricted in the controller that it was written for.
+// Classifies annotations that Skiff does not implement by the access that they restrict in their own controller.
 import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 
 /** Limit per object, since each unknown annotation is examined. */
@@ -67,7 +67,7 @@ export function isForController(key: string): boolean {
 export function isTurnedOff(key: string, value: string): boolean {
   const { name } = split(key);
   if (value.trim() === '') return true;
-  // An allow-list of "none" allows nobody.
+  // An allow-list of "none" denies all clients.
   return (
     /^(false|off|none|disabled)$/i.test(value.trim()) &&
     !OPENS_NAME.test(name) &&

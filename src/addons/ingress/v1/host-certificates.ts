@@ -43,7 +43,7 @@ export function ownersCertificates(input: Input, report: Report): Certificate[] 
   const defaultNames = new Set(defaultPair?.dnsNames);
   const sharing = new Map<Hostname, (namespace: string) => boolean>();
 
-  /** The owner of `host`, and the certificate that the one of `party` must not replace. */
+  /** The owner of `host`, and the certificate that `party` must not replace. */
   function rightful(host: string, party: string): { owner: string; keyPair?: KeyPair } {
     const hostname = host[0] !== '*' && owners.has(host) ? host : wildcardOf(host);
     const owner = owners.get(hostname) ?? party;

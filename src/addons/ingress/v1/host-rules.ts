@@ -22,7 +22,9 @@ export interface HostEntries {
   readonly last: readonly IngressEntry[];
 }
 
-/** The owner and those it shares with come first. Other namespaces follow by age, and get only what is left. */
+/**
+ * The owner and the namespaces it shares the host with come first. Others follow by age, and get only unmatched paths.
+ */
 const RANK = { owner: 0, routes: 1, challengeGuard: 2, others: 3 };
 
 /** Tests whether a namespace is the owner, or one that it shares the host with. */
@@ -32,7 +34,7 @@ export function sharesWith({ ingresses }: HostUse, owner: string): (namespace: s
   return (namespace) => getOrCreate(known, namespace, () => lists.some((list) => list.has('*') || list.has(namespace)));
 }
 
-/** A closed host, exact paths, then longer before shorter ones, then default backends. */
+/** Match order: a host that fails closed, exact paths, longer before shorter paths, then default backends. */
 function precedence({ path, role, https: { match } }: IngressEntry): number {
   if (role === 'closes-host') return Number.MAX_SAFE_INTEGER;
   if (path === undefined) return -1;

@@ -4,7 +4,7 @@ import type { Filter } from '../model/model.ts';
 const MAX_PATHS = 2000;
 const MAX_PATH_CHARACTERS = 100_000;
 const MAX_TLS_HOSTS = 5000;
-/** Each is a watch on the server and on every node. */
+/** Each TLS entry costs a watch on the server and on every node. */
 const MAX_TLS_ENTRIES = 200;
 /** The proxy's configuration repeats a list for each path. */
 const MAX_LIST_ITEMS = 100_000;

@@ -150,7 +150,7 @@ describe('another namespace', () => {
     expect(serve([shop, sharing('other/self', '*'), late]).outcomes(...targets)).toEqual(protectedHost);
   });
 
-  test('can neither close the host, nor catch its 404s, nor replace its certificate', () => {
+  test('cannot block the host, serve its unmatched paths or replace its certificate', () => {
     const defaultBackend = { service: { name: 'web', port: { number: 80 } } };
     const tls = (host: string) => [{ hosts: [host], secretName: 'tls' }];
     const owner = ingress('shop/shop', { paths: ['/app'], tls: tls('*.test') });
@@ -207,7 +207,7 @@ describe('between an Ingress and a Gateway route', () => {
     expect(newer.problems).toMatchObject([{ object: { name: 'stream' } }]);
   });
 
-  test('a new host goes to the older one, and a hidden Ingress gets a warning', () => {
+  test('the older object gets an unrecorded host, and a hidden Ingress gets a warning', () => {
     const { outcomes, messages, owners } = serve([open], gateway(OLD));
     expect([outcomes('/'), owners]).toEqual([['route'], { 'a.test': GATEWAY }]);
     expect(messages).toEqual(['Path / of a.test is served by the HTTPRoute routes/route, which had the host first.']);
@@ -227,7 +227,7 @@ describe('a wildcard', () => {
   const team = ingress('team/app', { tls: tls('a.test') });
   const known = recorded(['?.test', 'platform']);
 
-  test('that is open is a default, below which teams have their own hosts', () => {
+  test('without restrictions is a fallback, and lets other namespaces serve hosts under it', () => {
     const { outcomes, messages } = serve([wildcard(), team], known);
     expect([outcomes('/', 'http://b.test/'), messages]).toEqual([['app', 'all'], []]);
   });
@@ -238,7 +238,7 @@ describe('a wildcard', () => {
     [{ 'auth-tls-secret': 'ca' }, 503],
     [{ [RESERVE_ANNOTATION]: 'true' }, 'all'],
     [{ [RESERVE_ANNOTATION]: 'yes' }, 'all'],
-  ])('with %j reserves its names, also against an older Ingress', (annotations, outcome) => {
+  ])('with %j reserves the hosts under it, even against an older Ingress', (annotations, outcome) => {
     const { outcomes, messages, listeners, owners } = serve([createdAt(OLD, team), wildcard(annotations)], known);
     expect([outcomes('/', 'https://a.test/'), owners]).toEqual([[outcome, outcome], { '?.test': 'platform' }]);
     expect(messages).toContainEqual(
@@ -247,14 +247,14 @@ describe('a wildcard', () => {
     expect(listeners[1]?.tls?.certificates.flatMap(({ hostnames }) => hostnames)).toEqual([]);
   });
 
-  test('reserves its names against Gateway routes', () => {
+  test('reserves the hosts under it against Gateway routes', () => {
     const { outcomes, problems } = serve([wildcard(staff)], { ...gateway(OLD), ...known });
     expect(outcomes('/')).toEqual(['all']);
     expect(problems).toMatchObject([{ object: { name: 'route' }, message: expect.stringContaining('reserves it') }]);
     expect(serve([wildcard()], { ...gateway(NEW), ...known }).outcomes('/')).toEqual(['route']);
   });
 
-  test('reserves its names against TLSRoutes, and against listeners without routes', () => {
+  test('reserves the hosts under it against TLSRoutes and listeners without routes', () => {
     const { outcomes, problems } = serve([wildcard(staff)], { ...passthrough(OLD), ...known });
     expect(outcomes('https://a.test/')).toEqual(['all']);
     expect(problems).toMatchObject([{ object: { name: 'stream' }, message: expect.stringContaining('reserves it') }]);
@@ -262,18 +262,18 @@ describe('a wildcard', () => {
     expect(serve([wildcard(staff)], { more, ...known }).outcomes('/')).toEqual(['all']);
   });
 
-  test('keeps its names while it is quarantined', () => {
+  test('keeps its host ownership while it is quarantined', () => {
     const settings = readSettings(references);
     const both = [closeIngress(wildcard(staff), ''), atOnce(translateIngress(team, references, settings))];
     expect(mergeIngresses(both, references, settings, known.owners).owners).toEqual(known.owners);
   });
 
-  test('takes no host that was in use before it', () => {
+  test('does not reserve a host that was already in use', () => {
     expect(serve([createdAt(OLD, team), wildcard(staff)]).outcomes('/')).toEqual(['app']);
     expect(serve([createdAt(OLD, wildcard(staff)), team], recorded(['a.test', 'team'])).outcomes('/')).toEqual(['app']);
   });
 
-  test('leaves names to its own namespace, and to those that it shares with', () => {
+  test('lets its own namespace, and those that it shares with, serve hosts under it', () => {
     expect(serve([wildcard(staff), ingress('platform/own')], known).outcomes('/')).toEqual(['own']);
     expect(serve([wildcard({ ...staff, [SHARE_ANNOTATION]: 'team' }), team], known).outcomes('/')).toEqual(['app']);
   });
@@ -379,14 +379,14 @@ describe('an ACME challenge', () => {
     ['platform', {}],
     ['cert-manager', staff],
     ['platform', staff],
-  ])('from %s leaves the other paths to a wildcard with %j', (namespace, annotations) => {
+  ])('from %s does not take other paths from a wildcard with %j', (namespace, annotations) => {
     const all = ingress('platform/all', { host: '*.test', annotations });
     const late = annotations === staff ? [ingress('other/late')] : [];
     const { outcomes } = serve([all, solver(namespace), ...late]);
     expect(outcomes(path, '/', 'https://a.test/x')).toEqual(['solver', 'all', 'all']);
   });
 
-  test("leaves the other paths to a Gateway's wildcard, and a TLSRoute its port", () => {
+  test("does not take other paths from a Gateway's wildcard, or the HTTPS port from a TLSRoute", () => {
     const more = gateway(OLD).more.flatMap((one) =>
       one.protocol === 'HTTP'
         ? {
@@ -420,7 +420,7 @@ describe('an ACME challenge', () => {
     expect(serve([owner, solver('other')]).messages).toEqual([expect.stringContaining('acme-namespaces')]);
   });
 
-  test('gives a trusted namespace no other path', () => {
+  test('does not let a trusted solver namespace serve other paths', () => {
     const paths = ['/login', '/.well-known/acme-challenge/../../login'];
     expect(serve([shop(), ingress('cert-manager/more', { paths })]).outcomes('/login')).toEqual(['shop']);
   });
@@ -453,7 +453,7 @@ describe('limits', () => {
       { paths: many(101, (i) => `/${i}`), annotations: { 'denylist-source-range': '::1,'.repeat(1000) } },
     ],
     ['1000 annotations', { annotations: Object.fromEntries(many(1001, (i) => [`a/${i}`, ''])) }],
-  ])('a restricted Ingress with more than %s closes its host', (limit, options) => {
+  ])('a restricted Ingress with more than %s fails closed with 503', (limit, options) => {
     const large = ingress('large', { ...options, annotations: { ...staff, ...options.annotations } });
     const { outcomes, messages } = serve([open, large]);
     expect(outcomes('/1')).toEqual([503]);

@@ -21,7 +21,7 @@ import { type HostEntries, type HostUse, orderEntries } from './host-rules.ts';
 import { routeHosts, sharedListeners } from './route-hosts.ts';
 import type { TranslatedIngress } from './translate-ingress.ts';
 
-/** For each Ingress. */
+/** Maximum number of conflict warnings per Ingress. */
 const MAX_CONFLICTS = 20;
 
 export interface MergedIngresses {
@@ -34,7 +34,7 @@ export interface MergedIngresses {
 interface MergedHost extends HostEntries {
   readonly hostname: Hostname | undefined;
   readonly fallsThrough?: boolean;
-  /** A TLSRoute has its HTTPS port. */
+  /** A TLSRoute serves this host on the HTTPS port. */
   readonly isHttpOnly?: boolean;
 }
 

@@ -33,7 +33,7 @@ export class StatusWriter {
   ): Promise<void> {
     const { store } = this.#context.informers.informer(ingresses);
     const keys = merged.listeners.map(socketKey);
-    // A node that serves only Gateways so far has nothing to say about Ingresses.
+    // Ignore the reports of nodes that serve only Gateways so far.
     const nodes = reports.filter(
       ({ sockets, problems }) =>
         keys.some((key) => sockets.includes(key)) || problems.some(({ object }) => object.kind === OWNER.kind),

@@ -98,7 +98,7 @@ describe('routing', () => {
     ]);
   });
 
-  test('an explanation names rule and endpoints, or the cause of a 404 or 503', () => {
+  test('explain route shows the rule and endpoints, or the cause of a 404 or 503', () => {
     const all = [
       ingressOf('web', { paths: ['/app'] }),
       ingressOf('idle', { service: 'idle' }),

@@ -35,7 +35,7 @@ export interface TranslatedIngress {
   readonly created: string;
   /** Namespaces that may override paths of its hosts, or "*". */
   readonly sharedWith?: ReadonlySet<string>;
-  /** Its wildcards keep other namespaces from the names below them. */
+  /** Its wildcard hosts reserve the names under them against other namespaces. */
   readonly reservesHosts?: boolean;
   readonly usesRegex?: boolean;
   readonly entries: readonly IngressEntry[];
@@ -52,7 +52,9 @@ const hostnameOf = (host: string | undefined): Hostname | undefined => host?.rep
 const hostnamesOf = (rules: readonly IngressRule[]) => new Set(rules.map(({ host }) => hostnameOf(host)));
 const unavailable = (reason: string): Filter[] => [{ type: 'Respond', status: 503, reason }];
 
-/** For an Ingress that must not be read: it may be restricted, so its hosts answer 503 and stay reserved. */
+/**
+ * Fails closed for an Ingress that is not translated: it may be restricted, so its hosts answer 503 and stay reserved.
+ */
 export function closeIngress({ metadata, spec }: Ingress, reason: string): TranslatedIngress {
   const { namespace = '', name, creationTimestamp: created } = metadata;
   const source = { kind: 'Ingress', namespace, name };

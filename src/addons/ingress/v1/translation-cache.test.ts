@@ -29,7 +29,7 @@ test('a quarantined Ingress closes its hosts until it is released, and the other
   expect([retries, served()]).toEqual([1, ['bad served', 'good served']]);
 });
 
-test('the translation of an Ingress may pause after a few paths', () => {
+test('translating an Ingress yields after at most 8 paths', () => {
   let lookups = 0;
   const counting = { ...references, service: () => (++lookups > 0 ? web : undefined) };
   const ingress = ingressOf('web', { paths: Array.from({ length: 100 }, (_, i) => `/${i}`) });

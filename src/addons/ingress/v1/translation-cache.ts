@@ -70,6 +70,6 @@ function* translateRecording(ingress: Ingress, references: References, settings:
     secret: recording('secret', references.secret),
     configMap: recording('configMap', references.configMap),
   };
-  // A copy, because an array that has grown keeps room for more.
+  // The copy drops the array's spare capacity.
   return { ingress, translated: yield* translateIngress(ingress, recorder, settings), lookups: lookups.slice() };
 }

@@ -64,7 +64,7 @@ export class Account {
     return this.parent?.overflow(ledger, this.#passedUp(ledger, amount));
   }
 
-  /** Whether a charge would take quota that is held. A hold never reaches into the nominal quota of others. */
+  /** Whether a charge would use held quota. A hold never blocks another queue's nominal quota. */
   isHeld(amount: number): boolean {
     const { held, planned } = this.used;
     if (held + amount > this.#limit) return held > planned;
@@ -89,7 +89,7 @@ export class Account {
     return Math.min(this.#limit, this.#kept + (this.parent?.maximum() ?? Number.POSITIVE_INFINITY));
   }
 
-  /** The most that it can use while the others go on using their nominal quota as they do now. */
+  /** The most that it can use if the other accounts keep their current usage within their nominal quota. */
   attainable(): number {
     if (!this.parent) return this.#limit;
     let room = this.parent.attainable();

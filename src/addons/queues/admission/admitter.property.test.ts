@@ -94,13 +94,13 @@ test(
 );
 
 test(
-  'preemption comes to rest, and unrelated workloads do not start it again',
+  'preemption converges, and unrelated workloads do not restart it',
   forSeeds((seed) => {
     const { cluster, queues, below, submit } = scenario(seed);
     for (let step = 0; step < 40; step++) {
       submit();
       cluster.now += below(2000);
-      // Throws unless it comes to rest.
+      // Throws unless preemption converges.
       cluster.settle();
     }
     const before = cluster.preemptions.length;
@@ -135,7 +135,7 @@ test(
 );
 
 test(
-  'a workload that fits into its nominal quota starts although the other workloads never stop coming',
+  'a workload within its nominal quota is not starved by a constant stream of others',
   forSeeds((seed) => {
     const { cluster, queues, pick, below } = scenario(seed, { holdAfterMs: 5000, strict: false, preemption: {} });
     const owner = pick(...queues);

@@ -12,7 +12,7 @@ describe('dominant resource fairness', () => {
     );
   const tasks = { a: { cpu: 1, memory: 4 * GB }, b: { cpu: 3, memory: GB } };
 
-  test("the paper's example ends at 3 and 2 tasks", () => {
+  test("admits 3 and 2 tasks in the DRF paper's example", () => {
     const cluster = paper();
     cluster.submit('a', tasks.a, { copies: 10 });
     cluster.submit('b', tasks.b, { copies: 10 });
@@ -49,7 +49,7 @@ describe('dominant resource fairness', () => {
     expect(cluster.settle()).toEqual({ a: 24, b: 12, c: 4, d: 4, e: 4 });
   });
 
-  test('a queue of weight zero borrows only what nobody else wants', () => {
+  test('a queue with weight zero borrows only quota that no other queue requests', () => {
     const cluster = new Simulation(
       [cohort('all', { cpu: 6 })],
       [queue('a', { cpu: 0 }, { parent: 'all', weight: 0 }), queue('b', { cpu: 0 }, { parent: 'all' })],
@@ -59,7 +59,7 @@ describe('dominant resource fairness', () => {
     expect(cluster.settle()).toEqual({ b: 6 });
   });
 
-  test('priorities do not buy a larger share', () => {
+  test("workload priority does not increase a queue's share", () => {
     const cluster = paper();
     cluster.submit('a', tasks.a, { copies: 10, priority: 1000 });
     cluster.submit('b', tasks.b, { copies: 10 });
@@ -72,7 +72,7 @@ describe('quota', () => {
     ['no limits', {}, {}, 21],
     ['a borrowing limit', { borrowingLimit: 1 }, {}, 10],
     ['a lending limit', {}, { lendingLimit: 2 }, 11],
-  ])('with %s', (_, borrower, lender, expected) => {
+  ])('a queue borrows unused quota from its cohort with %s', (_, borrower, lender, expected) => {
     const cluster = new Simulation(
       [],
       [
@@ -127,7 +127,7 @@ describe('quota', () => {
   test.each([
     [false, ['a-0', 'a-2']],
     [true, ['a-0']],
-  ])('with StrictFIFO %s, %j run', (strict, expected) => {
+  ])('with StrictFIFO set to %s, admits %j', (strict, expected) => {
     const cluster = new Simulation([], [queue('a', { cpu: 4 }, { strict })]);
     for (const cpu of [3, 2, 1]) cluster.submit('a', { cpu });
     cluster.settle();
@@ -146,7 +146,7 @@ describe('flavors', () => {
   test.each([
     [{}, ['spot', 'spot', 'fixed', 'fixed']],
     [{ whenCanBorrow: 'TryNextFlavor' }, ['spot', 'fixed', 'spot', 'fixed']],
-  ])('with the policy %j, workloads get %j', (flavorPolicy, expected) => {
+  ])('with the flavor policy %j, assigns the flavors %j', (flavorPolicy, expected) => {
     const cluster = new Simulation([], [twoFlavors('a', { flavorPolicy }), twoFlavors('b')]);
     cluster.submit('a', { cpu: 1 }, { copies: 5 });
     cluster.settle();
@@ -156,7 +156,7 @@ describe('flavors', () => {
   test.each([
     [{}, 0],
     [{ whenCanPreempt: 'MayStopSearch' }, 1],
-  ])('with the policy %j, a free later flavor leaves %i preemptions', (flavorPolicy, expected) => {
+  ])('with the flavor policy %j and a free later flavor, preempts %i workloads', (flavorPolicy, expected) => {
     const cluster = new Simulation([], [twoFlavors('a', { flavorPolicy, preemption: lower })]);
     for (const priority of [0, 1]) {
       cluster.submit('a', { cpu: 1 }, { priority });
@@ -182,13 +182,16 @@ describe('preemption', () => {
     ['LowerPriority', 5, { b: 6 }],
     ['LowerPriority', 6, { a: 4, b: 2 }],
     ['Any', 0, { a: 4, b: 2 }],
-  ])('reclaimWithinCohort %s at priority %i ends at %j', (reclaimWithinCohort, priority, expected) => {
-    const cluster = lent({ reclaimWithinCohort });
-    cluster.submit('a', { cpu: 1 }, { copies: 9, priority });
-    expect(cluster.settle()).toEqual(expected);
-  });
+  ])(
+    'with reclaimWithinCohort %s and priority %i, the running workloads per queue are %j',
+    (reclaimWithinCohort, priority, expected) => {
+      const cluster = lent({ reclaimWithinCohort });
+      cluster.submit('a', { cpu: 1 }, { copies: 9, priority });
+      expect(cluster.settle()).toEqual(expected);
+    },
+  );
 
-  test('the preemptor starts only after its victims have stopped, and nobody takes its place', () => {
+  test('the preemptor starts only after its victims have stopped, and the freed quota is kept for it', () => {
     const cluster = lent(reclaim.preemption);
     cluster.submit('a', { cpu: 2 });
     cluster.decide();
@@ -219,7 +222,7 @@ describe('preemption', () => {
     expect(cluster.preemptions).toMatchObject([{ key: 'a-1', reason: 'InClusterQueue' }]);
   });
 
-  test('a workload reclaims and preempts its own queue at once', () => {
+  test('a workload preempts in its cohort and in its own queue together', () => {
     const preemption = { reclaimWithinCohort: 'Any', withinClusterQueue: 'LowerPriority' } as const;
     const cluster = new Simulation(
       [],
@@ -236,17 +239,20 @@ describe('preemption', () => {
     [{ policy: 'Never' }, 0],
     [{ policy: 'LowerPriority', maxPriorityThreshold: 4 }, 0],
     [{ policy: 'LowerPriority', maxPriorityThreshold: 5 }, 2],
-  ] as const)('borrowWithinCohort %j lets a borrower take %i', (borrowWithinCohort, expected) => {
-    const preemption = { ...reclaim.preemption, borrowWithinCohort };
-    const cluster = new Simulation(
-      [cohort('all', { cpu: 4 })],
-      ['a', 'b'].map((name) => queue(name, { cpu: 0 }, { parent: 'all', preemption })),
-    );
-    cluster.submit('b', { cpu: 1 }, { copies: 4, priority: 5 });
-    cluster.settle();
-    cluster.submit('a', { cpu: 1 }, { copies: 4, priority: 6 });
-    expect(cluster.settle().a ?? 0).toBe(expected);
-  });
+  ] as const)(
+    'with borrowWithinCohort %j, a borrower starts %i workloads by preemption',
+    (borrowWithinCohort, expected) => {
+      const preemption = { ...reclaim.preemption, borrowWithinCohort };
+      const cluster = new Simulation(
+        [cohort('all', { cpu: 4 })],
+        ['a', 'b'].map((name) => queue(name, { cpu: 0 }, { parent: 'all', preemption })),
+      );
+      cluster.submit('b', { cpu: 1 }, { copies: 4, priority: 5 });
+      cluster.settle();
+      cluster.submit('a', { cpu: 1 }, { copies: 4, priority: 6 });
+      expect(cluster.settle().a ?? 0).toBe(expected);
+    },
+  );
 });
 
 describe('starvation', () => {
@@ -273,7 +279,7 @@ describe('starvation', () => {
   test.each([
     ['a', 50],
     ['b', 43],
-  ])('a large workload in queue %s gets past a stream of small ones, and is not preempted by them', (name, second) => {
+  ])('a large workload in queue %s is neither starved nor preempted by a stream of small ones', (name, second) => {
     expect(startOfLarge(shared(Number.POSITIVE_INFINITY), 'a', name)).toBeUndefined();
     const cluster = shared(30_000);
     expect(startOfLarge(cluster, 'a', name)).toBe(second);
@@ -295,12 +301,12 @@ describe('starvation', () => {
     cluster.submit('a', { cpu: 4 });
     cluster.submit('c', { cpu: 1 });
     expect(cluster.settle()).toEqual({ c: 1 });
-    // With its owner using a part, the quota cannot be gathered, so the hold ends.
+    // Once the lending queue uses part of its quota, the workload cannot fit, so the hold ends.
     cluster.submit('b', { cpu: 1 });
     expect(cluster.settle()).toEqual({ b: 1, c: 2 });
   });
 
-  test('a workload that can never fit holds nothing', () => {
+  test('no quota is held for a workload that can never fit', () => {
     const cluster = new Simulation([], [queue('a', { cpu: 4 }, { holdAfterMs: 0 })]);
     cluster.submit('a', { cpu: 5 });
     cluster.submit('a', { gpu: 1 });

@@ -11,7 +11,7 @@ export interface Option extends Assignment {
   readonly nodeLabels: Readonly<Record<string, string>>;
 }
 
-/** What a request can get in a queue, whatever the usage: one option of each choice is needed. */
+/** The flavor options of a request in a queue, regardless of usage. Admission needs one option from each choice. */
 export interface Menu {
   readonly podSets: readonly PodSetRequest[];
   readonly choices: readonly (readonly Option[])[];
@@ -66,8 +66,8 @@ export interface Selection<V> {
 }
 
 /**
- * Picks an option of each choice in turn. `victimsFor` says who must be preempted for some charges to be possible, or
- * undefined if they are impossible.
+ * Picks an option from each choice in turn. `victimsFor` returns the workloads to preempt so that the charges fit, or
+ * undefined if they cannot fit.
  */
 export function selectFlavors<V>(
   { choices, problems }: Menu,

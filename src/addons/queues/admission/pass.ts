@@ -35,7 +35,7 @@ const MAX_PREEMPTION_ATTEMPTS = 16;
 /** Keeps a pass short. Another one follows. */
 const MAX_STEPS = 500;
 
-/** What a queue would do if it had the next turn. */
+/** A queue's candidate for the next admission step. */
 interface Proposal {
   readonly line: Line;
   readonly shape: Shape;
@@ -50,13 +50,16 @@ interface Proposal {
 /** A queue's progress through a pass. */
 interface Line {
   readonly queue: Queue;
-  /** Those that have not failed yet, with their oldest workloads. */
+  /** The shapes that have not failed in this pass, each with its oldest workload. */
   readonly shapes: Heap<{ readonly shape: Shape; readonly entry: Waiting }>;
   failures: number;
   proposal?: Proposal;
 }
 
-/** Hands out the free quota of one tree, one workload at a time, each time to the queue that is furthest behind. */
+/**
+ * Allocates the free quota of one tree, one workload at a time, each time to the queue that ranks first
+ * (`compareRanks`).
+ */
 export class Pass {
   readonly #tree: Tree;
   readonly #history: History;
@@ -117,7 +120,7 @@ export class Pass {
           if (fits(charges, 'planned')) return isHeld(charges) ? undefined : [];
           return mayPreempt ? findVictims({ entry, queue, queues: this.#tree.queues }, charges) : undefined;
         });
-      // The others are only compared with the quota, and there may be thousands of them.
+      // Later shapes get only a quota check, without preemption, and there may be thousands of them.
       const selection = line.failures < MAX_PREEMPTION_ATTEMPTS ? this.#examine(entry.key, search) : search();
       const turn = selection ? { selection } : this.#whenBlocked(queue, shape, entry);
       if (turn) {
@@ -135,7 +138,7 @@ export class Pass {
     { key }: Waiting,
   ): Pick<Proposal, 'selection' | 'starvingSince'> | undefined {
     if (queue.blocked && queue.blocked.key !== key) return undefined;
-    // Holding is pointless for a workload that needs quota which its owners are using.
+    // Do not hold quota for a workload that needs quota which the lending queues are using.
     const selection = selectFlavors<Victim>(shape.menu, queue.node, queue.config.flavorPolicy, (charges) =>
       someCharge(charges, (account, amount) => amount > account.attainable()) ? undefined : [],
     );
@@ -184,7 +187,7 @@ export class Pass {
       if (holder.queue.evict(holder))
         this.#decisions.push({ type: 'preempt', key: holder.entry.key, by: entry.key, reason });
     }
-    // Shapes that have failed may fit into what the victims leave over, or find victims now that shares have moved.
+    // Run another pass: failed shapes may fit into the leftover quota, or find victims now that shares have changed.
     this.#tree.dueAt = this.#now;
     const claim = queue.claim(entry, shape.menu, options, charges);
     if (fits(charges, 'actual')) this.#decisions.push(queue.admit(claim, this.#now));

@@ -151,7 +151,9 @@ const sameSlot = (a: Account) => (b: Account) => a.flavor === b.flavor && a.reso
 const usesAny = ({ charges }: Holder, accounts: readonly Account[]): boolean =>
   someCharge(charges, (account, amount) => amount > 0 && accounts.some(sameSlot(account)));
 
-/** Whether every node of a branch borrows the resource that is short, and from below the account where it is short. */
+/**
+ * Whether every node of a branch borrows the scarce resource, and the branch is below the account with the shortage.
+ */
 function borrowsFrom(branch: readonly TreeNode[], shortage: Account): boolean {
   const accounts = branch.map((node) => node.account(shortage.flavor, shortage.resource));
   if (!accounts.every((account) => account.borrowed() > 0)) return false;

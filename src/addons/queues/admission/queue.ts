@@ -64,7 +64,7 @@ export class Queue {
     return this.#shapeOf.get(key)?.menu;
   }
 
-  /** Without the claims, in no order. */
+  /** The pending workloads without a claim, unordered. */
   waiting(): Waiting[] {
     return [...this.shapes.values()].flatMap(({ entries }) => [...entries.values()]);
   }
@@ -79,7 +79,7 @@ export class Queue {
     return first;
   }
 
-  /** Adds or replaces a workload. Returns false if it waits as before, in which case it keeps any claim. */
+  /** Adds or replaces a workload. Returns false if it is pending and unchanged, in which case it keeps any claim. */
   set(entry: Entry): boolean {
     if ('usage' in entry) {
       const state = entry.evicted ? 'evicted' : 'admitted';
@@ -135,7 +135,7 @@ export class Queue {
     return admission;
   }
 
-  /** A claim has started nothing, so it just waits again. Returns whether there is something to stop. */
+  /** A claim has no pods yet, so it returns to pending. Returns whether there are pods to stop. */
   evict(holder: Holder): boolean {
     const claim = this.claims.get(holder.entry.key);
     if (!claim) {

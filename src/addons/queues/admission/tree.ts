@@ -27,7 +27,7 @@ export class TreeNode {
     return this.path.at(-1) ?? this;
   }
 
-  /** One without quota is made on demand, for usage that has outlived its quota. */
+  /** Creates an account without quota on demand, for usage whose quota has been removed. */
   account(flavor: string, resource: string): Account {
     return getOrCreate(
       getOrCreate(this.#accounts, resource, () => new Map()),
@@ -58,7 +58,7 @@ export class TreeNode {
       for (const account of flavors.values()) borrowed += account.borrowed();
       if (borrowed > 0) dominant = Math.max(dominant, borrowed / (this.parent.#poolOf(resource) || borrowed));
     }
-    // Rounded, so that shares which are equal on paper compare as equal.
+    // Rounded, so that mathematically equal shares compare as equal.
     return dominant === 0 ? 0 : Math.fround(dominant / this.config.weight);
   }
 

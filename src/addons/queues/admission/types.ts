@@ -1,4 +1,4 @@
-/** By resource name. CPU is in thousandths of a core, the rest in bytes or pieces. */
+/** By resource name. CPU is in millicores, the rest in bytes or counts. */
 export type Amounts = Readonly<Record<string, number>>;
 
 export interface Usage {

@@ -6,7 +6,7 @@ import { byName, int32, NO_ADMISSION_CHECKS, NO_MULTIKUEUE, NO_TOPOLOGY, objectN
 
 const { string, list, map, object, rules, unsupported } = schema;
 
-/** Checks the fields that admission reads, and keeps the others. */
+/** A schema that validates the fields that admission reads, and preserves unknown fields. */
 const partly = (description: string, properties: Record<string, JsonObject>, more: JsonObject = {}) =>
   object(description, properties, { 'x-kubernetes-preserve-unknown-fields': true, ...more });
 

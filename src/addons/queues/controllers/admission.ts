@@ -118,7 +118,9 @@ export class AdmissionController {
     this.#passes.add(DECIDE);
   }
 
-  /** An admitted workload is never skipped: its quota would be given away, and its pod templates are not read. */
+  /**
+   * An admitted workload is never quarantined: that would free its quota, and its pod templates are not read anyway.
+   */
   #entryOf(workload: Workload): ReturnType<typeof entryOf> {
     if (workload.status?.admission) return entryOf(workload, this.#setup);
     const key = keyOf(workload);

@@ -8,8 +8,8 @@ interface Intent {
 }
 
 /**
- * Decisions that the informer does not show yet. One ends when it shows, or when the Workload has changed so that it no
- * longer applies; a failed write does not end it, because the write may have succeeded.
+ * Decisions that the informer does not show yet. One is dropped when the informer shows it, or when the Workload has
+ * changed so that it no longer applies. A failed write does not drop it, because the write may have taken effect.
  */
 export class Intents {
   readonly #intents = new Map<string, Intent & { readonly uid: string; readonly generation: number | undefined }>();

@@ -3,7 +3,7 @@ import type { Job } from '../../../api/batch/v1.gen.ts';
 import { ADDED_ANNOTATION } from '../api/names.ts';
 import { withoutAdmission } from './job-template.ts';
 
-test('a forged record of added tolerations costs linear work', () => {
+test('processes a forged annotation of added tolerations in linear time', () => {
   let reads = 0;
   const counted = (key: string) => ({
     get key() {

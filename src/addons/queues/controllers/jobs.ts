@@ -22,7 +22,7 @@ const isQueued = (job: Job): boolean =>
 
 const hasCondition = ({ status }: Job, type: string) => findCondition(status.conditions, type)?.status === 'True';
 
-/** The API server lets only such a Job's template change. */
+/** The API server allows changes to a Job's pod template only in this state. */
 const isIdle = (job: Job): boolean =>
   job.spec.suspend === true && !job.status.active && (hasCondition(job, 'Suspended') || !job.status.startTime);
 

@@ -135,7 +135,7 @@ export class OwnedWorkloads {
   }
 }
 
-/** As the API server stores it in a pod, so that it is recognized there. */
+/** Normalizes a toleration as the API server stores it in a pod, so that the two compare as equal. */
 const withoutEmptyFields = ({ key, value, effect, ...rest }: Toleration): Toleration => ({
   ...rest,
   ...(key && { key }),

@@ -193,7 +193,7 @@ export class PodReconciler {
     return surplus.length > 0 && ends.length > 0 ? ends.reduce((a, b) => Math.min(a, b)) : undefined;
   }
 
-  /** A pod cannot be suspended. */
+  /** Deletes the running pods, since a pod cannot be suspended. */
   async #stop(started: readonly Pod[], workload: Workload | undefined): Promise<undefined> {
     const { client, recorder } = this.#context;
     const why = (workload && conditionOf(workload, 'Evicted')?.message) ?? 'Its Workload has been deleted';

@@ -16,12 +16,12 @@ import type { Context } from './context.ts';
 
 const REPORT = 'report';
 const INTERVAL_MS = 1000;
-/** Per interval, so that explaining a long backlog does not slow down its admission. */
+/** Limits per interval, so that writing the conditions of a long backlog does not slow down admission. */
 const MAX_REASONS_WRITTEN = 50;
 const MAX_REASONS_CHECKED = 2000;
 const BY_QUEUE = 'unfinished-by-queue';
 
-/** Writes the status of queues and cohorts, and has the reasons of waiting workloads written. */
+/** Writes the status of queues and cohorts, and triggers condition updates for pending workloads. */
 export function startStatusController(context: Context, admission: AdmissionController): void {
   const { informers, clock, log, manager } = context;
   const queue = new WorkQueue({ name: 'queues-status', clock });

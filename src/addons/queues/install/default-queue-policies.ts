@@ -1,5 +1,5 @@
-// A LocalQueue named "default" binds its namespace. These policies ignore their own failures, so no expression may have
-// a cost that a user can raise to the limit.
+// A LocalQueue named "default" makes queueing mandatory in its namespace. These policies have failurePolicy Ignore, so
+// a user must not be able to push any expression over the CEL cost limit.
 import { jobs } from '../../../api/batch/v1.gen.ts';
 import { pods } from '../../../api/core/v1.gen.ts';
 import { GROUP, POLICIES, QUEUE_LABEL, WORKLOAD_ANNOTATION } from '../api/names.ts';
@@ -8,7 +8,7 @@ import { annotation, belongsToJob, byController, byDefault, isOfQueuedJob, label
 
 const BOUND = 'this namespace has a default LocalQueue';
 const isQueued = `${label(QUEUE_LABEL)}.hasValue()`;
-/** Such a user could lift the restriction anyway. Controllers act for whoever wrote the template. */
+/** A user who may delete LocalQueues could lift the restriction anyway. Controllers act for the template's author. */
 const mayLeave = `authorizer.group('${GROUP}').resource('${localqueues.resource}').namespace(request.namespace).check('delete').allowed()`;
 const forbid = (allowed: string, message: string) => ({ expression: allowed, message, reason: 'Forbidden' });
 

@@ -74,7 +74,7 @@ const checkJobs = {
       `object.spec.suspend || !oldObject.spec.suspend || !${label(QUEUE_LABEL)}.hasValue()`,
       `a queued Job is resumed when it is admitted; remove the label ${QUEUE_LABEL} to run it outside the queue`,
     ),
-    // Without it, the Job would pass for one that was started while the add-on was off, and free its quota.
+    // Without the annotation, the Job would look as if started while the add-on was off, and release its quota.
     onUpdate(
       `oldObject.spec.suspend || ${sameAnnotation(ADDED_ANNOTATION)}`,
       `the annotation ${ADDED_ANNOTATION} can change only while the Job is suspended`,

@@ -17,7 +17,7 @@ export interface OverviewRow {
   readonly depth: number;
   /** False for a cohort that only its members name. */
   readonly exists: boolean;
-  /** Both are undefined for a root, which shares with nobody. */
+  /** Both are undefined for a root, which has no siblings to share with. */
   readonly weight: number | undefined;
   readonly share: number | undefined;
   /** Summed over flavors. */

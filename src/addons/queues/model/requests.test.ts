@@ -14,7 +14,7 @@ test.each<[string, object, number]>([
   ['a pod-level request', { containers: [container('1')], resources: { requests: { cpu: '2' } } }, 2000],
   ['a pod-level limit alone', { containers: [{ name: 'c' }], resources: { limits: { cpu: '2' } } }, 2000],
   ['a pod-level limit above a request', { containers: [container('1')], resources: { limits: { cpu: '2' } } }, 1000],
-])('the requests of two pods with %s and overhead', (_, spec, milliCpu) => {
+])('sums the requests of two pods with %s and overhead', (_, spec, milliCpu) => {
   const runtimeClass = { overhead: { podFixed: { cpu: '50m', memory: '0' } } } as unknown as RuntimeClass;
   expect(requestsOf(spec as PodSpec, 2, [], runtimeClass)).toEqual({ cpu: 2 * (milliCpu + 50) });
 });
@@ -38,7 +38,7 @@ test.each([
   ['memory', '200Mi'],
   ['memory', '1000Mi'],
   ['example.com/gpu', '1024'],
-])('%s %s is printed as it was written', (resource, text) => {
+])('formatting the parsed %s quantity %s gives the original text', (resource, text) => {
   expect(formatAmount(resource, amountOf(resource, text))).toBe(text);
 });
 

@@ -12,7 +12,7 @@ import { amountOf } from './amounts.ts';
 const asText = (list: ResourceList | undefined): ResourceList =>
   Object.fromEntries(Object.entries(list ?? {}).map(([name, quantity]) => [name, String(quantity)]));
 
-/** Adding up a pod takes time for each container and resource name. */
+/** Summing a pod's requests costs time proportional to containers times resource names. */
 const MAX_CONTAINERS_TIMES_RESOURCES = 10_000;
 
 export function isTooLarge({ containers, initContainers = [] }: PodSpec): boolean {

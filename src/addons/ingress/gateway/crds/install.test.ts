@@ -80,7 +80,7 @@ test('installs nothing unless every download is intact', async () => {
   expect(await installed()).toEqual([]);
 });
 
-test('reads a release file as Windows saves it, without downloading', async () => {
+test('reads a release file in UTF-16 with CRLF, without downloading', async () => {
   served = {};
   await install(release(`\ufeff${releaseText.replaceAll('\n', '\r\n')}`, 'utf16le'));
   expect(await installed()).toHaveLength(2);

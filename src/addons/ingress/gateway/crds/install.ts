@@ -62,7 +62,7 @@ async function fromUpstream(resource: string, bundle: Bundle, { env }: InstallOp
   throw new Error(`${url} does not have the expected checksum, so nothing was installed; ${offlineRemedy(bundle)}`);
 }
 
-/** The release's standard-install.yaml is the files in a row, each after a separator and comments. */
+/** The release's standard-install.yaml concatenates the CRD files, each after a separator and comments. */
 function fromFile(path: string, resources: readonly string[], bundle: Bundle): string[] {
   const text = readTextFile(path, '--from-file').replace(/\r\n?/g, '\n');
   const documents = text

@@ -75,7 +75,7 @@ function refusedByProxy({ nodes }: Observed): Map<string, Failure> {
 
 const isOwn = ({ controllerName }: ControllerEntry) => controllerName === CONTROLLER_NAME;
 
-/** Replaces Skiff's entries in a shared list. Undefined if they are as they were, wherever in the list they stand. */
+/** Replaces Skiff's entries in a shared list. Undefined if they are unchanged, whatever their position. */
 function replaceOwn<T extends ControllerEntry>(
   previous: readonly T[],
   own: readonly T[],

@@ -21,7 +21,7 @@ interface Target {
   readonly sectionName?: string;
 }
 
-/** Finds the BackendTLSPolicy of a backend, and records under which Gateways each policy is in play. */
+/** Finds the BackendTLSPolicy of a backend, and records the Gateways under which each policy applies. */
 export class BackendTlsPolicies {
   readonly outcomes = new Map<BackendTlsPolicy, Map<Gateway, PolicyOutcome>>();
   readonly #input: Input;

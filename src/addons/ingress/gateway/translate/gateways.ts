@@ -14,7 +14,7 @@ export const SERVICE_TYPE_ANNOTATION = 'skiff.dev/service-type';
 /** A Gateway of one of Skiff's classes. */
 export interface ResolvedGateway {
   readonly object: Gateway;
-  /** Why none of it is served. */
+  /** Why the whole Gateway is rejected. */
   readonly rejected?: Failure;
   /** Its own listeners, then those of its ListenerSets. */
   readonly listeners: readonly ResolvedListener[];

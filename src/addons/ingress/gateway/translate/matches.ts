@@ -13,7 +13,9 @@ export interface RankedMatch {
 }
 
 const PATH_TYPES = { Exact: 'Exact', PathPrefix: 'Prefix', RegularExpression: 'Regex' } as const;
-/** Gateway API leaves the rank of regular expressions open. Below prefixes, "/" would hide them all. */
+/**
+ * Gateway API does not specify the precedence of regular expressions. Ranked below prefixes, "/" would hide them all.
+ */
 const PATH_RANKS = { Exact: 2, Regex: 1, Prefix: 0 };
 
 export const byPrecedence = (a: Pick<RankedMatch, 'precedence'>, b: Pick<RankedMatch, 'precedence'>): number => {
@@ -40,7 +42,7 @@ function problemOf(match: HttpMatch, budget: RegexBudget): string | undefined {
   return matchProblem(match);
 }
 
-/** A valid match that covers all that an invalid one could. */
+/** A valid match that covers every request that the invalid one could match. */
 export function enclosingMatch({ path }: HttpMatch): HttpMatch {
   if (path.type === 'Regex') return { path: enclosingPath(path.value) };
   return { path: matchProblem({ path }) ? ROOT : path };
@@ -60,7 +62,7 @@ function valueMatches(
 function grpcMatch(spec: GrpcMethodMatch, headers: ValueMatch[] | undefined, budget: RegexBudget): RankedMatch {
   const { service = '', method = '' } = spec;
   const match = { path: grpcPath(spec), headers };
-  // Each on its own, because two halves of a group would be valid together.
+  // Validated separately, because two unbalanced halves of a group would be valid when joined.
   const patterns = spec.type === 'RegularExpression' ? [service, method] : [];
   const problem = patterns.map((pattern) => budget.problem(pattern)).find(Boolean) ?? problemOf(match, budget);
   return { match, precedence: [PATH_RANKS.Prefix, service.length, method.length, headers?.length ?? 0, 0], problem };

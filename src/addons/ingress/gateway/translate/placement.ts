@@ -22,7 +22,7 @@ export interface Placement {
   readonly displaced?: Failure;
   /** Its Service, once that exists. */
   readonly service?: Service;
-  /** A Service of someone else has the name. */
+  /** A Service that the Gateway does not own already has the name. */
   readonly serviceNameTaken: boolean;
   /** In service mode: the port on the nodes, by the TCP port of a listener. */
   readonly targetPorts: ReadonlyMap<number, number>;
@@ -47,8 +47,8 @@ export const servedListeners = ({ rejected, listeners }: ResolvedGateway): Resol
   rejected ? [] : listeners.filter(({ invalid }) => !invalid);
 
 /**
- * Gateways share the nodes' ports as long as no request could be meant for two of them. One that is there already stays,
- * so that editing a Gateway never moves another; otherwise the older one wins.
+ * Gateways share the nodes' ports as long as no request could match two of them. In a conflict, the one already on the
+ * ports wins, so that editing a Gateway never moves another; otherwise the older one wins.
  */
 export function placeGateways(input: Input, gateways: readonly ResolvedGateway[]): Placement[] {
   const candidates = gateways.map((gateway) => {
@@ -64,7 +64,7 @@ export function placeGateways(input: Input, gateways: readonly ResolvedGateway[]
     .map((candidate) => ({ ...candidate, ...claimPorts(candidate.gateway, claims) }))
     .sort((a, b) => a.age - b.age);
   const taken = new Set([...claims.values()].flatMap((list) => list.map(({ listener }) => listener.spec.port)));
-  // Every recorded port first, so that a new allocation cannot take one.
+  // Reserve all recorded ports first, so that a new allocation cannot take one.
   const kept = placed.map((one) => ({
     ...one,
     targetPorts: one.mode === 'service' ? keepPorts(one, taken) : new Map(),

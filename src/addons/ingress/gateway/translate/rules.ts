@@ -11,7 +11,7 @@ import { enclosingMatch, translateMatch } from './matches.ts';
 export interface RankedRule {
   readonly rule: HttpRule;
   readonly precedence: readonly number[];
-  /** It answers 500 in place of a filter or rule that may keep clients out, even if its route is rejected. */
+  /** The rule fails closed: it answers 500 in place of a possible access restriction, even if its route is rejected. */
   readonly closes?: boolean;
 }
 
@@ -21,9 +21,9 @@ export interface TranslatedRoute {
   readonly rules: readonly RankedRule[];
   /** Set for the other route kinds. */
   readonly stream?: StreamRoute;
-  /** Why none of it is served, apart from the rules that close paths. */
+  /** Why the route is rejected. Rules that fail closed are still served. */
   readonly rejected?: Failure;
-  /** Why some of its rules are not. */
+  /** Why some of its rules are not served. */
   readonly partial?: Failure;
   readonly unresolved?: Failure;
 }
@@ -63,7 +63,7 @@ function httpRoute(context: RouteContext): TranslatedRoute {
   const rules = results.flatMap((result) => result.rules);
   if (problems.length === 0) return { rules };
   if (problems.length === results.length) return { rules, rejected: failure('UnsupportedValue', problems.join('; ')) };
-  // Gateway API prescribes the prefix.
+  // Gateway API requires the message prefix "Dropped Rule".
   return { rules, partial: failure('UnsupportedValue', `Dropped Rule: ${problems.join('; ')}`) };
 }
 

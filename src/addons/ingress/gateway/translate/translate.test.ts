@@ -86,7 +86,7 @@ describe('HTTP routing', () => {
       { ...prefix('/admin', { headers: [{ type: 'RegularExpression', name: 'a', value: '(?!x)' }] }), backendRefs: [] },
       {},
     ],
-  ])('a rejected route that may restrict access closes its paths: %j %j', (rule, spec) => {
+  ])('a rejected route that may restrict access fails closed with 500: %j %j', (rule, spec) => {
     const { backendFor, ruleFor } = run([
       gateway('main'),
       route('HTTPRoute', 'open', [toService('a')]),
@@ -159,7 +159,7 @@ describe('HTTP routing', () => {
     expect(conditions('r')).toEqual({ Accepted: 'True Accepted', ResolvedRefs: 'False BackendNotFound' });
   });
 
-  test('keeps the identity of unchanged rules', () => {
+  test('returns the same rule objects for an unchanged route', () => {
     const cache = new RouteCache();
     const objects = [gateway('main'), route('HTTPRoute', 'r', [toService('a')])];
     expect(run(objects, { cache }).ruleFor('http://h/')).toBe(
@@ -289,7 +289,7 @@ describe('references across namespaces', () => {
 });
 
 describe('listeners', () => {
-  test('one bad listener leaves the others in service', () => {
+  test('an invalid listener does not affect the other listeners', () => {
     const listeners = [
       httpListener,
       { name: 'sctp', protocol: 'constructor', port: 80 },
@@ -312,7 +312,7 @@ describe('listeners', () => {
     expect(result.listeners.map(({ name }) => name)).toEqual(['http']);
   });
 
-  test('is not served without the CA for its clients', () => {
+  test('a listener is not served while its client CA is missing', () => {
     const tls = {
       frontend: { default: { validation: { caCertificateRefs: [{ group: '', kind: 'ConfigMap', name: 'ca' }] } } },
     };
@@ -439,7 +439,7 @@ describe('addresses', () => {
     expect(modes(run([edited, newer]))).toEqual(['service', 'nodes']);
   });
 
-  test("a Service's target port cannot reach into another Gateway's socket", () => {
+  test("a Service's targetPort cannot select another Gateway's socket", () => {
     const ownerReferences = [{ uid: 'Gateway/two', controller: true }];
     const edited = (targetPort: number) => ({
       ...service('two-skiff', 'default', { targetPort }),
@@ -486,7 +486,7 @@ describe('status', () => {
     expect(afterDeletion.status('both').parents).toEqual([foreign]);
   });
 
-  test('keeps the transition time while a condition holds', () => {
+  test("keeps lastTransitionTime while a condition's status is unchanged", () => {
     const [main] = run([gateway('main')]).next();
     const { status } = run([{ ...main, metadata: { ...main.metadata, generation: 2 } }], {
       now: '2026-02-02T00:00:00Z',
