@@ -19,7 +19,7 @@ export async function announce(addresses: readonly string[], execute: Run): Prom
   const neighbours = await execute('ip', ['-4', 'neigh', 'show']);
   const taken = new Set(addresses);
   for (const [, address] of links.matchAll(/ inet ([\d.]+)/g)) if (address) taken.add(address);
-  // A neighbour in state FAILED is resolved again, so it will do.
+  // The kernel resolves a neighbour in state FAILED again, so its address counts as unused.
   for (const [, address] of neighbours.matchAll(/^([\d.]+) (?!.*FAILED)/gm)) if (address) taken.add(address);
   const subnets = [...links.matchAll(/ inet ([\d.]+\/\d+)/g)].flatMap(([, subnet]) => subnet ?? []);
   const pairs = addresses.flatMap((from) => {

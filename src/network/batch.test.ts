@@ -10,7 +10,7 @@ const failingWith = (...lines: string[]) =>
   runBatch(() => Promise.reject(new Error(`ip: ${lines.join('\n')}`)), 'ip', commands);
 const vanished = ['Cannot find device "veth0a1b2c3d"', 'Command failed -:1'];
 
-test("a pod's veth that vanished before the batch ran is no failure", async () => {
+test("ignores errors for a pod's veth that was deleted before the batch ran", async () => {
   await expect(failingWith(...vanished, 'RTNETLINK answers: No such device', 'Command failed -:2')).resolves.toBe(
     undefined,
   );

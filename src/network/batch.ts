@@ -7,8 +7,8 @@ const FAILURE = /(.*)\nCommand failed -:(\d+)/g;
 const MISSING_DEVICE = /Cannot find device|No such device|does not exist/;
 
 /**
- * Runs commands of an iproute2 program in one process: all of them, also after one has failed. A command for a pod's
- * veth that has vanished since the plan was made is no failure.
+ * Runs commands of an iproute2 program in one process, continuing after failures. Ignores errors for a pod's veth that
+ * was deleted after the commands were planned.
  */
 export async function runBatch(run: Run, program: 'ip' | 'bridge' | 'tc', commands: readonly string[]): Promise<void> {
   if (commands.length === 0) return;

@@ -17,7 +17,7 @@ beforeEach(async () => {
   await writeCniConfig(dir, options);
 });
 
-test("keeps a chained plugin, and the installer's formatting until its own part changes", async () => {
+test("keeps chained plugins, and rewrites the file only when Skiff's plugin changes", async () => {
   chain();
   const text = readFileSync(file, 'utf8');
   await writeCniConfig(dir, options);
@@ -26,7 +26,7 @@ test("keeps a chained plugin, and the installer's formatting until its own part 
   expect(read().plugins).toMatchObject([{ type: 'ptp', mtu: 1300 }, { type: 'mesh' }]);
 });
 
-test('restores the chain after a teardown, but not after the file was deleted', async () => {
+test('restores chained plugins after a teardown, but not after the file was deleted', async () => {
   chain();
   for (let i = 0; i < 2; i++) await removeCniConfig(dir);
   expect(existsSync(file)).toBe(false);
@@ -37,11 +37,14 @@ test('restores the chain after a teardown, but not after the file was deleted', 
   expect(read().plugins).toHaveLength(1);
 });
 
-test.each(['', '{"plugins": [', '{"plugins": [null]}'])('repairs %j once nobody is writing it', async (text) => {
-  writeFileSync(file, text);
-  const now = Date.now();
-  await writeCniConfig(dir, options, now);
-  expect(readFileSync(file, 'utf8')).toBe(text);
-  await writeCniConfig(dir, options, now + 60_000);
-  expect(read().plugins).toMatchObject([{ type: 'ptp' }]);
-});
+test.each(['', '{"plugins": [', '{"plugins": [null]}'])(
+  'repairs the invalid config %j only after the write grace period',
+  async (text) => {
+    writeFileSync(file, text);
+    const now = Date.now();
+    await writeCniConfig(dir, options, now);
+    expect(readFileSync(file, 'utf8')).toBe(text);
+    await writeCniConfig(dir, options, now + 60_000);
+    expect(read().plugins).toMatchObject([{ type: 'ptp' }]);
+  },
+);

@@ -28,10 +28,10 @@ export interface CniOptions {
 /**
  * The network configuration list for containerd.
  *
- * Each pod has its own veth pair to the node ("ptp"), and the node routes. On a shared bridge two pods of a node talk
- * past the node's rules: an answer from behind a service comes back with the wrong address unless br_netfilter is
- * loaded, and network policies see nothing. A routed pod needs neither that module nor hairpin mode.
- * There is no portmap plugin: host ports are in the proxy's table, where they can be restored after a flush.
+ * Each pod has its own veth pair to the node ("ptp"), and the node routes. On a shared bridge, traffic between two pods
+ * of a node bypasses the node's rules: a reply from a Service endpoint has the wrong source address unless br_netfilter
+ * is loaded, and NetworkPolicies are not enforced. A routed pod needs neither that module nor hairpin mode. There is no
+ * portmap plugin: host ports are in the proxy's table, where they can be restored after a flush.
  */
 export function cniConfigList(options: CniOptions): { cniVersion: string; name: string; plugins: readonly unknown[] } {
   const everywhere = { IPv4: '0.0.0.0/0', IPv6: '::/0' };
@@ -58,7 +58,7 @@ export function cniConfigList(options: CniOptions): { cniVersion: string; name: 
 }
 
 const FILE = '10-skiff.conflist';
-/** Keeps the chain while the node is down. containerd and installers ignore this suffix. */
+/** Preserves chained plugins while the node is down. containerd and installers ignore this suffix. */
 const SAVED_FILE = '10-skiff.saved';
 /** An installer that writes in place leaves the file incomplete for a moment. */
 const WRITE_GRACE_MS = 3000;
@@ -72,7 +72,9 @@ async function readList(file: string) {
   return plugins.some(isOwnPlugin) ? { ...list, plugins } : undefined;
 }
 
-/** Keeps Skiff's part of the list right in containerd's configuration directory. Plugins that others chained to it stay. */
+/**
+ * Writes Skiff's plugin into the list in containerd's configuration directory. Keeps plugins that others chained to it.
+ */
 export async function writeCniConfig(confDir: string, options: CniOptions, now = Date.now()): Promise<void> {
   const [file, savedFile] = [join(confDir, FILE), join(confDir, SAVED_FILE)];
   const current = await readList(file);

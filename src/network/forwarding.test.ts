@@ -35,7 +35,7 @@ test('uplinks keep accepting router advertisements while IPv6 forwarding is on',
   expect(await read()).toEqual(['0', '1', '0', '1']);
 });
 
-test('a host that was a router already is left alone', async () => {
+test('leaves accept_ra unchanged on a host that already forwards IPv6', async () => {
   const { sysctls, read } = await hostWith({ [FORWARDING.IPv6]: '1', [acceptRa('eth1')]: '1' });
   await enableForwarding(sysctls, host, ['IPv6']);
   expect(await read()).toEqual(['1', '1']);

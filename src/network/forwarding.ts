@@ -44,7 +44,7 @@ async function keepRouterAdvertisements(sysctls: Sysctls, { links }: HostState):
 
 /** Bridges of container and VM managers, which enable forwarding only when they start. */
 const NEEDS_FORWARDING = /^(docker\d|br-[0-9a-f]{12}|podman\d|cni|virbr\d|lx[cd]br\d|incusbr\d|mpqemubr\d)/;
-/** By words in its interface's alias, a stopping cluster leaves it to a running one to disable forwarding. */
+/** A stopping cluster hands the job of disabling forwarding to a running one, through that one's interface alias. */
 const ALIAS_PREFIX = 'skiff: restore';
 const ALIAS_WORDS = new Map([
   [FORWARDING.IPv4, 'ip_forward=0'],

@@ -15,7 +15,7 @@ export interface Link {
   /** Absent for links without Ethernet headers, such as a VPN's. */
   readonly mac?: string;
   readonly vxlan?: { readonly vni?: number; readonly port?: number; readonly local?: string };
-  /** Without IPv6 link-local ones. */
+  /** Excludes IPv6 link-local addresses. */
   readonly addresses: readonly LinkAddress[];
 }
 

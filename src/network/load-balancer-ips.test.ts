@@ -59,7 +59,7 @@ test('holds only the addresses assigned to the node, and leaves the gateway alon
   expect(host.addresses.size).toBe(2);
 });
 
-test('retries after a failure', async () => {
+test('retries adding a load balancer IP after a failure', async () => {
   const { clock, api, host, put, running } = setUp();
   host.broken = true;
   put('one', 'here', '192.0.2.50');

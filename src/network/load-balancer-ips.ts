@@ -26,7 +26,9 @@ export interface LoadBalancerIPsOptions {
 
 const INDEX = 'load-balancer-ips.holder';
 
-/** Marks an address on another interface as held by the cluster of `device`. Without a prefix route it has no other effect. */
+/**
+ * A metric that marks an address on another interface as this cluster's. Without a prefix route it has no other effect.
+ */
 const metricOf = (device: string): number => createHash('sha256').update(device).digest().readUIntBE(0, 3) + 2 ** 24;
 
 /** The load balancer IPs that the cluster of `device` has put on other interfaces. */
@@ -57,7 +59,7 @@ export function planLoadBalancerIPs(
     .map((one) => ({ ...one, link: device }));
   const commands: string[] = [];
   for (const { address, link, duplicate } of [...onDevice, ...addressesOnUplinks(links, device)]) {
-    // A duplicate was still on its previous node, and is added again.
+    // An address that failed duplicate address detection was still on its previous node, so it is added again.
     if (added.get(address) === link && !duplicate) added.delete(address);
     else commands.push(addressCommand('del', address, link));
   }
@@ -71,7 +73,7 @@ export function planLoadBalancerIPs(
 
 /** Holds the load balancer IPs that this node was chosen for. `stop` leaves them, so that connections survive a restart. */
 export function startLoadBalancerIPs(options: LoadBalancerIPsOptions): {
-  /** Takes a line of `ip monitor`. */
+  /** Processes a line of `ip monitor` output. */
   observe(line: string): void;
   stop(): Promise<void>;
 } {

@@ -6,7 +6,7 @@ import { areKernelNamesLocked, lockKernelNames, requireKernelNamesFree } from '.
 
 const newClusterId = () => randomBytes(3).toString('hex');
 
-test.runIf(process.platform === 'linux')('kernel names are locked until their agent dies', async () => {
+test.runIf(process.platform === 'linux')('interface and table names stay locked until the agent exits', async () => {
   const id = newClusterId();
   const script = `import { lockKernelNames } from ${JSON.stringify(new URL('./name-lock.ts', import.meta.url))};
     await lockKernelNames('${id}'); console.log('locked'); process.stdin.resume();`;

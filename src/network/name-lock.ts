@@ -1,5 +1,6 @@
-// A Skiff in a container with the host's network gives its links and tables the same names as the host's, and shares no file
-// with it. An abstract socket has the scope of those names, the network namespace, and the kernel releases it with its process.
+// Skiff in a host-network container uses the same link and table names as Skiff on the host, but shares no file to
+// lock. An abstract socket is scoped to the network namespace, like those names, and is released when its process
+// exits.
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { kernelNames } from '../dataplane/names.ts';

@@ -29,7 +29,7 @@ function makeNode(name: string, podCIDR: string | undefined, address: string): N
         { type: 'InternalIP', address },
       ],
     },
-  } as unknown as Node; // what a heartbeat adds to a status does not matter here
+  } as unknown as Node; // the other status fields are irrelevant here
 }
 
 describe('CNI configuration', () => {
@@ -92,7 +92,7 @@ describe('Sysctls', () => {
 });
 
 describe('routes to other nodes', () => {
-  test('follow addresses, deletions and the own zone, but not heartbeats or simulated nodes', async () => {
+  test("react to address changes, deletions and this node's zone, but not to heartbeats or simulated nodes", async () => {
     const clock = new FakeClock();
     const cluster = new FakeCluster(clock);
     const labelled = (node: Node, labels: Record<string, string>) => ({

@@ -25,7 +25,7 @@ test.each<[string, string[], Partial<LocalNode>, object[]]>([
     [direct('192.0.2.2'), vxlan('192.0.2.2')],
   ],
   [
-    'while this node has none',
+    'while this node has no IPv6 address of its own',
     ['192.0.2.2', 'fd00:1::2'],
     { nodeIPs: ['192.0.2.10', 'fd00:244::1'] },
     [direct('192.0.2.2'), vxlan('192.0.2.2')],
@@ -38,7 +38,7 @@ test.each<[string, string[], Partial<LocalNode>, object[]]>([
   expect([...paths.values()]).toEqual(expected);
 });
 
-test('a node without a route is unreachable, and a contested CIDR goes to the first', () => {
+test('a node without a route is unreachable, and the first node wins a duplicate pod CIDR', () => {
   const peers = ['198.51.100.2', '192.0.2.3'].map((address) => ({ podCIDRs: ['10.244.1.0/24'], addresses: [address] }));
   expect([...choosePaths({ links, routes: onLink }, local, peers)]).toEqual([
     ['10.244.1.0/24', { type: 'unreachable' }],

@@ -35,7 +35,7 @@ export function listPeers(all: readonly Node[], nodeName: string): Peer[] {
 export type PeerPath =
   | { readonly type: 'direct'; readonly via: string }
   | { readonly type: 'vxlan'; readonly remote: string }
-  /** The host has no route to the peer, as while a link is down. Whatever route the CIDR has stays. */
+  /** The host has no route to the peer, as while a link is down. The CIDR's existing route is kept. */
   | { readonly type: 'unreachable' };
 
 export interface LocalNode {
@@ -81,6 +81,6 @@ export function choosePaths(host: HostState, local: LocalNode, peers: readonly P
   return paths;
 }
 
-/** A VPN's link carries only the addresses that the VPN knows. */
+/** Direct routes need an Ethernet link: a VPN's link does not carry pod addresses that the VPN does not know. */
 const isBroadcastLink = ({ links }: HostState, { device }: Route): boolean =>
   links.find(({ name }) => name === device)?.mac !== undefined;

@@ -38,7 +38,7 @@ async function syncWithoutLink(): Promise<string[]> {
   return lost;
 }
 
-test('a pod link that is gone is reported', async () => {
+test('reports a deleted pod veth as lost', async () => {
   write('net/route', 'Iface\tDestination\neth0\t00000000\n');
   expect(await syncWithoutLink()).toEqual([ADDRESS]);
 });
@@ -62,7 +62,7 @@ test("an IPv6 address routed to another pod's veth counts as reassigned, not los
   expect(states).toEqual(['reassigned', 'lost']);
 });
 
-test('a failed read reports no loss', async () => {
+test('throws instead of reporting a lost veth if the routes cannot be read', async () => {
   write('net/route/unreadable', '');
   await expect(syncWithoutLink()).rejects.toThrow('EISDIR');
 });

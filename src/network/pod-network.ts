@@ -26,7 +26,7 @@ export interface PodNetworkOptions {
   readonly paths: NetworkPaths;
   /** One per IP family, the primary family first. */
   readonly clusterCIDRs: readonly string[];
-  /** The default ServiceCIDR's, in the same order. */
+  /** The ranges of the default ServiceCIDR, in the same IP family order. */
   readonly serviceCIDRs: readonly string[];
   readonly vxlan: VxlanIdentity;
   readonly alwaysEncapsulate?: boolean;
@@ -42,7 +42,7 @@ export interface PodNetworkOptions {
 }
 
 export interface PodNetworkState {
-  /** The primary family's first. */
+  /** The primary IP family's address comes first. */
   readonly nodeIPs: readonly string[];
   readonly serviceCIDRs: readonly string[];
   /** Absent: routes to other nodes stay as they are. */
@@ -76,13 +76,15 @@ export class PodNetwork {
     return this.#podCIDRs.map(gatewayOf);
   }
 
-  /** For the next sync. They are never taken away, so that pods keep running while their Node is deleted. */
+  /**
+   * Takes effect at the next sync. Pod CIDRs are never unset, so that pods keep running while their Node is deleted.
+   */
   setPodCIDRs(podCIDRs: readonly string[]): void {
     if (this.#options.externalPodNetwork) return;
     this.#podCIDRs = this.#families.flatMap((family) => podCIDRs.find((cidr) => familyOfRange(cidr) === family) ?? []);
   }
 
-  /** Takes a line of `ip monitor`. */
+  /** Processes a line of `ip monitor` output. */
   observe(line: string): void {
     const [, address, link] = /^(?:\[ROUTE\])?([\da-f.:]+) dev (\S+)/.exec(line) ?? [];
     if (address && link && isPodLinkName(link) && this.#isPod(address)) this.#announced.set(address, link);
@@ -129,7 +131,7 @@ export class PodNetwork {
     try {
       tunnelChanged = await this.#syncTunnel(host, wanted.nodeIPs, peerPaths);
     } finally {
-      // A tunnel that cannot be set up must not hold up the other routes. A recreated one has lost its own.
+      // A tunnel failure must not block the other routes. A recreated tunnel has lost its routes, so read them again.
       const current = tunnelChanged ? await readHostState(run) : host;
       await runBatch(run, 'ip', planRouting(current, { ...this.#routing(wanted), paths: peerPaths }));
     }

@@ -92,7 +92,8 @@ function startProbePod(address: string) {
         `link add ${link} up type veth peer name eth0 netns ${child.pid}`,
         addressCommand('replace', gateway, link),
         `route replace ${hostRange(address)} dev ${link} scope host`,
-        // Neighbour solicitations for forwarded packets need a link-local address, and the usual one takes a second.
+        // Neighbour solicitations for forwarded packets need a link-local address, and the automatic one takes a
+        // second.
         ...(familyOf(address) === 'IPv6' ? [`address add fe80::1/64 dev ${link} nodad`] : []),
       ];
       const inside = [
@@ -109,7 +110,7 @@ function startProbePod(address: string) {
       return readLine();
     },
     async close(): Promise<void> {
-      // The link also goes with the namespace, but only some time after the process.
+      // Deleting the namespace also deletes the link, but only some time after the process exits.
       await run('ip', ['link', 'del', link]).catch(() => {});
       child.stdin.end();
       await closed;
@@ -127,7 +128,7 @@ async function acquireLock(podCIDR: string): Promise<Server> {
       return lock;
     } catch (cause) {
       if (realClock.now() > deadline) throw new Error('another probe of this node is still running', { cause });
-      // Not the clock's sleep, which would let the command exit.
+      // Not clock.sleep, whose timer does not keep the process alive.
       await new Promise((resolve) => setTimeout(resolve, 100));
     }
   }

@@ -35,7 +35,7 @@ test('names the route that a chosen range overlaps', () => {
   );
 });
 
-test('asks for a flag when nothing is free', () => {
+test('fails with a hint to set --cluster-cidr when no range is free', () => {
   expect(() => pickRanges({}, used([10, 100, 172, 198].map((net) => makeRoute(`${net}.0.0.0/8`))))).toThrow(
     'set --cluster-cidr',
   );
@@ -53,7 +53,7 @@ test('picked ranges overlap neither the host nor each other', () => {
   fc.assert(property, { seed: 1 });
 });
 
-test('picks the other range in the same families, around IPv6 routes too', () => {
+test("picks the Service range in the pod range's IP families, avoiding IPv6 routes", () => {
   const taken = used([makeRoute('::/0', { gateway: 'fe80::1' }), makeRoute('fd00:10:96::/64', { device: 'eth0' })]);
   expect(pickRanges({ clusterCidr: 'fd00:1::/56,10.244.0.0/16' }, taken).serviceClusterIpRange).toBe(
     'fd00:10:97::/112,10.96.0.0/16',

@@ -18,7 +18,7 @@ const routes = [
   makeRoute('10.244.0.0/16', { type: 'unreachable', skiff: true }),
 ];
 
-test('sets up a new host, and then has nothing to do', () => {
+test('plans the interface and routes for a new host, and no changes for a configured one', () => {
   expect(planRouting({ links: [uplink], routes: [] }, wanted)).toEqual([
     'link add skiff0 type bridge',
     'link set skiff0 arp off up',
@@ -49,7 +49,7 @@ test('moves the gateway to a new pod range', () => {
   ]);
 });
 
-test('a range that the machine routes is refused and never replaced', () => {
+test('reports a conflict for a range that the host already routes, and keeps that route', () => {
   const host = { links, routes: [...routes.slice(1), makeRoute('10.96.0.0/12', { device: 'eth0' })] };
   expect(routingConflict(host, wanted)).toBe('the range 10.96.0.0/12 is in use on this machine (routed to eth0)');
   expect(planRouting(host, wanted)).toEqual([]);

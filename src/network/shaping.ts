@@ -72,7 +72,7 @@ export function planShaping(
       `filter add dev ${veth} parent ffff: protocol all u32 match u32 0 0 action mirred egress redirect dev ${name}`,
     );
   }
-  // One whose veth exists belongs to a pod that is terminating, or whose address is not in its status yet.
+  // Keep an ifb whose veth exists: its pod is terminating, or has no address in its status yet.
   const inUse = new Set(
     host.links.filter(({ name }) => name.startsWith('veth') && !wanted.has(name)).map(({ name }) => ifbOf(name)),
   );

@@ -48,7 +48,7 @@ test("portmap's shared chains stay while another network uses them", () => {
   ]);
 });
 
-test("portmap's unused chains go only if this cluster used portmap", () => {
+test("removes portmap's unused chains only if this cluster used portmap", () => {
   expect(portmapRemoval(shared, 'skiff', false)).toEqual([]);
   expect(portmapRemoval(shared, 'skiff', true)).toEqual([
     '-D OUTPUT -j CNI-HOSTPORT-DNAT',

@@ -62,7 +62,7 @@ export async function tearDownNetwork(
     });
   }
 
-  // After the rest, which should not stay because the host's firewall cannot be read.
+  // Done late, so that an unreadable host firewall does not block the cleanup above.
   await syncAcceptRules(await readFirewall(execute, families), table, 'absent');
   await removePortmapLeftovers(execute, table, predatesRecord(stateDir));
 
@@ -76,7 +76,7 @@ export async function removeNetworkFiles(paths: NetworkPaths): Promise<void> {
   await new Sysctls(stateDir).forget();
   await removeTree(leasesDir(stateDir));
   await removeNetworkRecord(stateDir);
-  // Fails, as it should, where a directory holds somebody else's files.
+  // rmdir fails, as intended, if the directory holds other programs' files.
   for (const dir of [paths.cniConfDir, stateDir]) await rmdir(dir).catch(() => {});
 }
 
@@ -107,7 +107,7 @@ export function planTeardown(host: HostState, { clusterCIDRs, isLeased, ...names
   }
   for (const { name } of shapingLinks(host, names)) commands.push(['link', 'del', name]);
   if (host.links.some(({ name }) => name === tunnel)) commands.push(['link', 'del', tunnel, 'type', 'vxlan']);
-  // Last, since it is the evidence of ownership without a record. Its addresses and routes go with it.
+  // Deleted last, since without a record it is the only proof of ownership. That deletes its addresses and routes too.
   if (own) commands.push(['link', 'del', device, 'type', 'bridge']);
   return commands;
 }

@@ -6,7 +6,7 @@ const accept = (owner: string) =>
 const [DROP, OPEN] = ['-P FORWARD DROP', '-P FORWARD ACCEPT'];
 
 test.each([
-  ['nothing in an open chain', [OPEN, '-A FORWARD -s 192.0.2.1/32 -j DROP'], []],
+  ['nothing in a chain that accepts by default', [OPEN, '-A FORWARD -s 192.0.2.1/32 -j DROP'], []],
   ["after Docker's chains", [DROP, '-N DOCKER-USER', '-A FORWARD -j DOCKER-USER'], [[1, 0]]],
   ['before a final reject', [OPEN, '-A FORWARD -i lo -j ACCEPT', '-A FORWARD -j REJECT --reject-with x'], [[1, 0]]],
   ['before a jump that always drops', [OPEN, '-N X', '-A FORWARD -j X', '-A X -j LOG', '-A X -j DROP'], [[0, 0]]],
@@ -15,7 +15,7 @@ test.each([
   ["after ufw's user rules", [DROP, '-A FORWARD -j ufw-before-forward', '-A FORWARD -j ufw-after-forward'], [[1, 0]]],
   ['nothing new beside a second cluster', [DROP, accept('skiff'), accept('skiff-b')], []],
   ['again behind a later specific rule', [DROP, accept('skiff'), '-A FORWARD -d 192.0.2.1/32 -j DROP'], [[2, 1]]],
-  ['nothing once the policy is lifted', [OPEN, accept('skiff')], [[undefined, 1]]],
+  ['nothing, and removes its rule, once the policy is ACCEPT', [OPEN, accept('skiff')], [[undefined, 1]]],
 ])('iptables: inserts %s', (_, listing, expected) => {
   const changes = planAcceptRules(parseIptablesChains(listing), 'skiff', true);
   expect(changes.map(({ insertAt, remove }) => [insertAt, remove.length])).toEqual(expected);
@@ -32,7 +32,7 @@ test.each([
   ['ct state new drop comment "default"', 1],
   ['tcp dport 22 drop', undefined],
   ['accept comment "no drop"', undefined],
-])('nftables: a last rule "%s" gives position %s', (rule, position) => {
+])('nftables: with the last rule "%s", the accept rule\'s position is %s', (rule, position) => {
   const listing = `table inet filter { # handle 1
 \tchain input { # handle 1
 \t\ttype filter hook input priority filter; policy accept;

@@ -21,7 +21,9 @@ export interface FirewallTable {
   apply(changes: readonly ChainChange[], owner: string): Promise<void>;
 }
 
-/** Skiff's tables, and those of iptables that hold no default denial and that a native rule could make unreadable. */
+/**
+ * Skiff's own tables, and iptables tables that have no default deny and that a native nft rule could make unreadable.
+ */
 const SKIPPED_TABLES = /^(\w+ skiff(-[a-z0-9-]+)?|ip6? (mangle|raw|security))$/;
 const IPTABLES = { IPv4: 'iptables', IPv6: 'ip6tables' } as const;
 
