@@ -99,7 +99,7 @@ async function withInstallation(
     if (hadAgent(installation) && process.getuid?.() !== 0)
       throw new ConfigurationError('Stopping containers needs root: try again with sudo.');
     requireOwnInstance(paths);
-    // Teardown rewrites the file from which a directory without a record gets its instance name.
+    // Record ownership first: without a record, the instance name comes from a file that teardown rewrites.
     if (!readOwnership(paths.dataDir)) unlessErrno(['ENOSPC', 'EROFS'], () => writeOwnership(installation.ownership));
     await work(installation);
     return true;
@@ -124,7 +124,7 @@ async function stopWithoutData(paths: ClusterPaths, verb: 'stop' | 'delete', pro
       { paths, ownership, settings: undefined, components: ['server', 'agent'], launches: {} },
       progress,
     );
-    // The data may only be on a disk that was unmounted.
+    // Remove the units only on reset: the data may merely be on an unmounted disk.
     if (verb === 'delete') await removeUnits(paths);
     await removeDataDir(ownership);
   });
@@ -141,7 +141,7 @@ export async function stopInstallation(installation: Installation, progress: Pro
       await progress.step(workers.length > 0 ? 'Node agents' : 'Node agent', () => runAll(agents));
       await progress.step('Containers and network', async () => {
         const network = await firstNodeNetwork(paths);
-        // At once, so that the containers' grace periods overlap.
+        // Concurrently, so that the containers' grace periods overlap.
         await runAll([
           () => tearDownNode(paths, ownership, network),
           ...workers.map((node) => () => stopWorker(node)),

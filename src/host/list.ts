@@ -20,7 +20,7 @@ export interface ClusterSummary {
   readonly problem?: string;
   /** Absent for a native cluster. */
   readonly driver?: string;
-  /** On this host. */
+  /** Number of nodes on this host. */
   readonly nodes?: number;
   readonly server?: string;
   readonly context?: string;

@@ -18,7 +18,7 @@ import { StartDeadline } from './start-deadline.ts';
 
 const timeoutSeconds = { server: 60, agent: 120 } as const;
 const PROBE_TIMEOUT_MS = 5000;
-/** One crash may be bad luck; a third start is a crash loop. */
+/** One crash is tolerated; a third start counts as a crash loop. */
 const MAX_STARTS = 2;
 
 /** A component exited for good, or keeps crashing. */
@@ -29,7 +29,7 @@ export class StartError extends Error {
 export interface Start {
   /** Milliseconds since the epoch; 0 if it was running already. */
   readonly time: number;
-  /** Size of its log before. */
+  /** Size of its log before the start. */
   readonly logSize: number;
 }
 
@@ -37,7 +37,7 @@ export interface Start {
 export interface NodeTarget {
   readonly name: string;
   readonly paths: ClusterPaths;
-  /** With which to read its Node and Lease. */
+  /** Credentials for reading its Node and Lease. */
   readonly kubeconfig: string | undefined;
   /** The command that prints its agent's log. */
   readonly logs: string;

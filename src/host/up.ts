@@ -30,7 +30,7 @@ import { type StartedWorker, startWorkers, waitForWorkers } from './workers.ts';
 /** For Service rules and DNS endpoints to appear after the node is Ready. */
 const DATA_PATH_TIMEOUT_SECONDS = 15;
 
-/** Starts whatever is not running and waits until it works. Idempotent; concurrent calls take turns. */
+/** Starts the stopped components and waits until they are ready. Idempotent; concurrent calls are serialized. */
 export const up = (options: UpOptions): Promise<void> =>
   withPrepared(options, (prepared) => startInstallation(prepared, options.progress));
 

@@ -29,7 +29,7 @@ import { tearDownNode } from './teardown/node-teardown.ts';
 
 export function workerLaunch(cluster: ClusterPaths, settings: ClusterSettings, node: WorkerNode): Launch {
   return {
-    // In its own namespace it can have the standard ports.
+    // A worker has its own network namespace, so it can use the standard ports.
     args: componentArgs({ ...settings, ordinal: 0, nodeName: node.name, nodeIp: node.addresses.join() }, 'agent'),
     cwd: '/',
     worker: {
@@ -107,7 +107,7 @@ async function waitForWorker(
 export async function stopWorker(node: WorkerNode): Promise<void> {
   const { paths } = node;
   await stopComponent(paths, 'agent');
-  // "rm -rf" under a running node takes the marker, but not the pods' mount points.
+  // "rm -rf" under a running node deletes the marker file, but not the pods' mount points.
   if (isAttached(node)) markWorkerDir(paths.dataDir);
   try {
     await tearDownNode(paths, findOwnership(paths), 'worker');

@@ -19,7 +19,7 @@ export interface RunningBuild {
 
 const commitIn = (build: string | undefined) => build?.split('+')[1];
 
-/** Another build is a warning and no failure: the cluster works, and a rolling upgrade passes through this state. */
+/** A different build is only a warning: the cluster works, and a rolling upgrade passes through this state. */
 export function compareBuilds(own: string, running: readonly RunningBuild[], restart: string): CheckResult {
   const others = running.filter(({ commit }) => commit !== commitIn(own));
   if (others.length === 0) return { name: 'version', healthy: true, message: own };

@@ -9,7 +9,7 @@ it.each([
   [{ bavail: 4 }, false, false, 'only 4.0 GiB (4%) free in /d'],
   [{ ffree: 1 }, false, false, 'only 1 of 100 inodes free in /d'],
   [{}, true, false, '/d is on a read-only file system'],
-])('checks a disk with %j, read-only: %s', (change, readOnly, healthy, message) => {
+])('reports the health of a disk with %j (read-only: %s)', (change, readOnly, healthy, message) => {
   expect(checkDisk('/d', { ...disk, ...change }, readOnly)).toMatchObject({ healthy, message });
 });
 

@@ -45,7 +45,7 @@ function checkRanges(paths: NetworkPaths, { clusterCIDRs, serviceCIDRs }: Networ
   const name = 'address ranges';
   const used = usedRanges(host, kernelNames(paths.clusterId).device);
   for (const cidr of [...clusterCIDRs, ...serviceCIDRs]) {
-    // A wider route, such as a VPN's 10.0.0.0/8, loses to the cluster's and does not affect pods.
+    // A wider route, such as a VPN's 10.0.0.0/8, does not affect pods: the cluster's route has the longer prefix.
     const conflict = findConflict(
       cidr,
       used.filter((range) => prefixLength(range.cidr) >= prefixLength(cidr)),

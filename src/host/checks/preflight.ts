@@ -10,7 +10,7 @@ import { findProgram } from '../../utils/process/find-program.ts';
 import { run } from '../../utils/process/run.ts';
 import { checkPrograms } from './program-checks.ts';
 
-/** Debian's, the CNI project's, and that of Fedora, RHEL, SUSE and Alpine. */
+/** CNI plugin directories: Debian's, the CNI project's, and that of Fedora, RHEL, SUSE and Alpine. */
 const cniBinDirs = ['/usr/lib/cni', '/opt/cni/bin', '/usr/libexec/cni'];
 const cniPlugins = ['ptp', 'host-local', 'loopback'];
 

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { minimumVersions } from '../../utils/process/program-versions.ts';
 import { checkPrograms } from './program-checks.ts';
 
-/** The oldest versions that pass, in each program's own words. */
+/** Each program's version output for the oldest supported version. */
 const oldest = {
   containerd: 'containerd github.com/containerd/containerd 1.6.0-0ubuntu1',
   runc: 'runc version 1.0.0~rc93+ds1\nspec: 1.0.2-dev',
@@ -47,13 +47,13 @@ test.each([
   await expect(check({ [name]: output })).rejects.toThrow(`upgrade it to ${remedy}`);
 });
 
-test('names all problems at once', async () => {
+test('reports all problems in one error', async () => {
   await expect(check({ nft: 'v0.9.3', ip: new Error('ip: BusyBox\nUsage') })).rejects.toThrow(
     /^\/bin\/nft is too old \(v0.9.3\).*\nCannot run ip: BusyBox. Reinstall iproute2.$/,
   );
 });
 
-test('names a kernel without nftables', async () => {
+test('reports a kernel without nftables', async () => {
   await expect(check({ kernel: new Error('not supported') })).rejects.toThrow('Load the nf_tables kernel module');
 });
 
@@ -63,7 +63,7 @@ test('an old HAProxy is a warning', async () => {
   ]);
 });
 
-test('the manual states each minimum', () => {
+test('the install guide lists each minimum version', () => {
   const manual = readFileSync(new URL('../../../docs/guides/install.md', import.meta.url), 'utf8');
   for (const [program, version] of Object.entries(minimumVersions))
     expect(manual).toMatch(new RegExp(`^\\|[^|]*\`${program}\`[^|]*\\| ${version} `, 'm'));

@@ -48,7 +48,7 @@ async function checkWorker(cluster: ClusterPaths, node: WorkerNode): Promise<Che
   }
 }
 
-/** The data path can only be probed from inside the node's namespace. The exit code repeats what the report says. */
+/** The data path can only be probed from inside the node's namespace. The exit code adds nothing to the report. */
 function statusOn(node: WorkerNode): Promise<string> {
   const status = skiffCommandLine(['status', '--data-dir', node.paths.dataDir, '--output', 'json']);
   const args = [...nsenterArgs(node), ...status];

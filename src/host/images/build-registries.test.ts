@@ -19,7 +19,7 @@ test("builds use the node's mirrors, and skip TLS only for its insecure registri
   );
 });
 
-test("the system's settings win", () => {
+test("the system's registries.conf takes precedence", () => {
   const system = 'unqualified-search-registries = ["a"]\n[[registry]]\nlocation = "localhost:5000"\n';
   expect(registriesConf(system, {}, ['localhost:5000/a'])).toBe(system);
 });

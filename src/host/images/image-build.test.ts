@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { baseImages, flagsForVersion, passBuildArgs, ulimitFlags } from './image-build.ts';
 
-test('base images are found behind flags, arguments and COPY --from', () => {
+test('finds base images in FROM with flags or ARG values, and in COPY --from', () => {
   const dockerfile =
     'ARG TAG=1\r\nARG BASE="a"\r\nFROM --platform=linux $BASE:$TAG AS x\r\n# FROM no\r\nfrom b\r\nCOPY --from=c:2 / /';
   expect(baseImages(dockerfile, new Map([['TAG', '3']]))).toEqual(['a:3', 'b', 'c:2']);
@@ -14,7 +14,7 @@ test('build arguments stay out of the command line, unless they would configure 
   });
 });
 
-test("the pull policy and the minimum depend on buildah's version", () => {
+test('selects pull flags by buildah version, and rejects versions that are too old', () => {
   const flags = (version: string, request = {}) =>
     flagsForVersion(`buildah version ${version} (image-spec 1.0.1)`, request);
   expect([flags('1.23.1'), flags('1.23.1', { pull: true })]).toEqual([['--pull=false'], ['--pull-always']]);

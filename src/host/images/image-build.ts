@@ -59,7 +59,7 @@ export function ulimitFlags(limits: string): string[] {
   });
 }
 
-/** The image of the nodes that a pod would get for this name. */
+/** The image on the nodes that a pod's image reference `name` resolves to. */
 export function findImage(images: readonly ClusterImage[], name: string): ClusterImage | undefined {
   const qualified = qualify(name);
   return images.find(({ repoTags }) => qualified !== undefined && repoTags.includes(qualified));
@@ -148,7 +148,7 @@ export async function buildImage(
       `--registries-conf=${conf}`,
       'build',
       '--layers',
-      // As for pods. buildah prefers crun, which refuses hosts with both cgroup versions.
+      // The runtime that pods use. buildah prefers crun, which refuses hosts with both cgroup versions.
       '--runtime=runc',
       // The OCI format would drop SHELL and ONBUILD.
       '--format=docker',

@@ -114,7 +114,7 @@ async function removeEverywhere(runtimes: readonly NodeRuntime[], reference: str
   return [...new Set((await Promise.all(removals.map((remove) => remove()))).flat())];
 }
 
-/** Gives a worker node the images that were loaded, and takes those that were removed, while it was not running. */
+/** Applies the image loads and removals that a worker node missed while it was stopped. */
 export function syncImages(first: ClusterPaths, worker: ClusterPaths): Promise<void> {
   const nodes = [first, worker].map((paths) => ({ name: '', paths }));
   return withRuntimes(nodes, async ([source, target]) => {

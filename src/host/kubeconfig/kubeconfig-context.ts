@@ -9,7 +9,7 @@ export interface ClusterIdentity {
   readonly caHashes: readonly string[];
 }
 
-/** Who uses `name` for a context, cluster or user in a kubeconfig. */
+/** Which cluster, if any, uses `name` for a context, cluster or user in a kubeconfig. */
 export function nameOwner(text: string, name: string, identity: ClusterIdentity): 'nobody' | 'this-cluster' | 'other' {
   const document = parseDocument(text);
   const [cluster, context, user] = ['clusters', 'contexts', 'users'].map((section) => {

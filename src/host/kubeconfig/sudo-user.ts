@@ -14,7 +14,9 @@ export function sudoUser(env: NodeJS.ProcessEnv): (Account & { readonly home: st
   return home ? { uid, gid: Number(gid), home } : undefined;
 }
 
-/** Runs synchronous `work` as `account` if this is root: new files are theirs, and their symlinks gain no rights. */
+/**
+ * If root, runs synchronous `work` as `account`, so that it owns new files and its symlinks are not followed as root.
+ */
 export function asAccount<T>(account: Account, work: () => T): T {
   if (process.geteuid?.() !== 0 || account.uid === 0) return work();
   const gid = process.getegid?.() ?? 0;

@@ -47,7 +47,7 @@ function setUp() {
 const foreign = (name: string) =>
   buildKubeconfig({ name, server: 'https://127.0.0.1:1', certificateAuthority: 'other', credentials: { token: 't' } });
 
-it('leaves no trace in a home without a kubeconfig, even if HOME differs at reset', () => {
+it('removes the kubeconfig and directory that it created, even if HOME differs at reset', () => {
   const { add, remove, home } = setUp();
   add({ HOME: home });
   expect(statSync(join(home, '.kube/config')).mode & 0o777).toBe(0o600);
@@ -72,7 +72,7 @@ it("waits for kubectl's lock, and keeps what was written under it", () => {
   expect(listTree(home)).toEqual(['config']);
 });
 
-it('names a stale lock, and leaves it and the kubeconfig alone', () => {
+it('fails on a stale lock file, without changing it or the kubeconfig', () => {
   const { add, file, home } = setUp();
   writeFileSync(`${file}.lock`, '');
   utimesSync(`${file}.lock`, 0, 0);
@@ -104,7 +104,7 @@ it('recognizes its context after the CA was replaced', () => {
 it.each([
   [0o640, 0o640],
   [0o644, 0o600],
-])('writes through a symlink, keeps the owner, and hides the key from others (%#)', (before, after) => {
+])('writes through a symlink, keeps the owner, and removes world read access (%#)', (before, after) => {
   const { add, file, home } = setUp();
   writeFiles(home, ['real'], foreign('work'));
   symlinkSync('real', file);

@@ -93,7 +93,7 @@ export class LogReader {
   }
 }
 
-/** The most telling message among a log's last lines: a fatal error if there is one, else the last line. */
+/** The likeliest failure cause among a log's last lines: a fatal error if there is one, else the last line. */
 export function failureMessage(lines: readonly string[]): string {
   const isFatal = (line: string) => /^(\{"level":60,|skiff: |error: |\w*Error\b|FATAL ERROR)/.test(line);
   const line = lines.findLast(isFatal) ?? lines.findLast((text) => text !== '') ?? 'it logged nothing';

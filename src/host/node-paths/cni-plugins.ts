@@ -19,8 +19,8 @@ export const cniExecDir = ({ runDir }: Pick<ClusterPaths, 'runDir'>): string => 
 const CNI_ETC = dirname(standardCniDirs.cniConfDir);
 
 /**
- * A plugin that a pod installed opens what that pod wrote, such as a kubeconfig in /etc/cni/net.d, by the standard path.
- * It therefore runs in a mount namespace that has the node's directories there.
+ * A CNI plugin installed by a pod reads that pod's files, such as a kubeconfig in /etc/cni/net.d, at their standard
+ * paths. It therefore runs in a mount namespace with the node's directories mounted there.
  */
 function launcherScript(paths: ClusterPaths, stateDirs: PathAliases): string {
   const binds = Object.entries(stateDirs).map(([standard, own]) => `bind ${shellQuote(own)} ${standard}\n`);

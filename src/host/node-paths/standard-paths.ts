@@ -15,7 +15,7 @@ export interface NodeKind {
   readonly externalPodNetwork: boolean;
 }
 
-/** These are also redirected inside a volume of their parent directory. */
+/** Standard paths that are also redirected when a hostPath volume mounts one of their parent directories. */
 const NESTED = [
   STANDARD_LOG_DIR,
   '/var/log/containers',
@@ -37,7 +37,7 @@ const PLUGIN_STATE = [
 ];
 const BPF_MOUNT = '/sys/fs/bpf';
 
-/** A pod network of the user's is installed in the host's own directories, except on worker nodes. */
+/** Whether the node has private CNI directories. A third-party CNI plugin uses the host's, except on worker nodes. */
 export const hasOwnCniDirs = (paths: ClusterPaths, kind: NodeKind): boolean =>
   !kind.externalRuntime && (!kind.externalPodNetwork || isWorkerDir(paths.dataDir));
 

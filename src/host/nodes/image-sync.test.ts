@@ -16,11 +16,11 @@ it('copies new and moved tags, and removes those that the user removed', () => {
   expect(planImageSync(source, target, ['gone', 'same'])).toEqual({ copy: ['new', 'moved'], remove: ['gone'] });
 });
 
-it('leaves pulled images and the pause image to each node', () => {
+it('does not sync pulled images or the pause image', () => {
   const source = [image('1', ['pulled'], false), image('2', [pauseImage])];
   expect(planImageSync(source, [image('3', ['other'], false)], ['other'])).toEqual({ copy: [], remove: [] });
 });
 
-it('keeps an image that the first node has lost', () => {
+it('keeps an image that is missing on the first node but was not removed by the user', () => {
   expect(planImageSync([], [image('1', ['last-copy'])], [])).toEqual({ copy: [], remove: [] });
 });

@@ -73,13 +73,13 @@ describe('planNodeLinks', () => {
     ]);
   });
 
-  it("puts a first node with a fixed address on the nodes' link", () => {
+  it('adds an on-link route to a first node with a fixed --node-ip', () => {
     const commands = planNodeLinks({ links, routes }, { ...network, firstNodeIps: ['192.168.1.7'] }, 3, 1500);
     expect(commands).toEqual(['route replace 192.168.1.7 dev eth0']);
   });
 });
 
-it('masquerades only what leaves the cluster', () => {
+it('masquerades only traffic that leaves the cluster', () => {
   expect(renderNodeTable(network)).toContain(
     'ip saddr 10.200.0.0/24 ip daddr != { 10.200.0.0/24, 10.244.0.0/16 } oifname != "skiffbr" masquerade',
   );
@@ -94,6 +94,6 @@ it.each([
   ['[nsid 4]default via 10.244.0.1 dev eth0', false],
   ['[nsid 4]Deleted 2: eth0    inet 10.244.0.5/24 scope global eth0', false],
   ['[nsid current]3: skiffbr1a2b3c: <BROADCAST,MULTICAST,UP> mtu 1500', false],
-])('classifies the event %s', (line, expected) => {
+])('decides whether the ip monitor event %s needs a sync', (line, expected) => {
   expect(concernsNodeNetwork(line, network)).toBe(expected);
 });

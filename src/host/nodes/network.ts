@@ -38,7 +38,10 @@ async function readRoutes(execute: Run, cidrs: readonly string[]): Promise<Route
   return routes.flat().map(({ dst, gateway }) => ({ destination: dst, gateway }));
 }
 
-/** Plans and applies. A command and the first node's agent may do that at once, so a failure is planned again. */
+/**
+ * Plans and applies. A command and the first node's agent may do so concurrently, so a failure is retried with a new
+ * plan.
+ */
 async function converge(execute: Run, plan: () => Promise<readonly string[]>): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     try {
@@ -88,7 +91,7 @@ export async function deleteLink(name: string): Promise<void> {
   });
 }
 
-/** Goes by the cluster's names only, so that it works when the settings are lost. The agents must be stopped. */
+/** Uses only the interface and table names, so that it works when the settings are lost. The agents must be stopped. */
 export async function removeNodeNetwork(paths: ClusterPaths): Promise<void> {
   await Promise.all([
     deleteLink(bridgeName(paths)),

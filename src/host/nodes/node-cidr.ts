@@ -22,7 +22,7 @@ export async function readForeignRanges(paths: ClusterPaths): Promise<UsedRange[
 /** Throws if the cluster's node range is in use. */
 export function checkNodeCidr(settings: ClusterSettings, used: readonly UsedRange[]): void {
   for (const cidr of nodeCidrs(settings)) {
-    // A wider route, such as a VPN's 10.0.0.0/8, loses to the bridge's.
+    // A wider route, such as a VPN's 10.0.0.0/8, is no conflict: the bridge's route has the longer prefix.
     const prefix = (range: string) => Number(range.split('/')[1]);
     const conflict = findConflict(
       cidr,

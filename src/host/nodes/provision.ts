@@ -19,11 +19,12 @@ export async function provisionWorkers(
 ): Promise<void> {
   const server = serverUrl({ address: network.firstNodeIps[0] ?? '', port: securePort });
   for (const node of nodes) {
-    // "rm -rf" under a running node takes the marker, but not the pods' mount points.
+    // "rm -rf" under a running node deletes the marker file, but not the pods' mount points.
     if (!isAttached(node)) requireWorkerDirFree(node.paths.dataDir);
     claimDataDir(node.paths);
     markWorkerDir(node.paths.dataDir);
-    // Volume names are unique in the cluster. In one directory, backups find them and they outlive `node remove`.
+    // Volume names are unique in the cluster, so nodes share one directory, which backups cover and `node remove`
+    // keeps.
     const volumes = join(node.paths.dataDir, 'volumes');
     if (!lstatSync(volumes, { throwIfNoEntry: false })) symlinkSync('../../volumes', volumes);
     claimRunDir(node.paths);

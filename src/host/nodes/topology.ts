@@ -26,7 +26,7 @@ export interface WorkerNode {
 /** The bridge that joins a cluster's nodes on one host. */
 export interface NodeNetwork {
   readonly bridge: string;
-  /** A worker's index completes the name of its veth. */
+  /** A worker's veth is named with this prefix and its index. */
   readonly vethPrefix: string;
   /** nftables table, in family inet. */
   readonly table: string;
@@ -38,7 +38,7 @@ export interface NodeNetwork {
   readonly workers: readonly WorkerNode[];
 }
 
-/** At most 15 characters, and unlike the name of a cluster's Service interface. */
+/** At most 15 characters, and distinct from the name of any cluster's Service interface. */
 export const bridgeName = ({ clusterId }: ClusterPaths): string => `skiffbr${clusterId}`;
 
 const vethPrefix = ({ clusterId }: ClusterPaths) => `skiff${clusterId}n`;
@@ -49,7 +49,10 @@ export const nodeTableName = ({ instance }: ClusterPaths): string => `${instance
 export const parentCluster = (dataDir: string): string | undefined =>
   isWorkerDir(dataDir) ? dirname(dirname(dataDir)) : undefined;
 
-/** Its agent must not be started in the host's network namespace, nor the host's network torn down in its name. */
+/**
+ * Throws for a worker's data directory, which must not start an agent in the host's network namespace or tear that
+ * network down.
+ */
 export function refuseWorkerDataDir({ dataDir }: ClusterPaths): void {
   const parent = parentCluster(dataDir);
   if (parent === undefined) return;

@@ -20,7 +20,7 @@ async function announcer(client: Client) {
 }
 const hosting = (port: number) => [{ 'localRegistryHosting.v1': `host: "localhost:${port}"\n` }];
 
-test('follows the flag of the server that announced the registry', async () => {
+test('updates the announced port, and ignores another server that runs no registry', async () => {
   await using fixture = coreFixture();
   const announce = await announcer(fixture.client);
   expect(await announce('a', 5001)).toEqual(hosting(5001));

@@ -77,7 +77,7 @@ export async function startRegistryProcess(options: RegistryOptions): Promise<Ru
   const stop = async () => {
     isStopped = true;
     restart?.stop();
-    // It moves finished uploads into place atomically, and has no other state.
+    // SIGKILL is safe: the registry moves finished uploads into place atomically, and has no other state.
     if (isAlive() && child.kill('SIGKILL')) await once(child, 'exit');
   };
   launch();
@@ -107,7 +107,7 @@ async function prepareDirectory({ dir, address, port }: RegistryOptions, isRoot:
   if (isRoot) await chown(join(dir, 'storage'), NOBODY, NOBODY);
 }
 
-/** Another program on the port would pass for the registry. */
+/** Another program on the port would be mistaken for the registry. */
 async function requireFreePort(host: string, port: number): Promise<void> {
   const probe = createServer().listen({ host, port, exclusive: true });
   await once(probe, 'listening').catch((error: unknown) => {

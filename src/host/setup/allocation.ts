@@ -19,7 +19,7 @@ export interface HostUsage {
   readonly clusters: readonly OtherCluster[];
 }
 
-/** A named cluster leaves these to the default cluster, whether that exists yet or not. */
+/** Ranges reserved for the default cluster, even before it exists. Named clusters avoid them. */
 const defaultRanges: readonly UsedRange[] = [
   defaultSettings.clusterCidr,
   defaultSettings.serviceClusterIpRange,
@@ -37,11 +37,11 @@ const rangesOf = (clusters: readonly OtherCluster[]): UsedRange[] =>
       .map((cidr) => ({ cidr, usedBy: `another Skiff cluster's range ${cidr} (${name ?? dataDir})` })),
   );
 
-/** Unnamed clusters may take turns on the same port and ranges, so a stopped one holds nothing against another. */
+/** The clusters whose port and ranges must be avoided. An unnamed cluster may reuse those of a stopped unnamed one. */
 const competitors = ({ clusters }: HostUsage, named: boolean) =>
   clusters.filter((other) => other.started || named || other.name !== undefined);
 
-/** What is in use now. */
+/** The ranges that the host and started clusters use now. */
 export const takenRanges = (host: HostUsage): UsedRange[] => [
   ...host.ranges,
   ...rangesOf(host.clusters.filter(({ started }) => started)),
@@ -54,7 +54,7 @@ export const reservedRanges = (host: HostUsage, named: boolean): UsedRange[] => 
   ...(named ? defaultRanges : []),
 ];
 
-/** The ranges of a new cluster. One that the user chose only has to be free now. */
+/** The ranges of a new cluster. A range that the user chose only has to be unused now. */
 export function allocateRanges(chosen: Partial<ClusterSettings>, host: HostUsage, named: boolean): ClusterRanges {
   const given = [chosen.clusterCidr ?? [], chosen.serviceClusterIpRange ?? []].flat();
   const avoided = reservedRanges(host, named).filter((range) => !given.some((cidr) => findConflict(cidr, [range])));

@@ -55,7 +55,7 @@ export interface UpOptions {
 }
 
 interface PrepareRequest extends Omit<UpOptions, 'settings'> {
-  /** A function gets the stored settings, under the lock. */
+  /** A function is called with the stored settings, while the lock is held. */
   readonly settings: RequestedSettings | ((stored: ClusterSettings | undefined) => RequestedSettings);
   readonly keepStandalone?: boolean;
 }
@@ -199,7 +199,7 @@ async function chooseSettings(
   const named = (options.name ?? found?.ownership.name ?? DEFAULT_CLUSTER) !== DEFAULT_CLUSTER;
   const host = { ranges: await readForeignRanges(paths), clusters: findOtherClusters(paths) };
   let settings = resolveSettings(stored, { ...inheritedRanges(found), ...asked }, { running });
-  // Objects in an existing store have addresses already.
+  // Objects in an existing store already have addresses, so its ranges are kept.
   const isNew = !stored && !isInitialized(paths);
   if (isNew) {
     const ordinal = await allocateOrdinal(host, named, (offset) => isPortFree(defaultSettings.securePort + offset));
@@ -208,7 +208,7 @@ async function chooseSettings(
     settings = resolveSettings(undefined, { ...settings, ...ranges, ordinal, securePort }, { running });
   } else reportRangeConflicts(settings, takenRanges(host), options.progress);
   checkNodeCidr(settings, takenRanges(host));
-  // With a node address of its own, a named cluster's NodePorts, host ports and load balancers collide with nobody's.
+  // With its own node address, a named cluster's NodePorts, host ports and load balancers cannot conflict with others.
   if (settings.nodeCidr || !(settings.workers || (named && isNew && !settings.nodeIp))) return settings;
   return { ...settings, nodeCidr: pickNodeCidr(settings, reservedRanges(host, named)) };
 }

@@ -40,8 +40,8 @@ const DRAIN_TIMEOUT_MS = 60_000;
 const KILL_TIMEOUT_MS = 10_000;
 
 /**
- * Whose links and tables have the cluster's names in this network namespace. A worker's go with its own namespace. Foreign
- * ones are those of another Skiff, such as one in a container with the host's network.
+ * The owner of the links and tables with the cluster's names in this network namespace. A worker's are deleted with its
+ * namespace. Foreign ones belong to another Skiff, such as one in a container with the host's network.
  */
 type NodeNetwork = 'own' | 'worker' | 'foreign';
 
@@ -76,7 +76,10 @@ export async function tearDownNode(
     throw new Error(`Processes in ${busyCgroups[0]} survived SIGKILL, probably blocked on I/O. Try again, or reboot.`);
 }
 
-/** The node's agent must be stopped. The names are foreign after a completed teardown, and while another agent has them. */
+/**
+ * The node's agent must be stopped. Returns "foreign" after a completed teardown, or if another agent has the name
+ * lock.
+ */
 export async function firstNodeNetwork(paths: ClusterPaths): Promise<Exclude<NodeNetwork, 'worker'>> {
   const wasStarted = existsSync(paths.runDir) || existsSync(paths.cniStateDir) || hasCniConfig(paths.cniConfDir);
   return wasStarted && !(await areKernelNamesLocked(paths.clusterId)) ? 'own' : 'foreign';

@@ -10,7 +10,7 @@ import { hasOwnCniDirs } from '../node-paths/standard-paths.ts';
 
 /** The directories of the node's containerd, for the agent and for `skiff down`. */
 export function runtimeDirs(paths: ClusterPaths, externalPodNetwork: boolean) {
-  // It is missing when an earlier release started the node.
+  // cniExecDir is missing if an earlier release started the node.
   const cniBinDir = existsSync(cniExecDir(paths)) ? cniExecDir(paths) : (findCniBinDir() ?? '');
   const cluster = isWorkerDir(paths.dataDir) ? [clusterPaths(dirname(dirname(paths.dataDir)))] : [];
   return {

@@ -52,7 +52,7 @@ test('finds the emptyDir volumes on disk, and returns undefined for a pod on ano
 });
 
 test.each([tmpdir(), '/dev/shm'])(
-  'moves a volume to an empty directory in %s, and never over files',
+  'moves a volume to an empty directory in %s, and refuses a non-empty one',
   async (parent) => {
     const { node, volume } = nodeWithPod();
     const volumes = temporary(parent);

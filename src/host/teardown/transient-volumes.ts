@@ -69,7 +69,7 @@ export class TransientVolumes {
     }
     const [node, { id, isRunning }] = [this.#nodeOf(pod), statusOf(pod, container)];
     if (node && (await renameAcrossBindMount(kubeletDir(node), path, destination))) return true;
-    // A container stays frozen after the copy, which would miss later writes. The deletion of its pod kills it.
+    // Pause the container and leave it paused, or the copy would miss later writes. Deleting its pod kills it.
     const task = async (action: string) => node && id && isRunning && ctr(node, 'tasks', action, id);
     await task('pause').catch((error: unknown) => {
       if (!(error instanceof CommandError && /paused|stopped|not found/.test(error.message))) throw error;
@@ -109,7 +109,9 @@ export class TransientVolumes {
     return this.#nodes().some((node) => idsWithImageVolumes(node).length > 0);
   }
 
-  /** Those containers, in the pods with a label. It asks only the runtime, so it works without the API server. */
+  /**
+   * The containers with unmounted VOLUME paths in pods with `podLabel`. Queries only the runtime, not the API server.
+   */
   async containersWithImageVolumes(podLabel: string): Promise<{ name: string; directory: string }[]> {
     const found = [];
     for (const node of this.#nodes())
@@ -132,7 +134,7 @@ export class TransientVolumes {
 
   #nodeOf(pod: Pod): ClusterPaths | undefined {
     const ids = pod.spec.containers.flatMap(({ name }) => statusOf(pod, name).id ?? []);
-    // A finished pod has no directory, but its containers keep theirs.
+    // A finished pod's kubelet directory is gone, but its containers' directories remain.
     return this.#nodes().find(
       (node) => existsSync(join(podsDir(node), podUid(pod))) || ids.some((id) => existsSync(containerDir(node, id))),
     );
