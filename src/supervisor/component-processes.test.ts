@@ -44,12 +44,15 @@ it('trusts a pid file of an earlier release, but not one from another boot', asy
   expect(recordOf(pid)).toBeUndefined();
 });
 
-it.each(['k3s server', 'node app.js server', 'sudo skiff agent', 'node skiff logs agent'])('ignores "%s"', (line) => {
-  expect(parseComponentCommand(line.split(' '))).toBeUndefined();
-});
+it.each(['k3s server', 'node app.js server', 'sudo skiff agent', 'node skiff logs agent'])(
+  'does not treat "%s" as a Skiff component',
+  (line) => {
+    expect(parseComponentCommand(line.split(' '))).toBeUndefined();
+  },
+);
 
 it.each(['--token abc.def', '--token=abc.def', '--token-file /run/token', '--certificate-authority ca.crt'])(
-  'records the flags of a join without %s',
+  'omits the join-only flag %s from the restart arguments',
   (token) => {
     const args = `--server https://a ${token} --ca-cert-hash sha256:1 --data-dir d --node-ip 10.0.0.2`.split(' ');
     expect(restartArgs('agent', args, 'Box')).toEqual(['--node-ip', '10.0.0.2', '--node-name', 'box']);

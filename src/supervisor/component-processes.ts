@@ -50,7 +50,10 @@ function inspect(pid: number, dataDir: string): ComponentProcess | undefined {
   return namesSameFile(pid, given, dataDir) ? { ...record, component: command.component } : undefined;
 }
 
-/** A non-root default depends on the process's environment, so its open files decide whether it is `candidate`. */
+/**
+ * A non-root process's default data directory depends on its environment, so its open files are compared with
+ * `candidate`.
+ */
 function defaultDataDirOf(pid: number, candidate: string, name = DEFAULT_CLUSTER): string | undefined {
   if (statSync(`/proc/${pid}`).uid === 0) return isClusterName(name) ? namedDataDir(name, systemDataDir) : undefined;
   const isRefusalLog = (fd: string) =>

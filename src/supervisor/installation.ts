@@ -59,7 +59,7 @@ export function launchOf({ launches, paths }: Installation, component: Component
   );
 }
 
-/** The command that starts it again. `up` would add a node to a standalone server. */
+/** The command that restarts the installation. Not always `up`, which would add a node to a standalone server. */
 export function startCommand({ paths, settings, components, launches }: Installation): string {
   const [first = 'server'] = components;
   const launch = launches[first];

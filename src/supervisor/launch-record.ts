@@ -54,7 +54,7 @@ export function writeLaunch(dataDir: string, component: Component, launch: Launc
   replaceFile(fileOf(dataDir, component), stateFileText(launch));
 }
 
-/** The program and arguments that run a component with this Node and this Skiff. */
+/** The program and arguments that run a component with the current Node.js and Skiff installation. */
 export function commandLine(dataDir: string, component: Component, launch: Launch): [string, ...string[]] {
   const command = skiffCommandLine([component, '--data-dir', dataDir, ...launch.args]);
   return launch.worker ? [findProgram('nsenter') ?? 'nsenter', ...launch.worker.nsenterArgs, ...command] : command;

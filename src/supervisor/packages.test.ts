@@ -8,7 +8,7 @@ it.each([
   ['VERSION_ID=41\nID=fedora', 'On Fedora: dnf install conntrack-tools iproute'],
   ['ID="opensuse-leap"\nID_LIKE="suse opensuse"', 'On SUSE: zypper install conntrack-tools iproute2'],
   ['ID=nixos', "Install with your distribution's package manager"],
-])('names the packages for %j', (osRelease, hint) =>
+])('suggests the install command for the os-release %j', (osRelease, hint) =>
   expect(installHint(['conntrack', 'iproute2'], osRelease)).toBe(hint),
 );
 
@@ -18,7 +18,9 @@ it.each([
   ['containerd/v2 v2.1.9', false],
   ['v1.10.0', false],
   ['unknown', false],
-])('compares "%s" with 1.6.0', (output, older) => expect(isOlderThan(output, '1.6.0')).toBe(older));
+])('detects whether the version output "%s" is older than 1.6.0', (output, older) =>
+  expect(isOlderThan(output, '1.6.0')).toBe(older),
+);
 
 it("finds Fedora's CNI plugins beside an incomplete /opt/cni/bin", () => {
   expect(findCniBinDir((file) => file.startsWith('/usr/libexec/cni/') || file === '/opt/cni/bin/ptp')).toBe(

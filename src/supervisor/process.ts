@@ -9,9 +9,10 @@ import { replaceFile } from '../utils/fs/replace-file.ts';
 const BOOT_ID_FILE = '/proc/sys/kernel/random/boot_id';
 
 /**
- * Restarts a command a second after it dies, until SIGTERM or until it exits with 0, 2 (usage) or 78 (EX_CONFIG). A shell,
- * because two of them cost one megabyte. The text is fixed and the command arrives as arguments, after the name of a
- * file for its ProcessRecord, by which it is found if the supervisor is killed. It begins when its input ends.
+ * Restarts a command a second after it dies, until SIGTERM or until it exits with 0, 2 (usage) or 78 (EX_CONFIG). It is
+ * a shell script because two shells cost only one megabyte. The script is constant. Its arguments are a file for the
+ * command's ProcessRecord, which identifies the command if the supervisor is killed, and then the command. It starts
+ * the command when its standard input closes.
  */
 const supervisor = `
 record=$1; shift
@@ -78,7 +79,7 @@ const bootId = () => readIfPresent(BOOT_ID_FILE)?.trim() ?? '';
 export function readRecord(file: string): ProcessRecord | undefined {
   try {
     const [pid, startTime, boot] = readFileSync(file, 'utf8').trim().split(' ');
-    // Start times count from the boot, and /run does not always end with it. Earlier releases recorded no boot ID.
+    // Start times are relative to boot, and /run may survive a reboot. Earlier releases recorded no boot ID.
     if (boot && boot !== bootId()) return undefined;
     const record = { pid: Number(pid), startTime: startTime ?? '' };
     return isRunning(record) ? record : undefined;

@@ -14,7 +14,7 @@ import { unitName } from './systemd-unit.ts';
 const GRACE_MS = 10_000;
 
 export interface ComponentState {
-  /** Who keeps it running. `orphaned`: its supervisor was killed. */
+  /** How the component is supervised. `orphaned`: its supervisor was killed. */
   readonly mode: 'systemd' | 'supervisor' | 'foreground' | 'orphaned' | 'stopped';
   /** Undefined while it is stopped or waits to be restarted. */
   readonly pid: number | undefined;
@@ -41,7 +41,9 @@ export async function componentState(paths: ClusterPaths, component: Component):
   return { mode: pid ? 'foreground' : 'stopped', pid };
 }
 
-/** Starts it in the background: through its systemd unit if one is installed, else under Skiff's supervisor. */
+/**
+ * Starts a component in the background: through its systemd unit if one is installed, else under Skiff's supervisor.
+ */
 export async function startComponent(paths: ClusterPaths, component: Component, launch: Launch): Promise<void> {
   if (hasUnit(paths, component)) await writeUnit(paths, component, launch);
   if (usesSystemd(paths, component)) {
@@ -66,7 +68,7 @@ async function leaveSession(name: string, pid: number): Promise<void> {
   });
 }
 
-/** Stops it, whoever started it. Containers keep running. */
+/** Stops a component, however it was started. Containers keep running. */
 export async function stopComponent(paths: ClusterPaths, component: Component): Promise<void> {
   if (usesSystemd(paths, component)) await systemctl('stop', unitName(paths.instance, component));
   await stopSupervised(pidFile(paths, component), GRACE_MS);

@@ -11,7 +11,7 @@ const dataDir = `/srv/my "data" 100%h $HOME's é`;
 const spec = { instance: 'skiff', dataDir, cwd: dataDir, searchPath: '/opt/my tools:/usr/bin' };
 
 it.skipIf(!findProgram('systemd-analyze')).each(components)(
-  'systemd reads the %s unit as it was meant',
+  'systemd parses the %s unit correctly when paths contain special characters',
   (component) => {
     const dir = scratchDir();
     symlinkSync(process.execPath, join(dir, 'node'));

@@ -20,7 +20,7 @@ export const unitFile = (paths: ClusterPaths, component: Component): string =>
 export const hasUnit = (paths: ClusterPaths, component: Component): boolean =>
   readIfPresent(unitFile(paths, component))?.startsWith(unitHeader(paths.dataDir)) ?? false;
 
-/** Throws if a file that is not this cluster's has the unit's name. A masked unit is such a file. */
+/** Throws if a unit file of this name exists and does not belong to this cluster. That includes a masked unit. */
 export function requireUnitName(paths: ClusterPaths, component: Component): void {
   const file = unitFile(paths, component);
   if (lstatSync(file, { throwIfNoEntry: false }) && !hasUnit(paths, component))

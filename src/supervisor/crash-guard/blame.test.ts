@@ -14,7 +14,7 @@ const crash = (known: readonly Suspect[], cause: Cause, ...keys: string[]) =>
     }),
   });
 
-/** Seconds for which each is skipped. */
+/** The quarantine time of each suspect, in seconds. */
 const verdicts = (suspects: readonly Suspect[]) =>
   Object.fromEntries(
     suspects.map(({ item, strikes, isConfirmed }) => [
@@ -23,28 +23,28 @@ const verdicts = (suspects: readonly Suspect[]) =>
     ]),
   );
 
-test('an ordinary kill skips the running item for ten seconds, and no others', () => {
+test('a kill without a stall quarantines only the running item, for ten seconds', () => {
   expect(verdicts(crash([], 'killed', 'a!', 'b'))).toEqual({ a: 10, b: 0 });
 });
 
-test('a hang confirms the item whose code was running, and blames no other', () => {
+test('a hang quarantines only the running item, until its object changes', () => {
   expect(verdicts(crash([], 'hung', 'a!', 'b'))).toEqual({ a: 'until changed' });
 });
 
-test('a hang after a write skips all that were in progress, and the retry tells them apart', () => {
+test('a hang with no running item quarantines all items in progress, and a retry identifies the cause', () => {
   const first = crash([], 'hung', 'a', 'b');
   expect(verdicts(first)).toEqual({ a: 60, b: 60 });
   expect(verdicts(crash(first, 'hung', 'b'))).toEqual({ a: 60, b: 'until changed' });
   expect(verdicts(crash(first, 'hung', 'a', 'b'))).toEqual({ a: 360, b: 360 });
 });
 
-test('a crash during a stall is confirmed only by a second one', () => {
+test('a crash during a stall quarantines the item until it changes only if the crash repeats', () => {
   const first = crash([], 'stalled', 'a!', 'b');
   expect(verdicts(first)).toEqual({ a: 360, b: 0 });
   expect(verdicts(crash(first, 'stalled', 'a!', 'b'))).toEqual({ a: 'until changed', b: 10 });
 });
 
-test('fast crashes on one item back off, and end with the fourth', () => {
+test('repeated kills back off exponentially, and the fourth quarantines the item until it changes', () => {
   let suspects: Suspect[] = [];
   const history = [1, 2, 3, 4].map(() => {
     suspects = crash(suspects, 'killed', 'a!');
@@ -59,14 +59,14 @@ test('a key without an object is always retried, at the latest after a day', () 
   expect(verdicts(suspects)).toEqual({ loop: 86_400 });
 });
 
-test('a crash with much work in progress does not displace a confirmed item', () => {
+test('the suspect limit does not evict a confirmed item', () => {
   const many = Array.from({ length: 200 }, (_, i) => `k${i}`);
   const suspects = crash(crash([], 'hung', 'a!'), 'hung', ...many);
   expect(suspects).toHaveLength(MAX_SUSPECTS);
   expect(verdicts(suspects).a).toBe('until changed');
 });
 
-test('a controller with one key is not blamed for the object that it has named', () => {
+test('blames the object being processed, not the single-key controller that processes it', () => {
   expect(verdicts(crash([], 'hung', 'loop!', 'a!'))).toEqual({ a: 'until changed' });
   expect(verdicts(crash([], 'killed', 'loop!', 'a!', 'b'))).toEqual({ a: 10, b: 0 });
 });

@@ -14,24 +14,27 @@ export interface Suspect {
   readonly fingerprint?: string;
 }
 
-/** The strikes that one crash gives at least. */
+/** The minimum strike count after one crash, by the item's state. */
 export const strikesFor = { inProgress: 1, killedWhileRunning: 2, stalledWithOthers: 3, stalledAlone: 4 } as const;
 
 const FIRST_SKIP_MS = 10_000;
 const LONGEST_SKIP_MS = 24 * 3_600_000;
 export const MAX_SUSPECTS = 64;
 
-/** Not at all, 10 s, 1 min, 6 min, 36 min, and so on. */
+/** Quarantine time by strike count: none for the first, then 10 s, 1 min, 6 min, 36 min, and so on. */
 export const skipMs = (strikes: number): number =>
   strikes < strikesFor.killedWhileRunning ? 0 : Math.min(FIRST_SKIP_MS * 6 ** (strikes - 2), LONGEST_SKIP_MS);
 
-/** Whether the other pods of its template are skipped with it. An ordinary kill is not enough for that. */
+/** Whether the other pods of its template are quarantined with it. A single kill without a stall is not enough. */
 export const coversTemplate = ({ item, strikes }: Suspect): boolean =>
   item.template !== undefined && strikes >= strikesFor.stalledWithOthers;
 
 export const idOf = ({ worker, key }: Pick<WorkItem, 'worker' | 'key'>): string => `${worker}\n${key}`;
 
-/** A controller with one key names the object that it is on with an item of its own, which then takes the blame. */
+/**
+ * A single-key controller records its current object as a nested item. That item is blamed instead of the controller's
+ * key.
+ */
 function withoutEnclosing(work: Crash['work']): Crash['work'] {
   const isOnObject = work.some(({ item, isRunning }) => isRunning && item.object);
   return isOnObject ? work.filter(({ item, isRunning }) => item.object ?? !isRunning) : work;
@@ -58,7 +61,7 @@ export function blame(known: readonly Suspect[], crash: Crash): Suspect[] {
     const ifStalled = isAlone ? strikesFor.stalledAlone : strikesFor.stalledWithOthers;
     const strikes = Math.max(before + 1, isCandidate && cause !== 'killed' ? ifStalled : ifKilled);
     const isRepeated = before >= (cause === 'killed' ? strikesFor.stalledAlone : strikesFor.stalledWithOthers);
-    // Without an object, nothing could release it.
+    // An item without an object is never confirmed, since no edit or deletion could release it.
     const isConfirmed =
       item.object !== undefined && isCandidate && isAlone && (isRepeated || (cause === 'hung' && isRunning));
     suspects.set(idOf(item), { item, strikes, isConfirmed, isSkipped: skipMs(strikes) > 0 });

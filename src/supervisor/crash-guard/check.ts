@@ -3,7 +3,10 @@ import type { CheckResult } from '../../utils/check-result.ts';
 import { coversTemplate, type Suspect, skipMs } from './blame.ts';
 import { readQuarantine } from './quarantine-file.ts';
 
-/** Names of some kinds may contain anything. Others are left out of the command and quoted in the message. */
+/**
+ * Names of some kinds may contain any character. Keys that fail this test are left out of the command and quoted in the
+ * message.
+ */
 const isPlain = (key: string) => /^[\w.:/-]+$/.test(key);
 
 /** What is skipped and what to do about it, for the log, the Event and `skiff status`. */

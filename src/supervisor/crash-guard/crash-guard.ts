@@ -13,7 +13,7 @@ import { startWatchdog } from './watchdog.ts';
 
 /** CPU time for which the event loop may be blocked. */
 const HANG_SECONDS = 20;
-/** After a crash, informer events are recorded for so long. A server that has run for as long has recovered. */
+/** How long informer events are recorded after a crash. A server that has run this long counts as recovered. */
 const RECOVERY_MS = 600_000;
 
 export interface CrashGuardOptions {

@@ -13,7 +13,7 @@ function open() {
   return { path, marker: new Marker(path, silent) };
 }
 
-test('lists the work in progress without growing, and nothing after a clean stop', () => {
+test('records work in progress in a fixed-size file, and reports no crash after a clean stop', () => {
   const { path, marker } = open();
   const { size } = statSync(path);
   const key = `${'n'.repeat(63)}/${'d'.repeat(253)}`;
@@ -39,7 +39,7 @@ test('lists the work in progress without growing, and nothing after a clean stop
   expect(readCrash(path)).toBeUndefined();
 });
 
-test('a torn entry is ignored', () => {
+test('ignores a partially written entry', () => {
   const { path, marker } = open();
   for (const key of ['torn', 'whole']) marker.begin({ worker: 'w', key });
   writeFileSync(path, readFileSync(path, 'utf8').replace('torn"}', '\0\0\0\0\0\0'));

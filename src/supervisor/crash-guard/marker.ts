@@ -9,10 +9,10 @@ import { FixedFile } from './fixed-file.ts';
 const SLOT_BYTES = 1024;
 /** Work beyond this many concurrent items is not recorded. */
 const SLOTS = 255;
-/** Longer keys are recorded by their start, without their object. */
+/** Longer keys are truncated, and recorded without their object. */
 const MAX_KEY_LENGTH = 140;
 
-/** The watchdog writes these too. */
+/** Values of the state byte. The watchdog script writes them too. */
 export const processStates = { stopped: ' ', running: 'R', stalled: 'S', hung: 'H' } as const;
 const slotStates = { free: ' ', running: 'r', waiting: 'w' } as const;
 
@@ -21,7 +21,7 @@ export type Cause = 'killed' | 'stalled' | 'hung';
 
 export interface Crash {
   readonly cause: Cause;
-  /** `isRunning`: it had not waited for I/O yet, so its code was what ran. */
+  /** `isRunning`: the item had not awaited I/O yet, so its own code was executing. */
   readonly work: readonly { readonly item: WorkItem; readonly isRunning: boolean }[];
 }
 
@@ -78,7 +78,7 @@ export function readCrash(path: string): Crash | undefined {
     try {
       work.push({ item: decodeItem(line.slice(1)), isRunning: line.startsWith(slotStates.running) });
     } catch {
-      // Torn by a power loss, which no object has caused.
+      // Partially written because of a power loss, for which no object is to blame.
     }
   }
   return { cause, work };

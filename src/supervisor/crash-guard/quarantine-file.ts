@@ -9,7 +9,7 @@ export interface QuarantineState {
   readonly suspects: readonly Suspect[];
 }
 
-/** Room for items of the marker's largest size, with every character escaped. */
+/** Fits MAX_SUSPECTS items of the largest size that the marker file records, with every character escaped. */
 export const QUARANTINE_FILE_BYTES = MAX_SUSPECTS * 2304;
 
 export const encodeQuarantine = ({ hangs, suspects }: QuarantineState): string =>

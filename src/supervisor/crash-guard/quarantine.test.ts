@@ -39,7 +39,7 @@ async function setUp(suspect: Partial<Suspect>) {
   return { cluster, quarantine, resume, label, skips, saved: () => save.mock.lastCall?.[0] };
 }
 
-test('a confirmed object is skipped through time and status writes, until it is changed', async () => {
+test('a confirmed object stays quarantined despite elapsed time and status writes, until it is edited', async () => {
   const { cluster, skips, resume, label, saved } = await setUp({});
   expect(await cluster.events()).toEqual([
     'Quarantined: Pod test/bad is skipped by w: the server crashed or hung while working on it. To release it and the other pods of its owner, correct or delete their workload. See "Controlled By": kubectl describe pods bad -n test',
@@ -101,14 +101,14 @@ test('an object that was changed or deleted while the server was down is release
   expect((await setUp({ item: itemOf('gone'), fingerprint: 'earlier' })).saved()).toEqual([]);
 });
 
-test('an item whose object cannot be found is skipped only for a time', async () => {
+test('the quarantine of an item whose object is missing expires', async () => {
   const { cluster, skips } = await setUp({ item: itemOf('gone') });
   expect(skips(itemOf('gone'))).toBe(true);
   await cluster.advance(360_000);
   expect(skips(itemOf('gone'))).toBe(false);
 });
 
-test('the suspect of an ordinary kill is retried, and cleared by three reconciles', async () => {
+test('an unconfirmed suspect is retried, and cleared after three completed reconciles', async () => {
   const { cluster, quarantine, skips, resume, saved } = await setUp({ strikes: 2, isConfirmed: false });
   expect([skips(), skips(itemOf('sibling'))]).toEqual([true, false]);
   await cluster.advance(10_000);
@@ -119,7 +119,7 @@ test('the suspect of an ordinary kill is retried, and cleared by three reconcile
   expect(saved()).toEqual([]);
 });
 
-test('event handlers get a skipped object as new when it is released', async () => {
+test('event handlers get an add event when an object leaves quarantine', async () => {
   const { cluster, quarantine, label } = await setUp({ item: itemOf('bad', 'the event handlers for pods') });
   const begin = vi.fn(() => ({ suspend() {}, resume() {}, end() {} }));
   installWorkGuard({ recordsEvents: true, skips: (one, resume) => quarantine.skips(one, resume), begin });

@@ -51,7 +51,7 @@ function fingerprintOf(object: KubeObject): string {
     .digest('hex');
 }
 
-/** Skips the suspects of earlier crashes until their time is over or their objects change. */
+/** Skips the suspects of earlier crashes until their quarantine expires or their objects change. */
 export class Quarantine {
   readonly #options: QuarantineOptions;
   readonly #cases = new Set<Case>();
@@ -125,7 +125,7 @@ export class Quarantine {
     });
   }
 
-  /** `mayBeMissing`: nobody has read the object since the crash. */
+  /** Watches a suspect's object. `mayBeMissing`: the object has not been read since the crash. */
   #follow(one: Case, { type, key }: WorkObject, mayBeMissing: boolean): void {
     const { client, recorder, clock, log } = this.#options;
     const { namespace, name } = splitKey(key);
@@ -138,7 +138,7 @@ export class Quarantine {
     const onMissing = () => {
       if (!one.suspect.isSkipped) return;
       if (!mayBeMissing || one.suspect.fingerprint !== undefined) return onDeleted(mayBeMissing);
-      // It may be its deletion that crashes, or it is an object of another cluster.
+      // The crash may come from handling its deletion, or the object may belong to another cluster.
       this.#update(one, { isConfirmed: false });
       this.#startTimer(one, 0);
     };
@@ -168,7 +168,7 @@ export class Quarantine {
     informer.start();
   }
 
-  /** After the object's deletion, another pod of its template takes its place: they are deleted one by one. */
+  /** When a quarantined pod is deleted, quarantines another pod of its template, since they are deleted one by one. */
   async #passOn(one: Case, type: ResourceType, namespace: string): Promise<void> {
     const { item, isSkipped } = one.suspect;
     let next: KubeObject | undefined;

@@ -7,9 +7,10 @@ import { processStates } from './marker.ts';
 const TICKS_PER_SECOND = 100;
 
 /**
- * Writes a line each second, which the server's event loop answers with SIGUSR1. Without an answer it counts the main
- * thread's CPU time, or the seconds that it sleeps. A suspended process, a slow disk and a busy host add to neither.
- * It is a shell because a worker thread costs 10 MB. The text is fixed, and it ends with the server.
+ * The watchdog writes a line each second, which the server's event loop answers with SIGUSR1. Without an answer it
+ * counts the main thread's CPU time, or the seconds that the thread sleeps. A suspended process, a slow disk and a busy
+ * host add to neither. It is a shell script because a worker thread costs 10 MB. The script is constant, and exits with
+ * the server.
  */
 const script = `
 marker=$1 server=$2 limit=$3 blocked_limit=$4
