@@ -54,7 +54,10 @@ export const renamedClaim = ({ object, ...claim }: Manifest, name: string): Mani
   object: { ...object, metadata: { ...object.metadata, name } },
 });
 
-/** The name depends on nothing else in the file, so the volume outlives any other change, also of the workload's kind. */
+/**
+ * The name depends only on project, container, path and replica, so the volume survives other changes, also of the
+ * workload's kind.
+ */
 export function anonymousClaim(project: string, { owner, target, replica }: AnonymousVolume, at: Place): Manifest {
   const container = objectName(owner);
   const readable = objectName(`${container}${target}`.slice(0, 40));

@@ -23,7 +23,7 @@ test('a service without ports still gets a Service, and the YAML has no empty fi
   expect(yaml).not.toMatch(/null|\{\}|\[\]/);
 });
 
-test('aliases become Services, or annotations where they are no DNS labels', () => {
+test('aliases become Services, or annotations if they are not valid DNS labels', () => {
   const { object } = convert({
     my_db: { image: 'a', container_name: 'pg', networks: { default: { aliases: ['db.local', 'both'] } } },
     web: { image: 'a', links: ['my_db:store'], networks: { default: { aliases: ['both'] } } },
@@ -59,7 +59,7 @@ test('converts each kind of published port', () => {
   expect(object('NetworkPolicy', 'web-published').spec.ingress[0].ports).toHaveLength(4);
 });
 
-test('only a service without an ordinary network loses its egress', () => {
+test('restricts egress only for services with internal networks only or no network', () => {
   const { objects } = convert(
     {
       a: { image: 'a', networks: ['in'] },
@@ -73,7 +73,7 @@ test('only a service without an ordinary network loses its egress', () => {
   ).toEqual(['a-internal', 'c-isolated']);
 });
 
-test('a named network admits other namespaces, but not their own network of that name', () => {
+test('a named network admits pods of other namespaces, but not their project network of the same name', () => {
   const peer = (network: object) =>
     web({ networks: ['n'] }, { networks: { n: network } }).object('NetworkPolicy', 'network-n').spec.ingress[0].from[0];
   expect([peer({}).namespaceSelector, peer({ name: 'n' }).namespaceSelector]).toEqual([undefined, {}]);
@@ -128,7 +128,7 @@ test('entrypoint and command become command and args', () => {
   });
 });
 
-test("text reaches the container unchanged by the kubelet's expansion", () => {
+test("escapes commands and variables against the kubelet's $(VAR) expansion", () => {
   const reaches = (text: string) => {
     const written = text.split('$').join('$$');
     const { args, env, readinessProbe } = podOf({
@@ -171,9 +171,9 @@ test.each([
     'Deployment',
     { replicas: 4, minReadySeconds: 10, strategy: { rollingUpdate: { maxSurge: 2, maxUnavailable: 0 } } },
   ],
-])('%j is a %s', (fields, kind, spec) => expect(web(fields).object(kind, 'web').spec).toMatchObject(spec));
+])('converts %j to a %s', (fields, kind, spec) => expect(web(fields).object(kind, 'web').spec).toMatchObject(spec));
 
-test('in a pod that always restarts, a service without restart does not run again', () => {
+test('a service without `restart` gets restartPolicy OnFailure in a pod that always restarts', () => {
   const { object } = convert({
     vpn: { image: 'a' },
     app: { image: 'a', restart: 'always', network_mode: 'service:vpn' },
@@ -187,7 +187,7 @@ test('the number of replicas with their own claims is limited', () => {
   expect(() => web({ scale: 101, volumes: ['/a'] })).toThrow('has at most 100 replicas');
 });
 
-test('limits reserve nothing, and constraints select nodes', () => {
+test('limits imply no requests, and placement constraints become node affinity', () => {
   const resources = { limits: { cpus: 0.5, memory: '1.5G' }, reservations: { memory: '20M' } };
   const pod = podOf({
     deploy: { resources, placement: { constraints: ['node.labels.disk != hdd', 'node.platform.arch==x86_64'] } },
@@ -204,7 +204,7 @@ test('limits reserve nothing, and constraints select nodes', () => {
   ]);
 });
 
-test('a service is the same whether or not those that refer to it are selected', () => {
+test('a service converts to the same objects whether or not its dependents are selected', () => {
   const file = JSON.stringify({
     services: {
       migrate: { image: 'a' },
@@ -324,7 +324,7 @@ test('settings that Kubernetes would refuse are adjusted, with a warning', () =>
   expect([privileged, shared, twice].map(({ warnings }) => warnings.length)).toEqual([1, 1, 1]);
 });
 
-test('a bad mount, a missing secret or a port conflict need not stop a conversion', () => {
+test('conversion can report a bad mount, a missing secret or a port conflict and continue', () => {
   const problems: string[] = [];
   const service = { image: 'a', ports: ['80:80'], secrets: ['s'], volumes: ['relative'] };
   const file = JSON.stringify({ services: { a: service, b: service }, secrets: { s: { file: 'gone' } } });

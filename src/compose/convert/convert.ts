@@ -34,11 +34,11 @@ export const contentReference = (content: Content): Reference => ({
   key: dataKey(content),
 });
 
-/** What only `up` knows. */
+/** Cluster state that is available to `up` but not to `convert`. */
 export interface ClusterState {
   /** The nodes of each global service. */
   readonly nodes: ReadonlyMap<string, NodeReplicas>;
-  /** The claim that an anonymous volume uses now, given the name of its first. */
+  /** Maps the name of an anonymous volume's first claim to that of its current claim. */
   readonly currentClaim: (name: string) => string;
 }
 

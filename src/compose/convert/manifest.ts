@@ -12,7 +12,7 @@ export const DEPENDS_ON_ANNOTATION = 'compose.skiff.dev/depends-on';
 export interface Manifest {
   readonly type: ResourceType<KubeObject>;
   readonly name: string;
-  /** What in the Compose file it comes from. */
+  /** Its source position in the Compose file. */
   readonly at: Place;
   readonly object: Draft<KubeObject>;
 }

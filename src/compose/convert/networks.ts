@@ -4,7 +4,7 @@ import type { Network, Service } from '../model/types.ts';
 import { type Manifest, manifest, objectName, selectorOf } from './manifest.ts';
 import { PROTOCOLS } from './services.ts';
 
-/** Two prefixes, or a shared network "backend" would admit every project's own network "backend". */
+/** Separate label prefixes, or a shared network "backend" would admit every project's own network "backend". */
 const labelOf = ({ key, name }: Network) =>
   `${name === undefined ? 'network' : 'shared-network'}.compose.skiff.dev/${objectName(name ?? key)}`;
 

@@ -112,7 +112,7 @@ export function podTemplate(
 
 const imageOf = ({ image, pullPolicy }: Service) => ({ image, imagePullPolicy: PULL_POLICIES[pullPolicy] });
 
-/** Each step as a service of its own. */
+/** Represents each pre_start step as a service. */
 function preStartSteps(service: Service): Service[] {
   const { process, security, networking } = service;
   return service.preStart.map(
@@ -215,7 +215,7 @@ function resources({ limits, reservations }: Deploy): Draft<ResourceRequirements
   const memory = (amount: number | undefined) => (amount ? quantity(amount) : undefined);
   return unlessEmpty({
     limits: list(cpus(limits.cpus), memory(limits.memory)),
-    // Kubernetes would reserve the whole limit.
+    // Without an explicit request, Kubernetes defaults it to the limit.
     requests: list(
       cpus(reservations.cpus) ?? (limits.cpus ? '0' : undefined),
       memory(reservations.memory) ?? (limits.memory ? '0' : undefined),

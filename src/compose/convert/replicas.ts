@@ -14,7 +14,7 @@ export interface ReplicaSlot {
   readonly name: string;
   /** The number of its pods; unused for a DaemonSet. */
   readonly replicas: number;
-  /** Whose anonymous volumes its pods mount. Absent for a global service whose nodes are unknown. */
+  /** The replica number whose anonymous volumes its pods mount. Absent for a global service whose nodes are unknown. */
   readonly replica?: number;
   /** The only node of a global service's replica. */
   readonly node?: string;
@@ -36,7 +36,7 @@ export const replicaName = (service: string, replica: number): string =>
 export function replicaSlots(group: Group, kind: WorkloadKind, nodes: NodeReplicas | undefined): ReplicaSlot[] {
   const { name, at, deploy } = group.service;
   const isDaemonSet = kind === 'DaemonSet';
-  // A Job cannot be scaled, so one for all replicas of a server would restart them all.
+  // A Job cannot be scaled, so a possible server gets a Job per replica, or scaling would restart them all.
   const separate = kind === 'Job' && mayBeServer(group.service);
   const nameOf = (replica: number) => replicaName(name, replica);
   const whole = { name: nameOf(1), replicas: deploy.replicas, replica: 1 };

@@ -1,4 +1,4 @@
-// The part of a pod for volumes, bind mounts, secrets and configs, and the objects of the last two.
+// Converts volumes, bind mounts, secrets and configs to pod volumes, Secrets and ConfigMaps.
 import { isUtf8 } from 'node:buffer';
 import {
   type Container,
@@ -35,7 +35,7 @@ const POPULATE_SCRIPT = `while [ $# -gt 0 ]; do
 done
 `;
 
-/** The one key of a Secret or ConfigMap. */
+/** The single data key of the Secret or ConfigMap. */
 export const dataKey = ({ key, name = key }: Content) => name.replace(/[^\w.-]/g, '-');
 
 export function contentManifest(project: string, content: Content, data: Buffer): Manifest {

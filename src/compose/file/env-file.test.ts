@@ -25,9 +25,9 @@ test.each([
   ['A="b\r\nc"\r\n', 'b\nc'],
   ['B=1\nA=$B\nA=$A$A', '11'],
   ['OUTER=inner\nA=$OUTER', 'outer'],
-])('parses %j', (text, value) => expect(parse(text).A).toBe(value));
+])('parses the value of A from the env file %j', (text, value) => expect(parse(text).A).toBe(value));
 
-test('a name alone takes the outer value, if there is one', () => {
+test('a name without a value inherits it from the environment, if it is set', () => {
   expect(parse('# comment\n\nOUTER\nOTHER\n')).toEqual({ OUTER: 'outer' });
 });
 
@@ -40,6 +40,6 @@ test.each([
   ['\nA="secret', '.env:2: a quoted value must end with its closing quote'],
   ['A=\ufffd', '.env:1: invalid UTF-8: save the file as UTF-8'],
   [`A=xx\n${'A=$A$A\n'.repeat(40)}`, '.env:21: longer than 1 MiB with its variables replaced'],
-])('error %# names the line and no value', (text, message) => {
+])('error %# reports the line number and quotes no value', (text, message) => {
   expect(() => parse(text)).toThrow(expect.objectContaining({ message }));
 });

@@ -37,13 +37,13 @@ test('a required variable fails with its message', () => {
 });
 
 test.each(['#{', '#{}', '#{1}', '#{A/b/c}', '#{A:-#{B}', `${'#{A:-'.repeat(200)}${'}'.repeat(200)}`])(
-  'refuses %#',
+  'rejects invalid variable reference %#',
   (text) => {
     expect(() => run(text)).toThrow('invalid variable reference');
   },
 );
 
-test('doubling every dollar sign gives the text back', () => {
+test('text with every "$" escaped as "$$" interpolates to the original', () => {
   const texts = fc.string({ unit: fc.constantFrom(...'{}$A:-? ') });
   fc.assert(
     fc.property(texts, (text) => run(text.split('$').join('$$')) === text),

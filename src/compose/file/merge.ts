@@ -13,7 +13,7 @@ export function merge(base: Tree | undefined, override: Tree, key = ''): Tree {
   if (REPLACED.has(key)) return override;
   if (Array.isArray(base.value) && Array.isArray(override.value))
     return { ...base, value: uniqueItems([...base.value, ...override.value], key) };
-  // A key with nothing below it adds nothing.
+  // An empty key does not clear an inherited mapping or list.
   return override.value === null && typeof base.value === 'object' && base.value !== null ? base : override;
 }
 

@@ -4,7 +4,7 @@ import { longPorts, longVolume } from './short-syntax.ts';
 import { entriesOf, itemsOf, mapEntries, mappingAt, type Tree, textOf, type Warn } from './tree.ts';
 
 export interface Directories {
-  /** What relative paths start from. */
+  /** The base directory of relative paths. */
   readonly base: string;
   readonly home: string;
 }

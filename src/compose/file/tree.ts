@@ -53,7 +53,7 @@ export function textOf({ at, value }: Tree): string {
   );
 }
 
-/** A mapping that stands for a short syntax, at the place of that. */
+/** Builds the long-syntax mapping for a short-syntax value, with that value's source position. */
 export function mappingAt(at: Place, fields: Readonly<Record<string, string | Tree | undefined>>): Tree {
   const entries = Object.entries(fields).flatMap(([key, value]): [string, Tree][] =>
     value === undefined ? [] : [[key, typeof value === 'string' ? { at, value } : value]],

@@ -1,4 +1,4 @@
-// Swarm's `deploy`, and the service keys that say the same.
+// Swarm's `deploy`, and the equivalent service-level keys.
 import { ComposeError, type Tree } from '../file/tree.ts';
 import { bytes, count, decimal, Fields, oneOf, parsed, seconds, text } from './fields.ts';
 import { readLabels } from './resources.ts';

@@ -14,7 +14,7 @@ test('down reads the file, although a secret is missing', () => {
   expect(locateForDown({ projectName: 'p' }, memoryHost(valid), true)).toMatchObject({ fileMayBeUnrelated: true });
 });
 
-test('a file that cannot be read stops only down --volumes, and only if the command relies on it', () => {
+test('an unreadable file fails only down --volumes, and only if the command relies on it', () => {
   expect(locateForDown({}, memoryHost(broken), false)).toEqual({ name: 'app' });
   expect(locateForDown({ projectName: 'p' }, memoryHost({}), true)).toEqual({ name: 'p' });
   expect(() => locateForDown({}, memoryHost(broken), true)).toThrow('Nothing was removed');

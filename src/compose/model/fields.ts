@@ -20,7 +20,7 @@ export class Fields {
     this.#unread = new Map(presentEntries(tree));
   }
 
-  /** Afterwards, an unread key gets a warning if `unsupported` (words separated by spaces) lists it, and is an error if not. */
+  /** After `read`, each unread key is an error, or only a warning if the space-separated list `unsupported` has it. */
   static read<T>(tree: Tree, warn: Warn, unsupported: string, read: (fields: Fields) => T): T {
     const fields = new Fields(tree, warn);
     const result = read(fields);
@@ -84,7 +84,7 @@ const letters = (key: string) => key.toLowerCase().replace(/[^a-z]|s$/g, '');
 
 export const text: Read<string> = textOf;
 
-/** A reader from a parser that returns undefined or throws for bad text. */
+/** Builds a field reader from a parser that returns undefined or throws for invalid text. */
 export const parsed =
   <T>(expected: string, parse: (text: string) => T | undefined): Read<T> =>
   (tree) => {

@@ -18,7 +18,7 @@ test.each([
   [{ test: ['CMD', 'own'] }, { ...inherited, command: ['own'] }],
   [{ test: ['NONE'] }, undefined],
   [{ disable: true }, undefined],
-])("an image's HEALTHCHECK with healthcheck: %j", (healthcheck, expected) => {
+])("merges the image's HEALTHCHECK with the healthcheck %j", (healthcheck, expected) => {
   const { project } = composeProject(JSON.stringify({ services: { a: { build: '.', healthcheck } } }));
   expect(project.services.map((service) => withImageHealthcheck(service, image).healthcheck)).toEqual([expected]);
 });

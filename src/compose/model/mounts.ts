@@ -10,7 +10,7 @@ const ABSOLUTE_PATH = 'an absolute path in the container';
 const containerPath = parsed(ABSOLUTE_PATH, (path) => (path.startsWith('/') ? posix.resolve(path) : undefined));
 
 const fileMode = parsed('a file mode, such as 0440', (given) => {
-  // Without its zero, 644 is still meant as octal, while 420 is how 0644 is written in decimal.
+  // 644 without a leading zero is still read as octal, while 420 is read as the decimal form of 0644.
   const mode = /^(0o?[0-7]+|[4-7][04-7]{2})$/.test(given) ? Number.parseInt(given.replace('o', ''), 8) : Number(given);
   return Number.isInteger(mode) && mode >= 0 && mode <= 0o777 ? mode : undefined;
 });

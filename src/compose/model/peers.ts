@@ -1,8 +1,8 @@
 import { entriesOf, itemsOf, type Tree, textOf } from '../file/tree.ts';
 
 /**
- * What the services say about each other. It covers all of them, so that a service becomes the same objects whichever
- * profiles and services are selected.
+ * References between services. It covers all services, so that one converts to the same objects whichever profiles and
+ * services are selected.
  */
 export class Peers {
   readonly #services: ReadonlyMap<string, Tree>;

@@ -27,11 +27,11 @@ describe('file encodings and line endings', () => {
           .replace('services:', 'x-a: &a { image: web }\nx-b: &b { image: b }\nservices:')
           .replace('    image: web', '    <<: [*a, *b]'),
     ],
-  ])('%s', (_, change) => {
+  ])('converts to the same objects with %s', (_, change) => {
     expect(composeProject(saved(change)).yaml).toBe(composeProject(clean).yaml);
   });
 
-  test('numbers and words in variables stay as written', () => {
+  test('environment values such as 1.10, 007 and no keep their spelling', () => {
     expect([
       ...(first(web('environment: { A: 1.10, B: 007, C: no, D: True }'))?.process.environment.values() ?? []),
     ]).toEqual(['1.10', '007', 'no', 'true']);
@@ -154,7 +154,7 @@ test('profiles and named services select what runs, in dependency order', () => 
   expect(names(file, { services: ['tool'] })).toEqual(['db', 'tool']);
 });
 
-test('unsupported keys and values are named with their file and line', () => {
+test('warns of unsupported keys and values with their file and line', () => {
   const { warnings } = composeProject({
     'compose.yaml': web('ulimits: { nofile: 1 }\n    x-note: fine\n    stop_signal: SIGINT'),
     'compose.override.yaml': 'services:\n  web:\n    deploy:\n      resources:\n        limits:\n          pids: 5',

@@ -22,7 +22,7 @@ export function loadProject(options: LoadOptions, host: Host, warn: Warn, blocke
   if (!tree) throw new Error('the Compose file is empty: add "services"');
   const surroundings = { host, lookup, warn, blocked };
   const { trees, resources } = Fields.read(tree, warn, 'models', (fields) => {
-    // `version` is obsolete, and the other two have been applied.
+    // `version` is obsolete, and `name` and `include` have been applied already.
     for (const key of ['version', 'name', 'include']) fields.get(key, () => {});
     return { trees: fields.map('services', (service) => service), resources: readResources(fields, surroundings) };
   });

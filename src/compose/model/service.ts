@@ -34,7 +34,7 @@ export function readService(tree: Tree, name: string, context: ServiceContext): 
       'a service name has up to 63 letters and digits, with ".", "_" or "-" between them',
     );
   const service = Fields.read(tree, warn, UNSUPPORTED_SERVICE, (fields) => {
-    // The project has already selected services by this.
+    // Only marks the key as read: the project has already selected services by profile.
     fields.list('profiles', text);
     const networking = readNetworking(fields, resources, name, peers);
     const security = readSecurity(fields);

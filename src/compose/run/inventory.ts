@@ -64,7 +64,10 @@ export interface FoundWorkload extends Found {
 export const isWrittenByUp = ({ metadata }: Pick<KubeObject, 'metadata'>): boolean =>
   (metadata.managedFields ?? []).some(({ manager }) => manager === FIELD_MANAGER);
 
-/** False for a user's copy of an object, which has its labels too: `up` did not write it, and its name is not a service's. */
+/**
+ * False for a user's copy of an object: it has the same labels, but `up` did not write it and its name is not a
+ * service's.
+ */
 export const isOriginal = (found: Found): boolean =>
   found.name === objectName(serviceOf(found) ?? '') || isWrittenByUp(found);
 

@@ -12,6 +12,6 @@ test('only whole lines are written, wherever chunks end', async () => {
   expect(await prefixed(text.subarray(0, 1), text.subarray(1))).toEqual(['a | é\na | \n', 'a | last\n']);
 });
 
-test('a line without an end is broken at 64 KiB', async () => {
+test('splits a line longer than 64 KiB', async () => {
   expect((await prefixed(Buffer.alloc(65_537, 'x'))).map((line) => line.length)).toEqual([65_541, 6]);
 });

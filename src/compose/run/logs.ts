@@ -9,7 +9,7 @@ import { objectName } from '../convert/manifest.ts';
 import type { Session } from './inventory.ts';
 import { type Instance, selectInstances } from './ps.ts';
 
-/** A longer line is broken. */
+/** Longer lines are split. */
 const MAX_LINE_BYTES = 64 * 1024;
 const NEW_CONTAINERS_MS = 1000;
 const NEWLINE = Buffer.from('\n');
@@ -21,7 +21,7 @@ export interface LogOptions {
   readonly tail?: number;
   /** Resolves once the bytes are written. */
   readonly write: (bytes: Buffer) => Promise<void>;
-  /** Ends following. */
+  /** Stops following the logs. */
   readonly signal: AbortSignal;
 }
 

@@ -1,5 +1,6 @@
 // Skiff 0.1.0 kept anonymous volumes in `emptyDir`s and in the runtime's own directories, which are deleted with the
-// pod. So does its agent for a new pod, if that pulls the image. Before such a pod is removed, they move into claims.
+// pod. A 0.1.0 agent also does so for a new pod whose image it pulls. Before such a pod is removed, the data moves into
+// claims.
 
 import { REQUIRE_MOUNTS_ANNOTATION } from '../../api/contracts/declared-volumes.ts';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
@@ -56,7 +57,7 @@ export async function planMigrations(
   return migrations;
 }
 
-/** For a pod on a node whose disk cannot be read. */
+/** Whether a pod may have volume data to migrate, if its node's disk cannot be read. */
 async function mayHoldData({ readMountInfo }: Session, pod: Pod): Promise<boolean> {
   const { annotations = {} } = pod.metadata;
   const statuses = pod.status.containerStatuses ?? [];
@@ -87,7 +88,7 @@ export async function migrate(session: Session, migrations: readonly Migration[]
     const { service, pod, volume } = migration;
     let { claim } = migration;
     if (!(await session.nodeFiles?.move(pod, volume, directory))) {
-      // The claim has other data, so both are kept. If the second claim has files too, they are this volume's.
+      // The claim already has data, so use a second one. If that has files too, they are from this volume.
       claim = renamedClaim(claim, objectName(`${claim.name}-${digest(volume.path)}`));
       await session.nodeFiles?.move(pod, volume, await provision(session, { ...migration, claim }));
     }

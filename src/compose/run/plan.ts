@@ -36,7 +36,7 @@ export class Plan {
   }
 
   static async create(session: Session, given: Project, images: ReadonlyMap<string, LocalImage>): Promise<Plan> {
-    // A pulled image is absent on the first run, so whatever else came from it would replace the pods on the second.
+    // A pulled image is absent on the first run, so using its HEALTHCHECK would replace the pods on the second.
     const loaded = new Map([...images].filter(([, { pulled }]) => !pulled));
     const services = given.services.map((service) => ({
       ...withImageHealthcheck(service, loaded.get(service.image)?.configuration),

@@ -31,7 +31,7 @@ export const existing = ({ client, project }: Session, { type, name }: Reference
     .get(type.namespaced ? objectName(project) : '', name)
     .catch(unlessNotFound);
 
-/** Rejects if the object exists and is another's, or is being deleted. */
+/** Rejects if the object exists and does not belong to this project, or is being deleted. */
 export async function existingOwn(session: Session, manifest: Manifest): Promise<KubeObject | undefined> {
   const current = await existing(session, manifest);
   if (!current) return undefined;

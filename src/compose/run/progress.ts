@@ -79,7 +79,7 @@ export function podProgress(
   const running = status?.state?.running;
   if (!exit && !running) return phase === 'Failed' ? failed(message ?? 'its pod failed') : { state: 'waiting' };
   if (condition === 'service_started') return { state: 'met' };
-  // A pod with the containers of other services does not end with this one.
+  // A pod shared with other services keeps running after this service's container has completed.
   const completed = phase === 'Succeeded' || (containerStatuses.length > 1 && exit?.exitCode === 0);
   if (condition === 'service_completed_successfully' ? completed : status?.ready) return { state: 'met' };
   if (phase === 'Succeeded' && !healthcheck) return { state: 'met' };

@@ -226,7 +226,10 @@ export class Rollout {
   }
 }
 
-/** Has the node refuse the services' containers while a VOLUME has no claim, and records the paths that have one. */
+/**
+ * Annotations that make the kubelet refuse a container while a VOLUME has no claim, and that list the paths that have
+ * one.
+ */
 function imageVolumeAnnotations({ members, template }: Workload): Record<string, string> {
   const { initContainers = [], containers = [] } = template.spec ?? {};
   const steps = initContainers.filter(

@@ -72,7 +72,7 @@ export class ServiceRollout {
     const manifests = workloads.map((workload) => workloadManifest(session.project, workload));
     for (const manifest of manifests) await existingOwn(session, manifest);
     for (const claim of workloads.flatMap(({ claims }) => claims)) await ensureClaim(session, claim);
-    // Those of another kind, or of replicas that were scaled away. Their claims stay.
+    // Remove workloads of another kind, and those of scaled-down replicas. Their claims stay.
     const wanted = new Set(manifests.map(keyOf));
     const stale = (await listWorkloads(session)).filter(
       (one) => isWorkloadOf(one, this.#name) && !wanted.has(keyOf(one)),

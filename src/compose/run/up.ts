@@ -26,7 +26,7 @@ export interface UpOptions {
   readonly timeoutMs: number;
 }
 
-/** The services that the flags replace. Without `named`, no service is a mere dependency. */
+/** The services that the flags force to be recreated. If `named` is empty, no service counts as only a dependency. */
 export function servicesToRecreate(
   { services }: Project,
   named: readonly string[],

@@ -15,7 +15,7 @@ export interface VolumeUse {
   readonly file: Project | undefined;
   /** The claims that the enabled services' workloads mount. */
   readonly attached: ReadonlySet<string>;
-  /** For each claim that something else uses, what that is. */
+  /** For each claim that is still in use, a description of its user. */
   readonly usedBy: ReadonlyMap<string, string>;
 }
 
