@@ -61,7 +61,7 @@ export function baseFragment(family: IPFamily, node: NodeInfo): Fragment {
     ...(podRange && !node.externalPodNetwork
       ? [`${ip} saddr ${podRange} ${ip} daddr != { ${podRange}, ${multicast} } masquerade fully-random`]
       : []),
-    // Other programs' marks may contain the bit: wg-quick's 51820 does.
+    // Skip connections without DNAT: other programs' marks may contain the masquerade bit, as wg-quick's 51820 does.
     'ct status and dnat == 0 return',
     `meta mark and ${MASQUERADE_MARK} == 0 return`,
     `meta mark set meta mark xor ${MASQUERADE_MARK}`,

@@ -62,7 +62,8 @@ export function clusterTrafficFragment(
   if (guards.length > 0) chains.set('guard-input', { hook: 'type filter hook input priority -195;', rules: guards });
 
   if (node.canRewritePackets && !node.externalPodNetwork) {
-    // Running pods keep their MTU when the path's shrinks, and many VPNs lose the ICMP that would tell the peer.
+    // Clamp the MSS: running pods keep their MTU when the path MTU shrinks, and many VPNs drop the ICMP errors that
+    // path MTU discovery needs.
     const clamp = (side: string) => `tcp flags syn ${ip} ${side} ${podRange} tcp option maxseg size set rt mtu`;
     chains.set('clamp-mss', { hook: 'type filter hook forward priority -150;', rules: ['saddr', 'daddr'].map(clamp) });
   }

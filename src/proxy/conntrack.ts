@@ -36,8 +36,8 @@ export function hostPortFrontends(ports: readonly HostPort[]): UdpFrontends {
 const FLOW = /src=(\S+) dst=(\S+) sport=\d+ dport=(\d+) (.*?)src=(\S+) dst=(\S+) sport=(\d+)/g;
 
 /**
- * The `conntrack -D` filters for the flows of a listing that go to the wrong place: to a removed endpoint, or, having
- * begun while the rules were missing, to no endpoint or out of a pod without masquerading.
+ * The `conntrack -D` filters for the stale flows in a listing: those to a removed endpoint, and those that began while
+ * the rules were missing and so got no DNAT, or left a pod without masquerading.
  */
 export function staleFlows(
   listing: string,

@@ -36,7 +36,7 @@ export function addMappedEndpoints(
   return `select-${protocol}-${endpoints.length}`;
 }
 
-/** The chain that `addMappedEndpoints` has named. */
+/** Builds a selector chain whose name `addMappedEndpoints` returned. */
 export function selectorFragment(family: IPFamily, chain: string): Fragment {
   const { ip } = syntaxOf[family];
   const [, protocol, count] = chain.split('-');

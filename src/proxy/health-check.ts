@@ -4,7 +4,7 @@ import type { EndpointSlice } from '../api/discovery/v1.gen.ts';
 import type { Clock } from '../utils/async/clock.ts';
 import { listenHttp } from './http-listener.ts';
 
-/** What an external load balancer is told about a Service with externalTrafficPolicy Local. */
+/** The health check response for a Service with externalTrafficPolicy Local, for external load balancers. */
 export interface HealthCheck {
   readonly port: number;
   /** Ready endpoints on this node. */

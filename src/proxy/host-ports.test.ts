@@ -30,7 +30,7 @@ test.each<[string, Partial<Pod['spec']>, Pod['status'], string[]]>([
   ['nothing on the host network', { hostNetwork: true }, {}, []],
   ['nothing for a finished pod', {}, { phase: 'Succeeded' }, []],
   ['nothing without a sandbox', {}, { conditions: [{ type: 'PodReadyToStartContainers', status: 'False' }] }, []],
-])('maps %s', (_, spec, status, expected) => {
+])('host port mappings cover %s', (_, spec, status, expected) => {
   const ports = hostPortsOf({
     apiVersion: 'v1',
     kind: 'Pod',

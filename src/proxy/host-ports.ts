@@ -20,8 +20,8 @@ export function hostPortFragment(
     `${ip} daddr . meta l4proto . th dport vmap @host-ip-ports`,
     `${onlyAt ? `${ip} daddr ${onlyAt} ` : ''}meta l4proto . th dport vmap @host-ports`,
   ];
-  // After Services, which have priority -100. A cluster with its own address precedes one that takes every address.
-  // A chain's priority cannot be changed, so each has its own name.
+  // Runs after the Service chains (priority -100). A cluster with its own address precedes one that uses every address.
+  // A chain's priority is immutable, so each priority has its own chain name.
   const [prefix, priority] = onlyAt ? ['node-ip-ports', -99] : ['any-ip-ports', -98];
   const chains = new Map<string, Chain>([
     [`${prefix}-prerouting`, { hook: `type nat hook prerouting priority ${priority};`, rules: entry }],

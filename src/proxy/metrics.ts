@@ -20,7 +20,7 @@ export class ProxyMetrics {
   #pendingSince: number | undefined;
   /** Like `#pendingSince`, for the changes that arrived during the running sync. */
   #nextPendingSince: number | undefined;
-  /** Service to the earliest trigger time of its pending endpoint changes. */
+  /** By Service: the earliest trigger time of its pending endpoint changes. */
   readonly #triggers = new Map<string, number>();
 
   constructor(families: readonly IPFamily[], clock: Clock) {

@@ -18,7 +18,7 @@ const DNS_PORT = 53;
 
 /** The rules that do not come from Services: host ports, firewall marks and localhost. */
 export class NodeRules {
-  /** Those that the pods may have. */
+  /** The pods' host ports that the port guard allows. */
   podHostPorts: readonly HostPort[] = [];
   peerIPs: readonly string[] = [];
   listeners: Listeners = new Map();
@@ -65,7 +65,10 @@ export class NodeRules {
   }
 }
 
-/** The node's DNS server, if EndpointSlices list it with port 53. With a third-party component they list its real port. */
+/**
+ * The node's DNS server, if EndpointSlices list it with port 53. With a third-party proxy or CNI they list its real
+ * port.
+ */
 const translatedDns = (node: NodeInfo) => (node.externalProxy || node.externalPodNetwork ? undefined : node.dns);
 
 /** A connection can be translated only once, so the Service must lead straight to the DNS server's real port. */

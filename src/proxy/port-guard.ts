@@ -1,4 +1,7 @@
-/** Decides which ports Services, pods and Gateways get on this node. DNAT precedes sockets, so the kernel would not object. */
+/**
+ * Decides which ports Services, pods and Gateways get on this node. DNAT precedes socket lookup, so the kernel reports
+ * no conflict.
+ */
 import { grantAdvice, isPortGranted, type PortGrants } from '../api/contracts/port-grants.ts';
 import type { PortRequest } from '../component-base/addon.ts';
 import type { HostPort } from '../dataplane/host-ports.ts';
@@ -17,7 +20,7 @@ export interface NodePorts {
   /** Skiff's own ports, with their use. They stay reserved while a component restarts. */
   readonly reserved: ReadonlyMap<string, string>;
   readonly listeners: Listeners;
-  /** What the ingress proxy serves, in the same form. */
+  /** The ingress proxy's sockets. */
   readonly ingress: Listeners;
   readonly grants: PortGrants;
 }
@@ -49,7 +52,7 @@ function refusal({ grants }: NodePorts, { namespace, protocol, port }: Claim, us
   return `port ${port}/${protocol.toUpperCase()} is used by ${user}; ${grantAdvice(namespace, protocol, port)}`;
 }
 
-/** Only a node knows what its host listens on, so other nodes send it the traffic for its address untranslated. */
+/** Whether the address is another node's. Its traffic gets no DNAT here: only that node knows its host's sockets. */
 export const isPeer = (node: NodePorts, address: string): boolean =>
   node.peerIPs.has(address) && !node.localIPs.has(address);
 

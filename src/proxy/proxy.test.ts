@@ -90,13 +90,13 @@ async function synced(options?: Partial<ProxyOptions>): Promise<RunningProxy> {
 }
 
 describe('the proxy', () => {
-  test('touches no rules before it knows all services', async () => {
+  test('writes no rules before the informers have synced', async () => {
     start();
     await clock.advance(100_000);
     expect(scripts).toEqual([]);
   });
 
-  test('starts with one transaction for everything', async () => {
+  test('writes all Services in one initial transaction', async () => {
     for (let i = 0; i < 50; i++) cluster.put(services, makeService(`s${i}`, { clusterIP: `10.96.1.${i}` }));
     await synced();
     expect(scripts).toHaveLength(1);
@@ -237,7 +237,7 @@ describe('the proxy', () => {
     expect(scripts[2]).toMatch(/^delete chain ip skiff service-\S+\n$/);
     await clock.advance(10_000);
     expect(scripts).toHaveLength(3);
-    expect(clock.pending).toBe(1); // the look after the rules, and nothing else
+    expect(clock.pending).toBe(1); // only the periodic table check
   });
 
   test('deletes UDP conntrack entries of removed endpoints', async () => {
@@ -265,7 +265,7 @@ describe('the proxy', () => {
     expect(commands.filter((command) => command.startsWith('conntrack -D'))).toEqual([
       'conntrack -D -p udp --orig-dst 10.96.0.10 --orig-port-dst 53 --reply-src 10.244.0.1 --reply-port-src 5353',
       'conntrack -D -p udp --orig-dst 192.0.2.10 --orig-port-dst 30053 --reply-src 10.244.0.1 --reply-port-src 5353',
-      // Left the node without masquerading.
+      // A flow that left the node without masquerading.
       'conntrack -D -p udp --orig-dst 192.0.2.99 --orig-port-dst 514 --reply-src 192.0.2.99 --reply-port-src 514 --reply-dst 10.244.0.9',
     ]);
   });
@@ -291,12 +291,12 @@ describe('the proxy', () => {
       await setEndpoint('10.244.0.1');
     });
 
-    test('endpoint changes reach the kernel at once', async () => {
+    test('endpoint changes are applied without waiting for it', async () => {
       await setEndpoint('10.244.0.2');
       expect(scripts.at(-1)).toContain('10.244.0.2');
     });
 
-    test('flows to an endpoint that was added meanwhile stay', async () => {
+    test('keeps flows to an endpoint that was added during the cleanup', async () => {
       await clock.advance(20_000);
       await setEndpoint('10.244.0.2');
       flows = flow('10.244.0.1') + flow('10.244.0.2');
@@ -340,7 +340,7 @@ describe('the proxy', () => {
     expect(scripts[1]).toContain('dnat to 10.244.0.8:8080');
   });
 
-  test('a program that listens on localhost keeps its port for as long as it does', async () => {
+  test('does not redirect a localhost port while a host process listens on it', async () => {
     const proxy = await synced();
     listeners = new Map([
       ['tcp . 80', ['127.0.0.1']],

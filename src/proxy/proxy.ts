@@ -94,7 +94,7 @@ class ServiceProxy implements RunningProxy {
   readonly #published: PublishedPorts;
   readonly #inputs: Promise<unknown>;
   readonly #tables: readonly FamilyTable[];
-  /** Apart from the transactions: it runs a program per stale flow, and endpoint changes must not wait for that. */
+  /** A separate loop: cleanup runs a process per stale flow, and must not delay endpoint changes. */
   readonly #conntrack: SyncLoop;
   readonly #services: Informer<Service>;
   readonly #slices: Informer<EndpointSlice>;
@@ -107,7 +107,7 @@ class ServiceProxy implements RunningProxy {
   #listed = false;
   #stopped = false;
   #timer: Timer | undefined;
-  /** When the timer fires. */
+  /** When the next sync is due. */
   #due = 0;
   #notBefore = 0;
   #check: Timer | undefined;
@@ -372,7 +372,7 @@ class ServiceProxy implements RunningProxy {
     }
   }
 
-  /** Brings the tables to what they should be, whatever they hold now. */
+  /** Rewrites the tables completely, regardless of their current contents. */
   async #replaceAll(updates: readonly TableUpdate[]): Promise<void> {
     const existing = await Promise.all(this.#tables.map(({ name }) => this.#nft.list(name)));
     try {

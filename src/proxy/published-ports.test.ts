@@ -139,7 +139,7 @@ describe.each<[string, (port: number) => void, string]>([
     expect(has(port)).toBe(false);
   });
 
-  test("does not get the ingress's port until the ingress lets go", async () => {
+  test('does not get a port until the ingress proxy releases it', async () => {
     expect(await refusalOf(request(443))).toBeUndefined();
     publish(443);
     await sync();
@@ -166,7 +166,7 @@ describe.each<[string, (port: number) => void, string]>([
   });
 });
 
-test("a listener on one address keeps only that address, and VXLAN's port is reserved", async () => {
+test('a host socket excludes only its own address from a host port, and the VXLAN port is reserved', async () => {
   listeners.set('udp . 53', ['127.0.0.53', '192.168.122.1']);
   putHostPort(53, { protocol: 'udp' });
   await sync();
@@ -190,13 +190,13 @@ test("programs no rules for other nodes' addresses, but still publishes the port
   expect(events).toEqual([]);
 });
 
-test('a load balancer does not get a port that its controller has yet to check', async () => {
+test("programs no load balancer port that the Service's status does not list yet", async () => {
   putBalancer(80, [NODE], { assigned: 8080 });
   await sync();
   expect([...elements].filter((one) => one.endsWith('tcp . 80'))).toEqual(['service-ips 10.96.0.50 . tcp . 80']);
 });
 
-test("a pool address is not the host's, and an external IP cannot take it", async () => {
+test("a load balancer's pool address wins over a host socket and over an external IP", async () => {
   listeners.set('tcp . 80', ['0.0.0.0']);
   put('a', { clusterIP: '10.96.0.51', externalIPs: ['192.0.2.100'] });
   await sync();
@@ -232,7 +232,7 @@ describe('a Gateway', () => {
     expect(await refusalOf(request(port, { protocol }))).toBeUndefined();
   });
 
-  test.each([NODE, '127.0.0.1'])("does not take the address %s from the Ingresses' socket", async (address) => {
+  test.each([NODE, '127.0.0.1'])('cannot bind %s on a port that Ingresses serve on all addresses', async (address) => {
     const ask = async (isServed: boolean) =>
       (await proxy.reservePorts([request(80, { namespaces: [] }), request(80, { address, isServed })])).map(
         ({ refusal }) => refusal,

@@ -227,7 +227,7 @@ export class PublishedPorts {
   }
 }
 
-/** The arguments of `onRefusal`, by an ID that keeps them from being reported again. */
+/** The arguments of `onRefusal`, keyed by an ID for deduplication. */
 type Refusals = Map<string, Parameters<PublishedPortsOptions['onRefusal']>>;
 
 interface Workload {

@@ -69,7 +69,7 @@ describe('cluster IPs', () => {
         },
       },
     ],
-  ])('no rules: %s', (_, spec, rest) => {
+  ])('writes no rules for a Service: %s', (_, spec, rest) => {
     const fragment = make(spec, [here], rest);
     expect([fragment.chains.size, fragment.elements.size]).toEqual([0, 0]);
   });
@@ -132,44 +132,52 @@ describe('endpoint selection', () => {
   });
 
   test.each<[string, readonly EndpointDraft[], string[] | string]>([
-    ['ready ones', [here, { ...there, conditions: { ready: false } }], ['10.244.0.5']],
-    ['unknown is ready', [{ ...here, conditions: {} }], ['10.244.0.5']],
-    ['those that end but serve only when nobody is ready', [here, { ...there, conditions: serving }], ['10.244.0.5']],
+    ['ready endpoints', [here, { ...there, conditions: { ready: false } }], ['10.244.0.5']],
+    ['an endpoint whose readiness is unknown', [{ ...here, conditions: {} }], ['10.244.0.5']],
+    ['ready endpoints over terminating ones', [here, { ...there, conditions: serving }], ['10.244.0.5']],
     [
-      '...which is better than nobody',
+      'terminating but serving endpoints if none is ready',
       [
         { ...here, conditions: gone },
         { ...there, conditions: serving },
       ],
       ['10.244.1.5'],
     ],
-    ['those that neither are ready nor serve: refused', [{ ...here, conditions: gone }], 'goto reject-chain'],
-    ['those of the zone', [near('10.244.0.5', ['a']), near('10.244.1.5', ['b'])], ['10.244.0.5']],
-    ['all when one has no hint', [near('10.244.0.5', ['a']), near('10.244.1.5', [])], ['10.244.0.5', '10.244.1.5']],
+    ['no endpoint if none is ready or serving', [{ ...here, conditions: gone }], 'goto reject-chain'],
+    ['endpoints hinted for the zone', [near('10.244.0.5', ['a']), near('10.244.1.5', ['b'])], ['10.244.0.5']],
     [
-      'all when none is for the zone',
+      'all endpoints if one has no hint',
+      [near('10.244.0.5', ['a']), near('10.244.1.5', [])],
+      ['10.244.0.5', '10.244.1.5'],
+    ],
+    [
+      'all endpoints if none is hinted for the zone',
       [near('10.244.0.5', ['c']), near('10.244.1.5', ['b'])],
       ['10.244.0.5', '10.244.1.5'],
     ],
     [
-      'those of the node before the zone',
+      'node hints over zone hints',
       [near('10.244.0.5', ['a'], ['there']), near('10.244.1.5', ['b'], ['here'])],
       ['10.244.1.5'],
     ],
     [
-      'the zone when none is for the node',
+      'by zone hints if no endpoint is hinted for the node',
       [near('10.244.0.5', ['a'], ['there']), near('10.244.1.5', ['b'], ['there'])],
       ['10.244.0.5'],
     ],
-  ])('%s', (_, endpoints, expected) => {
+  ])('selects %s', (_, endpoints, expected) => {
     expect(chosen(endpoints)).toEqual(expected);
   });
 
   test.each<[string, readonly EndpointDraft[], string[] | string]>([
-    ['only this node', [here, there], ['10.244.0.5']],
-    ['dropped when they are elsewhere', [there], 'drop'],
-    ['refused when there are none', [], 'goto reject-chain'],
-    ['ending ones of this node before ready ones elsewhere', [{ ...here, conditions: serving }, there], ['10.244.0.5']],
+    ['uses only local endpoints', [here, there], ['10.244.0.5']],
+    ['drops traffic if all endpoints are remote', [there], 'drop'],
+    ['rejects traffic if there are no endpoints', [], 'goto reject-chain'],
+    [
+      'prefers terminating local endpoints to ready remote ones',
+      [{ ...here, conditions: serving }, there],
+      ['10.244.0.5'],
+    ],
   ])('internalTrafficPolicy Local: %s', (_, endpoints, expected) => {
     expect(chosen(endpoints, { internalTrafficPolicy: 'Local' })).toEqual(expected);
   });
@@ -234,10 +242,18 @@ describe('external traffic', () => {
   });
 
   test.each<[string, string[], string | undefined]>([
-    ['others are dropped', ['203.0.113.0/24', ' 10.0.0.0/8 '], 'ip saddr != { 203.0.113.0/24, 10.0.0.0/8 } drop'],
-    ['a node inside may use the address', ['192.0.2.0/24'], 'ip saddr != { 192.0.2.0/24, 198.51.100.8 } drop'],
-    ['everybody', ['0.0.0.0/0'], undefined],
-    ['ranges of the other family', ['fd00::/8'], undefined],
+    [
+      'other sources are dropped',
+      ['203.0.113.0/24', ' 10.0.0.0/8 '],
+      'ip saddr != { 203.0.113.0/24, 10.0.0.0/8 } drop',
+    ],
+    [
+      'a node within them may use the load balancer IP as its source',
+      ['192.0.2.0/24'],
+      'ip saddr != { 192.0.2.0/24, 198.51.100.8 } drop',
+    ],
+    ['0.0.0.0/0 needs no rule', ['0.0.0.0/0'], undefined],
+    ['ranges of the other IP family are ignored', ['fd00::/8'], undefined],
   ])('source ranges: %s', (_, loadBalancerSourceRanges, rule) => {
     const fragment = balancer({ ip: '198.51.100.8' }, { loadBalancerSourceRanges });
     expect(lead(fragment, 'firewall-ips', '198.51.100.8 . tcp . 80')).toEqual(rule && [rule]);

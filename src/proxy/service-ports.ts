@@ -32,7 +32,7 @@ export interface ServicePortInfo {
   readonly loadBalancerIPs: readonly string[];
   /** The port has a load balancer, even if `loadBalancerIPs` has no address that this node translates. */
   readonly balanced: boolean;
-  /** A node holds the load balancer's addresses, which are not the node's own. */
+  /** The load balancer IPs are additional addresses on a node's interface, not node IPs. */
   readonly held: boolean;
   /** Only CIDRs of this IP family. Empty allows any source. */
   readonly sourceRanges: readonly string[];

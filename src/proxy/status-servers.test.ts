@@ -14,7 +14,7 @@ async function occupy() {
   return { address, release: () => once(server.close(), 'close') };
 }
 
-test("serves kube-proxy's endpoints, also on ports that were taken at first", async () => {
+test("serves kube-proxy's health and metrics endpoints, and retries ports that are in use", async () => {
   const clock = new FakeClock();
   const [healthz, metrics] = await Promise.all([occupy(), occupy()]);
   const proxy = new ProxyMetrics(['IPv4'], clock);
