@@ -42,9 +42,15 @@ export const queues: StartFeature = async (cluster) => {
     teams.push(await new Team(client, name).setUp({ cpu: String(QUOTA / 2) }, { cohortName: 'all', preemption }));
   }
   const queuedPods = () => teams.flatMap(({ name }) => state.list(pods, name));
+  /** The pods of a deleted Job are not counted, and an administrator may orphan them: docs/reference/queues.md. */
+  const isCharged = ({ metadata: { labels } }: Pod) => {
+    const uid = labels?.['batch.kubernetes.io/controller-uid'];
+    const job = state.byUid(uid ?? '');
+    return !uid || (job !== undefined && isLive(job));
+  };
   cluster.observers.push({
     onWrite({ before, after }) {
-      const running = after?.kind === 'Pod' ? queuedPods().filter(isUngated).length : 0;
+      const running = after?.kind === 'Pod' ? queuedPods().filter(isUngated).filter(isCharged).length : 0;
       if (running > QUOTA) world.fail('queue quotas hold', `${running} pods use a quota of ${QUOTA} CPUs`);
       if (!isOfType(workloads, after)) return;
       const total = state.list(workloads).reduce((sum, one) => sum + granted(one), 0);
