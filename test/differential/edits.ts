@@ -54,16 +54,13 @@ function slotsOf(root: ObjectSchema, object: unknown): Slot[] {
   return slots;
 }
 
-/** The object without its empty lists and maps. */
-export function withoutEmpty(schema: ObjectSchema, object: unknown): unknown {
-  const isEmpty = ({ schema, path }: Slot, current: unknown) =>
-    (schema.node === 'list' || schema.node === 'map') &&
-    valueAt(current, path) !== undefined &&
-    childKeys(valueAt(current, path)).length === 0;
-  return slotsOf(schema, object).reduceRight(
-    (rest, slot) => (isEmpty(slot, rest) ? withValue(rest, slot.path, undefined) : rest),
-    object,
-  );
+/** Drops the empty lists and maps that replace nothing in `stored`. Kubernetes sometimes takes them for a change. */
+export function withoutEmpty(schema: ObjectSchema, object: unknown, stored?: unknown): unknown {
+  return slotsOf(schema, object).reduceRight((rest, { schema: { node }, path }) => {
+    const value = node === 'list' || node === 'map' ? valueAt(rest, path) : undefined;
+    const isEmpty = typeof value === 'object' && value !== null && childKeys(value).length === 0;
+    return isEmpty && valueAt(stored, path) === undefined ? withValue(rest, path, undefined) : rest;
+  }, object);
 }
 
 export class Editor {
@@ -75,16 +72,8 @@ export class Editor {
   /** The length of the path prefix that identifies a place; undefined to identify it by its field. */
   readonly #depth: number | undefined;
   readonly #edited: string[] = [];
-  readonly #isUpdate: boolean;
 
-  constructor(
-    chance: Chance,
-    schema: ObjectSchema,
-    rejections: Map<string, number>,
-    isUpdate: boolean,
-    depth?: number,
-  ) {
-    this.#isUpdate = isUpdate;
+  constructor(chance: Chance, schema: ObjectSchema, rejections: Map<string, number>, depth?: number) {
     this.#rejections = rejections;
     this.#depth = depth;
     this.#chance = chance;
@@ -140,11 +129,7 @@ export class Editor {
       const odd = oddValues[schema.type];
       return odd && chance.oneIn(5) ? chance.pick(odd) : this.#likely(slot);
     }
-    if (schema.node === 'object' && chance.oneIn(12)) return {};
-    // In an update, Kubernetes sometimes takes an empty list or map in place of an absent one for a change.
-    if (schema.node !== 'object' && (value !== undefined || !this.#isUpdate) && chance.oneIn(12)) {
-      return schema.node === 'list' ? [] : {};
-    }
+    if (chance.oneIn(12)) return schema.node === 'list' ? [] : {};
     const fresh = this.#likely(slot);
     if (Array.isArray(value) && Array.isArray(fresh) && value.length > 0) {
       return chance.oneIn(6) ? chance.pick([value.toReversed(), [...value, value[0]]]) : [...value, ...fresh];

@@ -30,7 +30,7 @@ const known: readonly Known[] = [
   },
   {
     reason: 'A resize may not add resource claims to a container. Kubernetes overlooks them.',
-    pattern: /\/resize.*"claims".*\n.*\n.*\n.*only cpu and memory resources/,
+    pattern: /\/resize.*claims["/].*\n.*\n.*\n.*only cpu and memory resources/,
   },
   {
     reason: 'The time 0001-01-01T00:00:00Z counts as unset everywhere. In Go, that depends on the field.',
@@ -57,6 +57,25 @@ const known: readonly Known[] = [
   {
     reason: 'A pod whose runtimeClassName cannot be a name is forbidden. kube-apiserver answers 500.',
     pattern: /\ncode: peer 500, Skiff 403.*\n.*resource name.*\n.*RuntimeClass/,
+  },
+  {
+    reason: 'kube-apiserver shuffles the finalizers of a namespace when a delete adds one.',
+    pattern: /^DELETE \/api\/v1\/namespaces\/\w+[ ?].*\nobject metadata\.finalizers\[\]: peer has it, Skiff has it/,
+    facts: /^object metadata\.finalizers/,
+  },
+  {
+    reason: "With its feature gate on, the default of a StatefulSet's maxUnavailable has no field manager.",
+    pattern: /\/statefulsets.*\nmanagedFields Update\S* \.spec\.updateStrategy\.rollingUpdate/,
+    facts: /^managedFields .*\.rollingUpdate(\.maxUnavailable|\.\.)?$/,
+  },
+  {
+    reason: 'The field selector status.podIPs is an error. Kubernetes accepts it and treats the field as always empty.',
+    pattern: /\nc.*\n.*\n.*field label not supported: status\.podIPs/,
+  },
+  {
+    reason: "A new pod's qosClass is always computed. Kubernetes keeps one that the client sends.",
+    pattern: /"qosClass".*\nobject status\.qosClass: peer has it, Skiff has it/,
+    facts: /^object status\.qosClass$/,
   },
 ];
 

@@ -5,7 +5,7 @@ import { readRecordings } from './recording.ts';
 import { startSkiff } from './servers.ts';
 import { Session } from './session.ts';
 
-const skiff = await startSkiff(false);
+const skiff = await startSkiff(true);
 afterAll(() => skiff[Symbol.asyncDispose]());
 const prepared = new Set<string>();
 

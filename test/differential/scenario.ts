@@ -90,13 +90,7 @@ export class Scenario {
   /** Sends an edit of `base`, and then repairs of it. Returns the object that was accepted, if any, and the response. */
   *#attempt(type: Type, base: unknown, focus: RegExp, toRequest: (object: unknown) => Request, updated = '') {
     const rejections = getOrCreate(this.#rejections, updated, () => new Map<string, number>());
-    const editor = new Editor(
-      this.#chance,
-      type.schema,
-      rejections,
-      updated !== '',
-      updated === this.#kind.path ? 2 : undefined,
-    );
+    const editor = new Editor(this.#chance, type.schema, rejections, updated === this.#kind.path ? 2 : undefined);
     let object = base;
     for (let n = this.#chance.pick([1, 1, 1, 1, 1, 2]); n > 0; n--) object = editor.edit(object, focus);
     for (let repairs = 0, failed = ''; ; repairs++) {
@@ -217,9 +211,15 @@ export class Scenario {
       [this.#applied.get(manager + path) ?? whole, (object) => this.#apply(path, manager, object, dryRun)],
     ];
     const form = chance.pick(forms);
-    const accepted = yield* this.#attempt(type, form[0], focus, form[1], path);
+    const accepted = yield* this.#attempt(
+      type,
+      form[0],
+      focus,
+      (object) => form[1](withoutEmpty(type.schema, object, current)),
+      path,
+    );
     if (!accepted || dryRun) return;
-    if (form === forms.at(-1)) this.#applied.set(manager + path, accepted.object);
+    if (form === forms.at(-1)) this.#applied.set(manager + path, withoutEmpty(type.schema, accepted.object));
     this.#remember(accepted.response);
     // The write may have removed the last finalizer.
     if (valueAt(stored, ['metadata', 'deletionTimestamp'])) yield* this.#reread();

@@ -309,7 +309,18 @@ export interface Applied {
  * are removed, unless another manager owns them by apply or update. Throws ApplyError, and ApplyConflict unless `force`
  * is set.
  */
-export function* applyingConfiguration(
+export function* applyingConfiguration(...args: Parameters<typeof merging>): Steps<Applied> {
+  try {
+    return yield* merging(...args);
+  } catch (error) {
+    if (!(error instanceof KeylessElement)) throw error;
+    throw new ApplyError(
+      'the stored object has a list element without any of its key fields; correct it with an update or a patch',
+    );
+  }
+}
+
+function* merging(
   schema: ObjectSchema,
   live: object | undefined,
   config: object,

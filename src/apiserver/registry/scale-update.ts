@@ -46,10 +46,19 @@ export async function updateScale(
         await admission.validate(request);
       }
       if (target.resource.custom) checkScaled(asScale(object), paths);
-      else validateScale(asScale(object));
+      else {
+        validateScale(asScale(object), { ...object.metadata, namespace: target.namespace });
+        checkUid(target, object.metadata.uid, parent.metadata.uid);
+      }
       return withScale(parent, asScale(object), paths);
     },
   );
   const { object } = await toServedVersion(versions, stored);
   return { stored: unstoredResponse(scaleOf(object, paths), stored), created: false };
+}
+
+function checkUid({ resource, name }: Target, given: string | undefined, stored: string | undefined): void {
+  if (!given || given === stored) return;
+  const why = `Precondition failed: UID in precondition: ${given}, UID in object meta: ${stored}`;
+  throw errors.conflict({ group: resource.group, resource: `${resource.data.resource}/scale` }, name, why);
 }

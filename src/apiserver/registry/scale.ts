@@ -8,6 +8,8 @@ import { fieldErrors, Path } from '../../schema/errors/field-error.ts';
 import { isJsonObject, type JsonObject } from '../../schema/json/json.ts';
 import { quote } from '../../schema/messages/quote.ts';
 import type { ScalePaths } from '../interfaces/core.ts';
+import { subdomainName } from '../metadata/names.ts';
+import { validateMetadata } from '../metadata/object-meta.ts';
 import type { ExpectedKind } from './body.ts';
 import { decodeAs } from './body.ts';
 
@@ -79,12 +81,13 @@ export function trackScale(
 /** For objects that were decoded as a Scale. */
 export const asScale = (object: KubeObject): Scale => object as unknown as Scale;
 
-/** Throws Invalid for negative replicas. */
-export function validateScale(scale: Scale): void {
+/** Throws Invalid for negative replicas or invalid metadata. */
+export function validateScale(scale: Scale, metadata: KubeObject['metadata']): void {
   const replicas = scale.spec?.replicas ?? 0;
-  if (replicas >= 0) return;
-  const problem = fieldErrors.invalid(Path.of('spec', 'replicas'), replicas, 'must be greater than or equal to 0');
-  throw errors.invalid({ group: 'autoscaling', kind: 'Scale' }, scale.metadata?.name ?? '', [problem]);
+  const found = validateMetadata(metadata, true, subdomainName);
+  if (replicas < 0)
+    found.push(fieldErrors.invalid(Path.of('spec', 'replicas'), replicas, 'must be greater than or equal to 0'));
+  if (found.length > 0) throw errors.invalid({ group: 'autoscaling', kind: 'Scale' }, metadata.name, found);
 }
 
 /** A copy of the object with the Scale's replicas, resourceVersion and managedFields. */

@@ -1,5 +1,7 @@
 import type { ConfigMap, LimitRange, ResourceQuota, Secret, ServiceAccount } from '../../../api/core/v1.gen.ts';
 import type { Mutable } from '../../../api/machinery/resource.ts';
+import { compareQuantities } from '../../../schema/scalars/quantity.ts';
+import { newUid } from '../../../utils/uid.ts';
 import {
   validateConfigMap,
   validateConfigMapUpdate,
@@ -78,7 +80,7 @@ export const serviceAccount = define<ServiceAccount>({
 function setLimitDefaults({ spec }: Mutable<LimitRange>): void {
   for (const item of spec.limits ?? []) {
     for (const list of [item.max, item.min, item.default, item.defaultRequest, item.maxLimitRequestRatio]) {
-      if (list) roundQuantities(list);
+      roundQuantities(list);
     }
     if (item.type !== 'Container') continue;
     const defaults = { ...item.max, ...item.default };
@@ -93,6 +95,9 @@ export const limitRange = define<LimitRange>({
   validateCreate: validateLimitRange,
   validateUpdate: validateLimitRange,
   setDefaults: setLimitDefaults,
+  prepareForCreate: ({ metadata }) => {
+    metadata.name ||= newUid();
+  },
 });
 
 /** Formats the "limits." entries of a quota, or all others: "cpu: 1/2, pods: 3/10". */
@@ -104,12 +109,21 @@ function quotaCell({ status }: ResourceQuota, limits: boolean): string {
     .join(', ');
 }
 
+function requestsAboveLimits(hard: Readonly<Record<string, string>>): string[] {
+  return ['cpu', 'memory', 'storage', 'ephemeral-storage'].flatMap((resource) => {
+    const names = [`requests.${resource}`, ...(resource === 'cpu' || resource === 'memory' ? [resource] : [])];
+    const name = names.find((candidate) => hard[candidate] !== undefined) ?? '';
+    const [request, limit] = [hard[name], hard[`limits.${resource}`]];
+    if (request === undefined || limit === undefined || compareQuantities(request, limit) <= 0) return [];
+    return `ResourceQuota ${name} (${request}) should be less than limits.${resource} (${limit})`;
+  });
+}
+
 export const resourceQuota = define<ResourceQuota>({
   validateCreate: validateResourceQuota,
   validateUpdate: validateResourceQuotaUpdate,
-  setDefaults: ({ spec }) => {
-    if (spec.hard) roundQuantities(spec.hard);
-  },
+  setDefaults: ({ spec, status }) => [spec.hard, status.hard, status.used].forEach(roundQuantities),
+  warnings: (quota, old) => (old ? [] : requestsAboveLimits(quota.spec.hard ?? {})),
   prepareForCreate: (quota) => {
     quota.status = {};
   },

@@ -5,6 +5,7 @@ import { validateNode, validateNodeStatusUpdate, validateNodeUpdate } from '../.
 import { age, NONE, UNKNOWN } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { warnOfCidr } from './ip-warnings.ts';
+import { roundQuantities } from './resource-list.ts';
 
 const ROLE_PREFIX = 'node-role.kubernetes.io/';
 const ROLE = 'kubernetes.io/role';
@@ -42,6 +43,8 @@ export const node = define<Node>({
     const { podCIDR, podCIDRs } = spec;
     if (podCIDR && podCIDRs?.[0] !== podCIDR) spec.podCIDRs = [podCIDR];
     else if (!podCIDR && podCIDRs?.[0]) spec.podCIDR = podCIDRs[0];
+    roundQuantities(status?.capacity);
+    roundQuantities(status?.allocatable);
     if (status?.capacity && !status.allocatable) status.allocatable = { ...status.capacity };
   },
   warnings: ({ spec }) => {

@@ -34,7 +34,7 @@ function modesCell(modes: readonly string[] | undefined): string {
 
 /** Also for the inlineVolumeSpec of a VolumeAttachment. */
 export function setVolumeSpecDefaults(spec: Mutable<PersistentVolume>['spec']): void {
-  if (spec.capacity) roundQuantities(spec.capacity);
+  roundQuantities(spec.capacity);
   if (spec.hostPath) spec.hostPath.type ??= '';
   if (spec.azureDisk) {
     spec.azureDisk.cachingMode ??= 'ReadWrite';
@@ -145,6 +145,8 @@ function alignDataSources({ spec }: Mutable<PersistentVolumeClaim>, old?: Persis
 }
 
 export function setClaimDefaults({ spec, status }: Mutable<PersistentVolumeClaim>): void {
+  roundQuantities(status.capacity);
+  roundQuantities(status.allocatedResources);
   setClaimSpecDefaults(spec);
   status.phase ??= 'Pending';
 }

@@ -1,7 +1,8 @@
-import type { Container, Pod, PodSpec } from '../../../api/core/v1.gen.ts';
+import type { Container, ContainerStatus, Pod, PodSpec } from '../../../api/core/v1.gen.ts';
 import { containerTotals } from '../../../api/helpers/pod-resources.ts';
 import type { Mutable } from '../../../api/machinery/resource.ts';
 import { dropInitContainerAnnotations, setPodSpecDefaults } from './pod-spec-defaults.ts';
+import { roundQuantities } from './resource-list.ts';
 
 /** Defaults that apply to pods but not to pod templates. */
 export function setPodDefaults(pod: Mutable<Pod>): void {
@@ -23,9 +24,23 @@ export function setPodDefaults(pod: Mutable<Pod>): void {
   spec.enableServiceLinks ??= true;
 }
 
-/** podIP is the first of podIPs, and wins if they differ. */
+function roundStatusResources({
+  allocatedResources,
+  resources,
+}: Mutable<Pick<ContainerStatus, 'allocatedResources' | 'resources'>>): void {
+  roundQuantities(allocatedResources);
+  roundQuantities(resources?.limits);
+  roundQuantities(resources?.requests);
+}
+
 export function setPodStatusDefaults({ status }: Mutable<Pod>): void {
-  if (!status?.podIP && !status?.podIPs) return;
+  if (!status) return;
+  roundStatusResources(status);
+  status.initContainerStatuses?.forEach(roundStatusResources);
+  status.containerStatuses?.forEach(roundStatusResources);
+  status.ephemeralContainerStatuses?.forEach(roundStatusResources);
+  // podIP is the first of podIPs, and wins if they differ.
+  if (!status.podIP && !status.podIPs) return;
   const first = status.podIPs?.[0]?.ip;
   if (!status.podIP) status.podIP = first;
   else if (status.podIP !== first) status.podIPs = [{ ip: status.podIP }];

@@ -40,9 +40,9 @@ export function setPodSpecDefaults(spec: Mutable<PodSpec>): void {
   spec.initContainers?.forEach(setContainerDefaults);
   spec.containers.forEach(setContainerDefaults);
   spec.ephemeralContainers?.forEach(setContainerDefaults);
-  if (spec.overhead) roundQuantities(spec.overhead);
-  if (spec.resources?.limits) roundQuantities(spec.resources.limits);
-  if (spec.resources?.requests) roundQuantities(spec.resources.requests);
+  roundQuantities(spec.overhead);
+  roundQuantities(spec.resources?.limits);
+  roundQuantities(spec.resources?.requests);
 }
 
 /** Legacy init container annotations. Clients that still send them also send the fields. */
@@ -68,8 +68,8 @@ function setContainerDefaults(container: Mutable<Container> | Mutable<EphemeralC
   for (const port of container.ports ?? []) (port as Partial<Mutable<ContainerPort>>).protocol ??= 'TCP';
   for (const { valueFrom } of container.env ?? []) if (valueFrom?.fieldRef) valueFrom.fieldRef.apiVersion ??= 'v1';
   const { limits, requests } = container.resources;
-  if (limits) roundQuantities(limits);
-  if (requests) roundQuantities(requests);
+  roundQuantities(limits);
+  roundQuantities(requests);
   if (container.livenessProbe) setProbeDefaults(container.livenessProbe);
   if (container.readinessProbe) setProbeDefaults(container.readinessProbe);
   if (container.startupProbe) setProbeDefaults(container.startupProbe);
@@ -131,6 +131,6 @@ function setFieldVersions(files: Mutable<DownwardAPIVolumeFile>[] | undefined): 
 /** For claims and claim templates. */
 export function setClaimSpecDefaults(spec: Mutable<PersistentVolumeClaimSpec>): void {
   spec.volumeMode ??= 'Filesystem';
-  if (spec.resources?.limits) roundQuantities(spec.resources.limits);
-  if (spec.resources?.requests) roundQuantities(spec.resources.requests);
+  roundQuantities(spec.resources?.limits);
+  roundQuantities(spec.resources?.requests);
 }

@@ -1,7 +1,8 @@
 import { formatQuantity, parseQuantity, quantityMilliValue } from '../../../schema/scalars/quantity.ts';
 
 /** Rounds quantities up to milli-units. */
-export function roundQuantities(list: Record<string, string>): void {
+export function roundQuantities(list: Record<string, string> | undefined): void {
+  if (!list) return;
   for (const name of Object.keys(list)) {
     const text = list[name] ?? '';
     if (!mayBeFine(text)) continue;

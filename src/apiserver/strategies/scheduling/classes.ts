@@ -10,7 +10,6 @@ import {
   validateRuntimeClass,
   validateRuntimeClassUpdate,
 } from '../../validation/cluster/classes.ts';
-import { roundQuantities } from '../core/resource-list.ts';
 import { age } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 
@@ -38,9 +37,6 @@ export const runtimeClass = define<RuntimeClass>({
   validateCreate: validateRuntimeClass,
   validateUpdate: validateRuntimeClassUpdate,
   allowCreateOnUpdate: true,
-  setDefaults: ({ overhead }) => {
-    if (overhead?.podFixed) roundQuantities(overhead.podFixed);
-  },
   warnings: ({ scheduling }) =>
     Object.keys(scheduling?.nodeSelector ?? {}).flatMap((label) => {
       const old = deprecatedNodeLabel(label);

@@ -105,11 +105,12 @@ function lacksSupport({ status }: Pod): boolean {
   return running !== undefined && !running.resources;
 }
 
-const otherFields = (spec: PodSpec) => ({
+/** What `podLevel` and `containerLevel` do not compare. */
+const otherFields = (spec: PodSpec, other: PodSpec) => ({
   ...spec,
   containers: undefined,
   initContainers: undefined,
-  resources: undefined,
+  resources: hasAmounts(spec) || hasAmounts(other) ? undefined : spec.resources,
 });
 
 export const validatePodResize = updateValidator<Pod>(() =>
@@ -133,6 +134,11 @@ export const validatePodResize = updateValidator<Pod>(() =>
         ],
       },
     ],
-    { spec: forbiddenIf((spec, _, { old }) => !deepEqual(otherFields(spec), otherFields(old.spec)), ONLY) },
+    {
+      spec: forbiddenIf(
+        (spec, _, { old }) => !deepEqual(otherFields(spec, old.spec), otherFields(old.spec, spec)),
+        ONLY,
+      ),
+    },
   ),
 );
