@@ -77,6 +77,10 @@ const known: readonly Known[] = [
     pattern: /"qosClass".*\nobject status\.qosClass: peer has it, Skiff has it/,
     facts: /^object status\.qosClass$/,
   },
+  {
+    reason: "An apply in JSON may have keys of over 1,024 characters, which Kubernetes' YAML parser refuses.",
+    pattern: /a{1025}":.*\ncode: peer 400.*error decoding YAML/,
+  },
 ];
 
 export interface Verdict {

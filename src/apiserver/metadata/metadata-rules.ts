@@ -90,7 +90,8 @@ function rulesOf({ group, data, schema }: ServedResource, subresource = ''): Rul
   const name = groupResourceName({ group, resource: data.resource });
   // The core group's rules do not apply to custom resources.
   const own = rules[name] ?? (schema.proto === undefined ? plain : usual);
-  return subresource === '' ? own : (statusRules[name] ?? { ...own, compares: true, whole: false });
+  const changesSpec = subresource === '' || subresource === 'resize' || subresource === 'ephemeralcontainers';
+  return changesSpec ? own : (statusRules[name] ?? { ...own, compares: true, whole: false });
 }
 
 /** Validates the metadata of a new object. */

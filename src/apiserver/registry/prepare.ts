@@ -2,6 +2,7 @@
 
 import { type ApiError, errors } from '../../api/machinery/errors.ts';
 import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
+import { keepNullLists } from '../../schema/decode/empty-lists.ts';
 import type { FieldError } from '../../schema/errors/field-error.ts';
 import { deepEqual } from '../../schema/json/equal.ts';
 import { formatTime } from '../../schema/scalars/time.ts';
@@ -63,6 +64,7 @@ export function prepareUpdate(
   const { strategy } = storage;
   const sub = subresource === '' ? undefined : subresourceStrategy(storage, subresource);
   object.metadata.generation = old.metadata.generation;
+  if (!storage.custom) keepNullLists(storage.schema, object, old);
   if (sub) sub.prepareForUpdate(object, old, context);
   else if (strategy.prepareForUpdate) strategy.prepareForUpdate(object, old, context);
   else defaultPrepareForUpdate(storage, object, old);
