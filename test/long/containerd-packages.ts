@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 const KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg';
@@ -13,16 +13,8 @@ export function debianMirror(): string {
   return mirror;
 }
 
-/**
- * Unpacks packages of a Debian suite into `dir` and returns their /usr/bin. apt runs with
- * its own sources and state, so nothing is installed.
- */
-export function unpackDebianPackage(
-  packages: string | readonly string[],
-  suite: string,
-  dir: string,
-  architecture?: string,
-): string {
+/** The host's apt, with sources and state of its own in `dir`, so that nothing is installed. */
+function aptFor(suite: string, dir: string, architecture?: string) {
   for (const name of ['lists/partial', 'cache', 'parts']) mkdirSync(join(dir, name), { recursive: true });
   writeFileSync(join(dir, 'sources.list'), `deb [signed-by=${KEYRING}] ${debianMirror()} ${suite} main\n`);
   writeFileSync(join(dir, 'status'), '');
@@ -35,11 +27,31 @@ export function unpackDebianPackage(
     'Acquire::Languages': 'none',
     ...(architecture && { 'APT::Architecture': architecture, 'APT::Architectures': architecture }),
   }).flatMap(([name, value]) => ['-o', `${name}=${value}`]);
-  const run = (program: string, ...args: string[]) => execFileSync(program, args, { cwd: dir, stdio: 'pipe' });
-  run('apt-get', ...options, 'update');
-  run('apt-get', ...options, 'download', ...[packages].flat());
-  for (const name of readdirSync(dir)) if (name.endsWith('.deb')) run('dpkg', '-x', name, 'root');
+  const apt = (...args: string[]) => execFileSync('apt-get', [...options, ...args], { cwd: dir, stdio: 'pipe' });
+  apt('update');
+  return apt;
+}
+
+/** Unpacks packages of a Debian suite into `dir` and returns their /usr/bin. */
+export function unpackDebianPackage(
+  packages: string | readonly string[],
+  suite: string,
+  dir: string,
+  architecture?: string,
+): string {
+  aptFor(suite, dir, architecture)('download', ...[packages].flat());
+  for (const name of readdirSync(dir))
+    if (name.endsWith('.deb')) execFileSync('dpkg', ['-x', name, 'root'], { cwd: dir });
   return join(dir, 'root/usr/bin');
+}
+
+/** Downloads a suite's packages, with the dependencies that the system in `root` lacks. Returns the files' directory. */
+export function downloadForRoot(packages: readonly string[], suite: string, dir: string, root: string): string {
+  const apt = aptFor(suite, dir);
+  copyFileSync(join(root, 'var/lib/dpkg/status'), join(dir, 'status'));
+  mkdirSync(join(dir, 'cache/archives/partial'), { recursive: true });
+  apt('install', '--yes', '--download-only', '--no-install-recommends', ...packages);
+  return join(dir, 'cache/archives');
 }
 
 export const unpackContainerd = (suite: string, dir: string): string => unpackDebianPackage('containerd', suite, dir);

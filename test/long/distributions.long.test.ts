@@ -9,7 +9,7 @@ import { npm } from '../e2e/package.ts';
 import { oldestNode, whyNoContainers, whyNoKubectl, whyNoOldestNode, whyNoProgram } from '../e2e/requirements.ts';
 import { SkiffCluster } from '../e2e/skiff-cluster.ts';
 import { cleanRoot } from './clean-root.ts';
-import { unpackDebianPackage } from './containerd-packages.ts';
+import { downloadForRoot, unpackDebianPackage } from './containerd-packages.ts';
 import { smokeTestNodes } from './node-smoke.ts';
 import { releaseFiles } from './release-files.ts';
 
@@ -64,11 +64,8 @@ describe.skipIf(skip)('the release files', { timeout: TIMEOUT_MS }, () => {
     expect(later.stdout, later.stderr).toMatch(/busybox.*current-context: skiff.*kubectl is /s);
   });
 
-  it.each([
-    ['13', 'trixie'],
-    ['sid', 'sid'],
-  ])('Debian %s: the archive needs no Node.js, and the npm tarball takes under 30 MB', async (_, suite) => {
-    const root = await cleanRoot(suite, NODE_PACKAGES);
+  it('Debian 13: the archive needs no Node.js, and the npm tarball takes under 30 MB', async () => {
+    const root = await cleanRoot('trixie', NODE_PACKAGES);
     const command = `/opt/${basename(files.archive(), '.tar.gz')}/skiff`;
     await root.sh(`test -z "$(command -v node)"; tar -xf ${files.archive()} -C /opt; ln -s ${command} /usr/bin/`);
     await smokeTestNodes(await clusterWith(root.wrap('/usr/bin/skiff'), 'archive'));
@@ -77,6 +74,16 @@ describe.skipIf(skip)('the release files', { timeout: TIMEOUT_MS }, () => {
     await npm(dir, 'install', '-g', '--prefix', join(root.dir, 'usr/local'), files.tarball);
     expect(Number.parseInt(await root.sh('du -sb /usr/local/lib/node_modules'), 10)).toBeLessThan(30e6);
     await smokeTestNodes(await clusterWith(root.wrap('/usr/local/bin/skiff'), 'npm'));
+  });
+
+  it('Debian sid: its programs and their libraries run two nodes', async () => {
+    const root = await cleanRoot('trixie', ['ca-certificates']);
+    const debs = downloadForRoot(NODE_PACKAGES, 'sid', join(dir, 'sid'), root.dir);
+    await root.sh(`apt-get install -y --no-install-recommends ${debs}/*.deb ${files.deb()}`);
+    const versions = await root.sh(`dpkg-query --show ${NODE_PACKAGES.join(' ')} libc6`);
+    console.log(versions);
+    expect(versions).toMatch(/^containerd\s+[2-9]\./m);
+    await smokeTestNodes(await clusterWith(root.wrap('skiff'), 'sid'));
   });
 
   // Its glibc is too old for Skiff, so its programs replace those of Debian 12.
