@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { assert, expect, onTestFinished, test } from 'vitest';
 import { memoryControlPlane } from '../../test/support/memory-control-plane.ts';
 import type { Addon } from '../component-base/addon.ts';
 import { realClock } from '../utils/async/clock.ts';
@@ -17,6 +17,7 @@ test('runs the checks of enabled add-ons, and reports one that throws under its 
     addon('broken', true, () => Promise.reject(new Error('no answer'))),
     addon('off', false, async () => 'fine'),
     addon('on', true, async () => 'fine'),
+    { ...addon('sync', true, async () => 'fine'), cli: { checkStatus: () => assert.fail('threw at once') } },
   ];
   const cluster = await memoryControlPlane({ available, disabled: [], serviceClusterIpRange: '10.96.0.0/16' });
   onTestFinished(() => cluster.stop());
@@ -24,5 +25,6 @@ test('runs the checks of enabled add-ons, and reports one that throws under its 
   expect(await checkAddons(cluster.client, available)).toEqual([
     { name: 'broken', healthy: false, message: 'no answer', remedy: expect.stringContaining('skiff logs server') },
     { name: 'on', healthy: true, message: 'fine' },
+    { name: 'sync', healthy: false, message: 'threw at once', remedy: expect.stringContaining('skiff logs server') },
   ]);
 });

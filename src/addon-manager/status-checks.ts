@@ -9,16 +9,13 @@ export async function checkAddons(client: Client, addons: readonly Addon[]): Pro
   const statuses = await readStatuses(client);
   const results = addons
     .filter(({ name }) => statuses.get(name)?.enabled)
-    .map(
-      ({ name, cli }) =>
-        cli?.checkStatus?.(client).catch((error: unknown) => [
-          {
-            name,
-            healthy: false,
-            message: messageOf(error),
-            remedy: 'See "skiff addon list" and "skiff logs server".',
-          },
-        ]) ?? [],
-    );
+    .map(async ({ name, cli }) => {
+      try {
+        return (await cli?.checkStatus?.(client)) ?? [];
+      } catch (error) {
+        const remedy = 'See "skiff addon list" and "skiff logs server".';
+        return [{ name, healthy: false, message: messageOf(error), remedy }];
+      }
+    });
   return (await Promise.all(results)).flat();
 }

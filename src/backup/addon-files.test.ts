@@ -3,9 +3,10 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { TestDataDir } from '../../test/support/backup-fixture.ts';
 import { readFiles, writeFiles } from '../../test/support/grid-fixture.ts';
+import type { Addon } from '../component-base/addon.ts';
 import { claimDataDir } from '../data-dir/ownership.ts';
 import { removeDataDir } from '../host/teardown/remove-data-dir.ts';
-import { listAddonFiles } from './addon-files.ts';
+import { areasOf, listAddonFiles } from './addon-files.ts';
 import { BackupReader } from './reader.ts';
 
 const batch = (digit: number) => `batch-${String(digit).repeat(8)}-0000-4000-8000-000000000000`;
@@ -51,4 +52,24 @@ test("a backup without a grid has format 1, and restoring it retires the grid's 
   expect(readFiles(dir.path('grid'))).toEqual({});
   await removeDataDir(claimDataDir(dir.paths));
   expect(existsSync(dir.paths.dataDir)).toBe(false);
+});
+
+const notes = (format: number): Addon => ({
+  name: 'notes',
+  description: '',
+  enabledByDefault: false,
+  data: { directory: 'notes', files: /.+/, backup: { format, title: 'the notes', describe: () => 'notes' } },
+});
+
+test("subdirectories that match an add-on's pattern are neither backed up nor replaced", async () => {
+  const dir = await TestDataDir.create();
+  writeFiles(dir.path('notes'), { 'a.txt': 'a' });
+  for (const name of ['cache', '.rollback']) writeFiles(dir.path(`notes/${name}`), { 'b.txt': 'b' });
+  const areas = areasOf([notes(3)]);
+  expect(await listAddonFiles(dir.paths.dataDir, areas)).toEqual(['notes/a.txt']);
+  expect(areas[0]?.entry.test('notes/cache/b.txt')).toBe(false);
+});
+
+test.each([[[0]], [[1]], [[2.5]], [[2, 2]]])('rejects the backup formats %j', (formats) => {
+  expect(() => areasOf(formats.map(notes))).toThrow('the add-on notes needs an unused data.backup.format');
 });

@@ -1,8 +1,8 @@
 // The files of add-ons. An entry has the file's path in the data directory.
-import { open, readdir } from 'node:fs/promises';
+import { open, readdir, stat } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import { addons } from '../addons/catalog.ts';
-import type { AddonBackup } from '../component-base/addon.ts';
+import type { Addon, AddonBackup } from '../component-base/addon.ts';
 import { ignoreErrno, isErrno } from '../utils/errors/errno.ts';
 import { type AddEntry, type Entry, exactChunks, fileEntry } from './archive.ts';
 import { writeSparse } from './unpack-volumes.ts';
@@ -15,11 +15,20 @@ export interface AddonArea extends AddonBackup {
 }
 
 /** The directories of the add-ons that have a backup rule. */
-export const addonAreas: readonly AddonArea[] = addons.flatMap(({ name, data }) => {
-  if (!data?.backup) return [];
-  const { directory, files, backup } = data;
-  return { ...backup, addon: name, directory, entry: new RegExp(`^${directory}/(${files.source})$`) };
-});
+export function areasOf(catalog: readonly Addon[]): AddonArea[] {
+  // Format 1 has no files of add-ons.
+  const formats = new Set([1]);
+  return catalog.flatMap(({ name, data }) => {
+    if (!data?.backup) return [];
+    const { directory, files, backup } = data;
+    if (!Number.isInteger(backup.format) || backup.format < 1 || formats.has(backup.format))
+      throw new Error(`the add-on ${name} needs an unused data.backup.format: take the highest one plus 1`);
+    formats.add(backup.format);
+    return { ...backup, addon: name, directory, entry: new RegExp(`^${directory}/(?=[^/]+$)(?:${files.source})$`) };
+  });
+}
+
+export const addonAreas: readonly AddonArea[] = areasOf(addons);
 
 export const areaOf = (entryName: string): AddonArea | undefined =>
   addonAreas.find(({ entry }) => entry.test(entryName));
@@ -28,11 +37,15 @@ export const areaOf = (entryName: string): AddonArea | undefined =>
 export const filesIn = (area: AddonArea, entryNames: readonly string[]): string[] =>
   entryNames.filter((name) => area.entry.test(name)).map((name) => posix.basename(name));
 
-/** Entry names, in the order in which to copy them. */
-export async function listAddonFiles(dataDir: string): Promise<string[]> {
-  const lists = addonAreas.map(async ({ directory, entry, order }) => {
+/** Entry names, in the order in which to copy them. Subdirectories, such as .rollback, are not the add-on's files. */
+export async function listAddonFiles(dataDir: string, areas = addonAreas): Promise<string[]> {
+  const lists = areas.map(async ({ directory, entry, order }) => {
     const found = (await readdir(join(dataDir, directory)).catch(ignoreErrno('ENOENT', 'ENOTDIR'))) ?? [];
-    const names = found.filter((name) => entry.test(`${directory}/${name}`)).sort();
+    const names: string[] = [];
+    for (const name of found.filter((one) => entry.test(`${directory}/${one}`)).sort()) {
+      const stats = await stat(join(dataDir, directory, name)).catch(ignoreErrno('ENOENT'));
+      if (stats?.isFile()) names.push(name);
+    }
     return (order?.(names) ?? names).map((name) => `${directory}/${name}`);
   });
   return (await Promise.all(lists)).flat();

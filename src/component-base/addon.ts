@@ -65,9 +65,9 @@ export interface AddonProgram {
 
 /** A directory of the add-on in a server's data directory. */
 export interface AddonData {
-  /** Its name, which must not change after a release. */
+  /** Its name: lowercase letters, digits and "-". It must not change after a release. */
   readonly directory: string;
-  /** The names of its files, without anchors. `skiff reset` deletes these and no others. */
+  /** The names of its files, without anchors or flags. `skiff reset` deletes these and no others, and no subdirectory. */
   readonly files: RegExp;
   /** Without it, a backup omits the files and a restore leaves them. */
   readonly backup?: AddonBackup;
@@ -75,7 +75,7 @@ export interface AddonData {
 
 /** Backups copy a running server without pausing it, so each file must be replaced atomically or only appended to. */
 export interface AddonBackup {
-  /** The backup format that introduced these files. Take the next number, so that older releases ask for an upgrade. */
+  /** The backup format that introduced these files. Take the highest plus 1, so that older releases ask for an upgrade. */
   readonly format: number;
   /** For progress and error messages: "Restore TITLE". */
   readonly title: string;

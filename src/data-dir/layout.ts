@@ -1,6 +1,7 @@
 import { type Dirent, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { addons } from '../addons/catalog.ts';
+import type { Addon } from '../component-base/addon.ts';
 import { resolveSymlinks, unlessErrno } from './files.ts';
 
 export type Component = 'server' | 'agent';
@@ -36,20 +37,8 @@ const addonLogs = addons.flatMap(({ name, node }) =>
   node?.log ? file(new RegExp(`${name}\\.log(\\.[12])?`), 'agent') : [],
 );
 
-// A server whose add-on is off does not touch the directory, so one of that name may be the user's.
-const addonDirectories = addons.flatMap(({ data, enabledByDefault }) =>
-  data
-    ? directory(
-        data.directory,
-        enabledByDefault ? 'server' : undefined,
-        file(data.files, 'server'),
-        ...(data.backup ? [tree('.rollback')] : []),
-      )
-    : [],
-);
-
 /** Everything Skiff creates in a data directory. `skiff reset` deletes nothing else: add new files here. */
-const layout: readonly LayoutEntry[] = [
+const coreLayout: readonly LayoutEntry[] = [
   file(/skiff-(ownership|server|agent)\.json/),
   file('cluster.json', 'up'),
   // worker-dirs.ts decides which of its children are Skiff's.
@@ -68,7 +57,6 @@ const layout: readonly LayoutEntry[] = [
   ),
   directory('audit', 'server', file(/refused(-\d{4}-[\dT.-]+)?\.log/, 'server')),
   directory('logs', 'up', file(/(server|agent)\.log(\.[12])?/, 'up'), ...addonLogs),
-  ...addonDirectories,
   tree(/rollback|join|local-registry/, 'server'),
   // Without children: backups outlive the cluster.
   directory('backups', undefined),
@@ -96,6 +84,29 @@ const layout: readonly LayoutEntry[] = [
   ),
   directory('cni', 'agent', file('run-plugin', 'agent'), tree('conf'), tree(/state|plugins|plugin-state/, 'agent')),
 ];
+
+/** Throws for a declaration with which `skiff reset` would delete the wrong files, or a backup would miss some. */
+export function layoutWith(catalog: readonly Addon[]): LayoutEntry[] {
+  const entries = [...coreLayout];
+  for (const { name, data, enabledByDefault } of catalog) {
+    if (!data) continue;
+    // The user's manifests are in "server".
+    const isTaken = data.directory === 'server' || entries.some(({ pattern }) => pattern.test(data.directory));
+    if (isTaken || !/^[a-z][a-z0-9-]*$/.test(data.directory))
+      throw new Error(`the add-on ${name} needs an unused data.directory of lowercase letters, digits and "-"`);
+    // Its source is embedded in other patterns.
+    if (data.files.flags || /[$^]/.test(data.files.source.replaceAll(/\\.|\[(\\.|[^\]\\])*\]/g, '')))
+      throw new Error(`the add-on ${name} must give data.files without flags and anchors: it matches whole names`);
+    // A server whose add-on is off does not touch the directory, so one of that name may be the user's.
+    const writer = enabledByDefault ? 'server' : undefined;
+    entries.push(
+      directory(data.directory, writer, ...(data.backup ? [tree('.rollback')] : []), file(data.files, 'server')),
+    );
+  }
+  return entries;
+}
+
+const layout = layoutWith(addons);
 
 /** Something found in a data directory. */
 export interface FoundEntry {
