@@ -39,7 +39,7 @@ export class CycleRunner {
     return this.#entries.length > 0;
   }
 
-  /** A short cycle has ended when this returns, unless the runner is busy. The cycle must handle its own errors. */
+  /** Queues a cycle. An idle runner runs it synchronously until it must pause. The cycle must handle its own errors. */
   start(cycle: Cycle, begin?: Entry['begin']): void {
     this.#add({ cycle, begin });
   }

@@ -32,7 +32,7 @@ export const withDetail = (error: FieldError, detail: string): FieldError => ({
   body: `${error.body}: ${detail}`,
 });
 
-/** Reports any error. */
+/** A rule that always fails, with the error that `make` returns. */
 export function report<T, C, P>(
   make: (path: Path, value: NoInfer<T>, parent: NoInfer<P>, context: NoInfer<C>) => FieldError,
 ): Rule<T, C, P> {

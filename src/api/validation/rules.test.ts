@@ -62,7 +62,7 @@ const expected = [
   'items[4].size: Required value',
 ];
 
-test('errors come in the order of the rules, and each list has its own duplicates', () => {
+test('reports errors in rule order, and detects duplicates per list', () => {
   expect(lines(items(), value)).toEqual(expected);
 });
 

@@ -22,7 +22,7 @@ export const standardRequestHeaders: RequestHeaders = {
 export interface FrontProxyOptions {
   /** --requestheader-client-ca-file. */
   readonly authorities: CaBundle;
-  /** Whether the CAs also sign outside this server, so that chains may have intermediate CAs. */
+  /** Whether the bundle has external CAs, whose certificate chains may include intermediate CAs. */
   readonly hasOthers: boolean;
   /** Allowed common names (--requestheader-allowed-names). Empty allows all. */
   readonly allowedNames: readonly string[];

@@ -79,7 +79,7 @@ const awaitsVolume = ({ metadata, spec }: PersistentVolumeClaim): boolean =>
   !spec.volumeName &&
   metadata.annotations?.[volumeAnnotations.storageProvisioner] === PROVISIONER;
 
-/** The object is being deleted, and will not be released with the Delete policy any more. */
+/** Whether a terminating PersistentVolume keeps its data, because the Delete reclaim policy will never apply to it. */
 function isDeletedWithoutData(volume: PersistentVolume, claim: PersistentVolumeClaim | undefined): boolean {
   const { metadata, spec, status } = volume;
   if (!metadata.deletionTimestamp) return false;

@@ -93,7 +93,7 @@ async function oldWidgets(count: number) {
   await storeAs('v2');
 }
 
-/** The versions that widgets have in the store itself. */
+/** The storage versions of the widgets, read directly from the store. */
 async function inStore(count: number) {
   const found = new Set<string>();
   for (let i = 0; i < count; i++) {

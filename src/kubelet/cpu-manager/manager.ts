@@ -44,7 +44,7 @@ export class CpuManager {
   readonly #isStatic: boolean;
   readonly #reserved: ReadonlySet<number>;
   readonly #assignments: Assignments = new Map();
-  /** The containers of other pods are left alone: their CPUs may be needed to replace a lost checkpoint. */
+  /** UIDs of admitted pods. Other pods keep their cpusets, from which a lost checkpoint may have to be rebuilt. */
   readonly #admitted = new Set<string>();
   /** The cpuset last given to each running container, by ID. */
   #applied = new Map<string, string>();

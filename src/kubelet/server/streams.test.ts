@@ -348,7 +348,7 @@ describe('port-forward', () => {
     };
   };
 
-  it('of several ports over channels', async () => {
+  it('forwards several ports over WebSocket channels', async () => {
     kubelet = await testKubelet(echo);
     const client = await websocket('/portForward/default/web?port=80,8080', ['v4.channel.k8s.io']);
     const port = (number: number) => String.fromCharCode(number & 0xff, number >> 8);

@@ -74,7 +74,7 @@ export class DeviceAllocator {
   #wantedBy(claims: readonly ResourceClaim[], near: NodeDevices): readonly ClaimRequests[] {
     if (this.#read?.claims === claims) return this.#read.wanted;
     const wanted = claims.map((claim) => readClaim(claim, this.#options.classes, near, this.#evaluate));
-    // A request for all devices differs from node to node.
+    // With allocationMode All, the requested devices depend on the node, so the result is not cached.
     const isSame = wanted.every(({ requests }) => requests.every((ways) => ways.every(({ all }) => !all)));
     this.#read = isSame ? { claims, wanted } : undefined;
     return wanted;

@@ -4,21 +4,24 @@ import { RandomCluster } from '../random-cluster.testing.ts';
 import { interPodAffinity } from './inter-pod-affinity.ts';
 
 describe('InterPodAffinity against the reference implementation', () => {
-  it.each(Array.from({ length: 50 }, (_, seed) => seed))('clusters %i', (seed) => {
-    for (let i = 0; i < 20; i++) {
-      const cluster = new RandomCluster(1000 * seed + i);
-      const hardPodAffinityWeight = cluster.one([0, 1, 1, 50]);
-      const ignorePreferredTermsOfExistingPods = cluster.random() < 0.2;
-      const args = { hardPodAffinityWeight, ignorePreferredTermsOfExistingPods };
-      const plugin = interPodAffinity(cluster.cache, args);
-      const rules = new ReferenceAffinity(cluster, hardPodAffinityWeight, ignorePreferredTermsOfExistingPods);
-      for (let step = 0; step < 10; step++) {
-        const pod = cluster.newPod();
-        expect(cluster.evaluate(plugin, pod)).toEqual(rules.evaluate(pod));
-        cluster.step();
+  it.each(Array.from({ length: 50 }, (_, seed) => seed))(
+    'gives the same results on random clusters (seed %i)',
+    (seed) => {
+      for (let i = 0; i < 20; i++) {
+        const cluster = new RandomCluster(1000 * seed + i);
+        const hardPodAffinityWeight = cluster.one([0, 1, 1, 50]);
+        const ignorePreferredTermsOfExistingPods = cluster.random() < 0.2;
+        const args = { hardPodAffinityWeight, ignorePreferredTermsOfExistingPods };
+        const plugin = interPodAffinity(cluster.cache, args);
+        const rules = new ReferenceAffinity(cluster, hardPodAffinityWeight, ignorePreferredTermsOfExistingPods);
+        for (let step = 0; step < 10; step++) {
+          const pod = cluster.newPod();
+          expect(cluster.evaluate(plugin, pod)).toEqual(rules.evaluate(pod));
+          cluster.step();
+        }
       }
-    }
-  });
+    },
+  );
 });
 
 it('many preferred terms score as their sum', () => {

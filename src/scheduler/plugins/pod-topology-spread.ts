@@ -250,7 +250,7 @@ const countedBy = (selector: Selector, { metadata: { namespace = '' } }: Pod) =>
 
 const keys = new WeakMap<object, string>();
 
-/** A short cache key for a possibly large part of the spec that every constraint needs. */
+/** Hashes a part of the pod spec for use in cache keys. Memoized, because each constraint needs it and it may be large. */
 const keyOf = (part: object | undefined): string | undefined =>
   part && getOrCreate(keys, part, () => hash('sha256', JSON.stringify(part), 'base64'));
 

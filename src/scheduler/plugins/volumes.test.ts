@@ -133,7 +133,7 @@ test('a provisioner gets the selected node and may release it, while other pods 
   expect(await nodeOf('p')).toBe(again);
 });
 
-test('deleting a waiting pod frees its room', async () => {
+test('deleting a pod that waits for provisioning records no PreBind failure', async () => {
   await lazyClass('disks.example.com');
   await claim('data', 'lazy');
   await pod('p', 'data');

@@ -126,7 +126,7 @@ describe('a pod that waits at Permit', () => {
   });
   const waiting = () => [...handle.waitingPods.values()];
 
-  it('is retried in its current version if it changed before it was rejected', async () => {
+  it('is retried with its updated spec after a rejection', async () => {
     const permit: AnyPlugin['permit'] = (_state, { pod }) =>
       pod.spec.tolerations?.some(({ key }) => key === 'new') ? undefined : { code: 'Wait', timeoutMs: 5000 };
     await start({ ...gate('a'), permit });

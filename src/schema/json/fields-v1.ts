@@ -71,7 +71,7 @@ function lazy(text: string, keys: readonly string[], canonical: boolean): JsonOb
   return Object.freeze(value);
 }
 
-/** The value of a FieldSet's text, whose top-level keys are `keys`. */
+/** A lazily parsed FieldsV1 value for canonical JSON `text`, whose top-level keys are `keys`. */
 export function canonicalFields(text: string, keys: readonly string[]): JsonObject {
   const slot = slotOf(text);
   const known = shared(text, slot);

@@ -125,7 +125,7 @@ function compareLists(shape: ListShape, before: unknown, after: unknown): Compar
   return found.result;
 }
 
-/** Groups elements by step, usually one each. */
+/** Groups elements by path element, usually one each. */
 function byStep(shape: ListShape, value: unknown) {
   const out = new Map<string, { readonly step: Step; readonly items: unknown[] }>();
   for (const item of listOf(value)) {
@@ -137,7 +137,7 @@ function byStep(shape: ListShape, value: unknown) {
   return out;
 }
 
-/** Compares the elements at one step. Duplicates are owned as one leaf. */
+/** Compares the elements at one path element. Duplicates are owned as one leaf. */
 function compareItems(shape: ListShape, before: readonly unknown[], after: readonly unknown[]): Comparison {
   const items = itemsOf(shape);
   if (before.length < 2 && after.length < 2) return compareValues(items, before[0], after[0]);

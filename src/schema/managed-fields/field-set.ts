@@ -1,6 +1,7 @@
 /**
- * Sets of fields, as managedFields has them: a tree whose steps are names ("f:spec"), keys of associative lists
- * ('k:{"name":"a"}'), values of sets ('v:"x"') and positions ("i:0"). A path is in the set when its node is a member.
+ * Sets of fields, as managedFields has them: a tree of path elements ("steps" in the code). These are names ("f:spec"),
+ * keys of associative lists ('k:{"name":"a"}'), values of sets ('v:"x"') and positions ("i:0"). A path is in the set when
+ * its node is a member.
  * https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
  */
 
@@ -19,9 +20,9 @@ export const LEAF_TEXT = '{}';
 export const MEMBER_START = '{".":{}';
 
 interface Children {
-  /** Each step once, in any order. */
+  /** Each path element once, in any order. */
   readonly steps: readonly string[];
-  /** The set at each step; none is empty. */
+  /** The set at each path element; none is empty. */
   readonly sets: readonly FieldSet[];
 }
 
@@ -51,7 +52,7 @@ export class FieldSet {
 
   /** `text` must be canonical, as `nodeText` writes it. */
   static ofText(text: string): FieldSet {
-    // Steps start with a letter, so a dot there marks a member.
+    // Path elements start with a letter, so a dot there marks a member.
     return text === LEAF_TEXT ? FieldSet.leaf : new FieldSet(text[2] === '.', undefined, text);
   }
 
@@ -62,7 +63,7 @@ export class FieldSet {
     return FieldSet.of(member, [...kept.keys()], [...kept.values()]);
   }
 
-  /** Takes ownership of the arrays. The steps must be distinct, and no set may be empty. */
+  /** Takes ownership of the arrays. The path elements must be distinct, and no set may be empty. */
   static of(member: boolean, steps: readonly string[], sets: readonly FieldSet[]): FieldSet {
     if (steps.length === 0) return member ? FieldSet.leaf : FieldSet.none;
     return new FieldSet(member, { steps, sets }, undefined);
@@ -122,7 +123,7 @@ export class FieldSet {
     return i < 0 ? undefined : this.sets[i];
   }
 
-  /** The child at `step`, trying position `i` first, since similar objects have their steps in the same order. */
+  /** The child at `step`, trying position `i` first, since similar objects have their path elements in the same order. */
   #near(step: string, i: number): FieldSet | undefined {
     return this.steps[i] === step ? this.sets[i] : this.#child(step);
   }
@@ -281,7 +282,7 @@ const plainStep = /^[\w:./-]*$/;
 /** What precedes a child's text in its parent's. */
 export const stepKey = (step: string): string => (plainStep.test(step) ? `"${step}":` : `${JSON.stringify(step)}:`);
 
-/** The text of a node. Each of `members` is a `stepKey` and the child's text, in the order of their steps. */
+/** The text of a node. Each of `members` is a `stepKey` and the child's text, in the order of their path elements. */
 function nodeText(member: boolean, members: readonly string[]): string {
   if (members.length === 0) return LEAF_TEXT;
   let text = member ? `${MEMBER_START},${members[0]}` : `{${members[0]}`;
@@ -289,7 +290,7 @@ function nodeText(member: boolean, members: readonly string[]): string {
   return `${text}}`;
 }
 
-/** The node's steps must be canonical. */
+/** The node's path elements must be canonical. */
 function childrenOf(node: JsonObject): Children {
   const steps = Object.keys(node).filter((step) => step !== '.');
   const sets = steps.map((step) => {
@@ -321,7 +322,7 @@ function readNode(value: JsonObject, depth: number): FieldSet | undefined {
   return FieldSet.node(member || keys.length === 0, children);
 }
 
-/** Normalizes a step from any writer. */
+/** Normalizes a path element from any writer. */
 function canonicalStep(step: string): string | undefined {
   const rest = step.slice(2);
   switch (step.slice(0, 2)) {
@@ -358,7 +359,7 @@ function stepText(step: string): string {
   if (step.startsWith('f:')) return `.${rest}`;
   if (step.startsWith('i:')) return `[${rest}]`;
   const text = (value: unknown) => (typeof value === 'string' ? quote(value) : JSON.stringify(value));
-  const value: unknown = parseExactJson(rest); // steps are made by the functions above
+  const value: unknown = parseExactJson(rest); // path elements are made by the functions above
   if (!step.startsWith('k:') || !isJsonObject(value)) return `[=${text(value)}]`;
   return `[${Object.entries(value)
     .map(([key, item]) => `${key}=${text(item)}`)

@@ -1,4 +1,4 @@
-/** A type as server-side apply sees it, and the steps that lead to the parts of its values. */
+/** A type as server-side apply sees it, and the path elements that lead to the parts of its values. */
 import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import { getOwn, isJsonObject, type JsonObject, setOwn } from '../json/json.ts';
 import type { Field, ObjectSchema, ScalarType, Schema } from '../model.ts';
@@ -35,23 +35,23 @@ interface Member extends Step {
   readonly bit: number;
 }
 
-/** A key of an associative list. `before` is the text that precedes its value in a step. */
+/** A key of an associative list. `before` is the text that precedes its value in a path element. */
 interface Key {
   readonly name: string;
   readonly before: string;
   /** Its default, for elements that lack it. */
   readonly fallback: unknown;
-  /** Cached steps by key value, for single-key lists, since the same names recur. */
+  /** Cached path elements by key value, for single-key lists, since the same names recur. */
   readonly steps: Map<string, Step>;
 }
 
-/** A step, and its `stepKey`. */
+/** A path element, and its `stepKey`. */
 export interface Step {
   readonly text: string;
   readonly key: string;
 }
 
-/** Maximum number of cached steps per list. */
+/** Maximum number of cached path elements per list. */
 const MAX_STEPS = 2000;
 /** Masks stay small integers. */
 const MASK_BITS = 30;
@@ -160,7 +160,7 @@ export const listOf = (value: unknown): readonly unknown[] => (Array.isArray(val
 /** An element of an associative list has none of its keys. Applied configurations are rejected earlier for this. */
 export class KeylessElement extends Error {}
 
-/** The step to an element of an associative list; keys that it lacks have their defaults, or are left out. */
+/** The path element of an item of an associative list. Missing keys take their defaults, or are omitted. */
 function itemStep(keys: readonly Key[], item: unknown): string {
   let step = '';
   for (const { name, before, fallback } of keys) {
@@ -176,7 +176,7 @@ export const stepIn = (shape: ListShape, item: unknown): string => knownStep(sha
 
 const MAX_CACHED_NAME = 253;
 
-/** An element's step with its `stepKey`, cached for single-key lists. */
+/** An element's path element with its `stepKey`, cached for single-key lists. */
 export function knownStep(shape: ListShape, item: unknown): Step {
   const only = shape.kind === 'keyed' && shape.keys.length === 1 ? shape.keys[0] : undefined;
   const name = only && isJsonObject(item) ? getOwn(item, only.name) : undefined;

@@ -104,7 +104,7 @@ export function mergeValues(shape: Shape, live: unknown, config: unknown): unkno
 
 /**
  * The configuration's elements keep its order, and the others their place relative to the shared ones. A configuration
- * element replaces all live elements at its step.
+ * element replaces all live elements at its path element.
  */
 function mergeLists(shape: ListShape, live: readonly unknown[], config: readonly unknown[]): readonly unknown[] {
   const mine = live.map((item) => stepIn(shape, item));
@@ -155,7 +155,7 @@ export function removeFields(shape: Shape, value: unknown, set: FieldSet): unkno
   return out;
 }
 
-/** The shape that a step leads to. */
+/** The shape that a path element leads to. */
 function shapeAt(shape: Shape, step: string): Shape {
   if (step.startsWith('f:')) return memberShape(shape, step.slice(2));
   return shape.kind === 'keyed' ? shape.items : leaf;

@@ -4,7 +4,7 @@ import { libcFunction } from '../../utils/memory/libc.ts';
 const MADV_DONTNEED = 4;
 /** Pages are unmapped after commits of this many bytes. */
 const RELEASE_AFTER_BYTES = 4 * 1024 * 1024;
-/** A change also touches pages of the trees, and compaction those of the value that it removes. */
+/** Added per change, for the B-tree pages that it touches and the pages of a value that compaction removes. */
 const BYTES_PER_CHANGE = 8 * 1024;
 
 /** The address ranges, in the text of /proc/PID/maps, that are read-only shared mappings of a file. */

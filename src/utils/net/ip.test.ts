@@ -39,7 +39,7 @@ test.each([
   ['nonsense', '10.0.0.1', false],
 ])('%s contains %s: %s', (range, address, inside) => expect(rangeContains(range, address)).toBe(inside));
 
-test('addresses of a range', () => {
+test('addressInRange returns the nth address of a CIDR, and throws beyond its end', () => {
   expect(addressInRange('10.244.3.0/24', 1)).toBe('10.244.3.1');
   expect(addressInRange('10.244.3.77/24', 255)).toBe('10.244.3.255');
   expect(addressInRange('fd00:244::/64', 1)).toBe('fd00:244::1');

@@ -280,7 +280,7 @@ describe('large values', () => {
   };
   const list = Array.from({ length: 6000 }, (_, i) => ({ name: `n${i}` }));
 
-  test('are checked with pauses, and errors after a pause are found', async () => {
+  test('yield during validation, and errors after a yield are reported', async () => {
     const pauses = (steps: Iterable<void> = []) => [...steps].length;
     expect(pauses(compileCheck(keyed)(list, '', new ValidationResult(), undefined))).toBeGreaterThan(5);
     expect(

@@ -31,8 +31,9 @@ const words: Readonly<Partial<Record<List, string>>> = {
 interface Ordering {
   readonly low: List;
   readonly high: List;
-  /** The list that the error is reported in, and the one whose amount it shows. */
+  /** The list in the error's field path. */
   readonly field: List;
+  /** The list whose quantity is the error's invalid value. */
   readonly shown: List;
   readonly highWord?: string;
 }
