@@ -48,7 +48,7 @@ const hour =
       ),
       ...(minute % 3 === 0 ? [step('roll out', () => deploy(`app-${minute / 3}`, 'v2'))] : []),
       ...(minute === 20 ? [lostNode(cluster, 'node-0', 600_000)] : []),
-      ...(minute === 40 ? [crash(cluster.apiServer, 5000)] : []),
+      ...(minute === 40 ? cluster.apiServers.map((server) => crash(server, 5000)) : []),
       ...pause(world, 60_000),
     ]).flat();
     return { steps: isBusy ? steps : pause(world, 3_600_000), pending: () => [...leftovers(cluster)][0] };

@@ -15,7 +15,7 @@ import { MemoryStore } from '../store/memory.ts';
 import { type Change, type KeyValue, prefixEnd, type Store } from '../store/store.ts';
 import { getOrCreate } from '../utils/collections/get-or-create.ts';
 import { StoredObjects } from './cluster-state.ts';
-import { Connection, type Route } from './connection.ts';
+import { Connection, type Endpoint, type Route } from './connection.ts';
 import { Incarnation, Machine, SimulatedProcess } from './process.ts';
 import { ServerStore } from './server-store.ts';
 import { describeWrite, type Write } from './trace.ts';
@@ -24,7 +24,7 @@ import type { World } from './world.ts';
 export interface ClusterOptions {
   readonly name: string;
   readonly simulation: Omit<Simulation, 'pods' | 'nodeStages'>;
-  /** Runs two sets of controllers and schedulers, with leader election. */
+  /** Runs two servers on the store, each with its own controllers, and with leader election. */
   readonly highAvailability?: boolean;
   readonly featureGates?: readonly FeatureGate[];
   /** They must not use `import()`, which takes real time. */
@@ -47,6 +47,12 @@ interface Server {
   readonly clients: Map<string, Client>;
 }
 
+/** As an administrator, or as `user`. */
+function endpointOf({ incarnation, plane, clients }: Server, userAgent: string, user?: string): Endpoint {
+  const create = () => (user ? plane.clientAs(user, userAgent) : plane.client(userAgent));
+  return { incarnation, client: getOrCreate(clients, `${user} ${userAgent}`, create) };
+}
+
 const KEYS = '/registry/';
 /** Like `skiff restore`, a restore raises the revision, so that clients relist. */
 const RESTORE_REVISION_BUMP = 1_000_000_000;
@@ -59,8 +65,8 @@ export class SimulatedCluster {
   readonly name: string;
   readonly state = new StoredObjects();
   readonly observers: ClusterObserver[] = [];
-  readonly apiServer: SimulatedProcess;
-  /** Each runs the controllers, the scheduler and the add-ons. */
+  readonly apiServers: readonly SimulatedProcess[];
+  /** One per API server. Each runs the controllers, the scheduler and the add-ons. */
   readonly controllers: readonly SimulatedProcess[];
   readonly kubelets: SimulatedProcess;
   /** For workloads. Its requests fail only while the API server does. */
@@ -72,7 +78,9 @@ export class SimulatedCluster {
   readonly #serviceRange: string;
   readonly #nodePorts: readonly [number, number];
   #store: MemoryStore;
-  #server: Server | undefined;
+  /** The running ones, at their index in `apiServers`. */
+  readonly #servers: (Server | undefined)[] = [];
+  #requests = 0;
   #nodes: SimulatedNodes | undefined;
 
   private constructor(world: World, options: ClusterOptions) {
@@ -86,11 +94,13 @@ export class SimulatedCluster {
     this.#store = new MemoryStore({ clock: world.time, log: world.log });
     this.#observe();
     const machine = new Machine(`${name}/control-plane`);
-    this.apiServer = new SimulatedProcess(world, `${name}/apiserver`, machine, (one) => this.#startApiServer(one));
-    this.controllers = (options.highAvailability ? ['-a', '-b'] : ['']).map(
-      (suffix) =>
-        new SimulatedProcess(world, `${name}/controllers${suffix}`, machine, (one) => this.#startControllers(one)),
-    );
+    const suffixes = options.highAvailability ? ['-a', '-b'] : [''];
+    const perServer = (role: string, main: (incarnation: Incarnation, index: number) => Promise<void>) =>
+      suffixes.map(
+        (suffix, i) => new SimulatedProcess(world, `${name}/${role}${suffix}`, machine, (one) => main(one, i)),
+      );
+    this.apiServers = perServer('apiserver', (one, i) => this.#startApiServer(one, i));
+    this.controllers = perServer('controllers', (one, i) => this.#startControllers(one, i));
     const workers = new Machine(`${name}/nodes`);
     this.kubelets = new SimulatedProcess(world, `${name}/kubelets`, workers, (one) => this.#startNodes(one));
     const user = new SimulatedProcess(world, `${name}/user`, new Machine('user'), async () => {});
@@ -101,14 +111,14 @@ export class SimulatedCluster {
   static async start(world: World, options: ClusterOptions): Promise<SimulatedCluster> {
     const cluster = new SimulatedCluster(world, options);
     const { state } = cluster;
-    cluster.apiServer.start();
+    for (const server of cluster.apiServers) server.start();
     const isReady = () =>
       cluster.#nodes &&
       state.get(serviceaccounts, 'default', 'default') &&
       state.list(nodeType).every(({ spec }) => !spec.taints?.some(({ key }) => key === 'node.kubernetes.io/not-ready'));
     for (let waited = 0; !isReady(); waited += 100) {
       if (waited > START_TIMEOUT_MS) {
-        const cause = [cluster.apiServer, ...cluster.controllers, cluster.kubelets].find((one) => one.startError);
+        const cause = [...cluster.apiServers, ...cluster.controllers, cluster.kubelets].find((one) => one.startError);
         throw cause?.startError ?? new Error(`the simulated cluster ${options.name} did not start`);
       }
       await world.time.sleep(100);
@@ -121,18 +131,15 @@ export class SimulatedCluster {
     return this.state.list(nodeType).map(({ metadata }) => metadata.name);
   }
 
-  /** The way to the API server, as an administrator or as `user`. */
-  route(user?: string): Route {
-    return (userAgent) => {
-      if (!this.#server) return undefined;
-      const { incarnation, plane, clients } = this.#server;
-      const create = () => (user ? plane.clientAs(user, userAgent) : plane.client(userAgent));
-      return { incarnation, client: getOrCreate(clients, `${user} ${userAgent}`, create) };
-    };
-  }
+  /** The way to the running API servers, which take turns as behind a load balancer. */
+  readonly route: Route = (userAgent) => {
+    const running = this.#servers.filter((server) => server !== undefined);
+    const server = running[this.#requests++ % running.length];
+    return server && endpointOf(server, userAgent);
+  };
 
-  connect(from: Incarnation, userAgent: string, user?: string): Client {
-    return new Connection(from, this.route(user), userAgent);
+  connect(from: Incarnation, userAgent: string): Client {
+    return new Connection(from, this.route, userAgent);
   }
 
   /** The node sends no heartbeats and reports nothing, until the result is called. */
@@ -154,7 +161,7 @@ export class SimulatedCluster {
   /** Stops the control plane, replaces the store's content, and starts it again. */
   async restore(backup: readonly KeyValue[]): Promise<void> {
     const { time: clock, log } = this.world;
-    this.apiServer.kill();
+    for (const server of this.apiServers) server.kill();
     const revision = (await this.#store.revision()) + RESTORE_REVISION_BUMP;
     await this.#store.close();
     const store = new MemoryStore({ clock, log, revision });
@@ -165,7 +172,7 @@ export class SimulatedCluster {
     for (const found of (await store.range(KEYS, prefixEnd(KEYS))).items) this.state.put(Entry.fromStore(found).object);
     this.#observe();
     for (const observer of this.observers) observer.onRestore?.();
-    this.apiServer.start();
+    for (const server of this.apiServers) server.start();
   }
 
   #observe(): void {
@@ -174,7 +181,8 @@ export class SimulatedCluster {
       // After the whole transaction, which is atomic.
       for (const write of writes) for (const observer of this.observers) observer.onWrite?.(write);
     };
-    const ended = (error: Error) => this.apiServer.isRunning && this.world.fail('no uncaught error', `${error.stack}`);
+    const ended = (error: Error) =>
+      this.apiServers.some(({ isRunning }) => isRunning) && this.world.fail('no uncaught error', `${error.stack}`);
     this.#store.watch(KEYS, prefixEnd(KEYS), 0, { changes, ended });
   }
 
@@ -193,14 +201,14 @@ export class SimulatedCluster {
     return write;
   }
 
-  async #startApiServer(incarnation: Incarnation): Promise<void> {
+  async #startApiServer(incarnation: Incarnation, index: number): Promise<void> {
     serviceAccountKey ??= generateKeyPairSync('ec', { namedCurve: 'P-256' })
       .privateKey.export({ type: 'pkcs8', format: 'pem' })
       .toString();
     // In Skiff the controllers are part of the server's process.
     incarnation.onCrash(() => {
-      this.#server = undefined;
-      for (const process of this.controllers) process.kill();
+      this.#servers[index] = undefined;
+      this.controllers[index]?.kill();
     });
     const store = new ServerStore(this.#store, incarnation);
     const plane = await createControlPlane({
@@ -209,24 +217,32 @@ export class SimulatedCluster {
       log: this.world.log,
       random: incarnation.random.fork('names').next,
       features: this.#features,
+      shared: this.#options.highAvailability,
       serviceAccountKey,
       serviceClusterIpRange: this.#serviceRange,
       serviceNodePorts: this.#nodePorts,
     });
     if (!incarnation.isAlive) return;
-    this.#server = { incarnation, plane, store, clients: new Map() };
-    for (const process of this.controllers) process.start();
+    this.#servers[index] = { incarnation, plane, store, clients: new Map() };
+    this.controllers[index]?.start();
   }
 
-  async #startControllers(incarnation: Incarnation): Promise<void> {
-    if (!this.#server) return incarnation.process.kill();
-    const { plane, store } = this.#server;
+  async #startControllers(incarnation: Incarnation, index: number): Promise<void> {
+    const server = this.#servers[index];
+    if (!server) return incarnation.process.kill();
+    const { plane, store } = server;
+    const connect = (userAgent: string, user?: string) =>
+      new Connection(
+        incarnation,
+        (agent) => (server.incarnation.isAlive ? endpointOf(server, agent, user) : undefined),
+        userAgent,
+      );
     const { highAvailability: shared, addons } = this.#options;
     await startComponents(new ComponentManager(), {
       plane: {
         ...plane,
-        client: (userAgent) => this.connect(incarnation, userAgent),
-        clientAs: (user, userAgent) => this.connect(incarnation, userAgent, user),
+        client: (userAgent) => connect(userAgent),
+        clientAs: (user, userAgent) => connect(userAgent, user),
       },
       features: this.#features,
       clock: incarnation,

@@ -90,7 +90,7 @@ function faultsOf(
     'stale-cache': (random) => stale(random, false),
     relist: (random) => stale(random, true),
     'leader-change': (random) => partition(random.pick(replicas), 20_000),
-    'apiserver-crash': (random) => crash(cluster.apiServer, random.pick([10, 3000])),
+    'apiserver-crash': (random) => crash(random.pick(cluster.apiServers), random.pick([10, 3000])),
     'lost-node': (random) => lostNode(cluster, random.pick(cluster.nodeNames), random.pick([30_000, 400_000])),
     'clock-step': (random) => clockStep(random.pick(replicas), random.pick([-600_000, -5000, 5000, 600_000]), 30_000),
     restore: (random) => random.pick([backUp, restore]),

@@ -29,9 +29,13 @@ export const clusterFaults: readonly FaultGenerator[] = [
   (cluster, _, random) => atWrite(someClient(cluster, random), 'crash', random.int(1, 12)),
   (cluster, resource, random) =>
     atWrite(someClient(cluster, random), someFate(random), random.int(1, 4), ` ${resource}`),
-  ({ apiServer }, _, random) => atWrite(apiServer, someFate(random), random.int(1, 8)),
+  ({ apiServers }, _, random) => atWrite(random.pick(apiServers), someFate(random), random.int(1, 8)),
   (cluster, _, random) =>
-    flakyWrites(random.pick([someClient(cluster, random), cluster.apiServer]), random.pick([1000, 10_000]), random),
+    flakyWrites(
+      random.pick([someClient(cluster, random), random.pick(cluster.apiServers)]),
+      random.pick([1000, 10_000]),
+      random,
+    ),
   stale,
   stale,
   (cluster, resource, random) => slowWatch(someClient(cluster, random), resource, random.pick([50, 1000, 5000])),
@@ -40,6 +44,6 @@ export const clusterFaults: readonly FaultGenerator[] = [
       ? leaderChange(cluster, random.pick(['kube-controller-manager', 'kube-scheduler']))
       : random.pick([partition, crash])(someClient(cluster, random), random.pick([2000, 20_000])),
   (cluster, _, random) => lostNode(cluster, random.pick(cluster.nodeNames), random.pick([70_000, 400_000])),
-  ({ apiServer, kubelets }, _, random) =>
-    clockStep(random.pick([apiServer, kubelets]), random.pick([-120_000, -5000, 5000, 600_000]), 30_000),
+  ({ apiServers, kubelets }, _, random) =>
+    clockStep(random.pick([...apiServers, kubelets]), random.pick([-120_000, -5000, 5000, 600_000]), 30_000),
 ];

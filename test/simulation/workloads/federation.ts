@@ -43,10 +43,9 @@ export class Site {
   outages = 0;
 
   constructor(cluster: SimulatedCluster) {
-    const route = cluster.route();
     this.cluster = cluster;
     this.server = `https://${cluster.name}.test`;
-    this.route = (userAgent) => (this.outages > 0 ? undefined : route(userAgent));
+    this.route = (userAgent) => (this.outages > 0 ? undefined : cluster.route(userAgent));
   }
 }
 
