@@ -49,6 +49,7 @@ import { kindOf } from './registry/body.ts';
 import { deleteObject, warnOfOrphans } from './registry/delete.ts';
 import { deleteEach } from './registry/delete-each.ts';
 import { TooManyEntries } from './registry/entry-limit.ts';
+import { dedupeOwnerReferences } from './registry/mutating-admission.ts';
 import { exceedsLimits, LARGE_BYTES } from './registry/object-size.ts';
 import { isDryRun, validateDeleteOptions, validatePatchOptions, validateWriteOptions } from './registry/options.ts';
 import { patcher } from './registry/patcher.ts';
@@ -221,6 +222,7 @@ export class Core implements ApiCore {
       const expected = { ...expectedKind(this.#model, target), ...(setDefaults && { setDefaults }) };
       const object = await decodeBody(context, expected, body, options);
       const write = this.#write(context, target, options);
+      dedupeOwnerReferences(object, context);
       prepareVirtual(object, target, expected, write.tracking, this.#clock.now());
       await admitUnstored(this.#registry, write, object, target.name || object.metadata.name);
       return unstoredResponse(await virtual.create(context, target, object));

@@ -81,6 +81,16 @@ const known: readonly Known[] = [
     reason: "An apply in JSON may have keys of over 1,024 characters, which Kubernetes' YAML parser refuses.",
     pattern: /a{1025}":.*\ncode: peer 400.*error decoding YAML/,
   },
+  {
+    reason: 'A PodGroup has no disruptionMode, since its feature gate is off. Kubernetes defaults it all the same.',
+    pattern: /\/podgroups.*\n.*\n.*spec\.disruptionMode/,
+    facts: /spec\.disruptionMode$/,
+  },
+  {
+    reason: 'An empty list in the status of a CRD is returned as null.',
+    pattern: /customresourcedefinitions.*\nobject status.*\n.*"\[\]"/,
+    facts: /^object status\.conditions$/,
+  },
 ];
 
 export interface Verdict {

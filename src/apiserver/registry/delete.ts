@@ -194,7 +194,7 @@ function finalizersFor(
   const wanted = asked ?? strategy.defaultPropagation ?? 'background';
   const finalizer = wanted === 'orphan' ? ORPHAN_FINALIZER : wanted === 'foreground' ? FOREGROUND_FINALIZER : undefined;
   const marks = present.filter((name) => name === ORPHAN_FINALIZER || name === FOREGROUND_FINALIZER);
-  if (marks.length === (finalizer ? 1 : 0) && (!finalizer || marks[0] === finalizer)) return meta.finalizers;
+  if (marks.length > 0 ? marks.every((mark) => mark === finalizer) : !finalizer) return meta.finalizers;
   const others = present.filter((name) => name !== ORPHAN_FINALIZER && name !== FOREGROUND_FINALIZER);
   const all = finalizer ? [...others, finalizer] : others;
   return all.length > 0 ? all : undefined;

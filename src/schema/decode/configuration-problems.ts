@@ -78,7 +78,8 @@ function visit(
       for (const key of Object.keys(value)) {
         const member = node.fields.get(key);
         if (member) visit(member.schema, member, value[key], `${path}.${key}`, depth + 1, found);
-        else if (!node.preserveUnknown) {
+        // In OpenAPI, a built-in type without fields is an object with any members.
+        else if (!node.preserveUnknown && node.proto?.length !== 0) {
           found.push(`${path}.${key}: field not declared in schema`);
           // Skip the rest of the object.
           return;

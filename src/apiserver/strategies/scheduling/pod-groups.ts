@@ -19,10 +19,19 @@ function dropDisabledFields(group: Mutable<PodGroup['spec']> | Mutable<PodGroupT
   delete group.priority;
 }
 
+function prepareTemplates({ spec }: Mutable<Workload>, old?: Workload): void {
+  for (const [i, template] of (spec.podGroupTemplates ?? []).entries()) {
+    dropDisabledFields(template);
+    // The field has no omitempty. Earlier releases stored templates without it, and templates are immutable.
+    const stored = old?.spec.podGroupTemplates?.[i];
+    Object.assign(template, { schedulingConstraints: stored ? stored.schedulingConstraints : null });
+  }
+}
+
 /** https://kubernetes.io/docs/concepts/workloads/workload-api/ */
 export const workload = define<Workload>({
-  prepareForCreate: ({ spec }) => spec.podGroupTemplates?.forEach(dropDisabledFields),
-  prepareForUpdate: ({ spec }) => spec.podGroupTemplates?.forEach(dropDisabledFields),
+  prepareForCreate: (workload) => prepareTemplates(workload),
+  prepareForUpdate: prepareTemplates,
   validateCreate: validateWorkload,
   validateUpdate: validateWorkloadUpdate,
 });

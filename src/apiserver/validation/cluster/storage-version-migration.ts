@@ -1,35 +1,42 @@
 import { migrationIs } from '../../../api/helpers/storage-version-migrations.ts';
+import { dns1035LabelProblems } from '../../../api/machinery/names.ts';
 import type { StorageVersionMigration } from '../../../api/storagemigration/v1beta1.gen.ts';
-import { IMMUTABLE, immutable, invalidIf, required } from '../../../api/validation/constraints.ts';
+import { IMMUTABLE, invalid, invalidIf, required, satisfies } from '../../../api/validation/constraints.ts';
+import { dnsSubdomain } from '../../../api/validation/formats.ts';
 import {
-  at,
   define,
+  optional,
   orElse,
   orEmpty,
   type Rule,
   type Update,
   updateValidator,
   validator,
+  when,
 } from '../../../api/validation/rules.ts';
-import { Path } from '../../../schema/errors/field-error.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
 import { conditions } from '../shared/conditions.ts';
 
 const migration = define<StorageVersionMigration>(() => ({
-  spec: { resource: { resource: required([], 'resource is required') } },
+  spec: {
+    resource: {
+      resource: required(
+        satisfies((name) => dns1035LabelProblems(name).join() || undefined),
+        'resource is required to be set',
+      ),
+      group: optional(dnsSubdomain),
+    },
+  },
 }));
 
 export const validateMigration = validator<StorageVersionMigration>(() => migration);
-export const validateMigrationUpdate = updateValidator<StorageVersionMigration>(() => [
-  migration,
-  {
-    spec: {
-      resource: at(Path.root, {
-        group: immutable(({ old }) => old.spec.resource.group),
-        resource: immutable(({ old }) => old.spec.resource.resource),
-      }),
-    },
-  },
-]);
+/** An unchanged spec is not validated again, because earlier releases accepted any names. */
+export const validateMigrationUpdate = updateValidator<StorageVersionMigration>(() =>
+  when(
+    ({ spec }, _, { old }) => !deepEqual(spec, old.spec),
+    [migration, { spec: invalid(IMMUTABLE, ({ resource }) => ({ Resource: resource })) }],
+  ),
+);
 
 const final = (type: 'Succeeded' | 'Failed', name: string): Rule<unknown, Update<StorageVersionMigration>> =>
   invalidIf(

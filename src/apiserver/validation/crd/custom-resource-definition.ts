@@ -51,7 +51,7 @@ import {
 import { asJson, type FieldError, Path } from '../../../schema/errors/field-error.ts';
 import { deepEqual } from '../../../schema/json/equal.ts';
 import type { Steps } from '../../../utils/async/turns.ts';
-import { contains, hasName, lookupBy, memoized } from '../../../utils/collections/lookup.ts';
+import { hasName, lookupBy, memoized } from '../../../utils/collections/lookup.ts';
 import { goVersion } from '../../custom/schema/go-schema.ts';
 import { unsupportedKeyword } from '../../custom/schema/structural-problems.ts';
 import { APPROVAL, approvalOf } from './crd-approval.ts';
@@ -248,11 +248,13 @@ const storedVersions = define<readonly string[], Write<Definition>, Definition['
     firstError(
       invalidIf(isEmpty, 'must have at least one stored version', (_, status) => status.storedVersions ?? null),
       [
-        satisfies((stored, _, { object }) =>
-          object.spec.versions?.flatMap(({ name, storage }) =>
-            storage && !contains(stored, name) ? `must have the storage version ${name}` : [],
-          ),
-        ),
+        satisfies((stored, _, { object }) => {
+          // An entry counts for the first version of its name.
+          const left = new Set(stored);
+          return object.spec.versions?.flatMap(({ name, storage }) =>
+            !left.delete(name) && storage ? `must have the storage version ${name}` : [],
+          );
+        }),
         each(
           invalidIf(
             (name, _, { object }) => !hasName(object.spec.versions, name),
