@@ -65,6 +65,12 @@ const types: readonly ResourceType[] = [
   ...addonTypes,
 ];
 
+/** The first kind with a plural has the short name, so an add-on's kind cannot replace a built-in one's file. */
+export function fileNameOf(type: ResourceType, all: readonly ResourceType[]): string {
+  const isFirst = all.find(({ resource }) => resource === type.resource) === type;
+  return isFirst ? `${type.resource}.jsonl` : `${type.resource}.${type.group}.jsonl`;
+}
+
 const MAX_KIND_BYTES = 2 << 20;
 /** Secrets may have a megabyte each. */
 const PAGE = 100;
@@ -109,7 +115,7 @@ export async function collectObjects({
       if (!(isNotFound(error) && addonTypes.includes(type))) onGap(`${type.resource}: ${messageOf(error)}`);
     }
     if (omitted > 0) onGap(`${omitted} ${type.resource}, which are beyond the size limit`);
-    if (text) files[`${type.resource}.jsonl`] = text;
+    if (text) files[fileNameOf(type, types)] = text;
   }
   return files;
 }

@@ -19,8 +19,17 @@ const addonRoutes = addons
       }),
   ]);
 
+export function routeTable(entries: readonly (readonly [string, Route])[]): ReadonlyMap<string, Route> {
+  const table = new Map<string, Route>();
+  for (const [name, route] of entries) {
+    if (table.has(name)) throw new Error(`two dashboard routes are named "${name}": start an add-on's with its name`);
+    table.set(name, route);
+  }
+  return table;
+}
+
 /** What the UI reaches with `call(NAME, body)`. */
-export const routes: ReadonlyMap<string, Route> = new Map<string, Route>([
+export const routes = routeTable([
   ['info', clusterInfo],
   ['manifest/read', readManifest],
   ['manifest/edit', editManifest],
