@@ -27,7 +27,7 @@ export interface BinderOptions {
   readonly failures: FailureHandler;
   /** Registers a binding for shutdown to wait for. */
   readonly track: (work: Promise<void>) => void;
-  /** Called when a pod releases its assumed or nominated node. */
+  /** Called when a pod is no longer assumed on, or nominated to, its node. */
   readonly onFreed: (pod: Pod) => void;
   /** Called when another binding may start. */
   readonly onCapacity: () => void;
@@ -135,7 +135,7 @@ export class Binder {
     } catch (error) {
       if (this.#stopped.signal.aborted) return;
       this.giveUp(cycle);
-      // It was bound or deleted meanwhile, which the informer reports.
+      // The pod was bound or deleted meanwhile; the informer will report it.
       if (error instanceof PodGoneError) this.#options.queue.done(uid);
       else {
         profile.metrics?.point('Bind', performance.now() - binding, 'Error');
@@ -177,7 +177,7 @@ export class Binder {
     return false;
   }
 
-  /** May be slow, so it does not count against the binding limit. */
+  /** Runs Permit and PreBind. They may be slow, so the pod does not count against MAX_BINDINGS meanwhile. */
   async #prepare(uid: string, cycle: BindingCycle): Promise<Status | undefined> {
     const gone = new AbortController();
     this.#preparing.set(uid, gone);

@@ -23,13 +23,13 @@ function setUp() {
   return { log, runner, cycle };
 }
 
-test('a short cycle ends within the call', () => {
+test('a short cycle runs synchronously', () => {
   const { log, runner, cycle } = setUp();
   void runner.run(cycle('a', 3, 1));
   expect([log, runner.isBusy]).toEqual([['a', 'a', 'a', 'a ended'], false]);
 });
 
-test('a long cycle lets the event loop run, but no other cycle', async () => {
+test('a long cycle yields to the event loop, but not to other cycles', async () => {
   const { log, runner, cycle } = setUp();
   setImmediate(() => log.push('request'));
   const results = await Promise.all([runner.run(cycle('a', 3, SLICE_MS + 1)), runner.run(cycle('b', 1, 0))]);

@@ -13,15 +13,15 @@ export type Cycle<T = void> = Generator<unknown, T, void>;
 
 interface Entry {
   readonly cycle: Cycle<unknown>;
-  /** Tells the crash guard that the cycle begins. */
+  /** Notifies the crash guard that the cycle begins. */
   readonly begin?: () => WorkRecord;
   record?: WorkRecord;
   cancel?(): void;
 }
 
 /**
- * Runs scheduling cycles one at a time, and pauses a long one so that requests are served. Events reach the cache during a
- * pause, but no other pod is placed, so what a cycle has found free is not taken by another.
+ * Runs scheduling cycles one at a time, and pauses a long one so that requests are served. Events update the cache
+ * during a pause, but no other pod is scheduled, so free resources that the cycle found stay free.
  */
 export class CycleRunner {
   readonly #entries: Entry[] = [];

@@ -15,7 +15,7 @@ test.each([
   ['worse', 'worse'],
   ['tiny', 'best'],
   ['absent', 'best'],
-])('a pod that another component nominates for the node %s goes to %s', async (nominated, chosen) => {
+])('a pod externally nominated to the node "%s" is scheduled on "%s"', async (nominated, chosen) => {
   await using cluster = await testScheduler({}, { tiny: 0.5, worse: 1, best: 16 });
   await cluster.addPod('p', gated);
   await nominate(cluster, 'p', nominated);
@@ -24,7 +24,7 @@ test.each([
 });
 
 test.each([null, 'elsewhere'])(
-  'a nomination reserves room on a node that is added later, until it is %s',
+  'a nomination reserves resources on a node that is added later, until it changes to %s',
   async (next) => {
     await using cluster = await testScheduler({}, {});
     await cluster.addPod('p', gated);

@@ -20,7 +20,7 @@ export interface EventHandlersOptions {
   readonly hasGroups: boolean;
   /** Undefined for pods of other schedulers. */
   readonly profileOf: (pod: Pod) => Framework | undefined;
-  /** A pod was deleted. */
+  /** Called when a pod is deleted. */
   readonly onGone: (pod: Pod) => void;
 }
 
@@ -98,7 +98,7 @@ export class EventHandlers {
       : pod;
   }
 
-  /** Clears a pod's nomination, and requeues pods that its reserved room may have blocked. */
+  /** Clears a pod's nomination, and requeues the pods that the nomination may have blocked. */
   withdraw(pod: Pod): void {
     const node = this.#cache.nominatedNode(pod.metadata.uid);
     this.#cache.withdraw(pod.metadata.uid);
@@ -124,7 +124,7 @@ export class EventHandlers {
       this.#cache.setPod(pod);
       this.onPlaced('AssignedPod/Add', undefined, pod);
     } else if (this.#cache.isAssumed(uid)) {
-      // Its in-flight attempt may still be rejected based on the old version.
+      // The assumed pod may still be rejected and requeued, so the queue needs its latest version.
       if (before && this.#queue.isInFlight(uid)) this.#queue.update(pod, !sameRequest(before, pod));
     } else if (this.#profileOf(pod)) {
       this.#followNomination(before, pod);
@@ -133,11 +133,11 @@ export class EventHandlers {
     }
   }
 
-  /** Another component, or an earlier scheduler, may have set or cleared it. That alone does not wake the pod. */
+  /** Applies a change of nominatedNodeName by another component or a previous scheduler, without requeueing the pod. */
   #followNomination(before: Pod | undefined, pod: Pod): void {
     const was = before?.status.nominatedNodeName;
     const now = pod.status.nominatedNodeName;
-    // Where the cache is ahead of the informer, this is the scheduler's own write, or will be overwritten by it.
+    // If the cache differs from the old value, this update is the scheduler's own write or will be overwritten by it.
     if (was === now || was !== this.#cache.nominatedNode(pod.metadata.uid)?.name) return;
     this.withdraw(pod);
     if (now) this.#cache.nominate(podInfo(pod), now);
@@ -169,7 +169,7 @@ export class EventHandlers {
     this.onPlaced('AssignedPod/Delete', pod, undefined);
   }
 
-  /** Handles a change of a placed pod, which cannot help that pod itself. */
+  /** Requeues pods after an event for an assigned pod, except that pod itself. */
   onPlaced(event: ClusterEvent, before: Pod | undefined, after: Pod | undefined): void {
     const uid = (after ?? before)?.metadata.uid;
     this.#queue.onHintedEvent(event, (pod, plugin) => {

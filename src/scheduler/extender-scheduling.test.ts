@@ -44,7 +44,7 @@ describe('extenders', () => {
     ['filter', true, /^big$/],
     ['prioritize', false, /^big$/],
     ['bind', true, /^SchedulerError: .*failed bind/],
-  ])('that fail at %s, ignorable: %s', async (verb, ignorable, outcome) => {
+  ])('an error in %s is handled according to ignorable: %s', async (verb, ignorable, outcome) => {
     using server = await startExtender({ [verb]: () => 503 });
     await using cluster = await testScheduler({ extenders: [{ ...server.config, ignorable }] }, { big: 16, small: 1 });
     await cluster.addPod('p');
@@ -88,7 +88,7 @@ describe('during an extender call', () => {
     return { ...cluster, answer, asked, [Symbol.asyncDispose]: () => cluster.stop().then(server[Symbol.dispose]) };
   }
 
-  it('pods that it does not manage are placed, without overcommitting their node', async () => {
+  it('other pods are scheduled, and the waiting pod does not overcommit their node', async () => {
     await using cluster = await held({ a: 1 });
     await cluster.addPod('plain');
     expect(await cluster.outcome('plain')).toBe('a');
@@ -97,7 +97,7 @@ describe('during an extender call', () => {
     expect(cluster.asked()).toEqual(['p']);
   });
 
-  it('deleting its node causes an immediate retry', async () => {
+  it('the pod is retried at once if its node is deleted', async () => {
     await using cluster = await held({ a: 1, b: 1 });
     await cluster.client.resource(nodes).delete('', 'a');
     await cluster.quiet();
@@ -105,7 +105,7 @@ describe('during an extender call', () => {
     await expect.poll(() => cluster.outcome('p')).toBe('b');
   });
 
-  it('the pod can be deleted, and waiting pods follow by priority', async () => {
+  it('the pod can be deleted, and the queued pods are then scheduled by priority', async () => {
     await using cluster = await held({ a: 2 });
     await cluster.addPod('low', {}, gpu);
     await cluster.addPod('high', { priority: 1 }, gpu);
@@ -116,7 +116,7 @@ describe('during an extender call', () => {
     expect(cluster.asked()).toEqual(['p', 'high', 'low']);
   });
 
-  it('the scheduler stops without waiting for it', async () => {
+  it('the scheduler stops without waiting for the response', async () => {
     await using cluster = await held({ a: 1 });
     await cluster.restart();
     await expect.poll(cluster.asked).toEqual(['p', 'p']);

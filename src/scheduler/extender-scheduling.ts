@@ -31,7 +31,7 @@ export interface ExtenderSchedulingOptions {
 const MAX_ROUNDS = 3;
 
 interface GroupSteps {
-  /** Pops the group's pods from the queue when its turn comes. */
+  /** Pops the group's pods from the queue when the group's extender calls start. */
   members(): readonly QueuedPodInfo[];
   /** One of these two is called with the pods that still need a node, if there are any. */
   place(items: readonly QueuedPodInfo[], answers: ReadonlyMap<Pod, ExtenderResults>): Cycle;
@@ -140,7 +140,7 @@ export class ExtenderScheduling {
     throw new Error('the nodes that extenders accepted became infeasible while waiting for them');
   }
 
-  /** Reserves the node before another cycle can. Undefined if the attempt is over. */
+  /** Chooses a node and starts binding within one cycle. Returns the decision only if no node fits. */
   *#choose(attempt: Attempt, answers: ExtenderResults): Cycle<UnschedulableDecision | undefined> {
     const { item, profile, began } = attempt;
     const decision = yield* profile.decideWith(answers, item.info);

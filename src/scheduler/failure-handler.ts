@@ -77,7 +77,7 @@ export class FailureHandler {
     if (pod) this.#options.track(this.#writeCondition(pod, reason, message));
   }
 
-  /** Also writes the cache's nomination. */
+  /** Writes the PodScheduled condition, and nominatedNodeName from the cache. */
   async #writeCondition(pod: Pod, reason: string, message: string): Promise<void> {
     const nominatedNodeName = this.#options.cache.nominatedNode(pod.metadata.uid)?.name;
     const old = findCondition(pod.status.conditions, 'PodScheduled');

@@ -55,8 +55,8 @@ export interface Plugin
   ): Status | framework.NamedNodes | 'Skip' | undefined;
   filter?: OnNode<Status | undefined>;
   /**
-   * Called if no node is feasible. Nominates a node on which `make` frees room, or adds a message to the pod's
-   * condition.
+   * Called if no node is feasible. Nominates a node, whose `make` frees resources for the pod, or adds a message to the
+   * pod's condition.
    */
   postFilter?(
     pod: PodInfo,

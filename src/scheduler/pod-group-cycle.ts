@@ -11,7 +11,7 @@ import { type Failure, failureMessage, singleNodeFailure } from './runtime/sched
 
 /** The scheduling steps for a single pod. */
 export interface PodSteps extends Pick<Framework, 'decide' | 'runPostFilter'> {
-  /** Assumes the pod and runs the plugins that reserve for it. A status means it was rejected and rolled back. */
+  /** Assumes the pod and runs Reserve and Permit. A status means that it was rejected and rolled back. */
   take(cycle: BindingCycle): Status | undefined;
   giveUp(cycle: BindingCycle): void;
   /** False once the pod is bound or deleted, which may happen during a pause. */
@@ -133,7 +133,7 @@ export function* schedulePodGroup(
     }
     while (undoLast()) yield;
   } finally {
-    // After an error, or because the scheduler stops.
+    // Roll back the remaining members after an error, or when the scheduler stops.
     while (undoLast());
   }
   if (!isEnough) return { outcome: 'unschedulable', placed, refused, message: UNSCHEDULABLE };

@@ -48,7 +48,7 @@ async function spread(schedulerName: string): Promise<number> {
   return nodes.size;
 }
 
-test('schedulerName selects the profile that places a pod', async () => {
+test('schedulerName selects the scheduling profile', async () => {
   expect(await spread('default-scheduler')).toBe(4);
   expect(await spread('packing')).toBe(1);
   const told = await cluster.waitFor(async () => {

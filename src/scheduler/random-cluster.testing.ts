@@ -164,7 +164,7 @@ export class RandomCluster {
       labels: {
         // Occasionally two nodes share a hostname label.
         'kubernetes.io/hostname': this.maybe(0.05, () => 'n0') ?? name,
-        // Usually keep the zone, because the cache then keeps more state.
+        // Usually keep the zone, so that more cached state survives the update.
         ...(old?.[zone] && this.random() < 0.7
           ? { [zone]: old[zone] }
           : this.maybe(0.9, () => ({ [zone]: `z${this.upTo(3)}` }))),

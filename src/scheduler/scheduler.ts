@@ -217,7 +217,7 @@ class Scheduler implements RunningScheduler {
   #run(): void {
     const end = performance.now() + SLICE_MS;
     while (!this.#stopped && this.#binder.hasCapacity && !this.#cycles.isBusy) {
-      // An empty active queue does not mean an idle process: pods in backoff get one attempt per event loop turn.
+      // The process may be busy although the active queue is empty, so pop one backoff pod per event loop turn.
       const isEarly = this.#queue.active === 0;
       const item = this.#queue.pop();
       if (!item) return;

@@ -20,12 +20,12 @@ export class Cache implements NodeIndex {
   readonly #assumed = new Set<string>();
   /** Nominated node names, by pod uid. */
   readonly #nominations = new Map<string, string>();
-  /** Pods that a pod group's cycle treats as removed, by uid. Events may arrive before they are put back. */
+  /** Preemption victims temporarily removed during a pod group's cycle, by uid. They may be updated meanwhile. */
   readonly #lifted = new Map<string, PodInfo>();
   #list: NodeInfo[] | undefined;
   readonly #columns = new NodeColumns();
   readonly #offers = new ExtendedResourceIndex();
-  /** Nodes that changed, or whose pods did. */
+  /** Log of changes to nodes and their pods. */
   readonly changes = new ChangeLog();
   /** Incremented when any node changes in a way that affects scheduling. */
   version = 0;
@@ -101,7 +101,7 @@ export class Cache implements NodeIndex {
       this.#lifted.set(uid, info);
       return;
     }
-    // Most updates, including the binding of an assumed pod, change no totals.
+    // Most updates, including the binding of an assumed pod, leave the node's resource totals unchanged.
     if (node && isSameSpec && info.requests === known.requests && isSelectedTheSame(known.pod, pod)) {
       node.pods.set(uid, info);
       // Start time affects the choice of preemption victims.
@@ -195,7 +195,7 @@ function isSelectedTheSame({ metadata: a }: Pod, { metadata: b }: Pod): boolean 
   return !deletionChanged && deepEqual(a.labels, b.labels);
 }
 
-/** Ignores nodeName: the generation counts spec changes, but binding does not increment it. */
+/** Compares specs by generation. This ignores nodeName, because binding does not increment the generation. */
 const sameSpec = (a: Pod, b: Pod): boolean => a.spec === b.spec || a.metadata.generation === b.metadata.generation;
 
 const isPlacedTheSame = (a: Node, b: Node): boolean =>

@@ -3,7 +3,7 @@ import type { NodeInfo } from './node-info.ts';
 /** Minimum number of entries kept. A reader that is further behind must rescan all nodes. */
 const MAX_ENTRIES = 8192;
 
-/** A log of nodes that changed or whose pods did. Positions are absolute and never reused. */
+/** A log of the nodes that were updated or whose pods changed. Positions are absolute and never reused. */
 export class ChangeLog {
   #first = 0;
   #nodes: NodeInfo[] = [];

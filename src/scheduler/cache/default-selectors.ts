@@ -25,7 +25,7 @@ export class DefaultSelectors {
     this.hasSynced = Promise.all(all.map((informer) => informer.hasSynced));
   }
 
-  /** Undefined where nothing selects the pod. */
+  /** Undefined if no Service or controller selects the pod. */
   of(pod: Pod): Selector | undefined {
     const { namespace = '' } = pod.metadata;
     const owner = controllerOf(pod);

@@ -5,7 +5,7 @@ import { isMigrated } from '../model/csi-migration.ts';
 import type { PodInfo } from '../model/pod-info.ts';
 import { NodeColumns, NodeResources } from './node-columns.ts';
 
-// Shared by most nodes, which avoids a CPU cache miss per node.
+// Shared by all nodes without taints, which avoids a CPU cache miss per node.
 const noTaints: readonly Taint[] = [];
 const noPods: ReadonlyMap<string, PodInfo> = new Map();
 
@@ -24,20 +24,20 @@ export class NodeInfo {
   row = -1;
   /** The position of its last change in the cache's log. */
   changed = -1;
-  /** Incremented by those changes, and by pod changes that matter only to preemption. */
+  /** Incremented on each logged change, and on pod changes that affect only preemption. */
   generation = 0;
   /** Undefined if pods reference the node but it does not exist. */
   node: Node | undefined;
   readonly allocatable: Resources;
   allowedPods = 0;
-  /** Hard taints, and PreferNoSchedule ones. */
+  /** NoSchedule and NoExecute taints. `softTaints` has the PreferNoSchedule ones. */
   taints = noTaints;
   softTaints = noTaints;
   unschedulable = false;
   /** Image sizes in bytes, under each of their names; undefined if the node has none. */
   images: ReadonlyMap<string, number> | undefined;
   readonly requested: Resources;
-  /** With defaults for containers without requests. */
+  /** Requested resources, with default requests for containers that have none. */
   readonly nonZero: Resources;
   readonly pods = new Map<string, PodInfo>();
   /** The number of its pods' inline in-tree volumes that CSI drivers attach. Shared ones count once per pod. */
@@ -125,7 +125,7 @@ export class NodeInfo {
     }
   }
 
-  /** Whether a host port conflicts: on the same address, or if either is a wildcard. */
+  /** Whether the host port is in use on the same IP address. A wildcard address conflicts with all others. */
   portTaken(p: HostPort): boolean {
     return this.#ports.conflicts(p);
   }

@@ -20,7 +20,7 @@ function setUp() {
   return { cache, counts, place, inZone };
 }
 
-it("counts a selector's pods from the first query, and again after eviction", () => {
+it("updates a selector's count incrementally, and recounts after cache eviction", () => {
   const { counts, place, inZone } = setUp();
   place('web', 'a');
   expect(inZone('web')).toBe(1);

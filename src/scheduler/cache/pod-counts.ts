@@ -14,13 +14,13 @@ import { type NodeSet, Topology } from './topology.ts';
 
 /** The size of the LRU caches of counted selectors and of topologies. */
 const MAX_ENTRIES = 10_000;
-/** A selector costs memory, and time for each placed pod, in proportion to the groups and nodes that it counts. */
+/** Memory limit for cached counts. A selector's memory and update time grow with the groups and nodes it counts. */
 const MAX_COUNTED_BYTES = 32 * 2 ** 20;
 const BYTES_PER_COUNT = 100;
 /** Counting may pause after this many selector matches. */
 const MATCHES_PER_STEP = 2000;
 
-/** Pods that are indistinguishable to selectors. */
+/** Pods with the same namespace, labels and terminating state. Unrelated to the PodGroup API. */
 interface PodGroup extends Selectable {
   readonly nodes: Map<NodeInfo, number>;
   /** The tallies of the selectors that match them. */
@@ -62,18 +62,18 @@ export class PodCounts {
     this.#all = all;
   }
 
-  /** The pods that match all of the selectors. */
+  /** The per-node counts of the pods that match all of the selectors. */
   of(...selectors: readonly PodSelector[]): PodTally {
     return this.#counted.get(keyOfAll(selectors))?.tally ?? atOnce(this.count(...selectors));
   }
 
-  /** `of` in steps. Pods may be added and removed during a pause, but no other count may be requested. */
+  /** Like `of`, but yields. Pods may be added and removed while it is paused, but no other count may be requested. */
   *count(...selectors: readonly PodSelector[]): Steps<PodTally> {
     const key = keyOfAll(selectors);
     for (;;) {
       const known = this.#counted.get(key);
       if (known) return known.tally;
-      // Registered first, so that it follows the changes during a pause.
+      // Register the tally before filling it, so that it sees pod changes while this is paused.
       const counted = { selectors, tally: new PodTally() };
       const [first] = selectors;
       if (first) this.#bySelector.add(first, counted);
@@ -179,7 +179,7 @@ export class PodCounts {
     this.termsVersion++;
   }
 
-  /** Returns how many groups it has added. */
+  /** Adds the matching pods to the tally. Returns the number of matching groups. */
   *#fill({ selectors, tally }: Counted): Steps<number> {
     let groups = 0;
     let matches = 0;

@@ -83,7 +83,7 @@ export class DomainCounts {
     return this.#pods;
   }
 
-  /** Nodes in one domain are equivalent. If every domain is a single node, nodes with equal counts are. */
+  /** Equivalence classes of nodes: by domain, or by pod count if every domain is a single node. */
   get classes(): NodeClasses {
     const { hasSingleNodes } = this.topology;
     return {

@@ -60,7 +60,7 @@ export interface Extender {
   readonly ignorable?: boolean;
 }
 
-/** Fields about Go's runtime and client-go's caches. */
+/** Accepted but ignored: these configure Go's profiler and client-go's caches. */
 export const unused = ['enableProfiling', 'enableContentionProfiling', 'delayCacheUntilActive'] as const;
 
 const text: ConfigField = { type: 'string' };

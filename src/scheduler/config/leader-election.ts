@@ -7,7 +7,7 @@ import { readDuration } from './plugin-args.ts';
 /** kube-scheduler validates the renew deadline against this multiple of the retry period. */
 const JITTER = 1.2;
 
-/** The Lease that a scheduler holds while it places pods. */
+/** Leader election settings, with defaults applied. */
 export type LeaderElection = Required<
   Pick<LeaderElectionOptions, 'namespace' | 'name' | 'leaseDurationMs' | 'renewDeadlineMs' | 'retryPeriodMs'>
 > & { readonly leaderElect: boolean };

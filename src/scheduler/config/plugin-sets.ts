@@ -17,7 +17,7 @@ export interface EnabledPlugin {
 /** The plugins of each extension point. `multiPoint` enables all points that a plugin implements. */
 export type Plugins = Readonly<Partial<Record<ExtensionPoint | 'multiPoint', PluginSet>>>;
 
-/** In this order. https://kubernetes.io/docs/reference/scheduling/config/#scheduling-plugins */
+/** The default plugins, in call order. https://kubernetes.io/docs/reference/scheduling/config/#scheduling-plugins */
 const defaults: readonly EnabledPlugin[] = [
   { name: 'SchedulingGates' },
   { name: 'PrioritySort' },

@@ -50,7 +50,7 @@ export interface SchedulerConfigurationFile extends SchedulerConfiguration {
   readonly ignored: readonly string[];
 }
 
-/** For pods that name no scheduler. */
+/** The profile of `default-scheduler`, with all defaults. */
 export const defaultProfile = readProfile({ schedulerName: 'default-scheduler' }, 0, '.', Path.root, []);
 
 export const defaultConfiguration: SchedulerConfiguration = {
@@ -126,7 +126,7 @@ function configure(file: KubeSchedulerConfiguration, directory: string, found: F
   };
 }
 
-/** As in kube-scheduler, these replace the `ignoredResources` of the profile's NodeResourcesFit. */
+/** Sets NodeResourcesFit's `ignoredResources`, replacing the profile's own value as kube-scheduler does. */
 function ignoring(resources: readonly string[], profile: KubeSchedulerProfile): KubeSchedulerProfile {
   const { pluginConfig = [] } = profile;
   const name = 'NodeResourcesFit';

@@ -1,6 +1,4 @@
-/**
- * Compares the volume and device plugins with a naive reference, over generated facts from which the objects are built.
- */
+/** Compares the volume and DRA plugins with a naive reference implementation, on randomly generated clusters. */
 import { expect, test } from 'vitest';
 import { NAMESPACE, testCluster } from '../../../test/support/controller-cluster.ts';
 import { type Node, type Pod, persistentvolumeclaims, persistentvolumes } from '../../api/core/v1.gen.ts';

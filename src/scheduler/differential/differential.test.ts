@@ -74,7 +74,7 @@ function byThePlainRules(cluster: RandomCluster, args: Args, pod: Pod): Record<s
   );
 }
 
-/** Compares while the cluster changes, and returns all judgements. */
+/** Compares the scheduler with the reference while the cluster changes. Returns all per-node results. */
 function compare(seed: number): Judgement[] {
   const cluster = new RandomCluster(seed, randomDetails);
   const { cache, random } = cluster;
@@ -117,7 +117,7 @@ function compare(seed: number): Judgement[] {
     for (const node of [chosen, rankings.best(info, random) ?? chosen])
       expect(best.length > 0 ? best : [undefined], where).toContain(node?.name);
     cluster.step();
-    // Repeating the pod exercises a cached ranking that has to catch up.
+    // Reusing the previous pod tests incremental updates of a cached ranking.
     if (random() < 0.5) pod = cluster.newPod();
   }
   return all;

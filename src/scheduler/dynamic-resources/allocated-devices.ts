@@ -16,7 +16,7 @@ export const noAmounts: Amounts = new Map();
 /** Tracks the devices in use: exclusively, or shared with their consumed capacity. */
 export class AllocatedDevices {
   readonly #claims = new Map<string, AllocationResult>();
-  /** Number of requests by device name. Two is an error, but releasing one must not free the device. */
+  /** Number of exclusive allocations by device name. More than one is an error, but releasing one must not free it. */
   readonly #exclusive = new Map<string, number>();
   readonly #shared = new Map<string, { shares: number; readonly used: Map<string, Quantity> }>();
 

@@ -235,7 +235,7 @@ test('times out an exponential search', () => {
   );
 });
 
-test('slow selectors end a cycle, and later cycles continue with the cached results', () => {
+test('selector evaluation times out, and later attempts resume from the cached results', () => {
   const devices = Array.from({ length: 30 }, (_, i) => ({ name: `gpu-${i}`, attributes: { id: { int: i } } }));
   const slices = [makeSlice('s', devices)];
   const request = exactly('r', { selectors: [selector(`device.attributes["${DRIVER}"].id == 29`)] });

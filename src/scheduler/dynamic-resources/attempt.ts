@@ -6,7 +6,7 @@ import type { DeviceAllocator } from './allocator.ts';
 import { isOverdue, readiness } from './binding-conditions.ts';
 import { extendedResourceClaim, type Mappings, type ResourceClasses } from './extended-resources.ts';
 
-/** A pod's unallocated claims, the same on all nodes that offer the same extended resources themselves. */
+/** A pod's unallocated claims. They depend only on which extended resources a node has in its allocatable. */
 interface PendingClaims {
   readonly claims: readonly ResourceClaim[];
   /** The last claim, if extended resources must be provided by devices. */
@@ -22,7 +22,7 @@ export interface AttemptOptions {
   readonly claims: readonly ResourceClaim[];
   /** The pod's extended resources that devices may provide. */
   readonly extended: ResourceClasses;
-  /** A claim for them left by an earlier attempt. */
+  /** The extended resource claim that an earlier attempt created, if any. */
   readonly leftover: ResourceClaim | undefined;
   readonly allocator: DeviceAllocator;
   /** Allocations older than this that are still not ready have timed out. Milliseconds since the epoch. */
@@ -40,7 +40,7 @@ export class Attempt {
   /** The node selector of each allocated claim. */
   readonly #reachable: ReadonlyMap<ResourceClaim, NodeMatcher>;
   readonly #pendingCache = new Map<string, PendingClaims>();
-  /** By node. */
+  /** Allocations found, by node name. */
   readonly #found = new Map<string, Finding>();
 
   constructor(options: AttemptOptions) {

@@ -12,7 +12,7 @@ export type Counters = ReadonlyMap<string, Quantity>;
 export const isInUse = (allocated: AllocatedDevices, { name }: PoolDevice): boolean =>
   allocated.isExclusive(name) || allocated.isShared(name);
 
-/** What existing allocations leave of a pool's counters. */
+/** The pool's counters, minus what allocated devices consume. */
 export function freeCounters(pool: Pool, allocated: AllocatedDevices): Counters {
   const free = new Map<string, Quantity>();
   for (const [set, { counters }] of pool.counters) {

@@ -29,7 +29,7 @@ export function classesByResource(classes: readonly DeviceClass[]): ResourceClas
 
 const KEY = 'extended resources that are devices';
 
-/** Tells NodeResourcesFit which extended resources DRA provides on nodes that do not offer them. */
+/** Records for NodeResourcesFit the extended resources that DRA can provide on nodes that lack them. */
 export const delegate = (state: CycleState, resources: ResourceClasses): void => state.write(KEY, resources);
 export const isDelegated = (state: CycleState, resource: string): boolean =>
   state.read<ResourceClasses>(KEY)?.has(resource) ?? false;

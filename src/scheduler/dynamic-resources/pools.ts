@@ -19,7 +19,7 @@ export interface PoolDevice {
 export interface NodeDevices {
   /** Allocatable devices, in search order. */
   readonly devices: readonly PoolDevice[];
-  /** Incomplete or invalid pools, in order. They block requests for all devices. */
+  /** Incomplete or invalid pools, in order. They block requests with allocationMode All. */
   readonly unusable: readonly UnusablePool[];
 }
 

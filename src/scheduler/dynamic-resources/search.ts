@@ -25,7 +25,7 @@ export interface SearchOptions {
   readonly newShareId: () => string;
 }
 
-/** A position in the allocation that needs a device, and the progress through its candidates. */
+/** A search stack frame: one device to choose for a request, and the position in its candidates. */
 interface Opening {
   /** The devices chosen before it. */
   readonly base: Selection | undefined;
@@ -37,7 +37,7 @@ interface Opening {
   readonly missing: number;
   /** Index of the next candidate. A request takes its devices in list order, so no set is tried twice. */
   next: number;
-  /** The candidate whose continuations are on the stack above. */
+  /** The candidate that the frames above this one are exploring. */
   tried?: PoolDevice;
   /** Equivalence classes of the candidates that led to no allocation. */
   failed?: Set<string>;
@@ -96,7 +96,7 @@ export class DeviceSearch {
   #advance(opening: Opening): Selection | undefined {
     const { base, claim, request, missing, tried } = opening;
     const candidates = request.all ?? this.#options.devices;
-    // The later candidates are needed for the request's other devices. A request for all devices thus has no choice.
+    // Leave enough candidates for the request's remaining devices. With allocationMode All, only one qualifies.
     const last = candidates.length - missing;
     if (tried && opening.next <= last) opening.failed = (opening.failed ?? new Set<string>()).add(this.#classOf(tried));
     while (opening.next <= last) {
@@ -132,7 +132,7 @@ export class DeviceSearch {
   }
 }
 
-/** Equal for devices that no request and no constraint of these claims can tell apart. */
+/** A key that is equal for devices that are interchangeable for all requests and constraints of these claims. */
 function equivalenceClass(device: PoolDevice, claims: readonly ClaimRequests[]): string {
   const { spec, pool, name } = device;
   const requests = claims.flatMap((claim) => claim.requests.flat());

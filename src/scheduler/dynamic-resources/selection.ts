@@ -67,14 +67,14 @@ export class SelectionRules {
     const matches = (request.all !== undefined || isSelected(request, device)) && isTolerated(request, device);
     const consumed = matches && consumedCapacity(spec, request.spec.capacity, used);
     if (!consumed) return undefined;
-    // A device draws on its counters once, however many requests use it.
+    // A device consumes its shared counters once, however many requests use it.
     const draws = isFirstUse && !!spec.consumesCounters?.length && !isInUse(allocated, device);
     const counters = draws ? countersAfter(device, (key) => this.#counter(previous, device.pool, key)) : undefined;
     if (draws && !counters) return undefined;
     const values = constrainedValues(previous, claim, request, device);
     if (values) return { previous, claim, request, device, consumed, counters, values };
     if (!request.all) return undefined;
-    // No other choice can help a request for all devices, so the claim itself is invalid.
+    // With allocationMode All there is no other device to try, so the claim itself is invalid.
     throw new AllocationError(
       `claim ${claim.name}, request ${request.name.slice(request.name.indexOf('/') + 1)}: cannot add device ${name} because a claim constraint would not be satisfied`,
     );

@@ -113,7 +113,7 @@ export class HttpExtender {
     this.#agent.destroy();
   }
 
-  /** ExtenderArgs. */
+  /** Builds the ExtenderArgs request body. */
   #args(pod: Pod, nodes: readonly NodeInfo[]): object {
     return this.config.nodeCacheCapable
       ? { Pod: pod, Nodes: null, NodeNames: nodes.map(({ name }) => name) }

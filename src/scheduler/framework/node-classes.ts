@@ -1,8 +1,6 @@
 import type { NodeClasses } from '../cache/node-index.ts';
 
-/**
- * Combines partitions: two nodes are equivalent if they are in every one of `all`. With none, all nodes are equivalent.
- */
+/** Intersects partitions: nodes are equivalent if they share a class in each of `all`, or if `all` is empty. */
 export function joinClasses(all: readonly NodeClasses[]): NodeClasses {
   const [only] = all;
   if (only && all.length === 1) return only;

@@ -144,7 +144,7 @@ function beyondBudget(
     .slice(Math.max(0, status?.disruptionsAllowed ?? 0));
 }
 
-/** PDB violations, highest victim priority, sum of victim priorities, number of victims, and how long they have run. */
+/** Sort key: PDB violations, highest victim priority, sum of priorities, victim count, then victim start time. */
 const costOf = (victims: readonly PodInfo[], violations: number): readonly number[] => [
   violations,
   Math.max(...victims.map(priorityOf)),

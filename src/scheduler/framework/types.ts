@@ -103,8 +103,8 @@ interface Plugin {
    */
   classes?(state: CycleState, pod: PodInfo): NodeClasses | undefined;
   /**
-   * Precomputes into the state, in steps between which the cycle may pause, what the other methods would otherwise
-   * compute at once. Undefined if that is cheap.
+   * Precomputes expensive cycle state for the plugin's other methods, yielding so that the cycle can pause. Returns
+   * undefined if the state is cheap to compute on demand.
    */
   prepare?(state: CycleState, pod: PodInfo, nodes: readonly NodeInfo[]): Steps<void> | undefined;
 }
@@ -147,7 +147,7 @@ export interface PreFilterPlugin extends Plugin {
 
 export interface FilterPlugin extends Plugin, Partial<Pick<PreFilterPlugin, 'preFilter'>> {
   filter(state: CycleState, pod: PodInfo, node: NodeInfo): Status | undefined;
-  /** All nodes that may pass the filter, where they are few and quickly found. */
+  /** A superset of the nodes that pass the filter, if an index can narrow them down. */
   candidates?(state: CycleState, pod: PodInfo, index: NodeIndex): readonly NodeInfo[] | undefined;
 }
 
@@ -164,7 +164,7 @@ export interface ScorePlugin extends Plugin {
    * since hundreds are scored for every pod.
    */
   score(state: CycleState, pod: PodInfo, nodes: readonly NodeInfo[], scores: Float64Array): void;
-  /** Scores depend on the other nodes, as normalised scores always do. */
+  /** Set if a node's score depends on the other nodes, as normalised scores always do. */
   readonly compares?: true;
   /** Scales the scores of all nodes to 0..maxNodeScore in place. */
   normalize?(scores: Float64Array): void;
@@ -280,7 +280,7 @@ export type AnyPlugin = Plugin &
 /** The plugins and settings for one scheduler name. */
 export interface Profile {
   readonly schedulerName: string;
-  /** See `numFeasibleNodesToFind`. */
+  /** Percentage of nodes to find feasible before scoring; 0 adapts to the cluster size. */
   readonly percentageOfNodesToScore: number;
   /** The plugins at each extension point, in call order. */
   readonly plugins: Readonly<Record<ExtensionPoint, readonly AnyPlugin[]>>;

@@ -16,7 +16,7 @@ import { quote } from '../../schema/messages/quote.ts';
 import { compareQuantities } from '../../schema/scalars/quantity.ts';
 import type { VolumeCache } from '../cache/volume-cache.ts';
 
-/** A pod's bound volumes, and its claims with delayed binding. */
+/** A pod's bound volumes, and its unbound WaitForFirstConsumer claims. */
 export interface VolumeNeeds {
   /** Undefined for a missing volume. */
   readonly bound: readonly (PersistentVolume | undefined)[];

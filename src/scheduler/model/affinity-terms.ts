@@ -22,13 +22,13 @@ export interface AffinityTerms {
 
 const none: AffinityTerms = { affinity: [], antiAffinity: [], preferred: [] };
 
-/** In process with the API server, pods of one template share their affinity object. */
+/** Cached by object: when the API server is in the same process, pods of one template share their affinity object. */
 const known = new WeakMap<Affinity, { readonly namespace: string; readonly terms: AffinityTerms }>();
 
 export function affinityTerms({ metadata: { namespace = '' }, spec }: Pod): AffinityTerms {
   const { affinity } = spec;
   if (!affinity?.podAffinity && !affinity?.podAntiAffinity) return none;
-  // A pod over the limit is not scheduled, but may set nodeName. Its terms would then slow down all other pods.
+  // A pod over the limit can bypass scheduling with nodeName. Ignore its terms, which would slow down all other pods.
   if (countPodTerms(spec) > MAX_POD_TERMS) return none;
   const before = known.get(affinity);
   if (before?.namespace === namespace) return before.terms;

@@ -1,6 +1,6 @@
-/** What a plugin's PreFilter or PreScore keeps for the rest of one pod's cycle, by plugin name. */
+/** Plugin data for one pod's scheduling cycle, written at PreFilter or PreScore and keyed by plugin name. */
 export class CycleState {
-  /** What the plugins' `prepare` has written. All passes of one attempt read it. */
+  /** The state written by the plugins' `prepare`. `read` falls back to it. */
   readonly prepared: CycleState | undefined;
   #data: Map<string, unknown> | undefined;
 
@@ -13,7 +13,7 @@ export class CycleState {
     this.#data.set(key, value);
   }
 
-  /** The caller wrote it, so the caller knows its type. */
+  /** Unchecked cast: a plugin reads only values whose type it knows. */
   read<T>(key: string): T | undefined {
     return (this.#data?.get(key) as T | undefined) ?? this.prepared?.read<T>(key);
   }

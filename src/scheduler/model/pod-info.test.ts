@@ -3,7 +3,7 @@ import type { PodSpec } from '../../api/core/v1.gen.ts';
 import { makePod } from '../fixtures.testing.ts';
 import { podInfo } from './pod-info.ts';
 
-test('pods share a ranking only if they agree in all that a perNode plugin may read', () => {
+test('the pod signature includes the hostname but not emptyDir volumes', () => {
   const pod = makePod({ name: 'web' });
   const sortOf = (more: Partial<PodSpec>) => podInfo({ ...pod, spec: { ...pod.spec, ...more } }).sort;
   expect(sortOf({ volumes: [{ name: 'a', emptyDir: {} }] })).toBe(sortOf({ volumes: [{ name: 'b', emptyDir: {} }] }));

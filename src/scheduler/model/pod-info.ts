@@ -29,7 +29,7 @@ const noClaims: readonly string[] = [];
 export function podInfo(pod: Pod): PodInfo {
   const { priority = 0, volumes } = pod.spec;
   const { requests, nonZero, hostPorts, sort } = sharedBy(pod);
-  // Pods of one template may each have a claim of their own.
+  // Not shared by signature, because pods of one template may have different claims.
   const hasClaims = volumes?.some((volume) => volume.persistentVolumeClaim ?? volume.ephemeral);
   const claims = hasClaims ? claimNamesOf(pod) : noClaims;
   const info = { pod, priority, requests, nonZero, hostPorts, sort, claims, affinity: affinityTerms(pod) };
@@ -40,7 +40,7 @@ export function podInfo(pod: Pod): PodInfo {
 /** Shared by all pods with the same signature. */
 type Shared = Pick<PodInfo, 'requests' | 'nonZero' | 'hostPorts' | 'sort'>;
 
-/** In process with the API server, pods of one template share their spec object. */
+/** Cached by object: when the API server is in the same process, pods of one template share their spec object. */
 const bySpec = new LruMap<Pod['spec'], Shared>(64);
 const bySignature = new LruMap<string, Shared>(10_000);
 let sortsSeen = 0;
@@ -60,8 +60,8 @@ function sharedBy(pod: Pod): Shared {
 }
 
 /**
- * Includes only image volumes: each pod's token volume has another name, and plugins that read other volumes cache no
- * rankings.
+ * The pod's signature. It omits all but image volumes: token volume names differ per pod, and plugins that read other
+ * volumes do not use cached rankings.
  */
 function signatureOf({ volumes, containers, initContainers, ephemeralContainers: _, ...rest }: Pod['spec']): string {
   const seen = ({ image, ports, resources, restartPolicy, restartPolicyRules }: Container) => [

@@ -63,7 +63,7 @@ test.each<[string, number, (count: number) => Draft<Pod['spec']>]>([
   );
 });
 
-test('a pod beyond a limit stays pending with the reason, and others are scheduled', async () => {
+test('a pod over a limit stays pending with a reason, and other pods are scheduled', async () => {
   await using cluster = await testScheduler({}, { a: 4 });
   await cluster.addPod('large', avoiding(65));
   await cluster.addPod('allowed', avoiding(64));
@@ -73,7 +73,7 @@ test('a pod beyond a limit stays pending with the reason, and others are schedul
   expect(await cluster.outcome('allowed')).toBe('a');
 });
 
-test('too many terms of a pod that names its node cost other pods nothing', () => {
+test('the affinity terms of an assigned pod are ignored if they exceed the limit', () => {
   expect(podInfo(makePod({ nodeName: 'a', spec: avoiding(65) })).affinity.preferred).toEqual([]);
 });
 

@@ -80,7 +80,7 @@ export function guard(name: string, given: unknown, log: Logger): AnyPlugin {
         ? { code: 'Wait' as const, timeoutMs: Number(answer.timeoutMs) }
         : status(answer),
     ),
-    // The binding cycle names the plugin when these two fail.
+    // Not wrapped: the binding cycle adds the plugin's name to errors from preBind and bind.
     preBind: preBind && (async (...args) => void (await preBind(...args))),
     bind: bind && (async (...args) => skip(await bind(...args))),
     postBind: postBind && ((...args) => void logFailure(`PostBind plugin "${name}"`, () => postBind(...args), log)),
@@ -99,7 +99,7 @@ function synchronous(answer: unknown): unknown {
   throw new Error('it returned a promise, and only preBind, bind and postBind may be async');
 }
 
-/** For work that is not awaited. */
+/** Runs work that nothing awaits, and logs its failure. */
 async function logFailure(what: string, work: () => unknown, log: Logger): Promise<void> {
   try {
     await work();

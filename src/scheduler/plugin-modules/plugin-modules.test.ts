@@ -49,7 +49,7 @@ test.each([
   ['reserve', fail, 'running Reserve plugin "Mine": boom'],
   ['permit', fail, 'running Permit plugin "Mine": boom'],
   ['preBind', fail, 'running PreBind plugin "Mine": boom'],
-])('%s that does "%s" fails one pod, which reserves nothing', async (method, body, message) => {
+])('%s with the body "%s" fails only that pod, and releases its resources', async (method, body, message) => {
   await using cluster = await start(`export default () => ({
     ${method}(state, { pod }, nodes, scores) { if (pod.metadata.name === 'bad') { ${body} } },
     unreserve() { ${fail} },
@@ -88,7 +88,7 @@ test('a plugin can be a class instance, make pods wait, and add to their conditi
   expect(await cluster.outcome('three')).toMatch(/2 Insufficient cpu.*, a node was ordered$/);
 });
 
-test('a filter that throws during preemption leaves the pod unschedulable, and the victims counted', async () => {
+test('a filter that throws during preemption leaves the pod unschedulable and the victims in the cache', async () => {
   await using cluster = await start(
     `export default () => ({ filter(state, { pod }) { if (pod.spec.priority) ${fail} } })`,
   );

@@ -41,7 +41,7 @@ test('a high-priority pod is placed once its lower-priority victims are gone', a
     message: 'default-scheduler: preempting to accommodate a higher priority pod',
   });
   expect([high.spec.nodeName, high.status.nominatedNodeName]).toEqual([undefined, node]);
-  // A lower-priority pod cannot take the nominated room.
+  // A lower-priority pod cannot take the resources reserved by the nomination.
   await cluster.reap();
   await pod('late', 2, '800m');
   await cluster.advance(15_000);

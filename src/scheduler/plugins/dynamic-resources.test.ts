@@ -59,7 +59,7 @@ const inUse = async () => (await cluster.list(resourceclaims)).flatMap(devicesOf
 const none =
   'no new claims to deallocate, preemption: 0/2 nodes are available: 2 Preemption is not helpful for scheduling.';
 
-test('each pod of a template gets its own device, and a waiting pod gets a freed one', async () => {
+test('each pod of a template gets its own device, and a pending pod gets a released device', async () => {
   await slice('a', { name: 'gpu-0' }, { name: 'gpu-1' });
   await slice('b', { name: 'gpu-0' });
   await template();
@@ -100,7 +100,7 @@ test("a claim's status has its devices, node selector and consumers", async () =
   expect((await cluster.get(resourceclaims, 'mine')).status.reservedFor).toHaveLength(2);
 });
 
-test('a pod is not attempted before its claims exist', async () => {
+test('a pod is not scheduled until its claims exist', async () => {
   await slice('a', { name: 'gpu-0' });
   await pod('p', withClaim('late'));
   expect(await cluster.events()).toEqual([]);
@@ -140,7 +140,7 @@ test('an unused claim whose devices are on the wrong node is reallocated', async
   await pod('p', withClaim('mine'));
   expect(await nodeOf('p')).toBe('a');
   await slice('b', { name: 'gpu-0' });
-  // Keep the allocation by hand while no pod uses the claim.
+  // Restore the allocation manually once no pod uses the claim.
   const held = await cluster.get(resourceclaims, 'mine');
   await cluster.client.resource(pods).delete(NAMESPACE, 'p', { gracePeriodSeconds: 0 });
   await cluster.quiet();
@@ -252,7 +252,7 @@ test("prefers a node's own extended resource to devices", async () => {
 });
 
 test.each([0.2, 0.3, 0.4, 0.5, 0.6])(
-  'with failing writes (%d), late informers and restarts no device is allocated twice or leaked',
+  'no device is allocated twice or leaked despite failed writes (%d), lagging informers and restarts',
   async (failures) => {
     await slice('a', { name: 'gpu-0' }, { name: 'gpu-1' }, { name: 'gpu-2' });
     await slice('b', { name: 'gpu-0' }, { name: 'gpu-1' });

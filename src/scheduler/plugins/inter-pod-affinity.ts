@@ -19,7 +19,7 @@ const notNear = refusal('UnschedulableAndUnresolvable', "node(s) didn't match po
 const tooNear = refusal('Unschedulable', "node(s) didn't match pod anti-affinity rules");
 const unwanted = refusal('Unschedulable', "node(s) didn't satisfy existing pods anti-affinity rules");
 
-/** With more terms than this, they are not evaluated one by one for each node. */
+/** Above this many terms, they are aggregated instead of being evaluated one by one for each node. */
 const FEW_TERMS = 16;
 const eachNode: NodeClasses = { key: 'each node', of: (node) => node.name };
 
@@ -64,7 +64,7 @@ export function interPodAffinity(
 ) {
   const over = (topologyKey: string) => counts.topology(topologyKey);
 
-  /** `tallies`: what `prepare` has counted, by selector; the required affinity's terms together are under `undefined`. */
+  /** `tallies` has the counts from `prepare` by selector; the key `undefined` is for all required affinity terms. */
   function select(pod: PodInfo, tallies?: ReadonlyMap<PodSelector | undefined, PodTally>): Selected {
     const { affinity, antiAffinity, preferred } = pod.affinity;
     const tallyOf = (pods: PodSelector) => tallies?.get(pods) ?? counts.of(pods);
@@ -80,7 +80,7 @@ export function interPodAffinity(
     };
   }
 
-  /** A selector that is not counted yet takes a pass over all pods. */
+  /** Counts matching pods, yielding in between, because each new selector requires a scan of all pods. */
   function* prepare(state: CycleState, pod: PodInfo): Steps<void> {
     const { affinity, antiAffinity, preferred } = pod.affinity;
     const tallies = new Map<PodSelector | undefined, PodTally>();

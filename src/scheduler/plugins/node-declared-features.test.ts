@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { testScheduler } from '../../../test/support/test-scheduler.ts';
 import { nodes } from '../../api/core/v1.gen.ts';
 
-test('a pod waits for a node that declares a feature it needs, unlike other pods with its image', async () => {
+test('a pod stays pending until a node declares the feature it needs, while other pods are scheduled', async () => {
   await using cluster = await testScheduler({}, { a: 1 });
   const container = { name: 'c', image: 'i', restartPolicy: 'Never' };
   const restartPolicyRules = [{ action: 'RestartAllContainers', exitCodes: { operator: 'In', values: [1] } }];

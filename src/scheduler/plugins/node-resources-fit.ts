@@ -14,7 +14,7 @@ const plugin = 'NodeResourcesFit';
  * thousands of nodes.
  */
 class Shortage {
-  /** Undefined while nothing is short. */
+  /** Undefined if no resource is insufficient. */
   readonly status: Status | undefined;
   /** Children by the next resource, depending on whether preemption could free enough of it. */
   readonly #resolvable = new Map<string, Shortage>();

@@ -41,7 +41,7 @@ export function nodeVolumeLimits({ volumes: cache }: Handle): AnyPlugin {
       const needed = state.read<Drivers>(name);
       const drivers = cache.nodes.store.get('', node.name)?.spec.drivers;
       if (!needed || !drivers) return undefined;
-      // Far below its limits, a node's volumes need not be deduplicated.
+      // Fast path: if even this upper bound is within the limit, the node's volumes need not be deduplicated.
       const atMost = node.claimCount + node.inlineVolumeCount + cache.countAttachmentsTo(node.name) + needed.size;
       for (const { name: driver, allocatable } of drivers) {
         const limit = allocatable?.count;

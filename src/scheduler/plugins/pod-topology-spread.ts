@@ -29,7 +29,7 @@ const unlabelled: Status = {
 };
 
 const hostname = 'kubernetes.io/hostname';
-/** The system default constraints, for pods without their own that a Service or their owner selects. */
+/** The system default constraints, for pods that have none and are selected by a Service or their controller. */
 const systemDefaults: readonly TopologySpreadConstraint[] = [
   { topologyKey: hostname, maxSkew: 3, whenUnsatisfiable: 'ScheduleAnyway' },
   { topologyKey: 'topology.kubernetes.io/zone', maxSkew: 5, whenUnsatisfiable: 'ScheduleAnyway' },
@@ -139,7 +139,7 @@ export function podTopologySpread(
   function* prepare(state: CycleState, info: PodInfo, nodes: readonly NodeInfo[]): Steps<void> {
     const { pod } = info;
     const { constraints, selector } = constraintsOf(pod);
-    // Fills the matcher's cache in steps, since each topology checks all nodes without a pause.
+    // Warm the node affinity cache here, where the cycle can pause. Building a topology checks all nodes at once.
     const matches = constraints.length > 0 && hasLongNodeAffinity(pod.spec) && requiredNodesOf(pod.spec);
     for (const { node } of matches ? nodes : []) {
       if (node && matches) matches(node);
@@ -240,7 +240,7 @@ export function podTopologySpread(
   } satisfies AnyPlugin;
 }
 
-/** A selector that selects everything counts nothing. */
+/** The pods that a constraint counts. An empty selector counts none. */
 const countedBy = (selector: Selector, { metadata: { namespace = '' } }: Pod) =>
   podSelector({
     namespaces: [namespace],

@@ -64,7 +64,7 @@ const nodeOf = async (name: string) => (await cluster.get(pods, name)).spec.node
 const annotationsOf = async (name: string) =>
   (await cluster.get(persistentvolumeclaims, name)).metadata.annotations ?? {};
 
-test('a pod waits for its claims, and goes where their volumes are', async () => {
+test('a pod waits for its claims, and is scheduled on a node that can access their volumes', async () => {
   await pod('early', 'data');
   await claim('data');
   await cluster.advance(15_000);
@@ -107,7 +107,7 @@ test('volumes of several claims are chosen together, on one node', async () => {
   );
 });
 
-test('a provisioner gets the selected node and may release it, while other pods are placed', async () => {
+test('a provisioner can clear the selected node, and provisioning does not block other pods', async () => {
   await lazyClass('disks.example.com');
   const { metadata } = await claim('data', 'lazy');
   await pod('p', 'data');
@@ -157,7 +157,7 @@ test('concurrent pods do not get the same volume', async () => {
   expect(claims).toEqual(['', 'one', 'two']);
 });
 
-test('a ReadWriteOncePod claim admits one pod', async () => {
+test('only one pod can use a ReadWriteOncePod claim', async () => {
   await volume('disk', { accessModes: ['ReadWriteOncePod'] });
   await cluster.create(persistentvolumeclaims, {
     metadata: { name: 'data' },
@@ -177,7 +177,7 @@ test('a ReadWriteOncePod claim admits one pod', async () => {
   expect(await nodeOf('second')).toBeDefined();
 });
 
-test('a pod goes to the zone of its volume', async () => {
+test('a pod is scheduled in the zone of its volume', async () => {
   const zone = 'topology.kubernetes.io/zone';
   for (const name of ['a', 'b'])
     await cluster.update(nodes, name, (node) => ({

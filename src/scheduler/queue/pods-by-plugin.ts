@@ -29,7 +29,7 @@ export class PodsByPlugin<T> {
     return true;
   }
 
-  /** Removes and returns the items for which `isHelped` holds under a plugin that `cares`. */
+  /** Removes and returns the items for which `cares` and `isHelped` both hold for one of their plugins. */
   take(cares: (plugin: string) => boolean, isHelped: (item: T, plugin: string) => boolean): T[] {
     const taken: T[] = [];
     for (const [plugin, items] of this.#byPlugin) {

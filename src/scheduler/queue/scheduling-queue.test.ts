@@ -41,7 +41,7 @@ describe('the scheduling queue', () => {
     expect([popName(), popName(), popName(), popName()]).toEqual(['urgent', 'first', 'second', undefined]);
   });
 
-  it('holds a rejected pod until an event for its plugin, and then for its backoff', async () => {
+  it('requeues a rejected pod after an event that its plugin registered for, once its backoff ends', async () => {
     queue.add(pod('a'));
     const item = queue.pop();
     if (item) queue.addUnschedulable(item, new Set(['Fit']));
@@ -167,7 +167,7 @@ describe('the scheduling queue', () => {
     expect(queue.pending()).toEqual({ active: 0, backoff: 0, unschedulable: 0, gated: 0 });
   });
 
-  it('arms no timer while nothing waits', () => {
+  it('sets no timer while no pod is waiting', () => {
     queue.add(pod('a'));
     queue.pop();
     expect(clock.pending).toBe(0);

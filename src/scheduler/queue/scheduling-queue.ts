@@ -26,7 +26,7 @@ export interface SchedulingQueueOptions {
 /** An unschedulable pod is retried after this long, even without an event. */
 const MAX_UNSCHEDULABLE_MS = 5 * 60_000;
 /**
- * Maximum pops of a pod during one backoff. kube-scheduler has no limit; here, pods that wake each other by failing
+ * Maximum pops of a pod during one backoff. kube-scheduler has no limit; here, pods that requeue each other by failing
  * would starve the API server on the same thread.
  */
 const MAX_EARLY_ATTEMPTS = 3;
@@ -194,8 +194,8 @@ export class SchedulingQueue {
   }
 
   /**
-   * Wakes the pods that an event may help. `concerns` is called for each plugin that rejected a pod, and without a
-   * plugin for in-flight pods.
+   * Requeues the pods that an event may make schedulable. `concerns` is called for each plugin that rejected a pod, and
+   * without a plugin for in-flight pods.
    */
   onEvent(event: ClusterEvent, concerns?: (pod: Pod, plugin?: string) => boolean): void {
     if (!concerns) this.#lastSeen.set(event, ++this.#seen);
@@ -220,7 +220,7 @@ export class SchedulingQueue {
       ({ pod }, plugin) => isHelped(pod, plugin),
     );
     for (const item of helped) this.#requeue(item, event);
-    // A gate without events opens only when the pod changes.
+    // If the gating plugin registered no events, only a pod update ungates the pod.
     const opens = (gate: string) => this.#options.events.get(gate)?.has(event) ?? false;
     for (const pod of this.#gated.take(opens, isHelped)) this.add(pod);
   }

@@ -59,8 +59,8 @@ function witness(name: string, said: string[], answers: Partial<AnyPlugin> = {})
   };
 }
 
-describe('a pod that has a node', () => {
-  it('goes through Reserve, Permit, PreBind, Bind and PostBind in order', async () => {
+describe('the binding cycle of a pod', () => {
+  it('runs Reserve, Permit, PreBind, Bind and PostBind in order', async () => {
     const said: string[] = [];
     await start(witness('a', said), witness('b', said));
     await pod('p');
@@ -69,7 +69,7 @@ describe('a pod that has a node', () => {
     expect(await nodeOf('p')).toBe('n');
   });
 
-  it('is bound by the first plugin that does not skip', async () => {
+  it('stops at the first Bind plugin that does not return Skip', async () => {
     const said: string[] = [];
     const bind: AnyPlugin['bind'] = async () => undefined;
     await start(witness('a', said), witness('b', said, { bind }), witness('c', said));
@@ -78,7 +78,7 @@ describe('a pod that has a node', () => {
     expect(said).toContain('postBind c');
   });
 
-  it.each(['reserve', 'permit'] as const)('is unreserved in reverse order if %s rejects it', async (point) => {
+  it.each(['reserve', 'permit'] as const)('runs Unreserve in reverse order if %s rejects the pod', async (point) => {
     const said: string[] = [];
     await start(witness('a', said), witness('b', said, { [point]: () => refusal('b') }), witness('c', said));
     await pod('p');
@@ -95,7 +95,7 @@ describe('a pod that has a node', () => {
     ['permit', 'Permit'],
     ['preBind', 'PreBind'],
     ['bind', 'Bind'],
-  ] as const)('is retried after its backoff if %s throws', async (point, name) => {
+  ] as const)('requeues the pod with backoff if %s throws', async (point, name) => {
     const said: string[] = [];
     let isBroken = true;
     const work = () => {
@@ -141,7 +141,7 @@ describe('a pod that waits at Permit', () => {
     expect(await nodeOf('p')).toBe('n');
   });
 
-  it('keeps its room, and is bound once all plugins have allowed it', async () => {
+  it('stays assumed, and is bound once all plugins have allowed it', async () => {
     await start(gate('a'), gate('b'));
     await pod('late');
     await pod('early');
@@ -161,7 +161,7 @@ describe('a pod that waits at Permit', () => {
     expect(waiting()).toEqual([]);
   });
 
-  it('releases its room when it is rejected', async () => {
+  it('releases its resources when it is rejected', async () => {
     await start(gate('a'));
     await pod('late-1');
     await pod('late-2');
@@ -192,7 +192,7 @@ describe('a pod that waits at Permit', () => {
     expect(waiting()).toEqual([]);
   });
 
-  it('releases its room when it is deleted', async () => {
+  it('releases its resources when it is deleted', async () => {
     await start(gate('a'));
     await pod('late-1');
     await pod('late-2');
@@ -203,7 +203,7 @@ describe('a pod that waits at Permit', () => {
     expect(await nodeOf('early')).toBe('n');
   });
 
-  it('holds no binding slot', async () => {
+  it('does not count against the limit on concurrent bindings', async () => {
     await start(gate('a'));
     await allow('999');
     const api = cluster.client.resource(pods);
@@ -214,7 +214,7 @@ describe('a pod that waits at Permit', () => {
   });
 });
 
-it('a pod is nominated for its node only while it waits', async () => {
+it('a pod has nominatedNodeName only while it waits at Permit', async () => {
   await start({ name: 'a', events: ['Node/Add'], permit: () => ({ code: 'Wait', timeoutMs: 60_000 }) });
   const [allowed, rejected] = [await pod('allowed'), await pod('rejected')];
   const nominations = async () => (await cluster.list(pods)).map(({ status }) => status.nominatedNodeName);

@@ -46,7 +46,7 @@ export class BindingCycle {
     this.#concerns = concerns;
   }
 
-  /** Runs Reserve and Permit in the same turn as node selection. On a rejection status, call `unreserve`. */
+  /** Runs Reserve and Permit synchronously after node selection. If it returns a status, call `unreserve`. */
   begin(waitingPods: WaitingPods): Status | undefined {
     for (const plugin of this.#points.reserve) {
       if (!this.#concerns(plugin)) continue;
@@ -73,7 +73,7 @@ export class BindingCycle {
     return !this.#waiting && !this.#points.preBind.some(this.#hasWork, this);
   }
 
-  /** Whether `prepare` will wait. A gang's pod may have been held and already allowed. */
+  /** Whether `prepare` will wait. A gang member that was already allowed at Permit does not. */
   get takesTime(): boolean {
     return Boolean(this.#waiting?.pendingPlugins.length) || this.#points.preBind.some(this.#hasWork, this);
   }

@@ -11,7 +11,7 @@ export interface ExtenderResults extends FilterPlugin, ScorePlugin, BindPlugin {
 /** Extenders filter after the plugins, add to their scores, and bind in their place. */
 export const withExtenderResults = (profile: CompiledProfile, answers: ExtenderResults): CompiledProfile => ({
   ...profile,
-  // The nodes sent to extenders are already a sample.
+  // Score all nodes, because those sent to extenders were already sampled.
   percentageOfNodesToScore: 100,
   filter: [...profile.filter, answers],
   score: [...profile.score, { plugin: answers, weight: 1 }],

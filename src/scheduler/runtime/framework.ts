@@ -41,7 +41,7 @@ export interface Attempt {
   readonly began: number;
 }
 
-/** How often a cycle starts again because its node became infeasible during a pause. */
+/** Maximum restarts of a cycle whose chosen node became infeasible during a pause. */
 const MAX_RESTARTS = 3;
 
 export type UnschedulableDecision = Extract<Decision, { readonly node: undefined }>;

@@ -61,7 +61,7 @@ test('preemption may pause after each node', () => {
   expect([mostPerStep(steps, () => asked), asked]).toEqual([1, 20]);
 });
 
-test("each of a pod's affinity terms is counted in a step of its own, once for all passes", () => {
+test('pods are counted once per affinity term, with a pause between terms', () => {
   let counted = 0;
   const { cache, framework } = setUp(2, ({ counts }) => {
     const count = counts.count.bind(counts);
@@ -121,7 +121,7 @@ test('a count includes pods added and removed during its pauses', () => {
   expect(cache.nodes.map((node) => tally.on(node))).toEqual([98]);
 });
 
-test('putBack reflects updates and deletions of a victim while it was lifted', () => {
+test('a temporarily removed victim is restored with its updates, unless it was deleted', () => {
   const { cache } = setUp(1);
   const [gone, changed] = [makePod({ nodeName: 'n0', cpu: '100m' }), makePod({ nodeName: 'n0', cpu: '200m' })];
   for (const pod of [gone, changed]) cache.setPod(pod);

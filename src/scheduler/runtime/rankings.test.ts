@@ -28,58 +28,61 @@ function bestOf(cache: Cache, pod: Pod, profile: CompiledProfile) {
   return new Set(feasible.filter((_, i) => totals[i] === best).map(({ name }) => name));
 }
 
-it.each(Array.from({ length: 60 }, (_, seed) => seed))('agrees with scoring every node: cluster %i', (seed) => {
-  const random = seededRandom(seed);
-  const upTo = (n: number) => Math.floor(random() * n);
-  const cache = new Cache();
-  const newNode = (i: number) =>
-    makeNode({
-      name: `n${i}`,
-      cpu: `${1 + upTo(4)}`,
-      memory: `${1 + upTo(4)}Gi`,
-      pods: `${3 + upTo(10)}`,
-      labels: { zone: `z${upTo(3)}` },
-      taints: random() < 0.2 ? [{ key: 'k', effect: random() < 0.5 ? 'NoSchedule' : 'PreferNoSchedule' }] : undefined,
-    });
-  for (let i = 0; i < 12; i++) cache.setNode(newNode(i));
-  const preferred = {
-    weight: 10,
-    preference: { matchExpressions: [{ key: 'zone', operator: 'In' as const, values: ['z1'] }] },
-  };
-  const specs = [
-    {},
-    { nodeSelector: { zone: 'z1' } },
-    { tolerations: [{ key: 'k', operator: 'Exists' as const }] },
-    { affinity: { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [preferred] } } },
-  ];
-  const rankings = new Rankings(profile, cache);
-  const placed: Pod[] = [];
-  for (let i = 0; i < 150; i++) {
-    const roll = random();
-    if (roll < 0.1) cache.setNode(newNode(upTo(14)));
-    else if (roll < 0.13) cache.removeNode(`n${upTo(14)}`);
-    else if (roll < 0.25 && placed.length > 0) {
-      const [gone] = placed.splice(upTo(placed.length), 1);
-      if (gone) cache.removePod(gone);
-    } else {
-      const kind = upTo(specs.length);
-      const pod = makePod({ cpu: `${100 * (1 + kind)}m`, memory: '100Mi', spec: specs[kind] });
-      const expected = bestOf(cache, pod, profile);
-      const chosen = rankings.best(podInfo(pod), random);
-      expect(chosen === undefined).toBe(expected.size === 0);
-      expect(atOnce(schedulePod(profile, podInfo(pod), cache.nodes, { next: 0 }, random)).node === undefined).toBe(
-        !chosen,
-      );
-      if (!chosen) continue;
-      expect(expected).toContain(chosen.name);
-      cache.assume(podInfo(pod), chosen.name);
-      placed.push(pod);
+it.each(Array.from({ length: 60 }, (_, seed) => seed))(
+  'matches scoring every node on random clusters (seed %i)',
+  (seed) => {
+    const random = seededRandom(seed);
+    const upTo = (n: number) => Math.floor(random() * n);
+    const cache = new Cache();
+    const newNode = (i: number) =>
+      makeNode({
+        name: `n${i}`,
+        cpu: `${1 + upTo(4)}`,
+        memory: `${1 + upTo(4)}Gi`,
+        pods: `${3 + upTo(10)}`,
+        labels: { zone: `z${upTo(3)}` },
+        taints: random() < 0.2 ? [{ key: 'k', effect: random() < 0.5 ? 'NoSchedule' : 'PreferNoSchedule' }] : undefined,
+      });
+    for (let i = 0; i < 12; i++) cache.setNode(newNode(i));
+    const preferred = {
+      weight: 10,
+      preference: { matchExpressions: [{ key: 'zone', operator: 'In' as const, values: ['z1'] }] },
+    };
+    const specs = [
+      {},
+      { nodeSelector: { zone: 'z1' } },
+      { tolerations: [{ key: 'k', operator: 'Exists' as const }] },
+      { affinity: { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [preferred] } } },
+    ];
+    const rankings = new Rankings(profile, cache);
+    const placed: Pod[] = [];
+    for (let i = 0; i < 150; i++) {
+      const roll = random();
+      if (roll < 0.1) cache.setNode(newNode(upTo(14)));
+      else if (roll < 0.13) cache.removeNode(`n${upTo(14)}`);
+      else if (roll < 0.25 && placed.length > 0) {
+        const [gone] = placed.splice(upTo(placed.length), 1);
+        if (gone) cache.removePod(gone);
+      } else {
+        const kind = upTo(specs.length);
+        const pod = makePod({ cpu: `${100 * (1 + kind)}m`, memory: '100Mi', spec: specs[kind] });
+        const expected = bestOf(cache, pod, profile);
+        const chosen = rankings.best(podInfo(pod), random);
+        expect(chosen === undefined).toBe(expected.size === 0);
+        expect(atOnce(schedulePod(profile, podInfo(pod), cache.nodes, { next: 0 }, random)).node === undefined).toBe(
+          !chosen,
+        );
+        if (!chosen) continue;
+        expect(expected).toContain(chosen.name);
+        cache.assume(podInfo(pod), chosen.name);
+        placed.push(pod);
+      }
     }
-  }
-});
+  },
+);
 
 it.each(Array.from({ length: 50 }, (_, seed) => seed))(
-  'agrees with scoring every node when pods depend on other pods: clusters %i',
+  'matches scoring every node with inter-pod constraints (seed %i)',
   (seed) => {
     let [quick, all] = [0, 0];
     for (let i = 0; i < 5; i++) {
@@ -132,7 +135,7 @@ it('avoids a node nominated for a pod with anti-affinity', () => {
   for (const random of [0, 0.3, 0.6, 0.9]) expect(['b', 'c']).toContain(rankings.best(pod(), () => random)?.name);
 });
 
-it("counts the nomination of the ranking's first pod against pods with the same signature", () => {
+it('a nomination of the pod that built a ranking blocks other pods with the same signature', () => {
   const cache = new Cache();
   cache.setNode(makeNode({ name: 'n', cpu: '4' }));
   const rankings = new Rankings(profile, cache);
@@ -153,7 +156,7 @@ it('notices when two nodes merge into one topology domain', () => {
   for (const random of [0, 0.4, 0.9]) expect(rankings.best(pod(), () => random)?.name).toBe('c');
 });
 
-it('ranks only pods that all other plugins skip', () => {
+it('ranks a pod only if all plugins that are not perNode return Skip', () => {
   const cache = new Cache();
   cache.setNode(makeNode({ name: 'n' }));
   const picky: AnyPlugin = {

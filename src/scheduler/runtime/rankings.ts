@@ -38,8 +38,8 @@ export class Rankings {
   readonly #cache: Cache;
   readonly #kept = new LruMap<string, Ranking>(MAX_RANKINGS);
   /**
-   * Misses per ranking. Building one evaluates every node while `schedulePod` samples, so it is built once the samples
-   * would add up to as many nodes.
+   * Cache misses per ranking. Building a ranking evaluates all nodes while `schedulePod` evaluates a sample, so it is
+   * built once the misses have cost as much.
    */
   readonly #asked = new LruMap<string, number>(1000);
 
@@ -48,9 +48,9 @@ export class Rankings {
     this.#cache = cache;
   }
 
-  /** One of the best nodes for the pod. Undefined if none fits, or if it takes `schedulePod` to find out. */
+  /** A highest-scoring node for the pod. Undefined if none fits, or if the caller must fall back to `schedulePod`. */
   best(pod: PodInfo, random: () => number, prepared?: CycleState): NodeInfo | undefined {
-    // Building a ranking cannot pause.
+    // Leave expensive pods to `schedulePod`, because building a ranking cannot pause.
     if (pod.exceededLimit || hasLongNodeAffinity(pod.pod.spec)) return undefined;
     const state = new CycleState(prepared);
     const divisions: NodeClasses[] = [];
@@ -135,7 +135,7 @@ interface Leaders {
   readonly size: number;
 }
 
-/** A ranking serves all pods with one signature, so the first pod's nomination must not be treated as its own. */
+/** Clears the UID: a ranking serves all pods with one signature, so every nomination must count as another pod's. */
 const anonymous = (info: PodInfo): PodInfo => ({
   ...info,
   pod: { ...info.pod, metadata: { ...info.pod.metadata, uid: '' } },
@@ -262,7 +262,7 @@ class Ranking {
     return leaders;
   }
 
-  /** Whether any scorer that compares nodes applies to these. */
+  /** Whether any scorer whose scores depend on other nodes runs for these nodes. */
   #isCompared(nodes: readonly NodeInfo[]): boolean {
     return scorersFor(this.#profile, new CycleState(), this.#pod, nodes).some(isComparing);
   }

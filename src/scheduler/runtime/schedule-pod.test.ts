@@ -44,7 +44,7 @@ describe('one scheduling cycle', () => {
     ['required affinity', required({ key: 'disk', operator: 'NotIn', values: ['ssd', 'none'] }), 'hdd'],
     ['existence', required({ key: 'gpu', operator: 'Exists' }), 'hdd'],
     ['numbers', required({ key: 'rack', operator: 'Gt', values: ['1'] }), 'ssd'],
-  ])('places by %s', (_, spec, expected) => {
+  ])('chooses a node by %s', (_, spec, expected) => {
     const cache = cacheOf([
       makeNode({ name: 'ssd', labels: { disk: 'ssd', rack: '2' } }),
       makeNode({ name: 'hdd', labels: { disk: 'hdd', gpu: 'old', rack: '1' } }),
@@ -89,7 +89,7 @@ describe('one scheduling cycle', () => {
     ).toBeUndefined();
   });
 
-  it('gives a host port to one pod per node', () => {
+  it('does not schedule two pods with the same host port on one node', () => {
     const cache = cacheOf(
       [makeNode({ name: 'a' }), makeNode({ name: 'b' })],
       [makePod({ hostPort: 80, nodeName: 'a' })],
@@ -147,7 +147,7 @@ describe('one scheduling cycle', () => {
     expect(decide(cache, wanting('5')).node?.name).toBe('none');
   });
 
-  it('samples enough nodes, round-robin', () => {
+  it('stops at enough feasible nodes, and rotates the start index', () => {
     expect([50, 100, 1000, 5000, 10_000].map((nodes) => numFeasibleNodesToFind(nodes))).toEqual([
       50, 100, 420, 500, 500,
     ]);

@@ -65,7 +65,7 @@ export interface Rotation {
   next: number;
 }
 
-/** The plugins' `prepare`, or undefined if none has anything to do. Returns the state to derive others from. */
+/** Runs the plugins' `prepare` methods and returns their state. Undefined if no plugin has work to do. */
 export function prepare(
   profile: CompiledProfile,
   pod: PodInfo,
@@ -405,7 +405,7 @@ function best(nodes: readonly NodeInfo[], totals: Float64Array, random: () => nu
 function failureOf({ refusals, resolvable, evaluated }: Finding, nodes: number, named: Named | undefined): Failure {
   const reasons = new Map<string, number>();
   const plugins = new Set<string>(named?.plugins);
-  // Plugins reuse status objects, so most come in long runs.
+  // Plugins reuse status objects, so count consecutive identical statuses together.
   let run = 0;
   refusals.forEach((status, i) => {
     run++;
