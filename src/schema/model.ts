@@ -150,10 +150,10 @@ export interface ObjectSchema {
   readonly node: 'object';
   /** "core/v1.PodSpec"; for custom resources the path within the definition. */
   readonly name: string;
-  /** Every JSON field, inline ones lifted to this level, in writing order. */
+  /** All JSON fields in output order, with inline structs flattened. */
   readonly fields: ReadonlyMap<string, Field>;
   readonly atomic: boolean;
-  /** The type has apiVersion and kind of its own: `fields` begins with them, protobuf does not have them. */
+  /** The type has apiVersion and kind. They come first in `fields`, and are absent from the protobuf message. */
   readonly kind?: boolean;
   /** Protobuf layout, sorted by tag; an inline message is one entry here. Absent for custom resources. */
   readonly proto?: readonly ProtoField[];

@@ -27,7 +27,7 @@ function schemaOf(value: JsonObject, name: string) {
 }
 
 describe('objects of every kind, from Kubernetes', () => {
-  it('are present', () => expect(names.length).toBeGreaterThan(85));
+  it('are found in the test data', () => expect(names.length).toBeGreaterThan(85));
 
   it.each(names)('%s', (name) => {
     const json: unknown = JSON.parse(read(`${name}.json`).toString());
@@ -36,7 +36,7 @@ describe('objects of every kind, from Kubernetes', () => {
     if (!gvk) return;
 
     const fromJson = decodeKind(schema, gvk, json, { defaults: false });
-    // A later version's round trip may have fields that this one does not know and must drop.
+    // Objects from a later version's round trip may have unknown fields, which must be dropped.
     const later = name.includes('after_roundtrip');
     if (!later) {
       expect(fromJson.unknown).toEqual([]);

@@ -21,7 +21,7 @@ const core = (schema: ObjectSchema, value: unknown, defaults = false) =>
   decodeKind(schema, { apiVersion: 'v1', kind: schema.name.slice(schema.name.indexOf('.') + 1) }, value, { defaults });
 
 describe('the canonical form', () => {
-  it('has the fields that Go always writes, and no others', () => {
+  it('has the fields without omitempty, and no others', () => {
     expect(core(deployment, {}).object).toEqual({
       kind: 'Deployment',
       apiVersion: 'v1',
@@ -31,7 +31,7 @@ describe('the canonical form', () => {
     });
   });
 
-  it('leaves zero values out unless they are behind pointers', () => {
+  it('omits zero values, except in pointer fields', () => {
     const { object } = core(pod, {
       metadata: { name: '', labels: {}, generation: 0, deletionGracePeriodSeconds: 0 },
       spec: { hostNetwork: false, enableServiceLinks: false, nodeSelector: {}, tolerations: [], containers: [] },
@@ -60,7 +60,7 @@ describe('the canonical form', () => {
     expect(JSON.stringify(object)).toContain('"overhead":{"cpu":"2","memory":"1"}');
   });
 
-  it('omits empty lists and maps, but remembers that they were given', () => {
+  it('omits empty lists and maps, but records that they were explicitly empty', () => {
     const { object } = core(pod, { metadata: { labels: {} }, spec: { tolerations: [], volumes: null } });
     const { metadata, spec } = object as { metadata: object; spec: object };
     expect([metadata, spec]).toEqual([{}, { containers: null }]);
@@ -228,8 +228,8 @@ describe('type mismatches', () => {
   });
 });
 
-describe('strict problems', () => {
-  it('come in the order of the text', () => {
+describe('strict decoding errors', () => {
+  it('are reported in input order', () => {
     const text =
       '{"spek":1,"metadata":{"name":"a","name":"b"},"spec":{"foo":{"a":1,"a":2},"replicas":1,"template":{"spec":{"containers":[{"name":"x","y":[{}]}]}},"replicas":2}}';
     expect(strictProblems(text, deployment, true)).toEqual([

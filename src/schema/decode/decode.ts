@@ -126,7 +126,7 @@ class Context {
   }
 }
 
-/** Operations of a node, numbered so that the walk is one switch. */
+/** Decoding operations, numbered so that `decodeNode` is a single switch. */
 const OBJECT = 0;
 const LIST = 1;
 const MAP = 2;
@@ -166,7 +166,7 @@ const operations: Readonly<Record<ScalarType, number>> = {
   JSONSchemaPropsOrStringArray: UNION,
 };
 
-/** What an absent or null element of a list or map becomes. */
+/** The zero value for an absent or null element of a list or map. */
 function zeroOf(node: Node, context: Context): unknown {
   switch (node.op) {
     case OBJECT:
@@ -327,7 +327,7 @@ function absent(field: FieldPlan, context: Context): unknown {
   return value;
 }
 
-/** Whether Go's omitempty leaves a value out that is not behind a pointer. */
+/** Whether Go's omitempty omits this non-pointer value. */
 function isEmpty(op: number, value: unknown): boolean {
   switch (op) {
     case STRING:

@@ -20,17 +20,17 @@ function isCounted(type: ObjectSchema, { name, schema }: Field): boolean {
   if (schema.node !== 'map' && schema.node !== 'list') return false;
   if (labelsAndSelectors.has(`${type.name}.${name}`)) return true;
   if (schema.node !== 'map') return false;
-  // The maps of that group are a device's attributes, capacities and counters.
+  // In resource.k8s.io, maps hold a device's attributes, capacities and counters.
   return type.name.startsWith('resource/') || (schema.values.node === 'scalar' && schema.values.type === 'Quantity');
 }
 
-/** Takes a value that is not decoded yet, and so may have any shape. */
+/** Counts entries in a value that is not decoded yet, and so may have any shape. */
 type Counter = (value: unknown) => number;
 
 const sizeOf: Counter = (value) =>
   Array.isArray(value) ? value.length : isJsonObject(value) ? Object.keys(value).length : 0;
 
-/** Visits only the fields that lead to entries. Undefined if there are none. */
+/** Builds a counter that visits only fields containing such entries. Undefined if the schema has none. */
 function counterOf(schema: Schema, enclosing: Set<Schema>): Counter | undefined {
   if (schema.node === 'list') {
     const item = counterOf(schema.items, enclosing);

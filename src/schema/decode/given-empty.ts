@@ -23,7 +23,7 @@ export function asGiven(object: object | undefined, field: string): unknown {
   return value ?? (Object.isFrozen(object) ? null : (emptied.get(object)?.[field] ?? null));
 }
 
-/** A function that transfers these records to a copy of `object`; undefined if there are none. */
+/** Returns a function that copies the explicitly empty markers to a copy of `object`; undefined if there are none. */
 export function givenEmptyCopier(object: object): ((copy: object) => void) | undefined {
   const fields = emptied.get(object);
   return fields && ((copy) => void emptied.set(copy, fields));

@@ -10,7 +10,7 @@ function schemaOf(group: string, version: string, type: string): ObjectSchema {
 }
 
 describe('storedForm', () => {
-  it('puts fields in the order of their type and sorts keys of maps, wherever they were added', () => {
+  it('orders fields as in the schema and sorts map keys, at any depth', () => {
     const pod = {
       kind: 'Pod',
       apiVersion: 'v1',
@@ -27,7 +27,7 @@ describe('storedForm', () => {
     );
   });
 
-  it('turns empty always-written lists into null', () => {
+  it('turns empty lists without omitempty into null', () => {
     const range = { metadata: { name: 'l' }, spec: { limits: [] } };
     expect(storedForm(schemaOf('', 'v1', 'LimitRange'), range).spec.limits).toBe(null);
   });

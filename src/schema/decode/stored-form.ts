@@ -38,13 +38,13 @@ function untyped(value: unknown): unknown {
 interface Member {
   readonly rank: number;
   readonly always: boolean;
-  /** Undefined for values that have one form only. */
+  /** Converts a value to stored form. Undefined if its type needs no conversion. */
   readonly form: ((value: unknown, stored?: unknown) => unknown) | undefined;
 }
 
 interface Shape {
   readonly members: ReadonlyMap<string, Member>;
-  /** By rank. */
+  /** Field names in output order. */
   readonly names: readonly string[];
   readonly newObject: () => JsonObject;
 }

@@ -69,7 +69,7 @@ export function mayHaveDuplicates(text: string, parsed: unknown): boolean {
   return countNames(parsed, 0) !== countColons(text);
 }
 
-/** Counts the members of a parsed value. A text with more had duplicates. */
+/** Counts the object members of a parsed value. If the text has more, it has duplicate keys. */
 function countNames(value: unknown, depth: number): number {
   if (typeof value !== 'object' || value === null || depth > MAX_DEPTH) return 0;
   let count = 0;

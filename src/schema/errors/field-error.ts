@@ -92,10 +92,10 @@ export const MAX_ERRORS = 500;
 /** Truncated values are expensive to render, so they count more towards the limit. */
 const TRUNCATED_WEIGHT = 4;
 
-/** Caches how much of a list is already weighed, since `isFull` is called once per item of a client's list. */
+/** Caches the weight of each list's prefix, since `isFull` is called once per item of a client's list. */
 const weighed = new WeakMap<readonly FieldError[], { count: number; weight: number }>();
 
-/** Whether validation may stop, because the last error is one too many to report. The list must only grow. */
+/** Whether the errors exceed the reporting limit, so that validation may stop. The list must only grow. */
 export function isFull(errors: readonly FieldError[]): boolean {
   if (errors.length < 2) return false;
   if (errors.length > MAX_ERRORS) return true;
@@ -107,7 +107,7 @@ export function isFull(errors: readonly FieldError[]): boolean {
   return known.weight > MAX_MESSAGE / 2;
 }
 
-/** The errors that a response has room for. */
+/** The errors that fit within the limits of one response. */
 export function reported(errors: readonly FieldError[]): readonly FieldError[] {
   const kept: FieldError[] = [];
   for (const error of errors) {
@@ -136,7 +136,7 @@ export const asJson = (text: string): object => ({ toJSON: () => text });
 export const fieldErrors = {
   notFound: (path: Path, value: unknown) => make('FieldValueNotFound', path, value, ''),
   required: (path: Path, detail = '') => make('FieldValueRequired', path, omitValue, detail),
-  /** Without the value, which would be long. */
+  /** An error that omits the invalid value, for values that would be long. */
   bare: (type: FieldErrorType, path: Path, detail = '') => make(type, path, omitValue, detail),
   duplicate: (path: Path, value: unknown) => make('FieldValueDuplicate', path, value, ''),
   invalid: (path: Path, value: unknown, detail: string) => make('FieldValueInvalid', path, value, detail),

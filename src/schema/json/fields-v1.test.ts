@@ -52,7 +52,7 @@ test('sets parsed from text behave like their original trees', () => {
   );
 });
 
-test('a lazy value is indistinguishable from the parsed text', () => {
+test('a lazily parsed value behaves like the result of JSON.parse', () => {
   fc.assert(
     fc.property(set, (a) => {
       const lazy = a.toFieldsV1();
@@ -67,7 +67,7 @@ test('a lazy value is indistinguishable from the parsed text', () => {
   );
 });
 
-test('a restored value is trusted only if all values of its object were', () => {
+test('a restored value skips schema reconciliation only if all entries of its object did', () => {
   const shape = {};
   const parsed = { 'f:restored': {} };
   const trusted = restoredFields(JSON.stringify(parsed), shape);
@@ -83,7 +83,7 @@ test('comparing and encoding do not parse a lazy value', () => {
   expect(sourceOf(a)?.parsed).toBeUndefined();
 });
 
-test("a client's text is accepted only if JSON.parse reads the same", () => {
+test("accepts a client's text only if the result matches JSON.parse", () => {
   const damage = fc.constantFrom('', '{', '}', '"', ',', ':', '\\', '\\u12', ' ', '1', '\n', '[]');
   fc.assert(
     fc.property(set, fc.nat(), fc.nat(2), damage, ({ text }, position, removed, inserted) => {
@@ -120,7 +120,7 @@ function plainSet(shape: Shape, value: unknown): FieldSet {
 }
 
 test.each(['core/v1.PodSpec', 'core/v1.ServiceSpec', 'core/v1.NodeStatus'])(
-  'the text written straight from a %s is that of its tree',
+  'the FieldsV1 text generated directly from a %s matches its field set tree',
   (type) => {
     const schema = model.type(type);
     fc.assert(

@@ -13,7 +13,7 @@ export interface FieldsSource {
   readonly text: string;
   /** The text is exactly what FieldSet writes. */
   readonly canonical: boolean;
-  /** For a canonical text: the shape that the set is known to fit. See `reconcileWithSchema`. */
+  /** For a canonical text: the shape that the set was last reconciled with. See `reconcileWithSchema`. */
   fits: object | undefined;
   parsed: JsonObject | undefined;
 }
@@ -81,13 +81,13 @@ export function canonicalFields(text: string, keys: readonly string[]): JsonObje
   return value;
 }
 
-/** The shape that all these values fit, if they are canonical and there is one. */
+/** The shape that all these values were reconciled with; undefined unless they are canonical and share one. */
 export function commonFit(values: readonly unknown[]): object | undefined {
   const [first, ...rest] = values.map((value) => (isJsonObject(value) ? sourceOf(value)?.fits : undefined));
   return rest.every((fits) => fits === first) ? first : undefined;
 }
 
-/** The value for the text of one whose `commonFit` was `fits`. */
+/** Rebuilds a lazy value from stored text, already marked as reconciled with `fits` (from `commonFit`). */
 export function restoredFields(text: string, fits: object): JsonObject {
   const restored = canonicalFields(text, splitFields(text, Number.POSITIVE_INFINITY)?.keys ?? []);
   const source = sourceOf(restored);
@@ -97,7 +97,7 @@ export function restoredFields(text: string, fits: object): JsonObject {
 
 const MAX_LAZY_KEYS = 32;
 
-/** The value of a client's text; undefined unless that is compact JSON made of objects only. */
+/** Wraps a client's FieldsV1 text; undefined unless it is compact JSON that contains only objects. */
 export function fieldsOfText(text: string): JsonObject | undefined {
   const known = shared(text);
   if (known) return known;
@@ -141,7 +141,7 @@ function stringEnd(text: string, at: number): number {
 
 const MAX_LAZY_DEPTH = 100;
 
-/** The top-level keys of such a text, and the text of each value. Undefined if the syntax is anything else. */
+/** Splits compact FieldsV1 text into its top-level keys and the text of each value. Undefined for any other syntax. */
 export function splitFields(
   text: string,
   maxDepth = MAX_LAZY_DEPTH,

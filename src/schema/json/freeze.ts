@@ -3,6 +3,6 @@ export function deepFreeze<T>(value: T): T {
   if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return value;
   if (Array.isArray(value)) for (let i = 0; i < value.length; i++) deepFreeze(value[i]);
   else for (const key in value) if (typeof value[key] === 'object') deepFreeze(value[key]);
-  // Last, since V8 reads frozen arrays slowly.
+  // Freeze after visiting the children, since V8 reads frozen arrays slowly.
   return Object.freeze(value);
 }

@@ -17,7 +17,7 @@ test('every int64 survives JSON and YAML, at any offset', () => {
   fc.assert(property, { seed: 1, numRuns: 1000 });
 });
 
-test('distinguishes neighbours that round to the same number', () => {
+test('distinguishes adjacent integers that round to the same double', () => {
   const [low, high] = [int64(2n ** 62n + 1n), int64(2n ** 62n + 2n)];
   expect([deepEqual(low, high), deepEqual(low, {}), deepEqual(low, `${low}`)]).toEqual([false, false, false]);
   expect(maxInt64(low, high)).toBe(high);

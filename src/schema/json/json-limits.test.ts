@@ -33,7 +33,7 @@ describe('limits on values', () => {
     ['few values below that', nested(100, zeros(10_000)), undefined],
     ['many values below that', nested(100, zeros(10_001)), excesses.depth],
     ['punctuation in a string', ['\\",{[:'.repeat(MAX_VALUES)], undefined],
-  ])('text and value agree on %s', (_, value, excess) => {
+  ])('the check of the text and the check of the parsed value agree on %s', (_, value, excess) => {
     expect(new ValueCounter().add(value).excess).toBe(excess);
     expect(excessOfText(JSON.stringify(value))).toBe(excess);
   });
@@ -42,7 +42,7 @@ describe('limits on values', () => {
     expect(excessOfText(`[${'[ ], '.repeat(MAX_VALUES - 2)}[ ]]`)).toBeUndefined();
   });
 
-  test('managedFields in a text have their own limit, which ends with them', () => {
+  test('managedFields have a separate limit, which does not apply to the fields after them', () => {
     const text = (managed: number, after: number) =>
       JSON.stringify({ metadata: { managedFields: zeros(managed), finalizers: zeros(after) } });
     expect(excessOfText(text(2 * MAX_VALUES, MAX_VALUES - 10))).toBeUndefined();
@@ -50,7 +50,7 @@ describe('limits on values', () => {
     expect(excessOfText(text(1, MAX_VALUES))).toBe(excesses.values);
   });
 
-  test('counting stops early in a value whose parts are shared', () => {
+  test('counting stops at the limit for a value with many shared references', () => {
     let value: unknown = zeros(10);
     for (let i = 0; i < 20; i++) value = new Array(10).fill(value);
     expect(new ValueCounter().add(value).excess).toBe(excesses.values);

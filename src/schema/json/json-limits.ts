@@ -15,7 +15,7 @@ export const MAX_KEYS = 50_000;
 /** Values nested deeper have a lower limit, because paths and indentation cost in proportion to depth. */
 const DEEP = 100;
 const MAX_DEEP_VALUES = 10_000;
-/** Each is an interned object, which costs as much as ten other values. */
+/** Each LargeInt is an interned object, which costs as much as ten other values. */
 const MAX_LARGE_INTS = 10_000;
 
 /** No text of this length or less can exceed a limit. */
@@ -63,7 +63,7 @@ function excessOfText(text: string): string | undefined {
       if (open.push(keys) > MAX_DEEP_VALUES) return undefined;
       keys = 0;
     } else if (closes) keys = open.pop() ?? 0;
-    // A field set has a key for the map itself.
+    // In managedFields, allow one more key: the "." that stands for the map itself.
     else if (code === 0x3a && ++keys > MAX_KEYS + Number(inManagedFields)) return excesses.keys;
     else if (code === 0x22) {
       if (open.length === 2 && text.startsWith(MANAGED_FIELDS, i)) inManagedFields = true;
@@ -92,7 +92,7 @@ export class ValueCounter {
     this.#maxLargeInts = Math.max(MAX_LARGE_INTS, allowance);
   }
 
-  /** Adds what is inside `value`, which lies at `depth`, except in `skipped`. */
+  /** Counts the descendants of `value`, which is at `depth`. Does not descend into `skipped`. */
   add(value: unknown, depth = 0, skipped?: unknown): this {
     if (!isJsonContainer(value)) {
       if (value instanceof LargeInt && ++this.#largeInts > this.#maxLargeInts) this.excess ??= excesses.largeInts;

@@ -32,7 +32,7 @@ const { value: text } = fc.letrec<{ value: string }>((tie) => ({
     .map((parts) => parts.join('')),
 }));
 
-test('agrees with parsing at once, for valid texts and for texts with one edit', () => {
+test('incremental parsing agrees with parsing at once, for valid and mutated texts', () => {
   const edit = fc.tuple(fc.nat(), fc.nat(1), fc.constantFrom('', ...',:[]{}"1-\\'));
   fc.assert(
     fc.property(text, edit, fc.nat(12), (valid, [position, removed, inserted], pieceLength) => {

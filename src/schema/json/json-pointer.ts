@@ -4,7 +4,7 @@ import { getOwn, isJsonObject, type JsonObject, setOwn } from './json.ts';
 
 export class PointerError extends Error {}
 
-/** A place in an object or a list, whether or not it holds a value. The methods throw PointerError. */
+/** The target of a JSON pointer in an object or list; it may have no value yet. The methods throw PointerError. */
 export interface Slot {
   readonly key: string;
   /** How many elements an insertion or removal here moves. */
@@ -53,7 +53,7 @@ function memberSlot(object: JsonObject, key: string): Slot {
 }
 
 function elementSlot(list: unknown[], key: string): Slot {
-  /** The key as one of `count` positions. */
+  /** Parses the key as an index into `count` positions. */
   const position = (count: number, notANumber: string): number => {
     if (!/^[+-]?[0-9]{1,15}$/.test(key)) throw new PointerError(`${notANumber}: invalid syntax`);
     const index = Number(key);

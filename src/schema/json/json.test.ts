@@ -15,7 +15,7 @@ test('replaces lone surrogates', () => {
   expect(parseJson('{"a":"\\ud83d\\ude00 \\ud83dx","b":"\\\\ud83d"}')).toEqual({ a: '😀 \ufffdx', b: '\\ud83d' });
 });
 
-test('large integers stay exact beside other numbers, digits in strings, and keys that V8 confuses', () => {
+test('large integers stay exact next to other numbers, digits in strings, and escaped keys', () => {
   const earlier = parseJson('{"second":1,"a\\\\u":2}');
   const text = '{"second":[0.5,-1e3,1.0,1e999,12345678901234567890,"9007199254740993"],"a\\u003e%":-9007199254740993}';
   expect(parseJson(text)).toStrictEqual({

@@ -95,9 +95,7 @@ function mayHaveLargeInt(text: string): boolean {
   return false;
 }
 
-/**
- * Fast pre-check: nearly all texts have too few brackets in total to be deep, which takes a tenth of the time to find.
- */
+/** Pre-check, ten times faster than a scan: nearly all texts have too few brackets in total to exceed the depth. */
 const mayNestDeeper = (text: string, most: number): boolean =>
   countOf(text, '{', most) + countOf(text, '[', most) > most;
 

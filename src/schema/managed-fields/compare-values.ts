@@ -81,7 +81,7 @@ function compareObjects(shape: Shape, before: unknown, after: unknown): Comparis
   const left = isJsonObject(before) ? before : {};
   const right = isJsonObject(after) ? after : {};
   if (isBareObject(before) && isBareObject(after)) return compareLeaves(before, after);
-  // A scalar or list replaced an object, or the reverse: the value changes, and the members come or go.
+  // A scalar or list replaced an object, or the reverse: the value is modified, and its fields are added or removed.
   if (shape.kind === 'deduced' && (left !== (before ?? left) || right !== (after ?? right))) {
     const { changed, removed } = compareObjects(shape, left, right);
     return { changed: changed.asMember(), removed };

@@ -14,7 +14,7 @@ import { quote } from '../messages/quote.ts';
 
 /** Up to this many children are searched without a map. */
 const SEARCHED = 16;
-/** Below this depth, a text is parsed whole. */
+/** Beyond this depth, the text is parsed in full instead of being split level by level. */
 const SPLIT_LEVELS = 10;
 export const LEAF_TEXT = '{}';
 export const MEMBER_START = '{".":{}';
@@ -29,8 +29,8 @@ interface Children {
 const noChildren: Children = { steps: [], sets: [] };
 
 /**
- * A set has its children, its canonical JSON text, or both; each is derived from the other on demand, one level at a time.
- * A write therefore only takes apart the paths that it touches.
+ * A set is stored as children, as canonical JSON text, or both. Each is derived from the other on demand, one level at
+ * a time, so a write parses only the paths that it touches.
  */
 export class FieldSet {
   readonly member: boolean;
@@ -91,12 +91,12 @@ export class FieldSet {
     return (this.#below ?? this.#expand()).sets;
   }
 
-  /** Known to be equal without looking at children. */
+  /** A cheap equality check by identity or text. False does not mean that the sets differ. */
   #same(other: FieldSet): boolean {
     return this === other || (this.#text !== undefined && this.#text === other.#text);
   }
 
-  /** Known to be disjoint without splitting the text, as for a status update and the spec's manager. */
+  /** A cheap disjointness check that does not parse the text, as for a status update and the spec's manager. */
   #isDisjoint(other: FieldSet): boolean {
     const json = this.#below || this.member ? undefined : this.#json;
     return (
@@ -155,7 +155,7 @@ export class FieldSet {
     return FieldSet.of(this.member || other.member, steps, sets);
   }
 
-  /** In time linear in the sets' sizes, which repeated `union` is not. */
+  /** The union of many sets in linear time, which repeated `union` calls would exceed. */
   static unionOf(all: readonly FieldSet[]): FieldSet {
     const [first = FieldSet.none, second = FieldSet.none] = all;
     if (all.length <= 2) return first.union(second);
@@ -187,7 +187,7 @@ export class FieldSet {
     return FieldSet.of(this.member && other.member, steps, sets);
   }
 
-  /** Removes the other's members, but keeps what is below them. */
+  /** Removes the other set's members, but keeps their descendants. */
   difference(other: FieldSet): FieldSet {
     if (this.#same(other)) return FieldSet.none;
     if (other.empty || this.empty || this.#isDisjoint(other)) return this;
@@ -207,7 +207,7 @@ export class FieldSet {
     return changed ? FieldSet.of(this.member && !other.member, steps, sets) : this;
   }
 
-  /** Without the other's members and all that is below them. */
+  /** Removes the other set's members and their descendants (structured-merge-diff's RecursiveDifference). */
   excluding(other: FieldSet): FieldSet {
     if (this.empty) return this;
     let children: Map<string, FieldSet> | undefined;
@@ -279,7 +279,7 @@ export class FieldSet {
 
 const plainStep = /^[\w:./-]*$/;
 
-/** What precedes a child's text in its parent's. */
+/** The path element as a JSON key, with its colon. */
 export const stepKey = (step: string): string => (plainStep.test(step) ? `"${step}":` : `${JSON.stringify(step)}:`);
 
 /** The text of a node. Each of `members` is a `stepKey` and the child's text, in the order of their path elements. */

@@ -1,13 +1,13 @@
-/** A type as server-side apply sees it, and the path elements that lead to the parts of its values. */
+/** Types as server-side apply sees them (atomic, granular or associative), and their path elements. */
 import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import { getOwn, isJsonObject, type JsonObject, setOwn } from '../json/json.ts';
 import type { Field, ObjectSchema, ScalarType, Schema } from '../model.ts';
 import { nameStep, stepKey, valueStep } from './field-set.ts';
 
-/** How a value is owned: as one leaf, or part by part. */
+/** How a value is owned: atomically as one leaf, or granularly. */
 export type Shape =
   | { readonly kind: 'leaf' }
-  /** No schema: objects part by part, everything else a leaf. */
+  /** No schema: objects are granular, and all other values atomic. */
   | { readonly kind: 'deduced' }
   | StructShape
   | { readonly kind: 'map'; readonly values: Shape }
@@ -18,11 +18,11 @@ export interface StructShape {
   readonly kind: 'struct';
   readonly schema: ObjectSchema;
   readonly members: Map<string, Member>;
-  /** By `memberMask`. */
+  /** Cached field set templates, by `memberMask`. */
   readonly templates: Map<number, Template>;
 }
 
-/** The text of the field set of a struct with certain fields, with a gap for each field that is not a leaf. */
+/** The FieldsV1 text of a struct with a given combination of fields, with a placeholder for each non-leaf field. */
 export interface Template {
   readonly start: string;
   readonly gaps: readonly { readonly name: string; readonly shape: Shape; readonly after: string }[];
@@ -53,7 +53,7 @@ export interface Step {
 
 /** Maximum number of cached path elements per list. */
 const MAX_STEPS = 2000;
-/** Masks stay small integers. */
+/** Limits a mask to V8's small integer range. */
 const MASK_BITS = 30;
 
 export const leaf: Shape = { kind: 'leaf' };
@@ -132,7 +132,7 @@ function newMember(name: string, shape: Shape, bit = 0): Member {
   return { text, key: stepKey(text), shape, bit };
 }
 
-/** Identifies which fields a value has. 0 if it has none, or one without a bit. */
+/** A bit mask of the fields that a value has. 0 if it has none, or has a field with no assigned bit. */
 export function memberMask(shape: StructShape, value: JsonObject): number {
   let mask = 0;
   for (const name in value) {
@@ -150,7 +150,7 @@ export const anyMember = (shape: Shape, name: string): Member =>
 
 export const isNamed = (shape: Shape, name: string) => shape.kind === 'struct' && shape.schema.fields.has(name);
 
-/** A list whose elements are owned one by one. */
+/** An associative list or a set, whose elements are owned individually. */
 export type ListShape = Shape & { readonly kind: 'set' | 'keyed' };
 
 export const isList = (shape: Shape): shape is ListShape => shape.kind === 'set' || shape.kind === 'keyed';

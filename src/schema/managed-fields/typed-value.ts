@@ -103,8 +103,8 @@ export function mergeValues(shape: Shape, live: unknown, config: unknown): unkno
 }
 
 /**
- * The configuration's elements keep its order, and the others their place relative to the shared ones. A configuration
- * element replaces all live elements at its path element.
+ * Merges associative lists. Applied elements keep the configuration's order, and the other live elements keep their
+ * position relative to those in both lists. An applied element replaces all live elements with its key.
  */
 function mergeLists(shape: ListShape, live: readonly unknown[], config: readonly unknown[]): readonly unknown[] {
   const mine = live.map((item) => stepIn(shape, item));

@@ -24,7 +24,7 @@ test("a struct's cached template is filled with each value's own lists and maps"
   }
 });
 
-test('elements with the same key are one leaf', () => {
+test('list elements with duplicate keys are owned as one leaf', () => {
   const env = ['B', 'A', 'B', 'C', 'C', 'C'].map((name) => ({ name }));
   expect(fieldsOf({ env })).toEqual({
     '.': {},

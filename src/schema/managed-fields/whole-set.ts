@@ -13,10 +13,10 @@ import {
   type Template,
 } from './shape.ts';
 
-/** Per struct. Pods mostly use a few combinations of fields; others take the general path. */
+/** Maximum cached templates per struct. Pods mostly use a few combinations of fields; others take the slow path. */
 const MAX_TEMPLATES = 64;
 
-/** `member`: whether the value's own path is in the set. */
+/** The field set of a value and all its descendants. `member` includes the value's own path. */
 export const wholeSet = (shape: Shape, value: unknown, member = true): FieldSet =>
   FieldSet.ofText(member ? wholeText(shape, value) : partsText(shape, value, false));
 

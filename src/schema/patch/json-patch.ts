@@ -13,10 +13,10 @@ import { goJsonKind, PatchError } from './patch-error.ts';
 const MAX_OPERATIONS = 10_000;
 /** Limit on the JSON bytes that all copies add, so that a short patch cannot build a huge object. */
 const MAX_COPIED = 3 * 1024 * 1024;
-/** Enough to empty a list of 10,000 elements from its front. */
+/** Limit on the list elements that a patch shifts: enough to remove 10,000 elements from the front, one by one. */
 const MAX_SHIFTED = 50_000_000;
 
-/** The value being patched, and what the operations so far have cost. */
+/** The value being patched, and the cost counters for the limits above. */
 interface Document {
   root: unknown;
   copied: number;
@@ -94,7 +94,7 @@ function checkOperations(operations: unknown, lenient: boolean): asserts operati
 
 const refuse = (message: string) => new PatchError('unprocessable', message);
 
-/** Every operation takes a value from somewhere, puts one somewhere, or both (RFC 6902, section 4). */
+/** Every operation reads a value, writes one, or both (RFC 6902, section 4). */
 interface Semantics {
   /** How the value is read at `from`. Without this, it is the operation's `value`. */
   readonly source?: 'get' | 'remove';

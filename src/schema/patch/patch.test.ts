@@ -193,7 +193,7 @@ describe('strategic merge patch', () => {
     });
   });
 
-  it('orders lists', () => {
+  it('orders lists by $setElementOrder', () => {
     const order = ['c', 'a'].map((name) => ({ name }));
     expect(names(applyStrategicMerge(podSpec, spec, { '$setElementOrder/containers': order }))).toEqual([
       'b',
@@ -204,7 +204,7 @@ describe('strategic merge patch', () => {
     expect(names(applyStrategicMerge(podSpec, spec, patch))).toEqual(['n', 'a', 'b', 'c']);
   });
 
-  it('edits lists of scalars', () => {
+  it('merges lists of scalars and deletes from them', () => {
     const original = { finalizers: ['a', 'b', 'c'] };
     expect(applyStrategicMerge(meta, original, { finalizers: ['d', 'a'] })).toEqual({
       finalizers: ['d', 'a', 'b', 'c'],
@@ -220,7 +220,7 @@ describe('strategic merge patch', () => {
     expect(applyStrategicMerge(meta, original, both)).toEqual({ finalizers: ['c', 'x', 'a'] });
   });
 
-  it('retains keys', () => {
+  it('$retainKeys drops the other fields', () => {
     const original = { strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1 } } };
     const patch = { strategy: { $retainKeys: ['type'], type: 'Recreate' } };
     expect(applyStrategicMerge(deployment, original, patch)).toEqual({ strategy: { type: 'Recreate' } });

@@ -22,7 +22,7 @@ export interface FieldEdit {
 }
 
 export interface ObjectEdit {
-  /** The only fields of the original that survive. */
+  /** From `$retainKeys`: the only fields of the original that are kept. */
   readonly retain: ReadonlySet<unknown> | undefined;
   readonly fields: ReadonlyMap<string, FieldEdit>;
 }
@@ -61,7 +61,7 @@ export function actionOf(patch: JsonObject, inList: boolean): 'replace' | 'delet
   );
 }
 
-/** Whether a patch's key is consumed by merging, together with the list that it orders. */
+/** Whether merging consumes this key of a patch: a directive, or a list that has a `$setElementOrder`. */
 export const isConsumed = (patch: JsonObject, key: string): boolean =>
   key === ACTION || key === RETAIN_KEYS || key.startsWith(SET_ORDER) || Object.hasOwn(patch, `${SET_ORDER}/${key}`);
 

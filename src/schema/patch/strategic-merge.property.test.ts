@@ -157,7 +157,7 @@ describe('strategic merge patches', () => {
     );
   });
 
-  test('order named elements as given and keep every element once', () => {
+  test('follow $setElementOrder and keep every element once', () => {
     fc.assert(
       fc.property(containers, shuffled(fc.uniqueArray(word)), (list, [, order]) => {
         const patch = { '$setElementOrder/containers': order.map((name) => ({ name })) };

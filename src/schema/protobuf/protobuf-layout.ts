@@ -41,7 +41,7 @@ export interface WireField {
   readonly inline: boolean;
   /** Written with its zero value when it is absent. */
   readonly writesZero: boolean;
-  /** A zero value that was read is kept. */
+  /** A zero value is kept when decoding, instead of being omitted. */
   readonly keepsZero: boolean;
 }
 

@@ -36,7 +36,7 @@ function shortString(buffer: Buffer, start: number, end: number): string {
   return text;
 }
 
-/** Writes from the end of a growing buffer to its beginning: what is written last comes first. */
+/** Writes backwards from the end of a growing buffer, so fields must be written in reverse order. */
 export class ProtoWriter {
   #buffer: Buffer;
   #start: number;
@@ -114,7 +114,7 @@ export class ProtoWriter {
   string(tag: number, value: string): void {
     const end = this.length;
     if (value.length > SHORT_STRING || !this.#ascii(value)) {
-      // Writing in front and moving the bytes is cheaper than measuring the string first, unless it is long.
+      // Reserving the maximum size and moving the bytes is cheaper than measuring the string first, unless it is long.
       const room = value.length < LONG_STRING ? value.length * 3 : Buffer.byteLength(value);
       this.#reserve(room);
       const at = this.#start - room;
@@ -147,7 +147,7 @@ export class ProtoWriter {
     this.#key(tag, 2);
   }
 
-  /** Wraps everything written since the length was `end` as a message. */
+  /** Adds a tag and length prefix to everything written since `length` was `end`. */
   message(tag: number, end: number): void {
     this.#uint(this.length - end);
     this.#key(tag, 2);
@@ -157,7 +157,7 @@ export class ProtoWriter {
     return this.#buffer.subarray(this.#start);
   }
 
-  /** Starts over in the same memory, which overwrites what `finish` returned. */
+  /** Empties the writer and reuses its buffer, which invalidates the result of `finish`. */
   reset(): void {
     this.#start = this.#buffer.length;
   }

@@ -163,7 +163,7 @@ function writeUnion(type: WireType, value: unknown, writer: ProtoWriter, depth: 
 
 const surrogate = /[\ud800-\udfff]/;
 
-/** Keys by their UTF-8 bytes, which is the order of UTF-16 units unless there are surrogates. */
+/** Sorts keys by their UTF-8 bytes, which equals JavaScript's order unless there are surrogates. */
 function sortedKeys(map: JsonObject): string[] {
   const keys = Object.keys(map);
   if (keys.length < 2) return keys;

@@ -14,7 +14,7 @@ import { writeMessage } from './protobuf-write.ts';
 
 export { ProtobufError } from './protobuf-wire.ts';
 
-/** What a protobuf body begins with. */
+/** The magic prefix of a protobuf body. */
 const MAGIC = Buffer.from('k8s\0', 'latin1');
 
 export interface ProtoEnvelope {
@@ -40,7 +40,7 @@ export function encoded(write: (writer: ProtoWriter) => void): Buffer {
   scratch = undefined;
   write(writer);
   const view = writer.finish();
-  // Not from Node's pool: a result that is cached would keep its neighbours alive.
+  // Avoid Node's buffer pool: a cached result would keep the whole pooled slab alive.
   const bytes = Buffer.allocUnsafeSlow(view.length);
   bytes.set(view);
   writer.reset();
@@ -67,7 +67,7 @@ export function writeProtoEnvelope(gvk: TypeMeta, writer: ProtoWriter, write: ()
   writer.raw(MAGIC);
 }
 
-/** The object's message alone. */
+/** Encodes the object without the envelope. */
 export const encodeProtoMessage = (schema: ObjectSchema, object: object): Buffer =>
   encoded((writer) => writeProtoMessage(schema, object, writer));
 
@@ -75,7 +75,7 @@ export const encodeProtoMessage = (schema: ObjectSchema, object: object): Buffer
 export const encodeProtoEnvelope = (gvk: TypeMeta, message: Buffer): Buffer =>
   encoded((writer) => writeProtoEnvelope(gvk, writer, () => writer.raw(message)));
 
-/** Opens the envelope, whose kind selects the schema for `raw`. Throws ProtobufError. */
+/** Decodes the envelope (runtime.Unknown), whose kind selects the schema for `raw`. Throws ProtobufError. */
 export function openProto(bytes: Buffer): ProtoEnvelope {
   if (bytes.length === 0) throw new ProtobufError('empty data');
   if (!isProto(bytes))

@@ -70,7 +70,7 @@ describe('values', () => {
     expect(quantityNumber('250m')).toBe(0.25);
   });
 
-  it('keeps the format of the first summand', () => {
+  it('a sum has the format of its first operand', () => {
     expect(formatQuantity(addQuantities('1Gi', '1024M'))).toBe('2048576Ki');
     expect(formatQuantity(addQuantities('1Gi', '1Gi'))).toBe('2Gi');
     expect(formatQuantity(addQuantities('0', '1Gi'))).toBe('1Gi');
@@ -84,7 +84,7 @@ const texts = fc
   .map(([sign, whole, fraction, unit]) => `${sign}${whole}${fraction === null ? '' : `.${fraction}`}${unit}`);
 
 describe('for any quantity', () => {
-  it('the canonical form has the same value, and is stable once its format is', () => {
+  it('the canonical form keeps the value, and is stable after at most two passes', () => {
     fc.assert(
       fc.property(texts, (text) => {
         const canonical = canonicalQuantity(text);

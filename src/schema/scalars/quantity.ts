@@ -40,7 +40,7 @@ const binarySuffixes = ['', 'Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei'] as const;
 const decimalByExponent = new Map([...decimalSuffixes].map(([suffix, exponent]) => [exponent, suffix]));
 
 const MAX_INT64 = 2n ** 63n - 1n;
-/** No finer than a billionth. */
+/** The smallest scale: values are rounded up to multiples of 10^-9. */
 const FINEST = -9;
 /** Longer texts are not realistic, and would only cost time. */
 const MAX_LENGTH = 512;
@@ -171,7 +171,7 @@ export function canonicalQuantity(text: string): string {
   if (result === undefined) {
     const parsed = parseQuantity(text);
     result = keptAsWritten(text) ? text : formatQuantity(parsed);
-    // Trailing zeros can move the exponent out of range, and what is stored must parse.
+    // Throws if stripping trailing zeros moved the exponent out of range, since a stored value must parse.
     parseQuantity(result);
     if (canonical.size >= CANONICAL_LIMIT) canonical.clear();
     if (text.length <= 64) canonical.set(text, result);

@@ -29,7 +29,7 @@ describe('times', () => {
     );
   });
 
-  test('in other zones denote the same instants', () => {
+  test('parse to the same instant in any time zone', () => {
     const zone = fc.tuple(fc.constantFrom('+', '-'), fc.nat({ max: 23 }), fc.nat({ max: 59 }));
     const later = fc.integer({ min: -2_000_000_000, max: 4_000_000_000 });
     fc.assert(

@@ -71,7 +71,7 @@ describe('Duration', () => {
 });
 
 describe('IntOrString', () => {
-  it('takes percentages of a total', () => {
+  it('scales a percentage by the total', () => {
     expect(scaledValue('25%', 10, true)).toBe(3);
     expect(scaledValue('25%', 10, false)).toBe(2);
     expect(scaledValue(4, 10, true)).toBe(4);

@@ -12,7 +12,7 @@ export interface YamlDocument {
   readonly line: number;
 }
 
-/** Cuts a stream at its markers, because the parser reads one document. */
+/** Splits a YAML stream at its document markers, because the parser reads only one document. */
 export function splitDocuments(stream: string): YamlDocument[] {
   let next = 1;
   return stream
@@ -27,17 +27,17 @@ export function splitDocuments(stream: string): YamlDocument[] {
     });
 }
 
-/** Null if the document is empty. A YamlError names the line in the stream, and duplicate keys are one. */
+/** Null if the document is empty. Throws YamlError, with the line number in the stream; duplicate keys are an error. */
 export function parseDocument({ text, line }: YamlDocument): unknown {
   try {
     return parseStrictly(text);
   } catch {
-    // Padding makes the parser count lines as the stream does. For every document, it would take quadratic time.
+    // Reparse with leading newlines, so that the error has the line in the stream. Always padding would be quadratic.
     return parseStrictly('\n'.repeat(line - 1) + text);
   }
 }
 
-/** An error of `parseDocument` as a line and a cause. One that names no line gets the document's first. */
+/** Splits an error of `parseDocument` into line and cause. The line defaults to the document's first. */
 export function locateError({ message }: YamlError, document: YamlDocument): { line: number; message: string } {
   const [, line = document.line, cause = message] = /^line (\d+): (.*)/s.exec(message) ?? [];
   return { line: Number(line), message: cause };
@@ -49,7 +49,7 @@ function parseStrictly(text: string): unknown {
   return value;
 }
 
-/** The line in the stream of a field such as "spec.ports[0].name", or of the nearest field above it that is there. */
+/** The line in the stream of a field such as "spec.ports[0].name", or of its nearest existing ancestor. */
 export function lineInStream({ text, line }: YamlDocument, field: string): number | undefined {
   for (let i = 0, path = field; i <= MAX_ANCESTORS && path !== ''; i++) {
     const found = lineOfField(text, path);

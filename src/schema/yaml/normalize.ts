@@ -25,7 +25,7 @@ export function normalizeSyntax(text: string): string {
 class Normalizer {
   readonly #text: string;
   #at = 0;
-  /** One more than the column of the latest key or list dash: what the lines of its value need. */
+  /** The indentation that continuation lines need: one more than the column of the latest key or list dash. */
   #indent = 0;
   #expectsValue = false;
   #padding = 0;

@@ -15,7 +15,7 @@ export function scalarText(source: string, event: ScalarEvent): string {
     return raw.endsWith('\n') ? decode(raw) : decode(raw, CHOMPING_MODE.STRIP);
   }
   if (style === SCALAR_STYLE.DOUBLE_QUOTED) {
-    // Empty lines after an escaped line break count.
+    // Empty lines after an escaped line break are kept as newlines.
     raw = raw.replace(/\\(?:\n([ \t\n]*)|.)/g, (sequence, blank?: string) =>
       blank === undefined ? sequence : `\\\n${'\\n'.repeat(blank.split('\n').length - 1)}`,
     );
