@@ -298,7 +298,7 @@ interface Problem {
   readonly message: string;
 }
 
-/** Heartbeats are most of a node's updates. */
+/** Whether an update can be ignored, as heartbeats can. */
 function isIrrelevantUpdate(a: Node, b: Node): boolean {
   return (
     isNodeReady(a) === isNodeReady(b) &&

@@ -4,7 +4,7 @@ import { timeToMs } from '../../schema/scalars/time.ts';
 
 /** More missed runs than this are reported as a warning. */
 const MAX_MISSED_RUNS = 100;
-/** Tolerates slightly different clocks. */
+/** Added to the requeue delay to tolerate clock skew. */
 const DELTA_MS = 100;
 
 export interface DueRun {
@@ -43,7 +43,7 @@ function* runsBetween(schedule: Schedule, after: number, until: number): Generat
 
 /**
  * Finds the last run up to `now` by bisection, given the first few. Probes are multiples of the shortest gap after the
- * first run, because an "@every" schedule takes its phase from where it is asked.
+ * first run, because an "@every" schedule counts from the time that it is evaluated at.
  */
 function latestRun(schedule: Schedule, [origin = 0, ...later]: readonly number[], now: number): number | undefined {
   const step = Math.min(...later.map((at, i) => at - (later[i - 1] ?? origin)));

@@ -43,7 +43,7 @@ const certificateOf = (node: string, by = ca, expiresIn = 1000) =>
   by.issue({ commonName: `system:node:${node}`, notAfter: cluster.clock.now() + expiresIn });
 const ownKey: Proof = (request) => rejoinProof(certificateOf('pi'), request);
 
-describe('a machine that joins', () => {
+describe('the bootstrap CSR of a joining machine', () => {
   const decision = async (name: string) => (await cluster.get(certificatesigningrequests, name)).status.conditions?.[0];
   const lease = () => cluster.client.resource(leases);
   /** The node's clock is a day behind. */
@@ -60,7 +60,7 @@ describe('a machine that joins', () => {
     await cluster.quiet();
   };
 
-  test('is denied the name of a running node, also with its key and after a restart of the server', async () => {
+  test("is denied for a running node's name, even with that node's key and after a server restart", async () => {
     await register();
     await cluster.restart();
     await join('twin', 'pi', ownKey);
@@ -77,7 +77,7 @@ describe('a machine that joins', () => {
     expect((await cluster.events()).join()).toContain('NodeNameInUse');
   });
 
-  test('gets the name of a deleted Node at once', async () => {
+  test('is approved at once for the name of a deleted Node', async () => {
     await join('first');
     await register();
     await heartbeat();
@@ -87,7 +87,7 @@ describe('a machine that joins', () => {
     expect(await decision('second')).toMatchObject({ type: 'Approved' });
   });
 
-  test('gets the name of a Node that an administrator created for it', async () => {
+  test('is approved for a Node that an administrator created in advance', async () => {
     await cluster.node('pi');
     await join('first');
     expect(await decision('first')).toMatchObject({ type: 'Approved' });
@@ -100,7 +100,7 @@ describe('a machine that joins', () => {
     ['the certificate without its key', (request) => rejoinProof({ ...certificateOf('pi'), key: ca.key }, request)],
     ['the proof of another request', () => ownKey(requestOf('pi'))],
     ["a former holder's key", (request) => rejoinProof(certificateOf('pi', ca, -3_600_000), request)],
-  ])('is denied the name of a stopped node with %s', async (_, proof) => {
+  ])("is denied for a stopped node's name with %s", async (_, proof) => {
     await register();
     await cluster.advance(60_000);
     await join('thief', 'pi', proof);
@@ -111,13 +111,13 @@ describe('a machine that joins', () => {
     });
   });
 
-  test('is denied the name of a node that has lost its Lease', async () => {
+  test('is denied for the name of a node whose Lease is missing', async () => {
     await cluster.create(nodes, { metadata: { name: 'pi' }, status: { nodeInfo: { kubeletVersion: 'v1.36.1' } } });
     await join('thief');
     expect(await decision('thief')).toMatchObject({ type: 'Denied' });
   });
 
-  test('gets its name back with its expired certificate, once the Lease has expired', async () => {
+  test("is approved with the node's expired certificate, once the Lease has expired", async () => {
     await register();
     const expired = certificateOf('pi');
     await heartbeat();
@@ -128,14 +128,14 @@ describe('a machine that joins', () => {
     expect(await decision('again')).toMatchObject({ type: 'Approved' });
   });
 
-  test('can repeat an interrupted join', async () => {
+  test('is approved again after an interrupted join', async () => {
     await join('first');
     await join('retry');
     await cluster.advance(21_000);
     expect(await decision('retry')).toMatchObject({ type: 'Approved' });
   });
 
-  test('loses against one that joined a moment earlier', async () => {
+  test('is denied if another machine just joined with the same name', async () => {
     await join('first');
     await join('twin');
     await register();
@@ -144,7 +144,7 @@ describe('a machine that joins', () => {
     expect([(await decision('first'))?.type, (await decision('twin'))?.type]).toEqual(['Approved', 'Denied']);
   });
 
-  test('gets nothing without the permission', async () => {
+  test('stays pending without the nodeclient permission', async () => {
     permitted = 'selfnodeclient';
     await join('first');
     expect(await decision('first')).toBeUndefined();
@@ -194,7 +194,7 @@ test.each<[string, string, boolean]>([
   },
 );
 
-test("only a node that connects from the server's host may have that host's addresses", () => {
+test("the server host's addresses are reserved, except for a node that connects from that host", () => {
   const own = ['192.0.2.1', '192.0.2.2'];
   expect(reservedHostAddresses(own, '::ffff:192.0.2.1')).toEqual([]);
   for (const origin of ['192.0.2.9', undefined]) expect(reservedHostAddresses(own, origin)).toEqual(own);

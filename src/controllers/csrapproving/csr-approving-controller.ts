@@ -54,7 +54,7 @@ const RECHECK_NAME_MS = 1000;
 const LEASE_NAMESPACE = 'kube-node-lease';
 const RENAME = "To join under another name, pass --node-name NAME (for Kubernetes' kubelet, --hostname-override).";
 
-/** Whether a CSR's author may create that subresource of certificatesigningrequests. */
+/** Whether a CSR's requester may create that subresource of certificatesigningrequests. */
 type MayHave = (object: CertificateSigningRequest, subresource: string) => Promise<boolean>;
 
 const reviewedBy =
@@ -94,7 +94,7 @@ export function startCsrApprovingController(
   const recorder = context.recorder.as('certificatesigningrequest-approving-controller');
   const liveness = new NodeLiveness();
 
-  /** Resolves to whether the request is decided. */
+  /** Resolves to whether the CSR was approved or denied. */
   async function decideJoin(object: CertificateSigningRequest, nodeName: string, approval: string): Promise<boolean> {
     const node = allNodes.store.get('', nodeName);
     const deny = async (taken: Node, message: string) => {
@@ -103,7 +103,7 @@ export function startCsrApprovingController(
       recorder.event(taken, 'Warning', NODE_NAME_IN_USE, text);
       return true;
     };
-    // A Node that an administrator created in advance has neither.
+    // A Node that an administrator created in advance has neither a kubelet version nor a Lease.
     const hasRun = node?.status.nodeInfo?.kubeletVersion || nodeLeases.store.get(LEASE_NAMESPACE, nodeName);
     if (node && hasRun && !hasRejoinProof(object, node, context.signing?.trusted?.() ?? '')) {
       const replace = `If this machine replaces that node, run "kubectl delete node ${nodeName}" and join again.`;

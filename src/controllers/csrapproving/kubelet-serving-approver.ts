@@ -60,7 +60,7 @@ export function startKubeletServingApprover(context: ControllerContext): Control
       const reserved = signing.reservedNames?.(request.subject.commonName.slice(nodeUserPrefix.length)) ?? [];
       if (requestsOnlyOwnNames(object, request, known.store.list(), reserved, ranges))
         return approve(client, object, message);
-      // What is reserved depends on the node's tunnel, which may open after the request.
+      // Recheck later: the reserved addresses depend on the node's tunnel, which may open after the CSR is created.
       const age = context.clock.now() - Date.parse(object.metadata.creationTimestamp);
       if (age < RECHECK_FOR_MS) queue.addAfter(name, Math.max(age, 1000));
     },

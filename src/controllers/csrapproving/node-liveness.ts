@@ -2,7 +2,7 @@ import type { Node } from '../../api/core/v1.gen.ts';
 
 /** A node that has not renewed its Lease for this long is down. The kubelet's default Lease duration. */
 const SILENCE_MS = 40_000;
-/** How long an approved machine has to register before another may have its name. */
+/** How long a name stays reserved for an approved machine that has not registered yet. */
 const REGISTRATION_MS = 20_000;
 /** Covers the rounding of creationTimestamp, and the last heartbeat of a machine that has just been reset. */
 const SLACK_MS = 2000;
@@ -29,7 +29,9 @@ export class NodeLiveness {
     this.#approvals.delete(name);
   }
 
-  /** Only a heartbeat after the request proves that another machine has the name: a recent one may be the requester's own. */
+  /**
+   * Only a heartbeat after the CSR proves that another machine uses the name; an earlier one may be the requester's.
+   */
   stateOf(name: string, node: Node | undefined, requestedAt: number, now: number): NameState {
     const last = node && this.#heartbeats.get(name);
     if (last && now - last.at < SILENCE_MS) {

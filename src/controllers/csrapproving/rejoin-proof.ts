@@ -11,7 +11,7 @@ const SIGNATURE_ANNOTATION = 'skiff.dev/previous-key-signature';
 
 const signedText = (request: string) => Buffer.from(`skiff node rejoin\n${request}`);
 
-/** The annotations for a CSR with this `spec.request`. They are of no use with any other key. */
+/** The proof annotations for a CSR. The signature covers `spec.request`, so they cannot be reused for another key. */
 export const rejoinProof = (previous: KeyPair, request: string): Record<string, string> => ({
   [CERTIFICATE_ANNOTATION]: previous.cert,
   [SIGNATURE_ANNOTATION]: sign('sha256', signedText(request), previous.key).toString('base64'),
@@ -26,7 +26,7 @@ export function hasRejoinProof({ metadata, spec }: CertificateSigningRequest, no
     return (
       authorities.some((ca) => previous.verify(new X509Certificate(ca).publicKey)) &&
       previous.subject.split('\n').includes(`CN=${nodeUserPrefix}${node.metadata.name}`) &&
-      // One that expired before the Node existed belongs to a former holder of the name.
+      // A certificate that expired before the Node was created belongs to an earlier node with the same name.
       previous.validToDate.getTime() >= Date.parse(node.metadata.creationTimestamp) &&
       verify('sha256', signedText(spec.request), previous.publicKey, Buffer.from(signature, 'base64'))
     );

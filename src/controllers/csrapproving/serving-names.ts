@@ -5,11 +5,9 @@ import type { CertificateRequest } from '../../utils/x509/x509.ts';
 import { nodesGroup, nodeUserPrefix } from '../csrsigning/requests.ts';
 
 /**
- * Whether a node asks only for its own name, and for IP addresses of its Node that nothing else has. A node writes its
- * own addresses, so DNS names among them prove nothing.
- *
- * `reserved` has the API server's names and addresses; one with a leading dot stands for a whole domain.
- * `reservedRanges` are the CIDRs of pods and Services.
+ * Whether a CSR requests only the node's name, and IP addresses of its Node that are not used elsewhere. A node writes
+ * its own status.addresses, so DNS names there are not trusted. `reserved` has the API server's names and addresses; a
+ * leading dot reserves a whole domain. `reservedRanges` are the pod and Service CIDRs.
  */
 export function requestsOnlyOwnNames(
   { spec }: CertificateSigningRequest,

@@ -147,8 +147,8 @@ describe('signers', () => {
     expect(asks({ ips: ['192.0.2.7'], dns: ['n1'] })).toBe(true);
     expect(asks({ ips: ['192.0.2.9'] })).toBe(false);
     expect(asks({ dns: ['n2'] })).toBe(false);
-    expect(asks({ ips: ['192.0.2.1'] })).toBe(false); // the API server's
-    expect(asks({ ips: ['192.0.2.8'] })).toBe(false); // n2's
+    expect(asks({ ips: ['192.0.2.1'] })).toBe(false); // the API server's address
+    expect(asks({ ips: ['192.0.2.8'] })).toBe(false); // n2's address
     expect(asks({ ips: ['192.0.2.7'] }, 'system:node:n2')).toBe(false);
     expect(asks({ ips: ['192.0.2.7'] }, 'admin')).toBe(false);
   });

@@ -174,7 +174,7 @@ test('writes ControllerRevision data with sorted keys', async () => {
   );
 });
 
-test('reuses a revision with unsorted keys, as 0.1.0 wrote them, and counts on from above 2^53', async () => {
+test('reuses a revision with unsorted keys from 0.1.0, and increments revision numbers above 2^53', async () => {
   const { spec } = await cluster.client.resource(daemonsets).create(NAMESPACE, agent(), { dryRun: true });
   await cluster.create(controllerrevisions, {
     metadata: { name: 'agent-old', labels: { app: 'agent', 'controller-revision-hash': 'old' } },

@@ -79,7 +79,7 @@ export function planPlacement(view: DaemonSetState, failed: (pod: Pod, node: str
   return { create, remove: [...remove, ...stranded] };
 }
 
-/** The oldest current pod, and the oldest outdated one for as long as it serves in its place. */
+/** The pods to keep during a surge: the oldest current pod, and the oldest outdated one while it is still needed. */
 function surgePair({ set, hash, now }: DaemonSetState, active: readonly Pod[]): (Pod | undefined)[] {
   const current = active.find((pod) => isCurrent(pod, hash));
   const old = active.find((pod) => !isCurrent(pod, hash));
@@ -88,7 +88,7 @@ function surgePair({ set, hash, now }: DaemonSetState, active: readonly Pod[]): 
   return isOldNeeded ? [current, old] : [current];
 }
 
-/** How far the update of one node is. */
+/** The rolling update state of one node. */
 type Stage =
   | 'empty'
   /** Several pods of one revision, which `planPlacement` resolves first. */
@@ -125,7 +125,7 @@ function nodeUpdate({ set, pods, hash, now }: DaemonSetState, node: string): Nod
   return at(newServes ? 'surged' : 'surging', oldServes);
 }
 
-/** The next step of a rolling update. Broken old pods are replaced at once, and serving ones within the limits. */
+/** The next step of a rolling update. Unavailable old pods are replaced at once, available ones within the limits. */
 export function planUpdate(view: DaemonSetState): Plan {
   const eligible = new Set(view.nodes.filter(({ shouldRun }) => shouldRun).map(({ name }) => name));
   const { surge, unavailable } = updateLimits(view.set, eligible.size);
@@ -141,7 +141,7 @@ export function planUpdate(view: DaemonSetState): Plan {
   const isEligible = ({ node }: NodeUpdate) => eligible.has(node);
   const room = surge - at('surging', 'duplicates').length;
   const starting = [...at('old-broken').filter(isEligible), ...first(room, at('old-serving').filter(isEligible))];
-  // A serving pod on a node that is no longer eligible goes once another node serves in its place.
+  // Delete an available pod on a node that is no longer eligible only once another node has an available pod for it.
   const spare = updates.filter(({ serves }) => serves).length - eligible.size;
   const retired = (stage: Stage) => at(stage).filter((update) => !isEligible(update));
   return {

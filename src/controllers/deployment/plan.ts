@@ -5,7 +5,9 @@ import { requestedRevision } from './rollback.ts';
 import { isActive, isScalingEvent, type Scaling, scaleCurrent, scaleOld, scaleProportionally } from './scaling.ts';
 import { calculateStatus, hasDeadline, isComplete, type NewCondition, rolloutStatus } from './status.ts';
 
-/** What differs between reconciles. All of them make the same writes in the same order: create, scale, prune, status. */
+/**
+ * The behaviour of a reconcile in one rollout phase. All phases write in the same order: create, scale, prune, status.
+ */
 export interface Phase {
   /** Whether the current template must have a ReplicaSet. */
   readonly needsCurrent: boolean;
@@ -15,7 +17,7 @@ export interface Phase {
   status(deployment: Deployment, sets: ReplicaSets, now: number): DeploymentStatus;
 }
 
-/** Paused or scaling: the existing ReplicaSets share `replicas`. */
+/** Paused or scaling: `replicas` is distributed over the existing ReplicaSets. */
 const holding: Phase = {
   needsCurrent: false,
   scale: scaleProportionally,
@@ -23,7 +25,7 @@ const holding: Phase = {
   status: calculateStatus,
 };
 
-/** Old pods must be gone before new ones start. */
+/** A Recreate rollout that is scaling down: old pods must be gone before new ones start. */
 const draining: Phase = {
   needsCurrent: false,
   scale: (_, { old }) => old.filter(isActive).map((set) => ({ set, replicas: 0 })),
@@ -31,7 +33,7 @@ const draining: Phase = {
   status: rolloutStatus,
 };
 
-/** Replicas move to the current template. A drained Recreate rollout is the case with nothing left to scale down. */
+/** Scales the new ReplicaSet up and the old ones down. Also used for Recreate once the old pods are gone. */
 const advancing: Phase = {
   needsCurrent: true,
   scale(deployment, sets) {

@@ -18,7 +18,7 @@ export function requestedRevision({ metadata }: Deployment): bigint | undefined 
 }
 
 export interface Rollback {
-  /** Without the rollback annotation, and with the earlier template if it was found. */
+  /** The updated Deployment: without the rollback annotation, and with the earlier template if it was found. */
   readonly deployment: Deployment;
   readonly type: 'Normal' | 'Warning';
   readonly reason: string;
@@ -45,7 +45,7 @@ export function rollBack(deployment: Deployment, generations: ReplicaSets, revis
   return { deployment: withTemplateOf(deployment, set), type: 'Normal', reason: 'DeploymentRollback', message };
 }
 
-/** The second highest. */
+/** The previous revision, which is the second highest. */
 function lastRevision(sets: readonly ReplicaSet[]): bigint {
   return revisionsNewestFirst(sets)[1] ?? 0n;
 }

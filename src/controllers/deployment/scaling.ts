@@ -59,7 +59,7 @@ export function scaleCurrent(deployment: Deployment, generations: ReplicaSets): 
   return replicas === replicasOf(set) ? undefined : { set, replicas };
 }
 
-/** Serves the requests in order until the budget is spent. Returns what each one gets. */
+/** Grants the requested amounts in order until the budget is used up. Returns the amount granted to each. */
 function allot(budget: number, requests: readonly number[]): number[] {
   let left = budget;
   return requests.map((request) => {
@@ -72,8 +72,9 @@ function allot(budget: number, requests: readonly number[]): number[] {
 const sum = (counts: readonly number[]): number => counts.reduce((total, count) => total + count, 0);
 
 /**
- * The new sizes of the old ReplicaSets in a rolling update, oldest first. Unavailable pods may go while enough old pods
- * remain to reach the minimum together with the available new ones. Available pods may go while enough are available.
+ * The new sizes of the old ReplicaSets in a rolling update, oldest first. Unavailable pods are removed while the
+ * remaining old pods plus the available new ones reach the minimum availability. Available pods are removed while
+ * enough stay available.
  */
 export function scaleOld(deployment: Deployment, { current, old }: ReplicaSets): Scaling[] {
   if (!current) return [];
@@ -119,7 +120,7 @@ function apportion(deployment: Deployment, active: readonly ReplicaSet[]): Scali
   const capacity = desired + limits(deployment).surge;
   const direction = Math.sign(capacity - sumReplicas(active));
   const distance = Math.abs(capacity - sumReplicas(active));
-  // Rounding errors fall on the largest set. Among equals, growth favours the newer one.
+  // The largest ReplicaSet absorbs rounding errors. Among equal sizes, scaling up favours the newer one.
   const sets = active.toSorted((a, b) => replicasOf(b) - replicasOf(a) || (direction > 0 ? -1 : 1) * byCreation(a, b));
   const ideal = (set: ReplicaSet) =>
     Math.round((replicasOf(set) * capacity) / (noted(set, MAX_REPLICAS) || deployment.status.replicas || capacity));
@@ -144,7 +145,7 @@ export function isScalingEvent(deployment: Deployment, generations: ReplicaSets)
   });
 }
 
-/** Records the current size, for later proportional scaling. */
+/** The desired-replicas and max-replicas annotations, which proportional scaling reads later. */
 export function sizeAnnotations(deployment: Deployment): Record<string, string> {
   const wanted = replicasOf(deployment);
   return { [DESIRED_REPLICAS]: String(wanted), [MAX_REPLICAS]: String(wanted + limits(deployment).surge) };

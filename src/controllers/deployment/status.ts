@@ -114,7 +114,7 @@ const ROLLOUT_STATES = {
   ProgressDeadlineExceeded: ['False', 'has timed out progressing'],
 } as const;
 
-/** The state that the new counts show. Undefined if they show nothing new. */
+/** The new reason for the Progressing condition; undefined if the condition stays as it is. */
 function rolloutState(deployment: Deployment, status: Status, now: number): keyof typeof ROLLOUT_STATES | undefined {
   const before = findCondition(status.conditions, 'Progressing');
   const wasFinished = before?.reason === 'NewReplicaSetAvailable';
@@ -151,7 +151,7 @@ function progressing(
   return reason === 'ReplicaSetUpdated' ? condition : keepIfSame(counts, condition);
 }
 
-/** Every replica is of the current template and available, and nothing of the old is left. */
+/** Whether all replicas are updated and available, and no old pods remain. */
 export function isComplete(deployment: Deployment, status: Status): boolean {
   const wanted = replicasOf(deployment);
   return (

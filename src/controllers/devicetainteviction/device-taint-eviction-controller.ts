@@ -65,7 +65,7 @@ export function startDeviceTaintEvictionController(context: ControllerContext): 
     ];
   };
 
-  /** Milliseconds since the epoch; infinity: never. */
+  /** The pod's eviction time in milliseconds since the epoch; Infinity means never. */
   function dueTime(pod: Pod): number {
     let earliest = Number.POSITIVE_INFINITY;
     for (const name of resourceClaimNamesOf(pod)) {

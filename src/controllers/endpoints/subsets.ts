@@ -16,7 +16,7 @@ export interface PodPorts {
  */
 export function packSubsets(pods: readonly PodPorts[]): EndpointSubset[] {
   const groups = [...Map.groupBy(pods, ({ ports }) => ports)];
-  // Ports are compared by the groups that serve them, which are far fewer than the pods.
+  // Compare ports by the pod groups that serve them, since there are far fewer groups than pods.
   const byPort = new Map<string, { readonly key: string; readonly port?: EndpointPort; readonly groups: number[] }>();
   for (const [i, [ports]] of groups.entries()) {
     for (const port of ports.length > 0 ? ports : [undefined]) {

@@ -7,7 +7,7 @@ import { portResolver, portsKey } from './ports.ts';
 
 export type AddressType = EndpointSlice['addressType'];
 
-/** Endpoints that share their ports, and with them their slices. */
+/** Endpoints that have the same ports, and so can share slices. */
 export interface EndpointGroup {
   readonly ports: readonly EndpointPort[];
   readonly endpoints: readonly Endpoint[];

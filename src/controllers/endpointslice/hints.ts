@@ -32,7 +32,7 @@ export function withHints(plan: SlicePlan, hintOf: HintOf): SlicePlan {
     }),
   });
   const right = plan.unchanged.filter(({ endpoints }) =>
-    // A slice without endpoints has null there.
+    // A stored slice without endpoints has `endpoints: null`.
     (endpoints ?? []).every((endpoint) => deepEqual(endpoint.hints, hintOf(endpoint))),
   );
   const wrong = plan.unchanged.filter((slice) => !right.includes(slice));

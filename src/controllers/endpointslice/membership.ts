@@ -22,7 +22,7 @@ export class ServiceMembership {
     return this.selecting(pod).map(keyOf);
   }
 
-  /** Calls `changed` with the key of each Service whose endpoints a change of a pod may concern. */
+  /** Calls `changed` with the key of each Service whose endpoints a pod event may affect. */
   observer(changed: (key: string) => void): ResourceEventHandler<Pod> {
     const notify = (pod: Pod) => this.servicesOf(pod).forEach(changed);
     return {
@@ -39,7 +39,7 @@ export class ServiceMembership {
   }
 }
 
-/** A frozen selector is compiled once. */
+/** Frozen, so that the compiled selector is cached. */
 const selectorOf = memoized((matchLabels: Labels) => Object.freeze({ matchLabels }));
 
 /** A Service without a selector selects nothing. */

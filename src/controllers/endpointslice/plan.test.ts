@@ -69,13 +69,13 @@ test('with no changed slice, adds new endpoints to the fullest slice that fits t
   expect(plan(existing.slice(0, 1), [...many(0, 98), ...many(300, 305)])).toBe('create 5');
 });
 
-test('removes slices that become empty, all but the last, which becomes the placeholder', () => {
+test('deletes empty slices, but keeps one as a placeholder', () => {
   const existing = [slice('a', many(0, 2)), slice('b', many(2, 4))];
   expect(plan(existing, many(0, 2))).toBe('remove b');
   expect(plan(existing, [])).toBe('update a 0; remove b');
 });
 
-test('reuses a slice for other ports rather than remove it and make another', () => {
+test('reuses a slice for other ports instead of deleting it and creating another', () => {
   const existing = [slice('a', many(0, 2))];
   const groups = [{ ports: [{ ...ports[0], port: 81 }], endpoints: many(0, 2) }];
   const { create, update, remove } = planSlices(service, 'IPv4', existing, groups);

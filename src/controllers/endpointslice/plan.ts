@@ -176,8 +176,8 @@ interface Bin {
 }
 
 /**
- * Where the next of `count` endpoints go; undefined means a new slice. A dirty slice costs no extra write. A clean one is
- * only worth its write if it takes them all. The fullest wins a tie.
+ * The slice for the next of `count` endpoints; undefined means a new slice. Prefers a slice that is being updated
+ * anyway. An unchanged slice qualifies only if all `count` fit. Ties go to the fullest.
  */
 function cheapestBin(bins: readonly Bin[], count: number): Bin | undefined {
   return bins

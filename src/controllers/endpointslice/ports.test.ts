@@ -5,7 +5,7 @@ import { makePod } from '../../scheduler/fixtures.testing.ts';
 import { packSubsets } from '../endpoints/subsets.ts';
 import { portResolver } from './ports.ts';
 
-test('the ports of a Service are resolved and packed once for all pods that name them alike', () => {
+test("resolves and packs a Service's ports once for all pods with the same named ports", () => {
   const counter = new ReadCounter();
   const ports = times(200, (i) => ({
     name: `p${i}`,

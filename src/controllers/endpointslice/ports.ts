@@ -6,8 +6,8 @@ import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 const nameKey = (name: unknown, protocol: string | undefined) => `${name}/${protocol}`;
 
 /**
- * Returns a function that gives a Service's ports as a pod serves them, without the named ports that it lacks. Pods that
- * resolve the names alike get the same list, so the cost is not that of ports times pods.
+ * Returns a function that resolves a Service's target ports for a pod, omitting named ports that the pod lacks. Pods
+ * with the same result share one list, so the cost is not ports times pods.
  */
 export function portResolver<T>(
   { spec: { ports = [] } }: Service,
@@ -36,15 +36,15 @@ export function portResolver<T>(
   };
 }
 
-/** Equal for equal ports. */
+/** A comparison key for a port. */
 export const portKey = ({ appProtocol, name, port, protocol }: EndpointPort): string =>
   JSON.stringify([appProtocol, name, port, protocol]);
 
 const keys = new WeakMap<readonly EndpointPort[], string>();
 
-/** Pods that resolve a port to the same number share slices, whatever order the ports come in. */
+/** An order-independent key for a port list. Endpoints with the same key share slices. */
 export function portsKey(ports: readonly EndpointPort[] | undefined): string {
-  // A stored slice without ports has null there.
+  // A stored slice without ports has `ports: null`.
   if (!ports) return '';
   const compute = () => ports.map(portKey).sort().join();
   return ports.length > 8 ? getOrCreate(keys, ports, compute) : compute();

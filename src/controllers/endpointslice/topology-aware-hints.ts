@@ -126,7 +126,7 @@ function tally(zones: Iterable<string>, start: ByZone = new Map()): ByZone {
   return counts;
 }
 
-/** The safeguard that rules out hints for this many endpoints, as the Event words it. */
+/** The Event message for the safeguard that disables hints with this many endpoints; undefined if none does. */
 function failedSafeguard(total: number, shares: ByZone): string | undefined {
   if (shares.size === 0) {
     return 'Insufficient Node information: allocatable CPU or zone not specified on one or more nodes';

@@ -16,10 +16,9 @@ export function withTriggerTime<T extends EndpointSlice | NewSlice>(slice: T, ti
 }
 
 /**
- * Finds the earliest change that a Service's endpoints are about to show for the first time. Proxies measure their
- * programming latency from it.
- *
- * Stored times are UTC with a fixed width, so they are compared as text, and an unchanged pod costs one look-up.
+ * Computes the last-change-trigger-time annotation: the earliest pod or Service change that is not published yet.
+ * Proxies measure their programming latency from it. Stored times are UTC with a fixed width, so they are compared as
+ * text, and an unchanged pod costs one lookup.
  */
 export class TriggerTimes {
   /** By Service key: when each pod's readiness last changed, by pod name, and the Service's creation under "". */

@@ -1,4 +1,4 @@
-/** The arithmetic of topology aware routing (KEP-2433): how many endpoints serve each zone. */
+/** Endpoint allocation for topology aware routing (KEP-2433): how many endpoints serve each zone. */
 import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 
 /** A number per zone. */
@@ -19,7 +19,7 @@ export function isOverloaded(serving: ByZone, shares: ByZone): boolean {
   return shares.size === 0 || [...minimums(shares, sum(serving))].some(([zone, n]) => (serving.get(zone) ?? 0) < n);
 }
 
-/** One endpoint that a zone could lend or borrow. */
+/** One surplus or missing endpoint of a zone. */
 interface Bid {
   readonly zone: string;
   /** The zone's distance from its target before this endpoint moves. */
@@ -27,8 +27,8 @@ interface Bid {
 }
 
 /**
- * For each zone with too many endpoints, the zones that its endpoints should serve instead, one entry per endpoint.
- * The strongest offer is paired with the strongest demand, the second with the second, and so on.
+ * For each zone with surplus endpoints, the zones that they should serve instead, one entry per endpoint. Surpluses and
+ * deficits are paired in descending order.
  */
 export function planLoans(serving: ByZone, shares: ByZone): Map<string, string[]> {
   const total = sum(serving);
@@ -48,7 +48,7 @@ export function planLoans(serving: ByZone, shares: ByZone): Map<string, string[]
   return loans;
 }
 
-/** A bid for each endpoint that brings a zone closer to its target, strongest first. */
+/** One entry per endpoint by which a zone differs from its target, largest imbalance first. */
 const bids = (zones: readonly Bid[]): Bid[] =>
   zones
     .flatMap(({ zone, imbalance }) =>

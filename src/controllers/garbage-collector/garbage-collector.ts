@@ -136,7 +136,7 @@ class GarbageCollector {
       return;
     }
     const latest = await this.#live(type, node.identity);
-    // An informer may have shown or changed the object during the request.
+    // An informer may have added or updated the object during the request.
     node = this.#graph.get(key) ?? node;
     if (!latest) {
       if (node.virtual && this.#context.unseenOwnersStay) return;
@@ -204,7 +204,7 @@ class GarbageCollector {
     if (!type || (type.namespaced && !owner.namespace)) return 'unknown';
     const { metadata } = (await this.#live(type, owner)) ?? {};
     if (metadata) return metadata.deletionTimestamp && metadata.finalizers?.includes(FOREGROUND) ? 'waiting' : 'alive';
-    // The deletion of an owner that was seen is in `#absent`.
+    // If the owner had ever been observed, its deletion would be in `#absent`.
     if (this.#context.unseenOwnersStay) return 'alive';
     this.#absent.add(keyOf(owner));
     return 'gone';

@@ -84,7 +84,7 @@ test('resolves owners again when their kind is defined later', () => {
   expect(graph.size).toBe(0);
 });
 
-test('an update that keeps its owner references does not bring a deleted owner back', () => {
+test('an update with unchanged owner references does not re-add a deleted owner', () => {
   const before = object('a', { ownerReferences: [owner('o')] });
   graph.observe(before);
   graph.remove(key('o'));

@@ -19,14 +19,14 @@ export interface Identity {
 export interface Node {
   readonly key: string;
   readonly identity: Identity;
-  /** Known only from owner references: no informer has shown the object. */
+  /** Known only from owner references, and not observed by any informer. */
   readonly virtual: boolean;
   /** Keys of the objects that name it as an owner. */
   readonly dependents: ReadonlySet<string>;
   readonly deletion: Deletion | undefined;
 }
 
-/** What a terminating object waits for: its dependents' deletion, their release, or something unrelated. */
+/** The propagation policy that a terminating object waits for; 'other' if it has neither finalizer. */
 export type Deletion = 'foreground' | 'orphan' | 'other';
 
 /** Receives the keys of objects that need attention. */
@@ -73,11 +73,11 @@ interface Row {
 const NONE: ReadonlySet<string> = new Set();
 
 /**
- * Ownership as a table of observed objects and an index from owner keys to dependents. An owner that is in the index but
- * not in the table is virtual. Work follows from the difference between an object's old and new row.
- *
- * Only objects that have owners, have dependents or are terminating have a row, so memory follows the number of
- * references. A key holds all coordinates: a reference with the right UID and a wrong name or namespace is dangling.
+ * The ownership graph: a table of observed objects and an index from owner keys to dependents. An owner that is in the
+ * index but not in the table is virtual. Work is queued from the difference between an object's old and new row. Only
+ * objects that have owners, have dependents or are terminating have a row, which bounds memory by the number of
+ * references. Keys include name and namespace, so a reference with the right UID but a wrong name or namespace is
+ * dangling.
  */
 export class Graph {
   readonly #rows = new Map<string, Row>();
@@ -188,7 +188,7 @@ export class Graph {
     return key;
   }
 
-  /** Takes the edges that a dependent has lost out of the index, and wakes the owners that waited for it. */
+  /** Removes a dependent's former owner references from the index, and requeues the owners that it was blocking. */
   #retire(dependent: string, before: readonly Edge[], after: readonly Edge[]): void {
     if (before.length === 0) return;
     const kept = new Set(after.map(({ owner }) => owner));

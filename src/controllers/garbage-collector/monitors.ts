@@ -21,7 +21,7 @@ export class Monitors {
   readonly #catalog: ResourceCatalog;
   readonly #handler: ResourceEventHandler<KubeObject>;
   readonly #monitors = new Map<string, Monitor>();
-  /** What stopped monitors last saw, until their kind is served again or its definition is deleted. */
+  /** The last objects seen by stopped monitors, kept until their kind is served again or its CRD is deleted. */
   readonly #unserved = new Map<CatalogEntry, readonly KubeObject[]>();
 
   constructor(context: ControllerContext, catalog: ResourceCatalog, handler: ResourceEventHandler<KubeObject>) {

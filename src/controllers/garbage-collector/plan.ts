@@ -10,7 +10,7 @@ export type CollectionPlan =
       readonly propagationPolicy: 'Foreground' | 'Background' | 'Orphan';
       /** An owner's deletion waits for this one. */
       readonly isAwaited: boolean;
-      /** The object must stop blocking its owners, because they may be among the dependents that it will wait for. */
+      /** Set if blockOwnerDeletion must be cleared, because the object's owners may also be its dependents. */
       readonly breaksCycle: boolean;
     };
 
@@ -25,7 +25,7 @@ export function planCollection(
 ): CollectionPlan {
   const states = new Set(owners.values());
   if (states.size === 0 || states.has('unknown')) return { keep: true, staleOwners: new Set() };
-  // A waiting owner is stale too: it would wait forever for an object that stays.
+  // Also drop references to owners in foreground deletion, which would wait forever for an object that is kept.
   if (states.has('alive'))
     return { keep: true, staleOwners: new Set(owners.keys().filter((uid) => owners.get(uid) !== 'alive')) };
   const isAwaited = states.has('waiting');

@@ -2,7 +2,7 @@ import type { KubeObject } from '../../api/machinery/resource.ts';
 import { type Identity, identityOf } from './graph.ts';
 
 interface Scan {
-  /** The number of requests that had been made when it began. */
+  /** The serial number of the last `request` before the scan began. */
   readonly covers: number;
   readonly found: Promise<readonly KubeObject[]>;
 }
@@ -15,7 +15,7 @@ export class UncachedDependents {
   readonly #scan: (namespace: string) => Promise<readonly KubeObject[]>;
   /** By owner key. */
   readonly #requests = new Map<string, number>();
-  /** The latest of each namespace. */
+  /** The latest scan, by namespace. */
   readonly #scans = new Map<string, Scan>();
   #serial = 0;
 

@@ -101,7 +101,7 @@ function entryOf(
   return { pod, as: counts ? 'failed' : undefined, action };
 }
 
-/** The last failed pod of an index carries the count of failures until its successor does. */
+/** Whether this is the last failed pod of its index, which holds the failure count until a replacement has it. */
 function keepsCount(pod: Pod, { retry }: Progress): boolean {
   const index = completionIndex(pod);
   return index !== undefined && retry.get(index)?.metadata.uid === pod.metadata.uid;

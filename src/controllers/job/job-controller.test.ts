@@ -328,7 +328,7 @@ test('ignores a Job with another managedBy, and its pods', async () => {
   expect((await status()).succeeded).toBeUndefined();
 });
 
-test('a large Job creates pods without pauses, and spaces out its other passes', async () => {
+test('a large Job creates pods without delay, and rate-limits its other syncs', async () => {
   await cluster.create(jobs, work({ parallelism: 1100, completions: 1100 }));
   expect(await status()).toMatchObject({ active: 1100 });
   await cluster.update(jobs, 'work', (job) => ({ ...job, spec: { ...job.spec, parallelism: 1099 } }));

@@ -43,7 +43,7 @@ export function startJobController(context: ControllerContext): ControllerHandle
     }),
     startReconciler(context, {
       name: 'job_orphan_pod',
-      // Keys name pods.
+      // The keys are pods, which must be reconciled even if they are federation templates.
       includeTemplates: true,
       workers: 1,
       waitFor,
@@ -170,7 +170,7 @@ class JobController {
     } finally {
       this.#metrics?.synced(job, sync.action, succeeded, performance.now() - began);
     }
-    // Each pass reads all pods, and its own status update would start the next one at once.
+    // Rate-limit syncs: each reads all pods, and its own status update would trigger the next at once.
     if (!sync.isCutShort) queue.pause(key, statusSyncInterval(owned.length));
     if (sync.wait !== undefined) queue.addAfter(key, sync.wait);
   }

@@ -68,7 +68,7 @@ export class JobSync {
   wait: number | undefined;
   /** For metrics. */
   action: SyncAction = 'reconciling';
-  /** It reached a limit of pods per pass, so the next pass has work already. */
+  /** Whether the sync hit a per-sync pod limit, and so left work for the next one. */
   isCutShort = false;
   readonly #options: JobSyncOptions;
   readonly #progress: Progress;

@@ -55,7 +55,7 @@ const rules: readonly TerminationRule[] = [
   },
 ];
 
-/** An interim condition in the status is final. Each leads to this outcome, with the same reason and message. */
+/** Interim conditions are irreversible. Each maps to this outcome, with the same reason and message. */
 const decided = [
   ['SuccessCriteriaMet', 'SuccessCriteriaMet'],
   ['FailureTarget', 'Failed'],

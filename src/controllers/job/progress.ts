@@ -7,7 +7,7 @@ import { IndexSet } from './indexes.ts';
 import { completionIndex, indexFailures, isIndexed, isPodFailed, isSuspended, isTracked } from './job-pods.ts';
 import { matchFailurePolicy } from './policies.ts';
 
-/** How far a Job is, counted from its status and its pods. */
+/** A Job's progress, computed from its status and its pods. */
 export interface Progress {
   readonly active: readonly Pod[];
   readonly ready: number;

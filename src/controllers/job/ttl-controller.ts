@@ -41,7 +41,7 @@ export function startTtlAfterFinishedController(context: ControllerContext): Con
     name: 'ttl_jobs_to_delete',
     workers: 1,
     waitFor: [informer],
-    // A template reports the status of its copy, and expires like any Job.
+    // A federation template mirrors the status of its copy in a member cluster, and expires like any Job.
     includeTemplates: true,
     observe: (queue) => {
       const enqueue = (job: Job) => {

@@ -52,7 +52,7 @@ export function startLegacyTokenTrackingController(context: ControllerContext): 
         if (map) await client.resource(configmaps).update({ ...map, data });
         else await client.resource(configmaps).create(NAMESPACE, { metadata: { name: NAME }, data });
       } catch (error) {
-        // Another server was first.
+        // Another API server created it first.
         if (!isAlreadyExists(error)) throw error;
       }
     },

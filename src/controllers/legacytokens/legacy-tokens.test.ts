@@ -88,6 +88,6 @@ test.each([
   ['invalid for less than a year', secret('2020-01-01', { [invalid]: '2026-01-02' }), 'keep'],
   ['invalid for a year', secret('2020-01-01', { [invalid]: '2026-01-01' }), 'delete'],
   ['of another type', { ...secret('2020-01-01'), type: 'Opaque' }, 'keep'],
-])('on the second of January 2027, a token that was %s', (_, of, step) =>
+])('plans the cleanup on 2027-01-02 of a token that was %s', (_, of, step) =>
   expect(nextStep(of, Date.parse('2027-01-02T13:00:00Z'))).toBe(step),
 );

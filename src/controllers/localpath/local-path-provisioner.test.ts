@@ -161,7 +161,7 @@ test('reclaiming waits for an unresponsive node, but not for a deleted one', asy
   expect(await cluster.list(persistentvolumes)).toEqual([]);
 });
 
-test('a claim that is deleted before it has its volume leaves nothing behind', async () => {
+test('deleting a claim before it is bound leaks no volume or directory', async () => {
   silent.add('a');
   await claim('data');
   await select('data', 'a');
@@ -272,7 +272,7 @@ test('a volume stays on its node when hostname labels change', async () => {
   expect([...directories]).toEqual([]);
 });
 
-test('volumes of earlier releases are pinned by name, and reclaimed by an earlier agent', async () => {
+test('pins volumes of earlier releases by node name, and reclaims them with an older agent', async () => {
   older.add('a').add('b');
   await cluster.node('c', { 'kubernetes.io/hostname': 'custom' });
   await setHostname('a', 'b');
@@ -295,7 +295,7 @@ test('a volume of an earlier release that matches several nodes is reported, and
 });
 
 test.each(['create', '/volumes/pvc-unknown', 'delete'])(
-  'the order %s for a volume that the control plane does not know erases nothing',
+  'a "%s" request for a volume unknown to the control plane deletes no data',
   async (order) => {
     directories.add('a pvc-unknown');
     withData.add('pvc-unknown');
@@ -316,7 +316,7 @@ test('deleting a volume that was never released keeps its data', async () => {
   expect([...deleted]).toEqual([]);
 });
 
-test('an unanswered cancellation on an earlier agent does not block another node', async () => {
+test('an older agent that ignores a cancellation does not block provisioning on another node', async () => {
   older.add('a');
   silent.add('a');
   await claim('data');
@@ -325,7 +325,7 @@ test('an unanswered cancellation on an earlier agent does not block another node
   expect(await nodesOf((await volumeOf('data')).metadata.name)).toEqual(['b']);
 });
 
-test("another node's answer does not count, nor does a path without the volume's name", async () => {
+test("ignores responses from other nodes, and paths that lack the volume's name", async () => {
   silent.add('b');
   const name = `pvc-${(await claim('data')).metadata.uid}`;
   await select('data', 'b');

@@ -183,7 +183,9 @@ class LocalPathProvisioner {
     this.#recorder.event(claim, 'Warning', 'ProvisioningFailed', message);
   }
 
-  /** The claim's author can write its annotations, so the StorageClass has to confirm them. */
+  /**
+   * Why the claim cannot be provisioned on the node. Users can write its annotations, so the StorageClass is checked.
+   */
   #whyNot(claim: PersistentVolumeClaim, node: string): string | undefined {
     const { spec } = claim;
     const storageClass = this.#classes.store.get('', storageClassOf(claim) ?? '');

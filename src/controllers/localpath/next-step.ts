@@ -16,7 +16,7 @@ export interface VolumeState {
   /** Undefined if the claim is gone. */
   readonly claim: PersistentVolumeClaim | undefined;
   readonly volume: PersistentVolume | undefined;
-  /** Orders and answers, by node name. */
+  /** Directory requests and the agents' responses, by node name. See `local-path-orders.ts`. */
   readonly orders: ReadonlyMap<string, Order>;
 }
 
@@ -28,11 +28,11 @@ export type Step =
 
 const WAIT: Step = { do: 'wait' };
 
-/** The next action for a volume. Only the answer of the volume's own node counts. */
+/** The next action for a volume. Responses from nodes other than the volume's own are ignored. */
 export function nextStep(state: VolumeState): Step {
   const { name, claim, volume, orders } = state;
   if (volume) return volumeStep(state, volume);
-  // The volume may exist without being in the cache yet. Its directory is left alone, but must not be erased.
+  // The PersistentVolume may not be in the cache yet, so only cancel pending deletions of its directory.
   if (claim?.spec.volumeName === name)
     return cancelOrders(new Map([...orders].filter(([, o]) => o === 'delete'))) ?? WAIT;
   const waiting = claim && awaitsVolume(claim) ? claim : undefined;
@@ -65,7 +65,7 @@ function volumeStep({ claim, orders }: VolumeState, volume: PersistentVolume): S
   return claim && isToGrow(claim) ? { do: 'resize' } : WAIT;
 }
 
-/** Withdraws orders that no volume or claim accounts for. A directory that has data stays. */
+/** Cancels directory requests that belong to no volume or claim. A directory that has data is kept. */
 function cancelOrders(orders: VolumeState['orders'], except?: string): Step | undefined {
   for (const [node, order] of orders) {
     if (node !== except && order !== 'cancel')
@@ -85,7 +85,7 @@ function isDeletedWithoutData(volume: PersistentVolume, claim: PersistentVolumeC
   if (!metadata.deletionTimestamp) return false;
   if (spec.persistentVolumeReclaimPolicy !== 'Delete') return true;
   if (status.phase === 'Bound' || status.phase === 'Released') return false;
-  // The binder has yet to set one of those phases, unless no claim has taken the volume.
+  // The binder will still set Bound or Released, unless the volume was never bound to a claim.
   return !spec.claimRef?.uid || (claim?.metadata.uid === spec.claimRef.uid && !claim.spec.volumeName);
 }
 

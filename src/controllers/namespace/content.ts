@@ -31,7 +31,7 @@ export interface PassResult extends RemainingContent {
   readonly failures: readonly string[];
 }
 
-/** What is left of one resource after its objects were deleted. */
+/** The objects of one resource that remain after a delete pass. */
 interface Leftover {
   readonly resource: Resource;
   readonly items: readonly KubeObject[];
@@ -40,7 +40,7 @@ interface Leftover {
   readonly error?: string;
 }
 
-/** Deletes a namespace's content in waves. A wave starts only if the one before it left nothing. */
+/** Deletes a namespace's content in stages. A stage starts only when the previous one left no objects. */
 export async function deleteContent(options: PassOptions): Promise<PassResult> {
   const leftovers: Leftover[] = [];
   for (const wave of waves(options)) {

@@ -76,7 +76,7 @@ test('logs no warning while pods are slow to terminate', async () => {
   expect(await namespace()).toBeUndefined();
 });
 
-test('an object whose create was in flight is deleted in the same pass, and is no failure', async () => {
+test('deletes an object whose create was in flight in the same pass, without an error', async () => {
   await cluster.create(secrets, { metadata: { name: 'early' } });
   const api = cluster.client.resource(secrets);
   const deleteCollection = api.deleteCollection.bind(api);

@@ -15,7 +15,7 @@ export class CidrSet {
   readonly #size: bigint;
   readonly #count: bigint;
   readonly #byNode = new Map<string, bigint>();
-  /** Number of nodes that have a pod CIDR: more than one if it was set by hand. */
+  /** Node count by pod CIDR index. It exceeds one only if CIDRs were assigned manually. */
   readonly #taken = new Map<bigint, number>();
   #next = 0n;
 

@@ -61,7 +61,7 @@ export class Zones {
   }
 
   /**
-   * Milliseconds until the node may be evicted. 0 uses up the zone's turn; undefined means that evictions are
+   * Milliseconds until the node may be evicted. 0 consumes the zone's rate limit; undefined means that evictions are
    * suspended.
    */
   reserve(node: Node, now: number): number | undefined {

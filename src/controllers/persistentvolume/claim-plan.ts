@@ -43,7 +43,7 @@ export const wasBound = (claim: PersistentVolumeClaim): boolean =>
 export const bindsLate = (storageClass: StorageClass | undefined): boolean =>
   storageClass?.volumeBindingMode === 'WaitForFirstConsumer';
 
-/** A claim either binds to its volume, or reports why it cannot, or asks for a volume to be supplied. */
+/** Plans one of: binding the claim, reporting why it cannot bind, or requesting dynamic provisioning. */
 export function planClaim(claim: PersistentVolumeClaim, facts: ClaimFacts): ClaimPlan {
   const { volume } = facts;
   const obstacle = volume ? conflict(claim, volume) : absence(claim);
@@ -67,14 +67,16 @@ export function conflict(claim: PersistentVolumeClaim, volume: PersistentVolume)
   return mismatch ? warning('VolumeMismatch', `Cannot bind to requested volume ${name}: ${mismatch}`) : undefined;
 }
 
-/** A missing volume is a fault only for a claim that had one. */
+/** The ClaimLost event for a missing volume; undefined if the claim was never bound. */
 function absence(claim: PersistentVolumeClaim): ClaimEvent | undefined {
   if (!wasBound(claim)) return undefined;
   const what = claim.spec.volumeName ? 'its' : 'reference to';
   return warning('ClaimLost', `Bound claim has lost ${what} PersistentVolume. Data on the volume is lost!`);
 }
 
-/** A new volume needs a class, then perhaps a node, then a provisioner. The plan is for the first that is missing. */
+/**
+ * Provisioning needs a StorageClass, possibly a selected node, and a provisioner. Plans for the first that is missing.
+ */
 function planSupply(claim: PersistentVolumeClaim, facts: ClaimFacts): ClaimPlan {
   const className = storageClassOf(claim);
   const { storageClass } = facts;

@@ -120,7 +120,7 @@ test('a volume that is recycled is emptied by a pod and can be bound again', asy
   expect(await cluster.events()).toEqual(['VolumeRecycled: Volume recycled']);
 });
 
-test("another pod with the recycler's name is neither deleted nor believed", async () => {
+test("an unrelated pod with the recycler's name is not deleted and does not count as recycling", async () => {
   await volume('disk', '1Gi', { persistentVolumeReclaimPolicy: 'Recycle' });
   await claim('data', '1Gi');
   const { uid = '' } = (await cluster.get(persistentvolumes, 'disk')).spec.claimRef ?? {};

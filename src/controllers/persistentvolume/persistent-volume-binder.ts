@@ -111,7 +111,7 @@ export function startPersistentVolumeBinder(context: ControllerContext): Control
 
   const controller = startReconciler(context, {
     name: 'volumes',
-    // One, so that two claims do not race for the same volume.
+    // A single worker, so that two claims do not race for the same volume.
     workers: 1,
     waitFor: [claims, volumes, classes, allPods],
     observe,

@@ -30,7 +30,7 @@ export class Recycler {
       await this.#client.resource(pods).create(NAMESPACE, recyclerPod(volume));
       return 'running';
     }
-    // Anyone who may create pods there can take the name. Such a pod has emptied nothing, and is not Skiff's to delete.
+    // Any user who can create pods in that namespace can take the name. Do not trust or delete such a pod.
     if (!mountsVolume(pod, volume))
       return { failed: `pod ${NAMESPACE}/${pod.metadata.name} is not this volume's recycler; delete it` };
     const { phase, message } = pod.status;

@@ -9,7 +9,7 @@ import { quote } from '../../schema/messages/quote.ts';
 import type { BinderContext } from './binder-context.ts';
 import { Reclaimer } from './reclaimer.ts';
 
-/** What a volume is to the claim in its claimRef. */
+/** The state of a volume relative to the claim in its claimRef. */
 type Standing =
   /** No claim has taken it, although it may be reserved by name. */
   | 'unclaimed'
@@ -20,7 +20,7 @@ type Standing =
   | 'inUse'
   /** The claim took another volume, so this one can serve others. */
   | 'passedOver'
-  /** Its reclaim policy applies. */
+  /** Released: its reclaim policy applies. */
   | 'abandoned';
 
 /** `claim` is undefined if it no longer exists. */

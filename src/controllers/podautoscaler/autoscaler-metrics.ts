@@ -58,7 +58,7 @@ export class AutoscalerMetrics {
     this.#autoscalers.add('', change);
   }
 
-  /** `replicas` undefined: the autoscaler is gone. */
+  /** Undefined `replicas` removes the series of a deleted autoscaler. */
   desired(namespace: string, name: string, replicas: number | undefined): void {
     const labels = labelText({ namespace, hpa_name: name });
     if (replicas === undefined) this.#desired.delete(labels);

@@ -109,7 +109,7 @@ export function applyBehavior(
     { low: min, high: max, belowLow: tooFew, aboveHigh: tooMany },
   ];
   const replicas = rules.reduce((count, { low, high }) => clamp(count, low, high), stable);
-  // If both rules stop at the same count, the replica limit is the one to report.
+  // If both rules give the same count, report the min/max replicas limit rather than the rate limit.
   const binding = rules.findLast(({ low, high }) => replicas === (replicas > stable ? low : high));
   const limited = replicas !== stable;
   return {

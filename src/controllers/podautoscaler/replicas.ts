@@ -125,7 +125,7 @@ export interface Measured {
 }
 
 /**
- * The proposal for a per-pod metric. Pods without a usable sample are assumed to use whatever dampens the change.
+ * The proposal for a per-pod metric. Pods without a usable sample get a conservative usage that dampens scaling.
  * `gaugeOf` is only called if there are samples. Throws if there are no pods or no samples.
  */
 export function replicasForPods(measured: Measured, gaugeOf: () => UsageRatio): Proposal {
@@ -148,7 +148,7 @@ export function replicasForPods(measured: Measured, gaugeOf: () => UsageRatio): 
     const count = [...states.values()].filter((state) => state === 'usable').length;
     return { ...reported, replicas: isWithin(ratio, tolerances) ? current : roundUp(ratio * count) };
   }
-  // Assumptions may shrink the change to nothing, but never reverse it.
+  // The assumed usage may cancel the scaling, but must not reverse its direction.
   const dampened = gauge.read(new Map([...usable, ...assumed])).ratio;
   const change = roundUp(dampened * (usable.length + assumed.length)) - current;
   const holds = !isWithin(dampened, tolerances) && [dampened - 1, change].every((n) => Math.sign(n) === direction);

@@ -22,7 +22,7 @@ const claim: ResourceClaim = {
 };
 const copies = (count: number) => Array.from({ length: count }, () => template);
 
-test("a namespace's generated claims may take 100 MiB until they are allocated", () => {
+test("limits a namespace's unallocated generated claims to 100 MiB", () => {
   const pending = new PendingClaims();
   const release = pending.reserve('a', copies(100));
   expect(() => pending.reserve('a', copies(10))).toThrow('would exceed 100 MiB');

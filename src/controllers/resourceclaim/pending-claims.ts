@@ -13,8 +13,8 @@ const bytesOf = memoized(
 );
 
 /**
- * The size of each namespace's generated claims that are not allocated. A template of a megabyte is copied for every entry of
- * every pod, and the limit on an owner's unready pods does not see it. Allocated claims are bounded by the nodes.
+ * Tracks the size of each namespace's unallocated generated claims. A large template is copied for every claim of every
+ * pod, which the limit on unready pods does not count. Allocated claims are bounded by the nodes.
  */
 export class PendingClaims {
   readonly #bytes = new Map<string, number>();
@@ -26,7 +26,7 @@ export class PendingClaims {
       this.#add(namespace, sign * bytesOf(claim));
   }
 
-  /** Sets aside room for all of a pod's missing claims, until the result is called. Throws if there is none. */
+  /** Reserves bytes for a pod's missing claims, and returns a function that releases them. Throws above the limit. */
   reserve(namespace: string, templates: readonly ResourceClaimTemplate[]): () => void {
     const bytes = templates.reduce((sum, { spec }) => sum + bytesOf(spec), 0);
     if (bytes > 0 && (this.#bytes.get(namespace) ?? 0) + bytes > MAX_PENDING_MIB * 2 ** 20)

@@ -83,7 +83,7 @@ export class PodClaims {
     if (current.spec.nodeName) await this.#reserve(current);
   }
 
-  /** One for each entry that has no claim yet. */
+  /** The template of each entry in spec.resourceClaims that has no claim yet. */
   #missingTemplates(pod: Pod): ResourceClaimTemplate[] {
     const { claims, templates } = this.#options;
     const served = new Set(

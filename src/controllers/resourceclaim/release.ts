@@ -43,7 +43,7 @@ async function isInUse(
 const isProtected = ({ metadata }: ResourceClaim): boolean =>
   metadata.finalizers?.includes(deleteProtectionFinalizer) ?? false;
 
-/** A claim without users is deallocated and loses its finalizer. */
+/** Sets `reservedFor` to `users`. A claim without users is deallocated and loses its finalizer. */
 async function keepFor(
   client: Client,
   claim: ResourceClaim,

@@ -161,7 +161,7 @@ test('deletes the claim for extended resources when its pod finishes', async () 
   expect(await claims()).toEqual([]);
 });
 
-test('with failing writes, late informers and restarts every pod has exactly one claim', async () => {
+test('every pod has exactly one claim despite failed writes, lagging informers and restarts', async () => {
   await template();
   cluster.failures = 0.4;
   cluster.lag = { resourceclaims: 700, pods: 300 };

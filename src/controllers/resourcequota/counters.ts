@@ -5,7 +5,7 @@ import { Informer, type ResourceEventHandler } from '../../client/informer.ts';
 import type { CatalogEntry, ResourceCatalog } from '../../component-base/resource-catalog.ts';
 import type { ControllerContext } from '../shared/context.ts';
 
-/** The usage of these depends on their specs. Other resources are only counted, so metadata is enough. */
+/** Resources whose usage depends on their spec. Others are only counted, so their metadata is enough. */
 const whole: ReadonlySet<string> = new Set(
   [pods, services, persistentvolumeclaims, resourceclaims].map(groupResourceName),
 );

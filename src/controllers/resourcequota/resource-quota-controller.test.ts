@@ -205,7 +205,7 @@ test('concurrent creates and deletes never exceed the limit', async () => {
   expect(await used()).toEqual({ configmaps: String((await maps.list(NAMESPACE)).items.length) });
 });
 
-test('counts again after a restart and through failing requests', async () => {
+test('recounts usage after a restart and despite failed requests', async () => {
   await limit({ configmaps: '9' });
   await map('a');
   await cluster.restart();

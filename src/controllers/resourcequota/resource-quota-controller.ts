@@ -125,7 +125,7 @@ export function startResourceQuotaController(context: ControllerContext): Contro
       let counted = totalUsage(quota.spec, resource, objects, now);
       const frees = ([limited, quantity]: [string, string]) =>
         compareQuantities(corrected(used[limited], quantity, pending[limited]), used[limited] ?? '0') < 0;
-      // A cache that lags by more than a charge lasts, or has just been filled, would free quota that is in use.
+      // Confirm a decrease with a live list: a lagging or newly synced cache would free quota that is in use.
       if (Object.entries(counted).some(frees)) {
         const live = await source?.liveObjects(resource, namespace);
         if (!live) continue;

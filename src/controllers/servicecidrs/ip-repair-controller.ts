@@ -32,7 +32,7 @@ export function startIpRepairController(context: ControllerContext): ControllerH
     name: 'ipaddressrepair',
     workers: 1,
     waitFor: [known, cidrs, addresses],
-    // Templates have cluster IPs too.
+    // Federation templates have cluster IPs too.
     includeTemplates: true,
     observe: (queue) => {
       const enqueue = (service: Service): void => {

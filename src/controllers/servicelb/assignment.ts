@@ -80,7 +80,7 @@ export function assign(service: Service, context: AssignmentContext): Assignment
   const nodes = local ? prefer(ready, ({ name }) => context.endpointNodes.has(name)) : ready;
   const requestedIn = (family: IPFamily) => (requested && familyOf(requested) === family ? requested : undefined);
 
-  // A Service's addresses are either all held by one node or all the nodes' own, so ranges win over a family without any.
+  // A Service cannot mix range addresses with node addresses, so if any family has a range, only those are used.
   const pooled = families.filter((family) => context.ranges.some((range) => range.family === family));
   if (pooled.length === 0) return fromNodes(service, families, requestedIn, nodes, context);
   if (requested && !rangesContain(context.ranges, requested)) return `${requested} is not in --load-balancer-ip-range`;

@@ -144,7 +144,7 @@ test('a Service that had the port before the ingress keeps it, also one of an ea
   ]);
 });
 
-test("an administrator can grant a namespace the ingress's ports and Skiff's", async () => {
+test('an administrator can grant a namespace ports reserved for the ingress or for Skiff', async () => {
   await start();
   await node('a', '192.0.2.1');
   await ingressServes('tcp/:80');

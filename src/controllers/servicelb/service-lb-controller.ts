@@ -34,7 +34,7 @@ export function startServiceLbController(context: ControllerContext): Controller
     // Concurrent workers could assign the same address.
     workers: 1,
     waitFor: [controller.services, controller.nodes, controller.slices, controller.ingressStatus, controller.grants],
-    // A Service that becomes a template must release its addresses.
+    // A Service that becomes a federation template must release its addresses.
     includeTemplates: true,
     observe: (queue) => controller.observe(queue),
     reconcile: (key) => controller.reconcile(key),

@@ -69,7 +69,7 @@ export interface CertificateSigning {
   trusted?(): string;
   /** The maximum certificate lifetime in milliseconds: --cluster-signing-duration. */
   readonly duration: number;
-  /** Names, domains (".cluster.local") and addresses that the node may not serve under. */
+  /** Names, domains (".cluster.local") and addresses that the node's serving certificate must not include. */
   reservedNames?(node: string): readonly string[];
 }
 

@@ -52,7 +52,7 @@ test('reconciles templates with includeTemplates', async () => {
   await cluster.stop();
 });
 
-test('ignores the label on a kind that does not run', async () => {
+test('ignores the federation template label on a kind that cannot be a template', async () => {
   const { cluster, count } = await recordKeys(configmaps);
   await cluster.client.resource(configmaps).create('default', { metadata });
   expect(await count()).toBe(1);

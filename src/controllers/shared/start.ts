@@ -58,7 +58,7 @@ export function startReconciler(context: ControllerContext, options: ReconcilerO
   };
 }
 
-/** Undefined for other kinds, on which the label means nothing. */
+/** Undefined for kinds that cannot be federation templates. */
 function templateFilter(source: Source | undefined): ((key: string) => boolean) | undefined {
   if (!source?.type || !runnableKinds.has(`${source.type.group}/${source.type.kind}`)) return undefined;
   return (key) => {

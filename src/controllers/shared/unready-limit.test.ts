@@ -31,15 +31,18 @@ test.each<[string, (cluster: TestCluster) => Promise<unknown>]>([
         spec: { parallelism: replicas, template: { spec: { ...spec, restartPolicy: 'Never' } } },
       }),
   ],
-])('a %s of two billion 1 MiB pods stops at 100 MiB, and goes on as pods become ready', async (_, create) => {
-  const cluster = await testCluster(startReplicaSetController, startStatefulSetController, startJobController);
-  onTestFinished(() => cluster.stop());
-  await create(cluster);
-  await cluster.advance(2000);
-  const created = await cluster.list(pods);
-  expect(created).toHaveLength(99);
-  expect(await cluster.events()).toContainEqual(expect.stringMatching(/^TooManyUnreadyPods: .* 100 MiB/));
-  await cluster.ready(...created.slice(0, 2).map((pod) => pod.metadata.name));
-  await cluster.advance(2000);
-  expect(await cluster.list(pods)).toHaveLength(101);
-});
+])(
+  'a %s with two billion 1 MiB pods stops at 100 MiB of unready pods, and resumes as they become ready',
+  async (_, create) => {
+    const cluster = await testCluster(startReplicaSetController, startStatefulSetController, startJobController);
+    onTestFinished(() => cluster.stop());
+    await create(cluster);
+    await cluster.advance(2000);
+    const created = await cluster.list(pods);
+    expect(created).toHaveLength(99);
+    expect(await cluster.events()).toContainEqual(expect.stringMatching(/^TooManyUnreadyPods: .* 100 MiB/));
+    await cluster.ready(...created.slice(0, 2).map((pod) => pod.metadata.name));
+    await cluster.advance(2000);
+    expect(await cluster.list(pods)).toHaveLength(101);
+  },
+);

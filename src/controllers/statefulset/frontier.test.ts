@@ -27,7 +27,7 @@ function scalingUp() {
   return { frontiers, reads, advance };
 }
 
-test('advances without reading the pods that are done', () => {
+test('advances a scale-up without reading the pods that are already available', () => {
   const { frontiers, reads, advance } = scalingUp();
   for (const ordinal of [0, 2]) frontiers.observe(pod(ordinal), false, 0);
   expect([advance(), reads]).toEqual([{ settled: 3, pod: undefined }, ['db-2', 'db-3']]);
@@ -37,12 +37,12 @@ test.each([
   ['an earlier pod fails', pod(0, false), false],
   ['an earlier pod is deleted', pod(1), true],
   ['a later pod appears', pod(4), false],
-])('asks for a full pass when %s', (_, changed, deleted) => {
+])('requires a full sync when %s', (_, changed, deleted) => {
   const { frontiers, advance } = scalingUp();
   frontiers.observe(changed, deleted, 0);
   expect(advance()).toBeUndefined();
 });
 
-test('asks for a full pass when the spec changes', () => {
+test('requires a full sync when the spec changes', () => {
   expect(scalingUp().advance({ ...set, metadata: { ...set.metadata, generation: 2 } })).toBeUndefined();
 });

@@ -6,7 +6,7 @@ import { controllerOf } from '../../api/machinery/owner-references.ts';
 import { keyOf } from '../../client/store.ts';
 import { missingLabels, ordinalOf, ordinalRange, podNameOf, revisionOf } from './identity.ts';
 
-/** Where an ordered scale-up stands. */
+/** The progress of an OrderedReady scale-up. */
 export interface Frontier {
   /** This many pods from the first ordinal on are available and up to date, and need no attention. */
   readonly settled: number;
@@ -35,8 +35,8 @@ const isSettled = (memo: Memo, pod: Pod, now: number) =>
   isOwn(memo, pod) && isAvailable(memo, pod, now) && revisionOf(pod) === memo.revision && !missingLabels(memo.set, pod);
 
 /**
- * An OrderedReady StatefulSet is reconciled several times for each pod that it adds. Remembering which pods are done
- * keeps that from costing the square of its size. Anything unexpected drops the memo, and the next pass reads all pods.
+ * Caches the progress of OrderedReady scale-ups. Such a set is reconciled several times per added pod, so reading all
+ * pods each time would be quadratic. Any unexpected event drops the cached state, and the next sync reads all pods.
  */
 export class Frontiers {
   readonly #memos = new Map<string, Memo>();
@@ -49,7 +49,9 @@ export class Frontiers {
     this.#memos.delete(key);
   }
 
-  /** Starts a memo if `pods`, all that the set has right now, are a settled prefix and at most the pod after it. */
+  /**
+   * Starts tracking if the set's `pods` have consecutive ordinals and all but the last are available and up to date.
+   */
   remember(set: StatefulSet, revision: string, pods: readonly Pod[], now: number): void {
     const memo = { set, revision, settled: 0 };
     const { start, end } = ordinalRange(set);
@@ -107,7 +109,7 @@ export class Frontiers {
   }
 }
 
-/** The set as if it had only the frontier's ordinal. Planning for that gives the same steps as planning for all. */
+/** The set reduced to the next ordinal of its scale-up. Planning for it gives the same steps as for the whole set. */
 export const narrowedTo = (set: StatefulSet, { settled }: Frontier): StatefulSet => ({
   ...set,
   spec: { ...set.spec, replicas: 1, ordinals: { start: ordinalRange(set).start + settled } },

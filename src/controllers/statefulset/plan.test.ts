@@ -37,7 +37,7 @@ test('a parallel set of two billion replicas plans one burst, lowest ordinals fi
   expect(outdated).toEqual([]);
 });
 
-test('a missing ordinal holds up the update only of those below it', async () => {
+test('a missing pod blocks the update of lower ordinals only', async () => {
   expect(await planFor('Parallel', 3, [5, 7])).toEqual({ create: [6], outdated: ['db-7'] });
   expect(await planFor('Parallel', 3, [5, 6])).toEqual({ create: [7], outdated: [] });
 });

@@ -69,7 +69,7 @@ export function plan(
   const available = (pod: Pod) => isPodActive(pod) && isPodAvailable(pod, set.spec.minReadySeconds ?? 0, now);
   const { start, end } = ordinalRange(set);
   const wanted = end - start;
-  // OrderedReady is Parallel cut off after the first replica that is missing or not available.
+  // OrderedReady plans like Parallel, but only up to the first replica that is missing or unavailable.
   const gap = replicas.findIndex(({ index, pod }, i) => index !== i || !available(pod));
   const blocker = !ordered ? wanted : gap < 0 ? replicas.length : gap;
   const isBlocked = blocker < wanted;

@@ -29,7 +29,7 @@ import { calculateStatus, sameStatus } from './status.ts';
 
 const WORKERS = 5;
 const BY_CLAIM_PREFIX = 'claim-prefix';
-/** Starting a frontier checks all claims without yielding. A set with more takes the time-sliced pass. */
+/** Caching scale-up progress checks all claims without yielding, so a set with more claims always gets a full sync. */
 const MAX_CLAIMS_CHECKED_AT_ONCE = 20_000;
 
 /**
@@ -91,7 +91,7 @@ class StatefulSetController {
         expectations,
         selectorOf: (set) => set.spec.selector,
         isIrrelevantUpdate: (before, pod) => before.status.phase === pod.status.phase && hasSameTallyKey(before, pod),
-        // With a frontier a pass is cheap, so there is no reason to batch events.
+        // A sync with cached scale-up progress is cheap, so events need no batching.
         isSettled: (set) => this.#frontiers.has(set),
       }),
     ];

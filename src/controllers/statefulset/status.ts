@@ -6,7 +6,7 @@ import { revisionOf } from './identity.ts';
 
 export interface StatusInput {
   readonly pods: readonly Pod[];
-  /** Further pods, which are available and of the update revision. */
+  /** The number of pods omitted from `pods` because they are known to be available and at the update revision. */
   readonly settled?: number;
   readonly current: ControllerRevision;
   readonly update: ControllerRevision;

@@ -21,7 +21,7 @@ export function startPvcProtectionController(context: ControllerContext): Contro
     name: 'pvcprotection',
     workers: 1,
     waitFor: [claims, allPods],
-    // Templates have the finalizer too.
+    // Federation templates have the finalizer too.
     includeTemplates: true,
     observe: (queue: WorkQueue) => {
       const enqueue = (claim: PersistentVolumeClaim) => {

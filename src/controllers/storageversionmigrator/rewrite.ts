@@ -35,7 +35,7 @@ export async function rewriteObjects(
 async function rewrite(api: ResourceClient<KubeObject>, object: KubeObject): Promise<string | undefined> {
   const { namespace = '', name } = object.metadata;
   try {
-    // Without a precondition there is no conflict that a webhook's 409 could be mistaken for.
+    // No resourceVersion precondition, so that a 409 can only come from a webhook.
     await api.patch(namespace, name, { type: 'merge', body: {} });
     return undefined;
   } catch (error) {

@@ -130,7 +130,7 @@ test('rewrites custom resources in pages, retries after a failure, and prunes st
   expect(metadata).toEqual({ ...before.metadata, resourceVersion: metadata.resourceVersion });
 });
 
-test('an object that is deleted meanwhile is no failure', async () => {
+test('an object deleted during the migration does not fail it', async () => {
   await oldWidgets(1);
   beforePatch = (name) => client.resource(widgets).delete('default', name);
   expect(await migrate()).toBe('Succeeded');
@@ -145,7 +145,7 @@ test('a rejected object fails the migration and keeps storedVersions', async () 
   expect((await definition()).status.storedVersions).toEqual(['v1', 'v2']);
 });
 
-test('a definition that changes meanwhile keeps its stored versions', async () => {
+test('a CRD that changes during the migration keeps its storedVersions', async () => {
   await oldWidgets(3);
   beforePatch = (name) => name === 'w2' && storeAs('v1');
   expect(await migrate()).toBe('Succeeded');

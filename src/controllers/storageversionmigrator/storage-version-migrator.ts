@@ -13,7 +13,7 @@ import { rewriteObjects } from './rewrite.ts';
 
 /** How long a migration waits for its resource: a definition may be applied together with it. */
 const DISCOVERY_MS = 60_000;
-/** A condition's message is bounded, a webhook's is not. */
+/** Truncates webhook errors, because a condition's message has a maximum length. */
 const MAX_MESSAGE = 4096;
 
 const resourceOf = ({ spec }: StorageVersionMigration): string => groupResourceName(spec.resource);
@@ -91,14 +91,14 @@ export function startStorageVersionMigrator(context: ControllerContext): Control
       const open = migrations.store.list().filter((one) => resourceOf(one) === resource && !isFinished(one));
       const next = open.find(({ status }) => status.resourceVersion) ?? open.sort(byCreation)[0];
       if (!next) {
-        // It was deleted while it ran.
+        // If the CRD is still marked as migrating, its migration was deleted while running.
         const definition = definitions.store.get('', resource);
         if (definition && isMigrating(definition))
           await changeDefinition(resource, (old) => withMigrationFinished(old, false, clock.now()));
         return;
       }
       const { name, uid, creationTimestamp } = next.metadata;
-      // The informer may not show yet that it has begun, or ended.
+      // Read it live, because the informer may not show yet that it has started or finished.
       const migration = await api.get('', name);
       if (migration.metadata.uid !== uid || isFinished(migration)) return;
       const type = catalog.list().find((one) => groupResourceName(one) === resource && one.verbs.includes('patch'));

@@ -10,7 +10,7 @@ test.each([
   [89, 1, 0],
   [5000, 0, 4],
   [1, 4, 0],
-])('%d nodes, size %d before: %d', (count, before, after) => expect(ttlTier(count, before)).toBe(after));
+])('with %d nodes, TTL tier %d becomes tier %d', (count, before, after) => expect(ttlTier(count, before)).toBe(after));
 
 test('updates the annotation on all nodes as the cluster grows and shrinks', async () => {
   const cluster = await testCluster(startTtlController);

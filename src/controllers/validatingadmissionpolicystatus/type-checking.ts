@@ -94,8 +94,8 @@ const servedKinds = (definitions: readonly CustomResourceDefinition[]): ServedKi
 ];
 
 /**
- * Filters the served kinds, because the product of a rule's three lists may be huge. The core group has no name, and
- * where none is given all groups are meant.
+ * The served kinds that a rule matches. Filters them instead of expanding the rule, whose three lists may have a huge
+ * product. An empty group name matches all groups.
  */
 function kindsOf(
   { apiGroups = [], apiVersions = [], resources = [] }: NamedRuleWithOperations,
