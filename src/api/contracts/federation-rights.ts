@@ -1,4 +1,4 @@
-// Shared by the admission plugin that records the rights of a federation policy's author, and the hub that obeys them.
+// Shared by the admission plugin that records a federation policy author's permissions, and the hub that enforces them.
 
 import { type KubeObject, parseApiVersion } from '../machinery/resource.ts';
 import type { LabelSelector } from '../meta/v1.gen.ts';
@@ -6,7 +6,7 @@ import type { LabelSelector } from '../meta/v1.gen.ts';
 export const FEDERATION_GROUP = 'federation.skiff.dev';
 export const FEDERATION_POLICY_GROUP = 'policy.karmada.io';
 export const FEDERATION_USER = 'system:skiff:addon:federation';
-/** On a policy: its workloads may move although they have volumes. */
+/** On a policy: allows moving workloads that have volumes to another cluster. */
 export const MOVE_VOLUMES_ANNOTATION = `${FEDERATION_GROUP}/move-volumes`;
 
 export interface ResourceSelector {
@@ -27,7 +27,7 @@ export interface FederationPolicy extends KubeObject {
 /** In `authorizedKinds`: every kind, also one that is installed later. */
 export const ALL_KINDS = '*';
 
-/** The kinds that `propagateDeps` sends along with a workload. */
+/** The kinds that `propagateDeps` propagates with a workload. */
 export const DEPENDENCY_KINDS = ['/ConfigMap', '/PersistentVolumeClaim', '/Secret', '/ServiceAccount'];
 
 /** "apps/Deployment", "/Service". */

@@ -3,7 +3,7 @@ import type { KubeObject } from '../machinery/resource.ts';
 /** Marks an object on a federation hub that runs in member clusters instead. */
 export const TEMPLATE_LABEL = 'federation.skiff.dev/template';
 
-/** GROUP/KIND of what the hub's own controllers would act on. Only these kinds carry the label. */
+/** GROUP/KIND of the objects that the hub's own controllers would reconcile. Only these kinds get the label. */
 export const runnableKinds: ReadonlySet<string> = new Set([
   ...['Pod', 'ReplicationController', 'Service', 'PersistentVolumeClaim'].map((kind) => `/${kind}`),
   ...['Deployment', 'ReplicaSet', 'StatefulSet', 'DaemonSet'].map((kind) => `apps/${kind}`),
@@ -13,5 +13,5 @@ export const runnableKinds: ReadonlySet<string> = new Set([
   'autoscaling/HorizontalPodAutoscaler',
 ]);
 
-/** The hub leaves such an object alone. Controllers need not ask: `startReconciler` skips it. */
+/** The hub does not run a template. `startReconciler` skips templates, so controllers need not check. */
 export const isFederationTemplate = ({ metadata }: KubeObject): boolean => metadata.labels?.[TEMPLATE_LABEL] === 'true';

@@ -1,14 +1,16 @@
 import type { Service, ServicePort } from '../core/v1.gen.ts';
 
 /**
- * On Services that Skiff balances: the node that holds their address, or "" where their addresses are the nodes' own.
- * Nodes read it, see `src/network/load-balancer-ips.ts`. Admission lets it change only through the status subresource.
+ * On LoadBalancer Services that Skiff implements: the node that holds their address, or "" if they use the nodes' own
+ * addresses. Nodes read it, see `src/network/load-balancer-ips.ts`. Admission lets it change only through the status
+ * subresource.
  */
 export const LOAD_BALANCER_NODE_ANNOTATION = 'skiff.dev/load-balancer-node';
 
 /**
- * Tests whether a port answers at the load balancer's addresses. On the nodes' addresses the controller lists the ports
- * that it has checked, so that editing the spec does not take another one in the meantime. Earlier releases listed none.
+ * Returns a predicate for the ports served at the load balancer's addresses. On node addresses only the ports that the
+ * controller has listed in the status count, so that a spec edit cannot take an unchecked port. Earlier releases listed
+ * none.
  */
 export function assignedPorts({
   metadata,

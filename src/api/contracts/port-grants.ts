@@ -1,7 +1,7 @@
 import type { ConfigMap } from '../core/v1.gen.ts';
 import { dns1123LabelProblems } from '../machinery/names.ts';
 
-/** The ConfigMap with which an administrator hands ports of the nodes to namespaces: `tcp-22: gitlab, gitea`. */
+/** The ConfigMap with which an administrator grants ports on the nodes to namespaces: `tcp-22: gitlab, gitea`. */
 export const PORT_GRANTS = { namespace: 'kube-system', name: 'skiff-ports' } as const;
 
 export type PortGrants = ConfigMap['data'];

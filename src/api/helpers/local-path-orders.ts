@@ -8,7 +8,9 @@ export const PROVISIONER = 'skiff.dev/local-path';
 /** Names the node of a volume whose nodeAffinity does not. Earlier releases pinned volumes by the hostname label. */
 export const NODE_ANNOTATION = 'skiff.dev/local-path-node';
 
-/** One Node annotation per volume holds the order, then the agent's answer. The provisioner removes it afterwards. */
+/**
+ * One Node annotation per volume holds the request, then the agent's response. The provisioner removes it afterwards.
+ */
 const PREFIX = 'local-path.skiff.dev/';
 
 /**
@@ -23,7 +25,7 @@ export const isUnanswered = (order: Order | undefined): order is 'create' | 'del
 
 export const orderAnnotation = (volume: string): string => `${PREFIX}${volume}`;
 
-/** A node's orders and answers, by volume name. */
+/** A node's directory requests and responses, by volume name. */
 export function ordersOf({ metadata }: Node): Map<string, Order> {
   const orders = new Map<string, Order>();
   for (const [key, value] of Object.entries(metadata.annotations ?? {}))

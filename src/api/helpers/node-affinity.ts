@@ -55,7 +55,7 @@ export function compileNodeTerm({ matchExpressions = [], matchFields = [] }: Nod
   return tests.length === 0 ? () => false : allOf(tests);
 }
 
-/** A loop, since `every` would take a closure for each node. */
+/** A loop, since `every` would allocate a closure for each node. */
 function allOf(tests: readonly NodeMatcher[]): NodeMatcher {
   return (node) => {
     for (const test of tests) if (!test(node)) return false;

@@ -76,7 +76,7 @@ export function reserveFor(volume: PersistentVolume, claim: PersistentVolumeClai
 
 const matchers = new WeakMap<object, NodeMatcher>();
 
-/** Whether a volume can be reached from a node (`spec.nodeAffinity`). A local-path volume goes by the node's name alone. */
+/** Whether a node satisfies the volume's `spec.nodeAffinity`. A local-path volume matches by node name only. */
 export function isReachableFrom(volume: PersistentVolume, node: Node): boolean {
   const pinned = localPathNodeOf(volume);
   if (pinned !== undefined) return node.metadata.name === pinned;

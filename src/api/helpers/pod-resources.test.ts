@@ -17,7 +17,7 @@ test('handles resources named like Object.prototype members', () => {
   ]);
 });
 
-test('an init container counts beside the sidecars before it, also among 20,000 distinct resources', () => {
+test("adds earlier sidecars to an init container's requests, even with 20,000 distinct resources", () => {
   const asking = (requests: Record<string, string>) => ({ name: 'c', resources: { requests } });
   const sidecar = (cpu: string) => ({ ...asking({ cpu }), restartPolicy: 'Always' });
   const many = Array.from({ length: 20_000 }, (_, i) => asking({ [`example.com/r${i}`]: '1' }));

@@ -31,7 +31,7 @@ export function maxResources(a: ResourceList, b: ResourceList): Totals {
   return max;
 }
 
-/** What a pod's containers need at their peak. Sums are updated in place, since a copy per container is quadratic. */
+/** The peak total of a pod's containers. Sums are updated in place, since a copy per container is quadratic. */
 export function containerTotals(spec: PodSpec, kind: 'requests' | 'limits'): Totals {
   const running: Totals = {};
   for (const { resources } of spec.containers) addTo(running, resources?.[kind] ?? {});

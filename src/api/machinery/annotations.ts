@@ -24,5 +24,7 @@ export const imageUserAnnotation = (container: string): string => `image-user.sk
 /** On a simulated pod: the seconds until it succeeds, whatever its restartPolicy. "Infinity" keeps a Job's pod running. */
 export const runSecondsAnnotation = 'simulated.skiff.dev/run-seconds';
 
-/** All annotations of an object together. Validation does not parse a longer one, since it refuses the object anyway. */
+/**
+ * Limit on an object's total annotation size. Validation skips parsing a longer annotation, which is rejected anyway.
+ */
 export const MAX_ANNOTATION_BYTES = 256 * 1024;

@@ -47,7 +47,7 @@ export class ApiError extends Error {
   }
 }
 
-/** Messages and details repeat what a client sent, which may be megabytes. */
+/** Truncates the message and details, which may echo megabytes of client input. */
 function withShortTexts(status: Status): Status {
   const { message = '', details } = status;
   const { name = '', kind = '', group = '' } = details ?? {};

@@ -102,7 +102,7 @@ describe('server-side apply', () => {
     );
   });
 
-  test('an update takes from appliers exactly what it changes', () => {
+  test('an update takes ownership of exactly the fields that it changes', () => {
     fc.assert(
       fc.property(configuration, text, (config, image) => {
         const live = apply(undefined, 'x', config);

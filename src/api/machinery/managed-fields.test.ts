@@ -95,7 +95,7 @@ describe('apply', () => {
     expect(server.apply('b', data({}))).toHaveProperty('data', { a: '1' });
   });
 
-  it('owners of parts of a field own all of it once the schema makes it atomic', () => {
+  it('a manager of part of a field owns the whole field once the schema makes it atomic', () => {
     const server = configMaps();
     server.apply('a', data({ a: '1' }));
     server.update('u', data({ a: '1', b: '1' }));
@@ -181,7 +181,7 @@ describe('apply', () => {
     expect(server.entries).toEqual([first]);
   });
 
-  it('takes over an object that was never tracked', () => {
+  it('applies to an object without managedFields', () => {
     const server = configMaps();
     server.object = { apiVersion: 'v1', kind: 'ConfigMap', ...data({ a: '1' }) };
     expect(server.update('u', data({ a: '2' }))).not.toHaveProperty('metadata.managedFields');

@@ -20,7 +20,7 @@ test('a long selector matches what its requirements do one by one', () => {
   fc.assert(property, { seed: 1, numRuns: 500 });
 });
 
-test('a match reads neither the requirements nor the values of a long selector', () => {
+test('matching a long selector uses the index instead of scanning its requirements and values', () => {
   const counter = new ReadCounter();
   const values = counter.watch(times(1000, (i) => `v${i}`));
   const absent = times(1000, (i): Requirement => ({ key: `k${i}`, operator: '!', values: [] }));

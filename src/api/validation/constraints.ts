@@ -8,7 +8,7 @@ import { derived, type Getter, isEmpty, type Nested, Rule, rules, type Test, whe
 
 /** The detail of an error: fixed, or computed when the error is reported. */
 type Detail<T, C, P> = string | Getter<NoInfer<T>, NoInfer<C>, NoInfer<P>, string>;
-/** What an error shows in place of the value. */
+/** Computes the value that an error shows instead of the actual one. */
 type Shown<T, C, P> = Getter<NoInfer<T>, NoInfer<C>, NoInfer<P>>;
 
 const itself = (value: unknown): unknown => value;
@@ -20,7 +20,7 @@ export const emptyString = (): string => '';
 
 export const nullValue = (): null => null;
 
-/** Where Kubernetes reports an error about the object as a whole. */
+/** The field path at which Kubernetes reports an error about the whole object. */
 export const WHOLE_OBJECT = Path.root.key('');
 
 export const IMMUTABLE = 'field is immutable';
@@ -56,7 +56,7 @@ export const forbidden = <T, C, P>(detail: Detail<T, C, P>) =>
 export const forbiddenIf = <T, C, P>(test: Test<T, C, P>, detail: Detail<T, C, P>) =>
   when<T, C, P>(test, forbidden<T, C, P>(detail));
 
-/** "Required value", whatever the value is. */
+/** Always reports "Required value". */
 export const missing = <T, C, P>(detail: Detail<T, C, P> = '') =>
   report<T, C, P>((path, ...rest) => fieldErrors.required(path, text(detail, ...rest)));
 
@@ -73,7 +73,7 @@ export const duplicate = <T, C, P>(shown: Shown<T, C, P> = itself) =>
 /** How many of an object's fields are set. */
 export const countSet = (object: object): number => Object.values(object).filter((value) => value !== undefined).length;
 
-/** Also true of a list or map that was given empty. */
+/** Whether a field is set. An explicitly empty list or map counts as set. */
 export const isGiven = <T extends object>(object: T, field: keyof T & string): boolean =>
   object[field] !== undefined || wasGivenEmpty(object, field);
 
@@ -153,7 +153,7 @@ export const uniqueIn = <T, C, P>(setOf: (context: NoInfer<C>) => Set<unknown>, 
     return keys.size === keys.add(keyOf(value, parent, context)).size;
   }, duplicate<T, C, P>(keyOf));
 
-/** The value, or its absence, is the same as the one that `oldOf` finds in the context. */
+/** Requires the value, or its absence, to equal the old value that `oldOf` reads from the context. */
 export function immutable<T, C, P>(
   oldOf: (context: NoInfer<C>) => unknown,
   shown: Shown<T, C, P> = itself,

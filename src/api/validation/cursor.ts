@@ -17,13 +17,15 @@ export class Cursor {
   readonly errors: FieldError[] = [];
   /** What `unique` rules have seen in the innermost list; null if that list is too short for duplicates. */
   seen: Map<object, Set<unknown>> | null | undefined;
-  /** Items that `eachPaced` rules have met. */
+  /** The number of items that `eachPaced` rules have visited. */
   pacedItems = 0;
   readonly #steps: Step[] = ['', '', '', '', '', '', '', '', '', '', '', ''];
   #depth = 0;
   #deferred: { readonly at: number; readonly steps: Steps<readonly FieldError[]> }[] | undefined;
 
-  /** Leaves long work for `finish`. Its errors belong here in the order, but `firstError` does not see them. */
+  /**
+   * Defers slow validation to `finish`. Its errors are inserted at the current position, but `firstError` misses them.
+   */
   defer(steps: Steps<readonly FieldError[]>): void {
     this.#deferred ??= [];
     this.#deferred.push({ at: this.errors.length, steps });

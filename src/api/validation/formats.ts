@@ -130,7 +130,7 @@ export const tokenLifetime = rules<number>(
   invalidIf((seconds) => seconds > 2 ** 32, 'may not specify a duration larger than 2^32 seconds'),
 );
 
-/** All problems in one error. */
+/** Reports all problems in one error. */
 export const joined = (problems: (value: string) => readonly string[], prefix = ''): Rule<string> =>
   satisfies((value) => {
     const found = problems(value);
@@ -154,10 +154,10 @@ export interface Successor {
   readonly previous: string | undefined;
 }
 
-/** For rules about the order of a list. */
+/** Pairs each item with its predecessor, for rules about the order of a list. */
 export const withPrevious = (list: readonly string[]): Successor[] =>
   list.map((value, i) => ({ value, previous: list[i - 1] }));
 
-/** A list that has `*` has nothing else. */
+/** A list that contains `*` must contain nothing else. */
 export const wildcardAlone = (what: string): Rule<readonly string[]> =>
   invalidIf((list) => list.length > 1 && list.includes('*'), `if '*' is present, must not specify other ${what}`);

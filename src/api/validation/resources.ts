@@ -182,7 +182,7 @@ export interface ClaimScope {
   readonly claims: ReadonlySet<string>;
 }
 
-/** A container uses a claim either whole, or request by request. */
+/** A container references either a whole claim or individual requests of it, not both. */
 const usedOnce = custom<ResourceClaim, { readonly used: Map<string, Set<string>> }>(
   ({ name, request = '' }, _, { used }, cursor) => {
     const requests = used.get(name) ?? new Set();

@@ -5,7 +5,7 @@ type OnAbsent<C, P> = (parent: P, context: C, cursor: Cursor) => void;
 
 /** A rule for values of type T, held by a parent P, in a context C. Most rules ignore an absent (or null) value. */
 export class Rule<in T, in C = unknown, in P = unknown> {
-  /** Call it as a method: a hot rule replaces it. */
+  /** Call it as a method, because it is replaced with generated code once the rule is hot. */
   onValue: OnValue<T, C, P>;
   readonly onAbsent: OnAbsent<C, P> | undefined;
 
@@ -38,9 +38,9 @@ export class LazyRule<in T, in C, in P> extends Rule<T, C, P> {
 export const HOT_AFTER = 100;
 
 /**
- * A rule that runs `plain` until it is hot, and then `source`, in which `r0`, `r1`... are `parts`. Closures share their
- * code and so V8's inline caches, which makes every field access and call megamorphic and doubles the time for a pod.
- * The source has nothing but field names from the rule tables.
+ * A rule that runs `plain` until it is hot, and then code generated from `source`, in which `r0`, `r1`... are `parts`.
+ * Closures share V8's inline caches, which makes every field access and call megamorphic and doubles the time for a
+ * pod. The only variable text in the source is field names from the rule tables.
  */
 function specialized<T, C, P>(
   plain: OnValue<T, C, P>,

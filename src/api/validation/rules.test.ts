@@ -66,7 +66,7 @@ test('reports errors in rule order, and detects duplicates per list', () => {
   expect(lines(items(), value)).toEqual(expected);
 });
 
-test('a hot rule reports the same errors', () => {
+test('a rule reports the same errors after it is compiled to generated code', () => {
   const rule = items();
   for (let i = 0; i <= HOT_AFTER; i++) lines(rule, value);
   expect(lines(rule, value)).toEqual(expected);
@@ -104,7 +104,7 @@ test('a union validates its first member, whatever the order of the keys', () =>
   expect(lines(rule, { a: undefined })).toEqual(['a: Required value']);
 });
 
-test('only rules about the parent see an absent value', () => {
+test('`whenParent` applies to an absent value, and `when` does not', () => {
   const rule = define<{ a?: number; b?: number }>(() => ({
     a: when(() => true, required()),
     b: whenParent(() => true, required()),

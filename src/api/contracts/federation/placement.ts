@@ -21,7 +21,7 @@ export interface Claim {
   readonly policy: string;
   readonly rules: PlacementRules;
   readonly propagateDeps: boolean;
-  /** Kinds that do not follow the workload, because the policy's author may not write them. */
+  /** Dependency kinds that are not propagated, because the policy's author may not write them. */
   readonly withheld?: readonly string[];
   readonly preserve: boolean;
   readonly moveVolumes: boolean;
@@ -34,7 +34,7 @@ export interface Assignment {
   readonly draining?: number;
   /** Replicas are moving here and are not all Ready yet. */
   readonly starting?: boolean;
-  /** For a workload that does not move: the member's cluster ID, which outlasts leaving and joining. */
+  /** For a workload that does not move: the member's cluster ID, which survives leaving and rejoining. */
   readonly clusterId?: string;
   /** The copy of a Job or Pod has existed, so it is never created again. */
   readonly created?: boolean;
@@ -54,14 +54,14 @@ export interface FormerCluster {
 
 export interface ClusterStatus {
   readonly cluster: string;
-  /** Why the cluster has its share, or none. */
+  /** Why the cluster was assigned its replicas, or none. */
   readonly reason: string;
   readonly readyReplicas?: number;
   /** Why the copy is not current. */
   readonly problem?: string;
 }
 
-/** The hub's decision about one template. Only the hub writes it, and before it acts on it. */
+/** The hub's scheduling decision for one template. Only the hub writes it, and does so before acting on it. */
 export interface Placement extends KubeObject {
   readonly spec: {
     readonly template: TemplateRef;
@@ -72,15 +72,17 @@ export interface Placement extends KubeObject {
     readonly hasVolumes?: boolean;
     /** For a workload that does not move: an earlier resourceVersion of the template, by which a restore is detected. */
     readonly templateVersion?: string;
-    /** Absent for an object that only follows the workloads that reference it. */
+    /** Absent for an object that is propagated only as a dependency of workloads. */
     readonly claim?: Claim;
     readonly assignments?: readonly Assignment[];
     readonly formerClusters?: readonly FormerCluster[];
-    /** The shares without failover, to which the workload returns. If it does not move: the highest share so far. */
+    /**
+     * The replicas per cluster without failover, to fail back to. If the workload does not move: the highest so far.
+     */
     readonly home?: Shares;
-    /** Home clusters whose share has moved elsewhere. */
+    /** Clusters in `home` whose replicas have failed over to other clusters. */
     readonly failedOver?: readonly string[];
-    /** Keys of the objects that follow this one. */
+    /** Keys of the objects that are propagated as this one's dependencies. */
     readonly dependencies?: readonly string[];
     /** The workload ran on the hub before it was claimed, and its pods there have not been removed yet. */
     readonly runningOnHub?: boolean;
