@@ -150,17 +150,11 @@ describe('with unseenOwnersStay and garbageGraceMs', () => {
     expect(await names()).toEqual([]);
   });
 
-  test.each([
-    ['Foreground', ['owner'], []],
-    ['Orphan', ['one', 'owner'], ['one']],
-  ] as const)('removes the finalizer of the policy %s only after the grace period', async (policy, during, after) => {
+  test('foreground deletion has no grace period', async () => {
     const owner = await map('owner');
     await map('one', ownedBy(owner));
-    await remove('owner', policy);
-    await cluster.advance(2900);
-    expect(await names()).toEqual(during);
-    await cluster.advance(100);
-    expect(await names()).toEqual(after);
+    await remove('owner', 'Foreground');
+    expect(await names()).toEqual([]);
   });
 });
 

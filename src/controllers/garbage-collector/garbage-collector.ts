@@ -7,7 +7,6 @@ import type { WorkObject } from '../../client/work-guard.ts';
 import { WorkQueue } from '../../client/work-queue.ts';
 import { type CatalogEntry, ResourceCatalog } from '../../component-base/resource-catalog.ts';
 import { quote } from '../../schema/messages/quote.ts';
-import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import { runAll } from '../shared/batches.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { AbsentOwners } from './absent-owners.ts';
@@ -66,7 +65,6 @@ export function startGarbageCollector(context: ControllerContext): ControllerHan
 class GarbageCollector {
   readonly #context: ControllerContext;
   readonly #deletions: WorkQueue;
-  readonly #orphans: WorkQueue;
   readonly #catalog: ResourceCatalog;
   readonly #graph: Graph;
   readonly #monitors: Monitors;
@@ -78,7 +76,6 @@ class GarbageCollector {
   constructor(context: ControllerContext, deletions: WorkQueue, orphans: WorkQueue) {
     this.#context = context;
     this.#deletions = deletions;
-    this.#orphans = orphans;
     this.#catalog = new ResourceCatalog(context);
     this.#graph = new Graph(
       {
@@ -156,7 +153,6 @@ class GarbageCollector {
   /** Removes an owner from its dependents, then its orphan finalizer. */
   async orphan(key: string): Promise<void> {
     const node = this.#graph.get(key);
-    if (node && this.#hasGrace(key, this.#orphans)) return;
     if (node) {
       const uncached = await this.#uncached.of(key, node.identity);
       const dependents = [...uncached, ...this.#graph.dependentsOf(node).map(({ identity }) => identity)];
@@ -164,12 +160,11 @@ class GarbageCollector {
       await this.#dropFinalizer(node.identity, ORPHAN);
     }
     this.#uncached.forget(key);
-    this.#graces.delete(key);
   }
 
   async #waitForDependents(node: Node): Promise<void> {
     const blocking = this.#graph.blocking(node);
-    if (!this.#hasGrace(node.key) && blocking.length === 0) await this.#dropFinalizer(node.identity, FOREGROUND);
+    if (blocking.length === 0) await this.#dropFinalizer(node.identity, FOREGROUND);
     for (const dependent of blocking) if (dependent.deletion !== 'foreground') this.#deletions.add(dependent.key);
   }
 
@@ -189,13 +184,16 @@ class GarbageCollector {
   }
 
   /** Whether the object is within its grace period. It is requeued for the end of that period. */
-  #hasGrace(key: string, queue = this.#deletions): boolean {
+  #hasGrace(key: string): boolean {
     const { clock, garbageGraceMs = 0 } = this.#context;
     if (garbageGraceMs === 0) return false;
-    const until = getOrCreate(this.#graces, key, () => clock.now() + garbageGraceMs);
-    const left = until - clock.now();
-    if (left > 0) queue.addAfter(key, left);
-    return left > 0;
+    const until = this.#graces.get(key);
+    if (until === undefined) {
+      this.#graces.set(key, clock.now() + garbageGraceMs);
+      this.#deletions.addAfter(key, garbageGraceMs);
+      return true;
+    }
+    return clock.now() < until;
   }
 
   async #ownerState(owner: Identity): Promise<OwnerState> {

@@ -25,8 +25,8 @@ export interface ControllerContext {
    */
   readonly unseenOwnersStay?: boolean;
   /**
-   * Delay before dependents are collected in the background, and before the foregroundDeletion and orphan finalizers
-   * are removed. Tests written for servers without a garbage collector do both themselves. Default 0.
+   * Delay before dependents are collected in the background. Tests written for servers without a garbage collector
+   * delete them explicitly, owners first. Foreground deletion is not delayed. Default 0.
    */
   readonly garbageGraceMs?: number;
   /** The API server's feature gates and optional API versions. Default: none. */
