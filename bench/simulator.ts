@@ -51,7 +51,10 @@ const hour =
       ...(minute === 40 ? cluster.apiServers.map((server) => crash(server, 5000)) : []),
       ...pause(world, 60_000),
     ]).flat();
-    return { steps: isBusy ? steps : pause(world, 3_600_000), pending: () => [...leftovers(cluster)][0] };
+    return {
+      steps: isBusy ? steps : steps.filter(({ description }) => description.startsWith('wait')),
+      pending: () => [...leftovers(cluster)][0],
+    };
   };
 
 const [kind = 'busy'] = process.argv.slice(2);
