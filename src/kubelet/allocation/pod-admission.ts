@@ -30,7 +30,7 @@ const preempted: Termination = {
   maxGraceSeconds: Number.POSITIVE_INFINITY,
 };
 
-/** Decides whether the node runs a pod, and makes room for critical ones. */
+/** Admits pods to the node, and preempts others for critical pods. */
 export class PodAdmission {
   readonly #options: PodAdmissionOptions;
   readonly #stopped = new AbortController();
@@ -43,7 +43,9 @@ export class PodAdmission {
     this.#stopped.abort(new Error('the kubelet is stopping'));
   }
 
-  /** Resolves when the pod may start, or with the reason why it never may. One that `isRunning` was admitted before. */
+  /**
+   * Resolves when the pod is admitted, or with the reason for rejecting it. A pod that `isRunning` was admitted before.
+   */
   async admit(pod: Pod, isRunning: boolean): Promise<AdmissionFailure | undefined> {
     const { allocation, cpus, freshNode } = this.#options;
     let node = await this.#options.node(pod);
@@ -66,7 +68,7 @@ export class PodAdmission {
     const isTerminating = (other: Pod) => worker(podUid(other))?.ending ?? true;
     const victims = preemptionVictims({ pod, others, isTerminating, fits: (rest) => !checkNode(pod, rest, node) });
     if (!victims) return false;
-    // Holds the room, so that no other pod takes it while the victims stop.
+    // Reserve the resources, so that no other pod takes them while the victims stop.
     allocation.adopt(pod);
     for (const victim of victims.filter((other) => !isTerminating(other))) {
       recorder.event(victim, 'Warning', preempted.reason, preempted.message);

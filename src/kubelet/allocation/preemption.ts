@@ -37,7 +37,7 @@ export function preemptionVictims({ pod, others, fits, isTerminating }: Preempti
 
   const count = cheapestFirst.findIndex((_, i) => fitsWithout(cheapestFirst.slice(0, i + 1))) + 1;
   if (count === 0) return undefined;
-  // The last one may free so much that earlier ones can stay.
+  // The last victim may free enough to spare earlier ones.
   let victims = cheapestFirst.slice(0, count);
   for (const spared of victims.toReversed()) {
     const fewer = victims.filter((victim) => victim !== spared);

@@ -10,7 +10,7 @@ export interface CgroupDriver {
   path(name: string): string;
   /** The path of the cgroup that the runtime creates for a container. */
   containerPath(pod: string, id: string): string;
-  /** The last parts of the children's names, and possibly other words. */
+  /** The base names of the child cgroups. The list may include entries that are not cgroups. */
   children(name: string): Promise<string[]>;
   /** Also sets the values of a cgroup that exists. */
   create(name: string, values: CgroupValues): Promise<void>;

@@ -33,7 +33,7 @@ export function podLimits(pod: Pod): PodLimits {
   };
 }
 
-/** What the node's configuration says about every pod's cgroup. */
+/** Settings from the kubelet configuration that apply to every pod's cgroup. */
 export interface PodCgroupPolicy {
   readonly swapBehavior?: string;
   readonly pids?: number;
@@ -55,7 +55,7 @@ export class PodCgroups {
   /** CPU requests of burstable pods, in millicores. */
   readonly #burstable = new Map<string, number>();
   readonly #limits = new Map<string, PodLimits>();
-  /** Of the last successful `setUp`. */
+  /** The allocatable CPU passed to the last successful `setUp`. */
   #milliCpu: number | undefined;
   #checking: Promise<string | undefined> | undefined;
 
@@ -79,7 +79,7 @@ export class PodCgroups {
     return containerId ? this.#driver.containerPath(name, containerId) : this.#driver.path(name);
   }
 
-  /** Runs `setUp` where it is due, and returns why pods cannot get cgroups, if so. */
+  /** Runs `setUp` if needed. Returns why pod cgroups cannot be created, or undefined. */
   check(milliCpu: number): Promise<string | undefined> {
     this.#checking ??= this.#check(milliCpu).finally(() => {
       this.#checking = undefined;
@@ -107,7 +107,7 @@ export class PodCgroups {
     this.onSetUp();
   }
 
-  /** Sets what all pods share. */
+  /** Sets limits on the kubepods cgroup, which contains all pods. */
   limitAll(values: CgroupValues): Promise<void> {
     return this.#driver.set(this.#kubepods, values);
   }
@@ -123,7 +123,7 @@ export class PodCgroups {
       try {
         await this.#driver.create(this.#name(pod), { ...limits, ...this.#pids, swap: this.#swap, hugePages });
       } catch (error) {
-        // The next attempt would take a half-made cgroup for one that has its limits.
+        // Remove the partly created cgroup, or the next attempt would assume that its limits are set.
         await this.#driver.remove(this.#name(pod));
         throw error;
       }
@@ -173,7 +173,7 @@ export class PodCgroups {
     return (await this.#fs.firstProcess(path)) ?? this.#fs.firstProcess(join(path, 'container'));
   }
 
-  /** Processes that the OOM killer ended in those of a pod's containers that have no cgroup any more. */
+  /** The number of OOM kills in the pod's containers whose cgroups have been removed. */
   async killsInRemovedCgroups(uid: string): Promise<number> {
     const paths = QOS_CGROUPS.map((qos) => this.#driver.path(join(this.#kubepods, qos, `pod${uid}`)));
     const path = paths.find((one) => this.#fs.exists(one));

@@ -66,7 +66,7 @@ export async function readGroupUsage(
   return unified ? readUnified(cgroup, time) : readSplit(cgroup, time);
 }
 
-/** The getters spare the metrics history, which samples every pod, the files that it does not need. */
+/** Getters read lazily, so that the metrics history, which samples every pod, reads only the files it needs. */
 function readUnified(cgroup: CgroupFiles, time: number): GroupUsage | undefined {
   const { read } = cgroup;
   const cpu = read('cpu', 'cpu.stat');

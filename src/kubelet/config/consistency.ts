@@ -2,7 +2,7 @@ import { quantityNumber } from '../../schema/scalars/quantity.ts';
 import { milliseconds } from './setting.ts';
 import type { KubeletConfig } from './settings.ts';
 
-/** Problems of settings that are valid one by one. `given` are the fields that the user set. */
+/** Conflicts between settings that are each valid alone. `given` are the fields that the user set. */
 export function* inconsistencies(config: KubeletConfig, given: ReadonlySet<string>): Generator<string> {
   if (config.imageGCLowThresholdPercent >= config.imageGCHighThresholdPercent)
     yield 'imageGCLowThresholdPercent must be less than imageGCHighThresholdPercent';

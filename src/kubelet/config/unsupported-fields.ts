@@ -2,10 +2,10 @@ import { isJsonObject } from '../../schema/json/json.ts';
 import { quote } from '../../schema/messages/quote.ts';
 
 interface Unsupported {
-  /** Values that ask for what Skiff does anyway. "", 0, "0s" and empty collections always do. */
+  /** Values that match Skiff's behaviour and so are accepted. "", 0, "0s" and empty collections always are. */
   readonly neutral: readonly unknown[];
   readonly reason: string;
-  /** Running without it would break a promise that the user relies on. */
+  /** Reject the configuration instead of warning, because ignoring the field would break a guarantee to the user. */
   readonly isRefused: boolean;
 }
 

@@ -105,7 +105,7 @@ export function sandboxProblem(pod: Pod, runtime: RuntimePod | undefined): strin
 
 type Role = 'init' | 'sidecar' | 'main';
 
-/** The index of the init container that the pod waits for, or their number once all are through. */
+/** The index of the init container that the pod waits for, or `init.length` once none is left to wait for. */
 function initPosition(init: readonly Step[]): number {
   const newest = init.findLastIndex(({ status }) => status);
   return newest < 0 || init[newest]?.unblocks ? newest + 1 : newest;

@@ -10,7 +10,7 @@ test.each([
   ['a static pod of another namespace', staticUid, { namespace: 'kube-system' }, false],
   ['a static pod of another name', staticUid, { name: 'other' }, false],
   ['an ordinary pod', '01234567-89ab-4def-8123-456789abcdef', {}, false],
-])('the mirror annotation leads exec and logs only to its own pod, given %s', (_, uid, metadata, expected) => {
+])('exec and logs follow the mirror annotation only to its own static pod, given %s', (_, uid, metadata, expected) => {
   const target = pod({}, { uid, ...metadata });
   const mirror = pod({}, { annotations: { [MIRROR_ANNOTATION]: uid } });
   expect(mirroredBy(mirror, target)).toBe(expected ? target : undefined);

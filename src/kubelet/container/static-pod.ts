@@ -28,7 +28,7 @@ export function mirrorOf(pod: Pod, store: { get(namespace: string, name: string)
   return found && mirroredUid(found) === pod.metadata.uid ? found : undefined;
 }
 
-/** `candidate`, if `mirror` stands for it. Any pod's author can set the annotation, so it alone proves nothing. */
+/** Returns `candidate` if `mirror` is its mirror pod. Any user can set the annotation, so that alone is not trusted. */
 export function mirroredBy(mirror: Pod, candidate: Pod | undefined): Pod | undefined {
   if (!candidate || !isStaticPod(candidate) || mirroredUid(mirror) !== candidate.metadata.uid) return undefined;
   const { namespace, name } = candidate.metadata;

@@ -253,7 +253,7 @@ class Supervisor implements Containerd {
     try {
       process.kill(this.#pid, 'SIGTERM');
     } catch {
-      // It has exited since.
+      // The process has already exited.
     }
   }
 
@@ -315,7 +315,7 @@ class Supervisor implements Containerd {
     } finally {
       closeSync(out);
     }
-    // Recorded at once: an agent that stops during the start must not leave a containerd that nobody finds.
+    // Write the pid file at once, so that containerd is not orphaned if the agent stops during its start.
     if (child.pid !== undefined) writeFileSync(this.#pidFile, String(child.pid), { mode: 0o600 });
     // Containers inherit its limits, and may want core dumps.
     if (child.pid !== undefined) allowCoreDumps(child.pid);
@@ -381,7 +381,7 @@ class Supervisor implements Containerd {
 }
 
 function hasSysResourceCapability(): boolean {
-  // The capability of a user namespace, as in a rootless container, does not count for OOM scores.
+  // CAP_SYS_RESOURCE in a user namespace, as in a rootless container, does not allow lowering OOM scores.
   if (existsSync('/proc/self/uid_map') && !/^\s*0\s+0\s+4294967295$/m.test(readFileSync('/proc/self/uid_map', 'utf8')))
     return false;
   const effective = /^CapEff:\s*([0-9a-f]+)$/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1];

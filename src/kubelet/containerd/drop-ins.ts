@@ -90,7 +90,7 @@ export async function verifyDropIns(
   await writeFile(scratchFile, merged, { mode: 0o600 });
   const [loaded, defaults] = await Promise.all([print('dump'), print('default')])
     .catch((error: unknown) => {
-      // A position would be one in the merged file.
+      // Drop the error's position, which refers to the merged file and not to the drop-in.
       const reason = messageOf(error)
         .replace(`${program}: `, '')
         .split('\n')

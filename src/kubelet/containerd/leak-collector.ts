@@ -2,12 +2,12 @@ import type { Clock, Timer } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 
 const INTERVAL_MS = 60_000;
-/** Longer than anything stays in such a state while containerd is still working on it. */
+/** Delay before a second search confirms a leak. Longer than containerd leaves an object unused while creating it. */
 const CONFIRM_MS = 10_000;
 
-/** Something that containerd has lost track of. */
+/** A shim, IP lease or snapshot that containerd has lost track of. */
 export interface Leak {
-  /** The same for as long as it exists. */
+  /** Identifies the leak across searches. */
   readonly name: string;
   remove(): Promise<void>;
 }

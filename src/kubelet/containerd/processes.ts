@@ -34,7 +34,7 @@ export function recordedContainerd(pidFile: string, config: string): number | un
   if (!Number.isSafeInteger(pid) || pid <= 1 || !sharesNamespace(pid, 'pid')) return undefined;
   const [given] = commandLineOf(pid).filter((_, i, args) => args[i - 1] === '--config');
   if (given === undefined) return undefined;
-  // The first also holds after the data directory was deleted; the second for a path with symlinks, as earlier releases used.
+  // Comparing paths works after the data directory is deleted; comparing files handles earlier releases' symlinks.
   const hasSamePaths = given === config && sharesNamespace(pid, 'mnt') && namesSameFile(pid, '/', '/');
   return hasSamePaths || namesSameFile(pid, given, config) ? pid : undefined;
 }

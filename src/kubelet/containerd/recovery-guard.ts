@@ -76,7 +76,7 @@ export class RecoveryGuard {
     return affected;
   }
 
-  /** A complete reserve is the proof of room: the next start releases it. */
+  /** Refills the disk reserve, and restarts containerd only once that succeeds and so proves that there is space. */
   #scheduleRepair(startedAt: number, needsRestart: boolean): void {
     const { clock, fillReserve, log, restart } = this.#options;
     const isCurrent = () => !this.#stopped && this.#options.startedAt() === startedAt;

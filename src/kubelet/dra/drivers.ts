@@ -65,7 +65,7 @@ export class DraDrivers {
     };
   }
 
-  /** Deletes the driver's ResourceSlices unless it is connected now or soon. */
+  /** Schedules the deletion of a disconnected driver's ResourceSlices, or cancels it if the driver is connected. */
   expect(name: string): void {
     if (this.find(name)?.connected) {
       this.#wipes.get(name)?.stop();

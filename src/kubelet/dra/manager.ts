@@ -145,7 +145,7 @@ export class DraManager {
 
   async #enter(pod: Pod, claim: AllocatedClaim): Promise<void> {
     const known = this.#entries.get(claim.uid);
-    // A pod whose driver was never asked can then be deleted without it.
+    // Fail before recording the claim if a driver is missing, so that the pod can be deleted without that driver.
     const drivers = known?.devices ? [] : claim.drivers.map((name) => this.#drivers.get(name));
     this.#checkNoOverlap(claim);
     const entry = this.#join(claim, podUid(pod));

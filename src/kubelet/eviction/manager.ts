@@ -55,7 +55,7 @@ export class EvictionManager {
   readonly #thresholds: readonly Threshold[];
   #met: readonly MetThreshold[] = [];
   #podsMemory: Observation | undefined;
-  /** The most that was free on the disk since its pressure began, or since the last eviction. */
+  /** The peak free disk space since disk pressure began, or since the last eviction. */
   #diskPeak: Pick<MetThreshold, 'signal' | 'available'> | undefined;
   #timer: Timer | undefined;
   #stopped = false;

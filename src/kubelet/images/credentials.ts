@@ -5,7 +5,7 @@ import type { AuthConfig } from '../cri/types.ts';
 import { canonicalRegistry, parseImageName } from '../oci/image-name.ts';
 
 export interface Credential {
-  /** Of the Secret or ServiceAccount that it belongs to; undefined if it is the node's, and thus every pod's. */
+  /** UID of the Secret or ServiceAccount that it came from; undefined for node credentials, which every pod may use. */
   readonly ownerUid: string | undefined;
   /** Without serverAddress: containerd withholds credentials unless that is a URL with exactly the host it contacts. */
   readonly auth: AuthConfig;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { isPulledTag, LOADED_LABEL } from './loaded.ts';
 
-it('tells the pulled tags of an image from the loaded ones', () => {
+it("distinguishes an image's pulled tags from its loaded ones", () => {
   const target = { mediaType: '', digest: 'sha256:1', size: '1' };
   const records = [{ name: 'r.example/app:loaded', labels: { [LOADED_LABEL]: 'sha256:1' }, target }];
   const tags = ['r.example/app:pulled', 'r.example/app:loaded', 'r.example/imported:1'];

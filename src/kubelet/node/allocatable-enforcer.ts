@@ -56,7 +56,7 @@ export class AllocatableEnforcer {
     void this.#loop.stop();
   }
 
-  /** What all pods share. Without a reservation there is no limit. */
+  /** The limits of the cgroup that contains all pods. Without a reservation there is no limit. */
   podLimits(): CgroupValues {
     const { capacity, config } = this.#options;
     const all = capacity();

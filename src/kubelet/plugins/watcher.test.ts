@@ -51,7 +51,7 @@ it('registers a plugin for as long as its socket exists, also in a subdirectory'
   await eventually(() => expect(history).toEqual(['+a', '-a']));
 });
 
-it('notices a socket that was replaced at once', async () => {
+it('re-registers a plugin whose socket is replaced', async () => {
   const first = await listen('a.sock', 'first');
   await eventually(() => expect(first.registrations).toHaveLength(1));
   await listen('a.sock', 'second');

@@ -41,7 +41,7 @@ interface Entry {
 }
 
 const TIMEOUT_MS = 10_000;
-/** A plugin that hangs occupies one until its call times out. */
+/** A hung plugin occupies a worker until its call times out. */
 const WORKERS = 8;
 
 /**

@@ -47,7 +47,7 @@ it.each<PodStatus>([{ conditions: [{ type: 'example.com/gate', status: 'True' }]
   },
 );
 
-it('writes a change back although the informer still shows that value', async () => {
+it('writes a reverted status although the stale informer copy already matches it', async () => {
   const stale = await settled();
   manager.set(stale, { ...running, conditions: [{ ...ready, status: 'False' }] });
   await settled();

@@ -280,7 +280,7 @@ export class PodWorker {
     for (const instance of remove) await executor.removeContainer(pod, instance);
     crashes.next(key, trigger.finishedAt);
     this.#waiting.clear();
-    // The instances that the next step starts take their last state from this status.
+    // Report now: the restarted containers take their lastState from this status.
     this.#report(statuses.current(pod), await cache.refresh(this.#uid));
     this.#dirty = true;
     return undefined;
@@ -301,7 +301,7 @@ export class PodWorker {
   async #sandbox(pod: Pod, { createSandbox, sandboxId, attempt }: PodActions): Promise<ReadySandbox | number> {
     const why = pod.spec.hostNetwork ? undefined : this.#context.networkError();
     if (why) {
-      // Not held to its backoff: the pod starts as soon as the network is ready.
+      // The backoff only paces these retries: the pod starts as soon as the network is ready.
       this.#context.recorder.event(pod, 'Warning', 'NetworkNotReady', `network is not ready: ${why}`);
       return this.#retries.backOff('network');
     }

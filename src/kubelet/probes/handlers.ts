@@ -46,8 +46,6 @@ export function resolvePort(port: number | string, container: AnyContainer): num
   return number > 0 && number < 65536 ? number : { result: 'unknown', message: `invalid port number: ${number}` };
 }
 
-/** "host:port", with brackets around IPv6. */
-
 /**
  * Runs one HTTP probe. 200 to 399 is success. A redirect is followed on the same host, and is a warning otherwise.
  * Never rejects.

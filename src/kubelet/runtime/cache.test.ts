@@ -91,7 +91,7 @@ it.each(['CONTAINER_EXITED', 'CONTAINER_UNKNOWN', 'removed'] as const)(
   },
 );
 
-it('asks once per exit for an OOM kill that the runtime missed, and reports it from the first', async () => {
+it('checks once per exit for an OOM kill that the runtime missed, and reports it in the first status', async () => {
   const asked: string[] = [];
   const cache = new RuntimeCache({
     cri: {

@@ -35,7 +35,7 @@ export interface RuntimeCacheOptions {
   readonly log: Logger;
   /** `uid` may belong to a pod that has no worker. */
   readonly onChange: (uid: string) => void;
-  /** A pod was read anew, by whichever caller. */
+  /** Called after any read of a pod from the runtime. */
   readonly onRead?: (before: RuntimePod | undefined, after: RuntimePod | undefined) => void;
   readonly onRelist?: (startedAt: number) => void;
   /** Rejects reads of a pod whose containers the runtime has not loaded. */

@@ -98,7 +98,7 @@ async function connectManaged(options: ManagedOptions, clock: Clock, log: Logger
   };
   const readFeatures = async () => runtimeFeatures(await clients.cri.features(), ['', ...containerd.handlers]);
   const features = await readFeatures();
-  // A drop-in may have added handlers. Everyone holds this one object.
+  // A drop-in may have added handlers. Update the object in place, because its users keep a reference.
   containerd.onRestart(() => {
     criReady(clients.cri, clock)
       .then(async () => Object.assign(features, await readFeatures()))

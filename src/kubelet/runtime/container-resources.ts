@@ -7,7 +7,7 @@ import { containerResources } from '../cgroups/resources.ts';
 import { isCritical } from '../container/pod.ts';
 import type { LinuxContainerResources } from '../cri/types.ts';
 
-/** The memory of a node that containers' limits are shares of. */
+/** The node's memory and swap, from which containers' OOM scores and swap limits are computed. */
 export interface NodeMemory {
   /** Bytes of RAM. */
   readonly capacity: number;

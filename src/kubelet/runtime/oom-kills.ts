@@ -43,7 +43,7 @@ export async function findMissedOomKills(
   const [victim] = exits
     .filter(({ exitCode, reason }) => exitCode === SIGKILL_EXIT_CODE || reason === OOM_KILLED)
     .sort((a, b) => b.finishedAt - a.finishedAt);
-  // A victim's cgroup goes before its exit is reported, so another container's exit must not use up the count.
+  // A killed container's cgroup is removed before its exit is reported, so keep the count for that exit.
   if (kills > counted && !victim) return missed;
   const isMissed = kills > counted && victim && victim.reason !== OOM_KILLED;
   const record = { counted: kills, missed: isMissed ? [...missed, victim.id].slice(-MAX_REMEMBERED) : missed };

@@ -15,7 +15,7 @@ import { type DnsConfig, hostResolvers } from './host-resolvers.ts';
 export interface ResolvConfSyncOptions {
   readonly settings: DnsSettings;
   readonly podsDir: string;
-  /** Of the containerd that Skiff runs. */
+  /** The root directory of Skiff's own containerd. */
   readonly containerdRoot: string;
   readonly pods: () => readonly Pod[];
   /** The ID of a pod's ready sandbox. */

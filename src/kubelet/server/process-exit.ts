@@ -40,7 +40,7 @@ export function watchExecExit(session: Session): () => void {
   let outputEnded = false;
   const unblock = () => {
     if (signal.aborted || runtime.destroyed || !cri.endpoint) return;
-    // Most of these are finished and forgotten by the runtime.
+    // Errors are expected: the runtime has already removed most of these execs.
     for (const execId of exited.splice(0))
       discardExecStdin(cri.endpoint, { containerId, execId }, signal).catch(() => {});
   };

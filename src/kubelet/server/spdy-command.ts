@@ -9,7 +9,7 @@ const INTERRUPTED = JSON.stringify({
   status: 'Failure',
   message: 'the connection to the container runtime ended before the command did; its output may be incomplete',
 });
-/** How long a client has to read that when the kubelet is stopping. */
+/** How long a client has to read that status when the kubelet is stopping. */
 const SHUTDOWN_GRACE = 1_000;
 
 /** Relays an exec or attach session between a SPDY client and the runtime. Resolves when both are closed. */

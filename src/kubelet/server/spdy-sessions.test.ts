@@ -77,7 +77,7 @@ describe('exec', () => {
     expect(JSON.parse(await error.text)).toMatchObject({ status });
   });
 
-  it('keeps pings from a backlogged runtime, and takes its remaining output when the process exits', async () => {
+  it('does not forward pings to a backlogged runtime, and drains its output when the process exits', async () => {
     const { socket, session, stdout, error } = await start();
     const size = 12_000_000;
     client.pause();
@@ -104,7 +104,7 @@ describe('port-forward', () => {
     return { error, data, session: await runtimeSession(n) };
   }
 
-  it('reports a refused connection, but not a reset, and serves on while the runtime leaves data unread', async () => {
+  it('reports a refused connection but not a reset, and keeps serving while the runtime leaves data unread', async () => {
     const messages = ['read: connection reset by peer', 'write: broken pipe', 'connect: connection refused'];
     const reported: string[] = [];
     for (const [n, message] of messages.entries()) {

@@ -374,7 +374,7 @@ describe('port-forward', () => {
     expect(client.text(1)).toBe('P\0connection refused');
   });
 
-  it('of SPDY inside WebSocket messages', async () => {
+  it('tunnels SPDY inside WebSocket messages', async () => {
     const sessions: FakeSession[] = [];
     kubelet = await testKubelet((session) => {
       sessions.push(session);

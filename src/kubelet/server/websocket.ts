@@ -133,7 +133,7 @@ export class Channels {
 
   pause(): void {
     this.#socket.pause();
-    // It outlasts a pause: with a slow container there are many short ones.
+    // The timer survives a resume, because a slow container causes many short pauses.
     this.#heartbeat ??= setTimeout(() => {
       this.#heartbeat = undefined;
       pong(this.#socket);

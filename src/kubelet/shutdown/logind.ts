@@ -66,7 +66,7 @@ export class Logind implements ShutdownHost {
     if (!this.#monitor) return;
     if (!this.#lock) await this.#takeLock();
     const allowed = async () => Number(await property('InhibitDelayMaxUSec')) / 1e6;
-    // A value that comes from another node's file goes away with that node.
+    // Do not rely on a value from another node's drop-in, which is removed with that node.
     if ((await allowed()) >= seconds && dropIns().length === 0) return;
     const name = dropInName(this.#instance, seconds);
     for (const old of ownDropIns(this.#instance)) if (old !== name) rmSync(join(DROP_IN_DIR, old));

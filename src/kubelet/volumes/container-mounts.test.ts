@@ -21,7 +21,7 @@ async function mountsOf(...volumeMounts: VolumeMount[]): Promise<string[]> {
   return mounts.map(({ hostPath, containerPath, readonly }) => `${hostPath}:${containerPath}${readonly ? ':ro' : ''}`);
 }
 
-test("mounts the node's directory inside a volume of its parent, as read-only as that", async () => {
+test("mounts the node's log directory inside a /var/log volume, with the same readOnly setting", async () => {
   expect(await mountsOf({ name: 'log', mountPath: '/l', readOnly: true })).toEqual([
     '/var/log:/l:ro',
     '/own/pods:/l/pods:ro',
@@ -32,7 +32,7 @@ test("redirects a subPath to the node's directory", async () => {
   expect(await mountsOf({ name: 'log', mountPath: '/l', subPath: './pods/' })).toEqual(['/own/pods:/l']);
 });
 
-test("leaves that place to the container's own mount", async () => {
+test('skips the extra mount if the container has its own mount at that path', async () => {
   const mounts = await mountsOf({ name: 'log', mountPath: '/l' }, { name: 'other', mountPath: '/l/pods/' });
   expect(mounts).toEqual(['/var/log:/l', '/other:/l/pods/']);
 });

@@ -5,7 +5,7 @@ import { mountOf } from '../../utils/fs/mount-table.ts';
 /** The files by which Docker, Podman, and systemd-nspawn or LXC mark a container. */
 const CONTAINER_MARKERS = ['/.dockerenv', '/run/.containerenv', '/run/systemd/container'];
 
-/** There the mounts are the node's own, and Skiff may change their propagation. */
+/** In a container the mounts belong to the node, so Skiff may change their propagation. */
 export const isInContainer = (): boolean => CONTAINER_MARKERS.some((file) => existsSync(file));
 
 /**

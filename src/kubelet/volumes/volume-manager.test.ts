@@ -681,7 +681,7 @@ describe('a claim', () => {
       expect(await mountedPath()).toBe(at(dir));
     });
 
-    it('is mounted if a symlink joins the paths', async () => {
+    it('is mounted if one path is a symlink to the other', async () => {
       await mkdir(at('current'), { recursive: true });
       await symlink('current', join(podsDir, 'recorded'));
       expect(await mountedPath()).toBe(at('current'));

@@ -54,7 +54,7 @@ export class DevicePlugins {
   readonly #pods = new Map<string, readonly Assignment[]>();
   /** By resource, so that a hung plugin delays only its own pods. */
   readonly #lock = new KeyedLock();
-  /** Until then, a resource without a plugin may be one that the lost checkpoint knew. */
+  /** Until this time, a resource without a plugin may belong to a plugin from the lost checkpoint. */
   #uncertainUntil = 0;
 
   constructor(options: DevicePluginsOptions, checkpointName: string) {
@@ -146,7 +146,7 @@ export class DevicePlugins {
   release(uid: string): void {
     const freed = new Set(this.#pods.get(uid)?.map(({ resource }) => resource));
     this.#pods.delete(uid);
-    // The scheduler may have placed a successor already.
+    // The scheduler may already have assigned another pod that waits for these devices.
     for (const name of freed) this.#changed(name);
   }
 
@@ -214,7 +214,7 @@ export class DevicePlugins {
     for (const pod of this.#podsUsing(name)) this.#options.onPodChange(podUid(pod));
   }
 
-  /** Not while a pod asks for it: that pod would start without its devices. */
+  /** Drops a resource, unless a pod requests it: that pod would start without its devices. */
   #forget(name: string): void {
     if (this.#podsUsing(name).length > 0) return;
     this.#resources.get(name)?.stop();

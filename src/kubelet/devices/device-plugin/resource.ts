@@ -117,7 +117,7 @@ export class DeviceResource {
     this.#awaitReturn();
   }
 
-  /** Zero is advertised for a further period before the resource is given up, so that it reaches the Node. */
+  /** After a grace period advertises zero capacity, and after another drops the resource, so the Node gets the zero. */
   #awaitReturn(): void {
     this.#absence?.stop();
     this.#absence = this.#options.clock.after(ABSENCE_GRACE_MS, () => {

@@ -53,7 +53,7 @@ export function choiceFor(
   return { required, free: unassigned.filter((id) => !held.has(id)), size: count };
 }
 
-/** The plugin's preference counts as far as it names free devices. */
+/** Chooses the required devices, then the plugin's preferred ones that are free, then any free ones. */
 export function choose({ required, free, size }: Choice, preferred: readonly string[]): string[] {
   const isFree = new Set(free);
   return [...new Set([...required, ...preferred.filter((id) => isFree.has(id)), ...free])].slice(0, size);
