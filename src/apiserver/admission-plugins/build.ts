@@ -129,7 +129,7 @@ export function buildPlugins(parts: PluginDependencies): readonly AdmissionPlugi
   return [
     ...made(allOrderedPlugins.slice(0, validating)),
     parts.beforeValidation,
-    // Guards of Skiff's own components. They cannot be disabled.
+    // Plugins that protect Skiff's own components. They cannot be disabled.
     localPathProtection(readers, authorizer),
     loadBalancerProtection(),
     portGrantValidation(),

@@ -29,7 +29,7 @@ interface Placement extends KubeObject {
   readonly spec: { readonly template: { readonly group?: string; readonly kind?: string; readonly name?: string } };
 }
 
-/** The rights of a request's user in its namespace, by kind. */
+/** The permissions of a request's user in its namespace, by kind. */
 class Rights {
   readonly #request: AdmissionRequest;
   readonly #authorizer: Authorizer;
@@ -43,7 +43,9 @@ class Rights {
       if (one.data.verbs.includes('list')) this.served.set(`${one.group}/${one.data.kind}`, one);
   }
 
-  /** The first verb that the user lacks. A kind that is not served needs a right to every resource of its group. */
+  /**
+   * The first verb that the user lacks. A kind that is not served requires permission on every resource of its group.
+   */
   async missing(verbs: readonly string[], kind: string, name = ''): Promise<string | undefined> {
     const served = this.served.get(kind);
     const { context, target } = this.#request;

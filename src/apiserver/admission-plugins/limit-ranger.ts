@@ -79,7 +79,7 @@ function setDefaults(pod: Mutable<Pod>, range: LimitRange): void {
     };
 }
 
-/** Something that LimitRange items of one type apply to. */
+/** The resources of a pod, container or claim that a LimitRange item applies to. */
 interface Subject {
   readonly requests: ResourceList;
   /** Undefined for a claim, whose limits are not checked. */
@@ -114,7 +114,7 @@ function wholePod(spec: Pod['spec'], kind: 'requests' | 'limits'): ResourceList 
   };
 }
 
-/** Every bound of the range against every subject that it applies to. */
+/** Checks each bound of the range against each subject that it applies to. */
 function* violations(range: LimitRange, subjects: Subjects): Iterable<string> {
   for (const item of range.spec.limits ?? []) {
     for (const subject of subjects(item.type)) {
@@ -162,7 +162,7 @@ function valuesOf({ requests, limits }: Subject, resource: string): Labelled[] {
   return limits ? [request, ['limit', quantityOf(limits, resource)]] : [request];
 }
 
-/** `values` start with the one nearest the bound, which must be set. None may cross the bound. */
+/** The message suffix if the first value is unset or any value crosses the bound. The first is nearest the bound. */
 function outside(values: readonly Labelled[], crosses: (quantity: string) => boolean): string | undefined {
   for (const [i, [label, quantity]] of values.entries()) {
     if (quantity === undefined && i === 0) return `.  No ${label} is specified`;

@@ -69,7 +69,7 @@ test.each<Write>([
   { user: nodeUser('a'), from: 'cancel', to: 'deleted' },
   { user: labeller, from: 'delete', to: 'delete' },
   { user: labeller, from: 'create' },
-])('$user.name may change an order from $from to $to', async (one) => {
+])('$user.name may change a directory request from $from to $to', async (one) => {
   expect((await write(one)).handled).toBe(true);
 });
 
@@ -84,7 +84,7 @@ test.each<Write>([
   { user: nodeUser('a'), to: 'deleted' },
   { user: nodeUser('a'), from: 'create', to: '/etc' },
   { user: nodeUser('a'), from: 'create', to: '/volumes/../pvc-1' },
-])('$user.name may not change an order from $from to $to', async (one) => {
+])('$user.name may not change a directory request from $from to $to', async (one) => {
   await expect(write(one)).rejects.toThrow('is reserved for the local-path provisioner');
 });
 
@@ -93,11 +93,11 @@ test.each<Omit<Write, 'user'>>([
   { volume: volumeIn('Bound') },
   { volume: volumeIn('Released', 'Retain') },
   { volume: volumeIn('Released'), node: 'b' },
-])('rejects a delete order for data that was not released (%#)', async (one) => {
+])('rejects a request to delete data that was not released (%#)', async (one) => {
   await expect(write({ user: provisioner, to: 'delete', ...one })).rejects.toThrow('would erase a volume');
 });
 
-test('a Node cannot be created with an order', async () => {
+test('a Node cannot be created with a directory request', async () => {
   const object = { metadata: { name: 'a', annotations: { [orderAnnotation('pvc-1')]: 'delete' } } };
   const request = { resource: 'nodes', kind: 'Node', user: nodeUser('a'), object };
   await expect(runPlugins([localPathProtection(readersOf(), authorizer)], request)).rejects.toThrow('is reserved');

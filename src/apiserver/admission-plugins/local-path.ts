@@ -20,7 +20,7 @@ type Readers = Pick<AdmissionReaders, 'persistentVolume' | 'persistentVolumeClai
 
 /** Guards the data of local-path volumes. It is in the API server so that it also covers agents of earlier releases. */
 export function localPathProtection(readers: Readers, authorizer: Authorizer): AdmissionPlugin {
-  /** Removing an annotation is harmless: the provisioner repeats its order. */
+  /** Checks changes to a Node's directory requests. Removing one is harmless, because the provisioner repeats it. */
   async function checkOrders(request: AdmissionRequest): Promise<void> {
     const node = objectOf<Node>(request);
     const { name } = node.metadata;

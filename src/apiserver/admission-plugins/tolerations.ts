@@ -42,7 +42,7 @@ function isSuperset(wide: Toleration, narrow: Toleration): boolean {
   return (w.operator === '' || w.operator === 'Equal') && n.operator === 'Equal' && n.value === w.value;
 }
 
-/** More tolerations of one key and value differ only in their seconds. Keeping a redundant one changes nothing. */
+/** Limits comparisons among tolerations with one key and value. A redundant toleration that is kept is harmless. */
 const MAX_COMPARED = 16;
 
 /** Merges two lists and drops tolerations that another covers. Of equal ones, the first is kept. */

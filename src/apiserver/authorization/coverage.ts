@@ -32,7 +32,7 @@ const ofPaths: readonly Dimension[] = [
   verbs,
 ];
 
-/** The owned rules that still match after some dimensions. Entries that leave the same rules share an instance. */
+/** The owned rules that match the dimensions checked so far. Equal rule sets share an instance. */
 class Candidates {
   readonly rules: readonly PolicyRule[];
   readonly #byEntry = new Map<string, Candidates>();
@@ -58,7 +58,7 @@ class Candidates {
   }
 }
 
-/** Memoized entries are charged too, which bounds memory. */
+/** Costs charged against MAX_COMPARISONS. Charging for memoized entries bounds memory. */
 const STEP_COST = 4;
 const ENTRY_COST = 100;
 const COMPARISONS_PER_STEP = 10_000;

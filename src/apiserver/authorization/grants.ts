@@ -5,7 +5,7 @@ import { RoleIndex } from './role-index.ts';
 
 /** A subject with more distinct roles than this gets one merged index. */
 const MANY = 12;
-/** That index is rebuilt after each change of a role, so further roles keep their own. */
+/** Limits the merged index, which is rebuilt after each role change. Further roles use their own indexes. */
 const MAX_MERGED_RULES = 5000;
 
 /** "/name" for a ClusterRole, "namespace/name" for a Role. */

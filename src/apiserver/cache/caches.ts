@@ -17,7 +17,9 @@ const ROOT = '/registry/';
 const FRESHNESS_WAIT_MS = 3000;
 /** Maximum number of reads that wait for a revision. */
 const MAX_WAITING = 10_000;
-/** Events stay in the rings for one to two of these. Size limits alone would let a quiet server grow for hours. */
+/**
+ * Events stay in the rings for one to two such periods. With size limits alone, a quiet server would grow for hours.
+ */
 export const RING_EXPIRY_MS = 120_000;
 
 /**

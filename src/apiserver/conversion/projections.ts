@@ -52,7 +52,7 @@ function networkView(stored: Stored): Stored {
 export function projectionOf({ resource }: Target, { projection }: ListParameters): typeof networkView | undefined {
   if (projection === undefined) return undefined;
   const name = resource.data.resource;
-  // Whole objects, of which a watch skips some: see heartbeats.ts.
+  // This projection returns whole objects, and only filters watch events: see heartbeats.ts.
   if (projection === 'no-heartbeats' && resource.group === '' && name === 'nodes') return undefined;
   if (projection === 'network' && resource.group === '' && (name === 'pods' || name === 'namespaces'))
     return networkView;

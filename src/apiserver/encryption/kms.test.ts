@@ -96,7 +96,7 @@ const open = async (provider: KmsProvider, data: Buffer) => {
 };
 
 describe('a KMS plugin', () => {
-  it('wraps one seed and never sees values', async () => {
+  it('encrypts one DEK seed and never receives the stored values', async () => {
     const provider = await start();
     expect(provider.prefix).toBe('k8s:enc:kms:v2:p:');
     const all = Array.from({ length: 20 }, () => provider.encrypt(value, at));

@@ -14,7 +14,7 @@ export class FairQueues {
   readonly #backlog = new Set<Queue>();
   #hands = new LruMap<string, readonly Queue[]>(MAX_CACHED_HANDS);
   #handSize = 0;
-  /** The usage at which queues are being served. A queue that was empty starts no lower: idleness earns no credit. */
+  /** The current virtual time, in usage. A queue that was empty starts no lower, so idle time earns no credit. */
   #baseline = 0;
   #contendedSince = 0;
 

@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { FakeClock } from '../../utils/async/clock.ts';
 import { Precedence } from './precedence.ts';
 
-test('has one holder at a time, until it is released', () => {
+test('only one request holds precedence until it is released', () => {
   const onEnd = vi.fn();
   const way = new Precedence<string>(new FakeClock(), onEnd);
   expect([way.take('a'), way.take('b')]).toEqual([true, false]);
@@ -13,7 +13,7 @@ test('has one holder at a time, until it is released', () => {
   expect(way.take('b')).toBe(true);
 });
 
-test('requests that never finish block others for a third of the time', async () => {
+test('requests that never finish hold precedence for a third of the time', async () => {
   const clock = new FakeClock();
   const way = new Precedence<number>(clock, () => {});
   let held = 0;

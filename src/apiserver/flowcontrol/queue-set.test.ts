@@ -45,7 +45,7 @@ function twoFlows(queues: number): [string, string] {
   for (let i = 0; ; i++) if (queueOf('a') !== queueOf(`b${i}`)) return ['a', `b${i}`];
 }
 
-describe('a level that rejects', () => {
+describe('a level with the Reject limit response', () => {
   test('rejects requests beyond its seats', () => {
     level = levelOf(2, 0);
     const [a, b, c] = [start('a'), start('a'), start('b')];

@@ -54,7 +54,7 @@ test('compresses protobuf on request', async () => {
   expect(gunzipSync(packed.body).equals(plain.body)).toBe(true);
 });
 
-test("v3 protobuf has the JSON's ETag; the right hash is immutable and a wrong one redirects", async () => {
+test("v3 protobuf has the JSON's ETag; a URL with the current hash is immutable, and another hash redirects", async () => {
   const server = await TestServer.start();
   try {
     const path = '/openapi/v3/apis/apps/v1';

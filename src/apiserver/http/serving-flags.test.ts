@@ -53,7 +53,7 @@ describe('invalid flags', () => {
     refuse(flags).toThrow(words);
   });
 
-  test('files that are not a certificate and its key', () => {
+  test('rejects files that are not a matching certificate and key', () => {
     const [cert, key] = files('a');
     const [, other] = files('b');
     refuse({ tlsCertFile: cert, tlsPrivateKeyFile: other }).toThrow('private key does not match public key');

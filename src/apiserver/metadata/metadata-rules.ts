@@ -7,7 +7,7 @@ import { finalizerNameProblem, validateMetadata, validateMetadataUpdate } from '
 
 /**
  * How each kind's metadata is validated. Kubernetes validates it once generically, and most strategies do so again,
- * some as if the object were new. Clients see each error as often as it is found.
+ * some as if the object were new. An error is reported once per validation that finds it.
  */
 interface Rules {
   /** Finalizers must be standard or domain-qualified, as in the core group. */

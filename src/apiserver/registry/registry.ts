@@ -180,7 +180,7 @@ export class Registry {
         continue;
       }
       const gr = groupResourceOf(target.resource);
-      // Even if the name was not generated from it.
+      // Any object with generateName gets this error, even if its name was given explicitly.
       const error = object.metadata.generateName
         ? errors.generateNameConflict(gr, name)
         : errors.alreadyExists(gr, name);

@@ -311,7 +311,7 @@ describe('webhooks that fail', () => {
       { raw: `"${'x'.repeat(10 * 1024 * 1024)}"` },
       'failed to call webhook: the response exceeds 10485760 bytes',
     ],
-  ])('returning %s reject or admit, by failure policy', async (_, answer, why) => {
+  ])('a webhook that returns %s is handled according to failurePolicy', async (_, answer, why) => {
     answers['/a'] = answer;
     const made = await validate('v', hook('/a'));
     expect(await status(create('one'))).toMatchObject({ code: 500, message: `${failing} ${why}` });
@@ -321,7 +321,7 @@ describe('webhooks that fail', () => {
     await create('one');
   });
 
-  test('with the uid of another review', async () => {
+  test('a response with the uid of another review is a failure', async () => {
     answers['/a'] = { response: { uid: 'other', allowed: true } };
     await validate('v', hook('/a'));
     expect(await message(create('one'))).toMatch(
@@ -329,7 +329,7 @@ describe('webhooks that fail', () => {
     );
   });
 
-  test('by timing out', async () => {
+  test('a timeout is a failure', async () => {
     let heard = () => {};
     const silence = new Promise<void>((resolve) => {
       heard = resolve;
@@ -349,7 +349,7 @@ describe('webhooks that fail', () => {
     );
   });
 
-  test('because of a refused connection or the wrong server', async () => {
+  test('a refused connection or the wrong server is a failure', async () => {
     const { url, caBundle } = webhook;
     const at = (more: object) => hook('/a', { clientConfig: { url: `${url}/a`, caBundle, ...more } });
     const update = async (next: Webhook) => {

@@ -13,7 +13,7 @@ import { mirrorPodProblem } from './mirror-pods.ts';
 import { tokenRequestProblem } from './tokens.ts';
 import { type NodeWrite, podNamed } from './write.ts';
 
-/** Every part of a rule must hold. Denials are Kubernetes' messages. */
+/** A write must satisfy every field of its rule. Denials use Kubernetes' messages. */
 interface Rule {
   /** Operations, each followed by its subresource if it has one. Default: all. */
   readonly on?: readonly string[];
@@ -27,7 +27,7 @@ interface Rule {
 
 interface Restriction {
   readonly group: string;
-  /** The first whose `on` matches applies. */
+  /** The first rule whose `on` matches applies. */
   readonly rules: readonly Rule[];
   /** The denial for writes that match no rule. Without it they are left to the authorizer. */
   otherwise?(write: NodeWrite): string;
@@ -92,7 +92,7 @@ const pods: Restriction = {
       : `unexpected pod subresource ${quote(target.subresource)}, only 'status' and 'eviction' are allowed`,
 };
 
-/** Fields of a Node that its kubelet may set only in part: labels outside the reserved domains, and no configSource. */
+/** A kubelet may not set labels in the reserved domains, or configSource, on its Node. */
 function nodeContentProblem({ request, node }: NodeWrite): string | undefined {
   if (!request.object) return undefined;
   const { metadata, spec } = objectOf<Node>(request);

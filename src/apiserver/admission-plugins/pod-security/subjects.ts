@@ -24,7 +24,7 @@ const workloads: ReadonlyMap<string, string> = new Map([
   ['cronjobs', 'batch'],
 ]);
 
-/** Subresources of a pod that cannot change its spec. Any other is checked, so a new one is no way around the plugin. */
+/** Pod subresources that cannot change the spec. All others are checked, so a new one cannot bypass the plugin. */
 const specless: ReadonlySet<string> = new Set('exec attach binding eviction log portforward proxy status'.split(' '));
 
 export const holdsPodSpec = (group: string, resource: string, subresource: string): boolean =>
@@ -49,7 +49,7 @@ function templateOf(request: AdmissionRequest): PodTemplateSpec | undefined {
     case 'cronjobs':
       return objectOf<CronJob>(request).spec?.jobTemplate?.spec?.template;
     default:
-      // The other workloads keep it where a Deployment does.
+      // The other workloads also have their template at spec.template.
       return objectOf<Deployment>(request).spec?.template;
   }
 }

@@ -292,7 +292,7 @@ describe('large values', () => {
     ]);
   });
 
-  test('a pattern takes strings up to 1 MiB, and a longer stored one may stay', async () => {
+  test('patterns match strings up to 1 MiB, and a longer stored string is ratcheted', async () => {
     const schema: JsonSchema = { type: 'string', pattern: '^a' };
     const long = 'a'.repeat(2 ** 20 + 1);
     expect(await problems(schema, long.slice(1))).toEqual([]);

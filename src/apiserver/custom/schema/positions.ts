@@ -10,7 +10,7 @@ export interface Position {
   readonly role: 'root' | 'item' | 'field' | 'constraint';
   /** The int-or-string idiom `anyOf: [{type: integer}, {type: string}]` is allowed here. */
   readonly allowsTypeUnion: boolean;
-  /** Where the value that this position describes must be declared. Kubernetes requires it of the root's constraints only. */
+  /** The structural schema that must declare this value. Kubernetes checks it only for the root's logical junctors. */
   readonly declaration?: { readonly schema: JsonSchema | undefined; readonly path: Path } | undefined;
 }
 

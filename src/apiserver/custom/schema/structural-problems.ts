@@ -148,7 +148,7 @@ function* validPattern({ schema: { pattern }, path }: Position): Iterable<FieldE
 
 const isAbsent = (value: unknown): boolean => value === undefined;
 
-/** Keywords that only a declaration may set: how the error names the unset state, and the test for it. */
+/** Keywords that are forbidden inside logical junctors, each with the error's word for "unset" and a test for it. */
 const declarationKeywords: readonly (readonly [keyof JsonSchema, string, (value: unknown) => boolean])[] = [
   ['additionalProperties', 'undefined', (value) => value === undefined || value === false],
   ['default', 'undefined', (value) => value === undefined || value === null],

@@ -347,7 +347,7 @@ export class Http2Connection {
         }
         case setting.maxFrameSize:
           if (value < FRAME_LIMIT || value > 0xff_ffff) throw new ConnectionError(errorCode.protocol, 'SETTINGS');
-          // Larger frames would save headers and cost memory.
+          // Larger frames would save little header overhead and use more memory.
           this.#peerFrame = Math.min(value, 64 * 1024);
           break;
         case setting.enablePush:

@@ -133,7 +133,7 @@ class FakeSocket extends EventEmitter {
   destroy() {}
 }
 
-test('damaged frames never throw, deliver only whole bodies, get well-formed answers, and leak no request', async () => {
+test('corrupted frames cause no exception, partial body, malformed response or leaked request', async () => {
   let [served, failed] = [0, 0];
   for (let run = 0; run < runs; run++) {
     const socket = new FakeSocket();

@@ -76,7 +76,7 @@ export class FrameWriter implements ResponseStream {
     else this.#stallTimer = this.#clock.after(STALL_MS, () => this.#markStalled());
   }
 
-  /** The last piece is a full-sized copy: once the stream has room behind it, no view keeps the frame alive. */
+  /** The last piece is a full-sized copy, so that once the stream drains, no view keeps the whole frame alive. */
   #writePiece(frame: Uint8Array): void {
     const start = this.#offset;
     this.#offset += (frame.length - start) % CHUNK_BYTES || CHUNK_BYTES;

@@ -9,7 +9,7 @@ import { familyOf, looseAddress } from '../../../utils/net/ip.ts';
 const familyOfIp = (ip: string) => familyOf(looseAddress(ip) ?? '');
 const families = ['IPv4', 'IPv6'];
 
-/** Stored addresses may keep their spelling. */
+/** Stored addresses may stay in non-canonical form. */
 const address = define<string, ServiceSpec | undefined>(() =>
   when((ip, _, old) => !contains(old?.clusterIPs, ip), ipAddress),
 );
@@ -26,7 +26,10 @@ const matchingFamilies = custom<readonly string[], unknown, ServiceSpec>((ips, {
   }
 });
 
-/** clusterIP, clusterIPs, ipFamilies and ipFamilyPolicy agree, before any is filled in. The context is the stored spec. */
+/**
+ * Checks that clusterIP, clusterIPs, ipFamilies and ipFamilyPolicy agree before defaulting. The context is the stored
+ * spec.
+ */
 export const consistentClusterIps = define<ServiceSpec, ServiceSpec | undefined>(() => [
   {
     clusterIPs: whenParent(

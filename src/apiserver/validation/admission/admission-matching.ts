@@ -56,7 +56,7 @@ export const matchResources = define<MatchResources>(() => ({
   excludeResourceRules: namedRules,
 }));
 
-/** An object that is being deleted cannot be mutated. */
+/** Mutating policies cannot match DELETE. */
 export const mutableOperations = define<MatchResources>(() => ({
   resourceRules: each(at('..', { operations: each(at('..', oneOf('*', 'CONNECT', 'CREATE', 'UPDATE'))) })),
 }));

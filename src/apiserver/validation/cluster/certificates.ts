@@ -133,7 +133,7 @@ function certificateProblem(certificate: string): string | undefined {
   return blocks === 0 ? 'must contain at least one CERTIFICATE PEM block' : undefined;
 }
 
-/** The subresource that is written: only `approval` may decide, and only `status` may issue. */
+/** The subresource being written. Only `approval` may approve or deny, and only `status` may set the certificate. */
 export type Part = 'status' | 'approval' | '';
 
 interface RequestUpdate extends Update<Request> {

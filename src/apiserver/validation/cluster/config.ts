@@ -46,7 +46,7 @@ const tooLarge = define<unknown>(() => report((path) => fieldErrors.tooLong(path
 
 const staysImmutable = define<boolean>(() => orElse(false, forbiddenIf(isEmpty, FROZEN)));
 
-/** For maps of bytes, Kubernetes tells an empty map from none. */
+/** For maps of bytes, Kubernetes distinguishes an empty map from an absent one. */
 const frozenBytes = <T extends object>(field: keyof T & string): Rule<T, Update<T>> =>
   at(
     field,

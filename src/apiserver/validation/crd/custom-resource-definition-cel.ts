@@ -45,7 +45,7 @@ function occurrences(edges: readonly Edge[], minSize: number): number {
   return bounds.reduce((product, bound) => Math.min(MAX_ESTIMATE, product * Math.max(0, bound)), 1);
 }
 
-/** Whether the values behind an edge cannot be paired with their old values. */
+/** Whether the values below this edge are uncorrelatable, so that their rules cannot use oldSelf. */
 function losesOldValue({ parent: { schema }, keyword }: Edge): boolean {
   if (keyword === 'items') return schema['x-kubernetes-list-type'] !== 'map';
   return keyword === 'properties' && !['granular', 'atomic'].includes(schema['x-kubernetes-map-type'] ?? 'granular');

@@ -70,7 +70,9 @@ const rootKeywords = define<JsonSchema, SchemaOptions>(() => [
   { nullable: optional(forbidden('nullable cannot be true at the root')) },
 ]);
 
-/** The errors in the keywords of all subschemas, and the sites with CEL rules that have none in or below them. */
+/**
+ * Validates the keywords of all subschemas. Also returns the subschemas with CEL rules and no errors in or below them.
+ */
 function* keywordPass(root: Site, { waived }: SchemaOptions): Steps<{ errors: FieldError[]; compilable: Site[] }> {
   const errors: FieldError[] = [];
   const compilable: Site[] = [];

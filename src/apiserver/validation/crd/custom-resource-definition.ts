@@ -107,7 +107,7 @@ function isStored(version: Version, section: Section, { old }: Scope): boolean {
   return stored !== undefined && deepEqual(stored[section], version[section]);
 }
 
-/** Rules for the sections that a version has been left with. */
+/** Rules for the per-version sections that are not shared by all versions. */
 function sectionRules(schemaField: string, noSchema: string): Rule<Version, Scope> {
   const schema = custom<Version, Scope>((version, _, scope, cursor) => {
     const given = schemaOf(version);
@@ -249,7 +249,7 @@ const storedVersions = define<readonly string[], Write<Definition>, Definition['
       invalidIf(isEmpty, 'must have at least one stored version', (_, status) => status.storedVersions ?? null),
       [
         satisfies((stored, _, { object }) => {
-          // An entry counts for the first version of its name.
+          // Each stored version matches only the first entry of spec.versions with its name.
           const left = new Set(stored);
           return object.spec.versions?.flatMap(({ name, storage }) =>
             !left.delete(name) && storage ? `must have the storage version ${name}` : [],

@@ -1,4 +1,4 @@
-/** The subschemas of a CRD's schema, each linked to its parent. What holds at a site is read from its ancestors. */
+/** The subschemas of a CRD's schema ("sites"), each linked to its parent so that rules can inspect its ancestors. */
 import { isSchema, type JsonSchema } from '../../../api/crd/structural.ts';
 import type { Path } from '../../../schema/errors/field-error.ts';
 

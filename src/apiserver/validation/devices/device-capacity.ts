@@ -29,7 +29,7 @@ interface Amounts {
 const exceeds = (amount?: string, bound?: string): boolean =>
   Boolean(amount && bound && compareQuantities(amount, bound) > 0);
 
-/** `amount` may not be above `bound`, or with `less` below it. */
+/** Rejects an `amount` above `bound`, or below it if `relation` is "less". */
 const bounded = (amount: keyof Amounts, relation: string, bound: keyof Amounts): Rule<Amounts> =>
   invalidIf(
     (all) => (relation === 'less' ? exceeds(all[bound], all[amount]) : exceeds(all[amount], all[bound])),

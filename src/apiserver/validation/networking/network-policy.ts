@@ -67,7 +67,7 @@ function strictlyWithin(inner: string, outer: string): boolean {
   );
 }
 
-/** The context has the stored ranges, which may keep their spelling. */
+/** The context has the stored CIDRs, which may stay in non-canonical form. */
 const range = define<string, ReadonlySet<string>>(() =>
   when((value, _, stored) => stored.has(value), parsableCidr, cidr),
 );

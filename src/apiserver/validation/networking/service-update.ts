@@ -32,7 +32,7 @@ type ServiceUpdate = Update<Service>;
 
 const FIXED = 'may not change once set';
 
-/** Whether `is` holds both before and after the update. */
+/** A predicate that requires `is` to hold both before and after the update. */
 const stays =
   (is: (spec: ServiceSpec) => boolean) =>
   (spec: ServiceSpec, { old }: ServiceUpdate) =>

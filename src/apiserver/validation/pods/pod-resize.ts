@@ -25,7 +25,7 @@ type Resourced = { readonly resources?: ResourceRequirements };
 const ONLY = 'only cpu and memory resources are mutable';
 const lists = ['requests', 'limits'] as const;
 
-/** What a resize must leave as it is: everything but the amounts of CPU and memory. */
+/** The resources that a resize cannot change: everything but the amounts of CPU and memory. */
 function fixedPart({ resources }: Resourced) {
   const [requests, limits] = lists.map((list) => ({ ...resources?.[list], cpu: undefined, memory: undefined }));
   return { requests, limits, claims: resources?.claims };
@@ -105,7 +105,7 @@ function lacksSupport({ status }: Pod): boolean {
   return running !== undefined && !running.resources;
 }
 
-/** What `podLevel` and `containerLevel` do not compare. */
+/** The spec fields that `podLevel` and `containerLevel` do not compare. */
 const otherFields = (spec: PodSpec, other: PodSpec) => ({
   ...spec,
   containers: undefined,

@@ -126,7 +126,7 @@ type Address = { readonly ip?: string };
 const withIp = lookupBy<Address>(({ ip }) => ip);
 const familiesOf = (addresses: readonly Address[]) => addresses.map(({ ip = '' }) => familyOf(looseAddress(ip) ?? ''));
 
-/** At most one address of each family. Stored addresses may stay, however they are spelled. */
+/** At most one address of each family. Stored addresses may stay, even in non-canonical form. */
 const addresses = (field: 'podIPs' | 'hostIPs') =>
   rules<readonly Address[], PodUpdate>(
     each({

@@ -24,7 +24,7 @@ import { pathSegmentName } from './path-segment.ts';
 
 const notCanonical = (canonical: string): string => `must be in canonical form (${quote(canonical)})`;
 
-/** The value is spelled as `canonical` returns it. */
+/** Requires the value to be in the form that `canonical` returns. */
 const spelledAs = (canonical: (value: string) => string): Rule<string> =>
   invalidIf(
     (value) => value !== canonical(value),

@@ -19,7 +19,7 @@ const FORM = '; desired format: https://host[/path]';
 
 const schemeOf = (url: string): string => URL.parse(url)?.protocol.slice(0, -1) ?? url.replace(/:?[^:]*$/, '');
 
-/** Rejects a URL in which `partOf` finds something. */
+/** Rejects a URL if the part that `partOf` extracts is not empty. */
 const without = (partOf: (url: URL) => string, detail: string): Rule<string> =>
   derived((url: string) => URL.parse(url), derived(partOf, optional(invalid(detail))));
 
@@ -61,7 +61,7 @@ export const webhookClient = define<WebhookClientConfig>(() =>
     {
       url,
       service: {
-        // Kubernetes swaps these two.
+        // Kubernetes swaps the field paths of these two errors.
         namespace: at('../name', required()),
         name: at('../namespace', required()),
         port: servicePort,

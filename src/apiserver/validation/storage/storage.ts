@@ -88,7 +88,7 @@ const storageClass = define<StorageClass>(() => ({
   volumeBindingMode: oneOf('Immediate', 'WaitForFirstConsumer'),
   allowedTopologies: each(
     { matchLabelExpressions: each({ values: required(each(unique())), key: [qualifiedName, unique()] }) },
-    // Kubernetes calls an empty term a duplicate.
+    // Kubernetes reports an empty term as a duplicate.
     when((term) => term.matchLabelExpressions?.length, unique(termKey, repeatedTerm), repeatedTerm),
   ),
 }));

@@ -43,7 +43,7 @@ import { indexesProblem, parseIndexes } from './job-indexes.ts';
 const MAX_INDEXES = 100_000;
 const NOT_INDEXED = 'requires indexed completion mode';
 
-/** Unlike `required(oneOf(...))`, it lists the values also when there is none. */
+/** Unlike `required(oneOf(...))`, this also lists the valid values when the field is absent. */
 const requiredOneOf = (...values: readonly string[]): Rule<string> =>
   required(oneOf(...values), `valid values: [${values.map(quote).join(' ')}]`);
 

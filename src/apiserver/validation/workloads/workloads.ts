@@ -1,4 +1,4 @@
-/** What the kinds that run pods from a template have in common. */
+/** Validation shared by the workload kinds that have a pod template. */
 import type { PodTemplateSpec } from '../../../api/core/v1.gen.ts';
 import { type Selector, SelectorError, labelSelector as toSelector } from '../../../api/machinery/labels.ts';
 import type { LabelSelector } from '../../../api/meta/v1.gen.ts';
@@ -40,7 +40,7 @@ interface Selecting {
 
 export const selectedTemplate = selectedBy<Selecting>(({ selector }) => compileSelector(selector));
 
-/** The selector, and if that is usable the template. */
+/** Validates the selector, and then the template if the selector is usable. */
 export const selectorAndTemplate = <T extends Selecting>(
   kind: string,
   unusable: string,
