@@ -418,7 +418,6 @@ function describe(entry: ManagerEntry): string {
   return entry.operation === 'Update' ? `${name} using ${entry.apiVersion}` : name;
 }
 
-/** "namespace/name; group/version, Kind=Kind". */
 /** Non-string names count as empty. */
 export function nameOf(object: JsonObject): string {
   const metadata = isJsonObject(object.metadata) ? object.metadata : {};
