@@ -1,4 +1,5 @@
 import { statefulsets } from '../../../src/api/apps/v1.gen.ts';
+import { placements } from '../../../src/api/contracts/federation/placement.ts';
 import type { KubeObject } from '../../../src/api/machinery/resource.ts';
 import type { SimulatedCluster } from '../../../src/simulation/cluster.ts';
 import { isOfType } from '../../../src/simulation/cluster-state.ts';
@@ -25,6 +26,9 @@ export function federationInvariants(hub: SimulatedCluster, members: readonly Si
   const starts = new Map<string, string[]>();
   /** Templates that may have copies in several members. */
   const free = new Set(['mobile']);
+  /** Templates whose copies a restored hub has no record of. It cannot find them in a member that has left. */
+  const forgotten = new Set<string>();
+  let hasMemberLeft = false;
   const permit = (name: string, count: number) => deletable.set(name, (deletable.get(name) ?? 0) + count);
   const replicas = new Map<string, number>();
   const observeReplicas = (set: KubeObject) => {
@@ -40,6 +44,7 @@ export function federationInvariants(hub: SimulatedCluster, members: readonly Si
     onWrite(write) {
       const { object, actor } = write;
       const { name, namespace } = object.metadata;
+      if (object.kind === 'ClusterProfile' && !write.after) hasMemberLeft = true;
       if (namespace !== FLEET || actor !== 'user') return;
       observeReplicas(object);
       // A StatefulSet that is created again returns to its orphaned pods.
@@ -54,6 +59,9 @@ export function federationInvariants(hub: SimulatedCluster, members: readonly Si
     onRestore() {
       for (const set of hub.state.list(statefulsets, FLEET)) observeReplicas(set);
       for (const name of deleted) free.add(name);
+      const placed = hub.state.list(placements, FLEET).filter(({ spec }) => spec.assignments?.length);
+      for (const name of starts.keys())
+        if (!placed.some(({ spec }) => spec.template.name === name)) forgotten.add(name);
     },
   });
 
@@ -70,7 +78,7 @@ export function federationInvariants(hub: SimulatedCluster, members: readonly Si
         }
         if (!isWorkload(object) || free.has(name)) return;
         if (beginsDeletion(write) && !cascaded.has(name) && !(deleted.has(name) && isOrphaning(write.after))) lost();
-        if (write.before) return;
+        if (write.before || (hasMemberLeft && forgotten.has(name))) return;
         const places = getOrCreate(starts, name, (): string[] => []);
         places.push(member.name);
         if ((object.kind === 'Job' ? places.length : new Set(places).size) > 1)
