@@ -7,6 +7,7 @@ import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
 import { startFaultRun } from '../node-faults/fault-run.ts';
 import { limitCpu, whyNoCpuQuota } from './cpu-quota.ts';
 import { wrapPrograms } from './delays.ts';
+import { monitorPods } from './pod-monitor.ts';
 import { Report } from './report.ts';
 import { type Settings, stress } from './stress.ts';
 
@@ -79,7 +80,9 @@ try {
   cleanups.unshift(cpu.remove);
   cleanups.push(cpu.lift, () => report.failures.size > 0 && console.log(run.node.logTails()));
   report.log(`data directory ${run.node.paths.dataDir}`);
-  await Promise.race([stress(run, { cpu, programs }, settings, report), interrupted]);
+  const pods = monitorPods(run.node, report);
+  cleanups.push(pods.stop);
+  await Promise.race([stress(run, { cpu, programs }, pods, settings, report), interrupted]);
 } catch (error) {
   report.fail('harness', String(error));
 }

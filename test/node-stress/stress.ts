@@ -10,7 +10,7 @@ import type { limitCpu } from './cpu-quota.ts';
 import type { wrapPrograms } from './delays.ts';
 import { hostState, remainingLeaks } from './leaks.ts';
 import { DAEMONS, memoryTrend, sampleProcess } from './memory.ts';
-import { monitorPods } from './pod-monitor.ts';
+import type { PodMonitor } from './pod-monitor.ts';
 import type { Report } from './report.ts';
 import { startTraffic } from './traffic.ts';
 import { brokenPods, clientPod, NODE_PORT, webServices } from './workloads.ts';
@@ -35,10 +35,15 @@ interface Faults {
 }
 
 /** Runs the workloads under the faults, then removes them and looks for leaks. */
-export async function stress(run: FaultRun, { cpu, programs }: Faults, settings: Settings, report: Report) {
+export async function stress(
+  run: FaultRun,
+  { cpu, programs }: Faults,
+  pods: PodMonitor,
+  settings: Settings,
+  report: Report,
+) {
   const { node } = run;
   const { send } = node.api;
-  const pods = monitorPods(node, report);
   const steps = activities(run, pods, settings.preStopSeconds);
   await send('POST', PODS, clientPod);
   await steps.ready('client');
@@ -115,5 +120,4 @@ export async function stress(run: FaultRun, { cpu, programs }: Faults, settings:
   await Promise.all(brokenPods.map(({ metadata }) => steps.remove(metadata.name)));
   await steps.until('web', 'gone', () => pods.ofApp('web').length === 0);
   for (const leak of await remainingLeaks(node, baseline)) report.fail('leak', leak);
-  pods.stop();
 }
