@@ -36,6 +36,7 @@ const programs: Readonly<Record<string, readonly string[]>> = {
   kills: node('kills', '100', seed),
   'etcd-faults': node('etcd-faults', '--seed', seed),
   'node-faults': node('node-faults', '100', seed),
+  'node-stress': node('node-stress', '--seed', seed),
 };
 
 function usage(message: string): never {
