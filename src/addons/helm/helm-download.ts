@@ -7,8 +7,7 @@ import { gunzip } from 'node:zlib';
 import { extract } from 'tar-stream';
 import { HelmError } from '../../packages/helm.ts';
 import { getOrCreate } from '../../utils/collections/get-or-create.ts';
-import { messageOf } from '../../utils/errors/message-of.ts';
-import { downloadVerified, goArchitecture, saveProgram, withoutCredentials } from '../../utils/net/download.ts';
+import { downloadFailure, downloadVerified, goArchitecture, saveProgram } from '../../utils/net/download.ts';
 
 const VERSION = 'v4.2.0';
 const MAX_UNPACKED_BYTES = 256 << 20;
@@ -27,7 +26,7 @@ export async function downloadedHelm(env: NodeJS.ProcessEnv, arch: string = proc
     saveProgram(file, await fileIn(await downloadVerified(url, '.sha256sum', env), `${target}/helm`));
   await getOrCreate(running, file, () => download().finally(() => running.delete(file))).catch((error: unknown) => {
     throw new HelmError(
-      `Cannot download Helm from ${withoutCredentials(`${url}: ${messageOf(error)}`)}. Restart the cluster with HTTPS_PROXY or SKIFF_HELM_MIRROR set, or with an --image that has helm.`,
+      `Cannot download Helm from ${downloadFailure(url, error)}. Restart the cluster with HTTPS_PROXY or SKIFF_HELM_MIRROR set, or with an --image that has helm.`,
     );
   });
   return file;

@@ -1,9 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { delimiter, dirname, isAbsolute, join } from 'node:path';
-import { messageOf } from '../../utils/errors/message-of.ts';
 import { makeDirectorySync } from '../../utils/fs/make-directory.ts';
-import { downloadVerified, saveProgram, withoutCredentials } from '../../utils/net/download.ts';
+import { downloadFailure, downloadVerified, saveProgram } from '../../utils/net/download.ts';
 import { isOlderThan, minimumVersions } from '../../utils/process/program-versions.ts';
 import { kubernetesVersion } from '../../utils/version.ts';
 import { kubectlFileName, kubectlRelease, type Machine } from './release.ts';
@@ -32,7 +31,7 @@ export async function findKubectl(machine: Machine, say: (line: string) => void)
   };
   await download().catch((error: unknown) => {
     throw new Error(
-      `Cannot download ${withoutCredentials(`${url}: ${messageOf(error)}`)}. Set HTTPS_PROXY or SKIFF_KUBECTL_MIRROR, or install kubectl ${minimumVersions.kubectl} or newer.`,
+      `Cannot download ${downloadFailure(url, error)}. Set HTTPS_PROXY or SKIFF_KUBECTL_MIRROR, or install kubectl ${minimumVersions.kubectl} or newer.`,
     );
   });
   return file;

@@ -1,14 +1,15 @@
 import * as http from 'node:http';
 import * as https from 'node:https';
 import { readBody } from '../../../../utils/async/read-body.ts';
+import { proxyAgent } from '../../../../utils/net/proxy-agent.ts';
 
 const MAX_BYTES = 2 * 1024 * 1024;
 const TIMEOUT_MS = 60_000;
 
-/** Follows no redirects. `proxyEnv` holds HTTPS_PROXY and the like, which Node honours from 22.21 and 24.5. */
+/** Follows no redirects. `proxyEnv` holds HTTPS_PROXY and the like. */
 export async function download(url: string, proxyEnv: NodeJS.ProcessEnv): Promise<string> {
   const protocol = url.startsWith('https:') ? https : http;
-  const options = { agent: new protocol.Agent({ proxyEnv }), signal: AbortSignal.timeout(TIMEOUT_MS) };
+  const options = { agent: proxyAgent(new URL(url), proxyEnv), signal: AbortSignal.timeout(TIMEOUT_MS) };
   const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
     protocol.get(url, options, resolve).on('error', reject);
   });

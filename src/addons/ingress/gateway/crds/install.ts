@@ -6,8 +6,8 @@ import type { InstallOptions } from '../../../../component-base/addon.ts';
 import { waitUntilEstablished } from '../../../../component-base/install-crds.ts';
 import { isJsonObject } from '../../../../schema/json/json.ts';
 import { parseYaml } from '../../../../schema/yaml/parse.ts';
-import { messageOf } from '../../../../utils/errors/message-of.ts';
 import { readTextFile } from '../../../../utils/fs/text-file.ts';
+import { downloadFailure } from '../../../../utils/net/download.ts';
 import { BUNDLE_VERSION_ANNOTATION, GROUP } from '../api/resources.ts';
 import { type Bundle, STANDARD_BUNDLE } from './bundle.ts';
 import { download } from './download.ts';
@@ -56,7 +56,7 @@ export async function installCrds(
 async function fromUpstream(resource: string, bundle: Bundle, { env }: InstallOptions): Promise<string> {
   const url = `${bundle.url}/${GROUP}_${resource}.yaml`;
   const text = await download(url, env).catch((cause: unknown) => {
-    throw new Error(`cannot download ${url}: ${messageOf(cause)}; ${offlineRemedy(bundle)}`, { cause });
+    throw new Error(`cannot download ${downloadFailure(url, cause)}; ${offlineRemedy(bundle)}`, { cause });
   });
   if (sha256(text) === bundle.checksums[resource]) return text;
   throw new Error(`${url} does not have the expected checksum, so nothing was installed; ${offlineRemedy(bundle)}`);
