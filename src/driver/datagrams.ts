@@ -5,6 +5,8 @@ import type { Clock, Timer } from '../utils/async/clock.ts';
 
 /** Of all ports together, so that DNS clients with a new port per query leave streams for TCP. */
 export const MAX_FLOWS = 256;
+/** An ended flow keeps its stream until the node has closed it. While the node lags this far, new flows are dropped. */
+export const MAX_FLOW_STREAMS = 2 * MAX_FLOWS;
 /** As conntrack's timeout for an established UDP flow. */
 export const FLOW_IDLE_MS = 120_000;
 /** Per flow and direction. Beyond it datagrams are dropped, as by a full socket buffer. */
@@ -44,8 +46,8 @@ export function relayDatagrams(stream: Duplex, address: string, port: number): v
   socket.connect(port, address);
 }
 
-/** Joins a client to a new stream of the tunnel, or destroys it. */
-export type Forward = (client: Duplex) => void;
+/** Joins a client to a new stream of the tunnel, or destroys it. Resolves when that stream is closed. */
+export type Forward = (client: Duplex) => Promise<void>;
 
 interface Flow {
   readonly stream: Duplex;
@@ -57,6 +59,7 @@ export class UdpFlows {
   /** The least recently used is first. */
   readonly #flows = new Map<string, Flow>();
   readonly #clock: Clock;
+  #streams = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -67,6 +70,7 @@ export class UdpFlows {
     const prefix = `${socket.address().port} `;
     socket.on('message', (datagram, client) => {
       const key = `${prefix}${client.address} ${client.port}`;
+      if (!this.#flows.has(key) && this.#streams >= MAX_FLOW_STREAMS) return;
       const flow = this.#flows.get(key) ?? this.#start(key, socket, client, forward);
       this.#touch(key, flow);
       writeDatagram(flow.stream, datagram);
@@ -87,7 +91,8 @@ export class UdpFlows {
       .on('error', end)
       .once('end', end)
       .once('close', () => peer.destroy());
-    forward(peer.on('error', end).once('close', end));
+    this.#streams++;
+    void forward(peer.on('error', end).once('close', end)).finally(() => this.#streams--);
     readDatagrams(stream, (datagram) => {
       this.#touch(key, flow);
       if (hasRoom(socket)) socket.send(datagram, client.port, client.address);

@@ -16,14 +16,13 @@ import type { Clock } from '../utils/async/clock.ts';
 import { untilAborted } from '../utils/async/until-aborted.ts';
 import { replaceFile } from '../utils/fs/replace-file.ts';
 import { silent } from '../utils/log.ts';
-import { joinSockets } from '../utils/net/sockets.ts';
 import { type DriverCluster, findContainer } from './container.ts';
 import { forwarderFile, readForwarderFile } from './forwarder-control.ts';
 import { localhostPorts } from './localhost-ports.ts';
 import { type ForwarderStatus, PortListeners } from './port-listeners.ts';
 import { LOOPBACK } from './ports.ts';
 import { portReservations } from './reserved-ports.ts';
-import { openTunnel } from './stdio-tunnel.ts';
+import { forwardThrough, openTunnel } from './stdio-tunnel.ts';
 
 /** For ports that another program held, and to notice that the cluster was deleted. */
 const RETRY_MS = 5000;
@@ -96,7 +95,7 @@ function publishCommand(cluster: DriverCluster, port: string): string {
 }
 
 /** The tunnel is opened for the first connection, and again after the container has restarted. */
-function dialer({ engine, record }: DriverCluster): (socket: Duplex, target: string) => void {
+function dialer({ engine, record }: DriverCluster): (socket: Duplex, target: string) => Promise<void> {
   let current: Promise<Multiplexer> | undefined;
   const open = async () => {
     const child = engine.spawn(['exec', '--interactive', record.container, 'skiff', 'driver', 'relay'], {
@@ -116,9 +115,9 @@ function dialer({ engine, record }: DriverCluster): (socket: Duplex, target: str
   return (socket, target) => {
     socket.on('error', () => {});
     current ??= open();
-    current.then(
-      (tunnel) => (socket.destroyed ? undefined : joinSockets(socket, tunnel.open(target))),
-      () => socket.destroy(),
+    return current.then(
+      (tunnel) => forwardThrough(tunnel, socket, target),
+      () => void socket.destroy(),
     );
   };
 }

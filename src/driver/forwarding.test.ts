@@ -3,19 +3,19 @@ import { once } from 'node:events';
 import { connect, createServer, type Server } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
+import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { freePort } from '../../test/support/free-port.ts';
 import { makeService } from '../../test/support/proxy-fixtures.ts';
 import type { Pod, Service } from '../api/core/v1.gen.ts';
 import { makePod } from '../scheduler/fixtures.testing.ts';
 import { FakeClock } from '../utils/async/clock.ts';
-import { joinSockets } from '../utils/net/sockets.ts';
-import { FLOW_IDLE_MS, MAX_FLOWS } from './datagrams.ts';
+import { FLOW_IDLE_MS, MAX_FLOW_STREAMS, MAX_FLOWS } from './datagrams.ts';
 import { localhostPorts } from './localhost-ports.ts';
 import { type ListenerOptions, PortListeners } from './port-listeners.ts';
 import { loopbackPort } from './ports.ts';
 import { portReservations } from './reserved-ports.ts';
-import { type NodeAddresses, openTunnel, serveTunnel, tunnelTarget } from './stdio-tunnel.ts';
+import { forwardThrough, type NodeAddresses, openTunnel, serveTunnel, tunnelTarget } from './stdio-tunnel.ts';
 
 async function listen(server: Server): Promise<number> {
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -58,7 +58,7 @@ function listenersWith(options: Partial<ListenerOptions> = {}) {
     published: [loopbackPort(18080, 80)],
     reserved: async () => new Map(),
     publishCommand: (port) => `up --publish ${port}`,
-    forward: (client, target) => client.end(target),
+    forward: async (client, target) => void client.end(target),
     clock: new FakeClock(),
     ...options,
   });
@@ -118,7 +118,7 @@ it('takes no port that a cluster publishes, and no new port while the engine is 
 async function tunnelTo(addresses: NodeAddresses) {
   const [toNode, toHost] = [new PassThrough(), new PassThrough()];
   const served = serveTunnel(toNode, toHost, addresses);
-  return { tunnel: await openTunnel(toHost, toNode), close: () => toNode.end() && served };
+  return { tunnel: await openTunnel(toHost, toNode), toNode, close: () => toNode.end() && served };
 }
 
 describe('UDP', () => {
@@ -133,16 +133,16 @@ describe('UDP', () => {
     const port = await freePort();
     const echo = await udpSocket(port, onNodeAddress ? '127.0.0.3' : '127.0.0.2');
     echo.on('message', (datagram, from) => echo.send(datagram, from.port, from.address));
-    const { tunnel, close } = await tunnelTo({ localhost: '127.0.0.2', node: '127.0.0.3' });
+    const { tunnel, toNode, close } = await tunnelTo({ localhost: '127.0.0.2', node: '127.0.0.3' });
     onTestFinished(close);
     const clock = new FakeClock();
-    const listeners = listenersWith({ clock, forward: (client, target) => joinSockets(client, tunnel.open(target)) });
+    const listeners = listenersWith({ clock, forward: (client, target) => forwardThrough(tunnel, client, target) });
     expect((await listeners.sync([{ ...wants(port, 'UDP'), onNodeAddress }])).ports).toEqual([`${port}/udp`]);
     const ask = async (client: Socket, data: Buffer | string) => {
       client.send(data, port, '127.0.0.1');
       return String((await once(client, 'message'))[0]);
     };
-    return { ask, clock, listeners, streams: () => expect.poll(() => tunnel.streamCount) };
+    return { port, toNode, ask, clock, listeners, streams: () => expect.poll(() => tunnel.streamCount) };
   }
 
   it.each([false, true])('keeps datagrams whole and clients apart (onNodeAddress: %s)', async (onNodeAddress) => {
@@ -166,6 +166,29 @@ describe('UDP', () => {
     expect(await ask(first, 'again')).toBe('again');
     await clock.advance(FLOW_IDLE_MS);
     await streams().toBe(0);
+  });
+
+  it('leaves streams for TCP when new clients keep arriving while the node does not read', async () => {
+    const { port, toNode, streams } = await setUp();
+    toNode.cork();
+    for (let i = 0; i < MAX_FLOW_STREAMS + 50; i++) {
+      const client = await udpSocket();
+      await new Promise((sent) => client.send('x', port, '127.0.0.1', sent));
+      await setImmediate();
+    }
+    await streams().toBe(MAX_FLOW_STREAMS);
+    toNode.uncork();
+    await streams().toBe(MAX_FLOWS);
+    // The backlog may overflow the echo server's socket buffer, so the client retries.
+    const client = await udpSocket();
+    const answers: string[] = [];
+    client.on('message', (datagram) => answers.push(String(datagram)));
+    await expect
+      .poll(() => {
+        client.send('again', port, '127.0.0.1');
+        return answers;
+      })
+      .toContain('again');
   });
 });
 

@@ -29,8 +29,8 @@ export interface ListenerOptions {
   readonly reserved: () => Promise<ReservedPorts>;
   /** The command line that restarts the cluster with a further --publish. */
   readonly publishCommand: (port: string) => string;
-  /** Joins `client` to a new stream of the tunnel, or destroys it. */
-  readonly forward: (client: Duplex, target: string) => void;
+  /** Joins `client` to a new stream of the tunnel, or destroys it. Resolves when that stream is closed. */
+  readonly forward: (client: Duplex, target: string) => Promise<void>;
   readonly clock: Clock;
 }
 

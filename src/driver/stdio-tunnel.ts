@@ -8,6 +8,7 @@ import { WebSocket, WebSocketServer } from 'ws';
 import { canRewritePackets } from '../dataplane/nft.ts';
 import { Multiplexer } from '../tunnel/multiplexer.ts';
 import { serveDials } from '../tunnel/serve-dials.ts';
+import { joinSockets, whenClosed } from '../utils/net/sockets.ts';
 import { run } from '../utils/process/run.ts';
 import { relayDatagrams } from './datagrams.ts';
 import type { LocalhostPort } from './localhost-ports.ts';
@@ -52,4 +53,12 @@ export async function openTunnel(readable: Readable, writable: Writable): Promis
   const tunnel = new Multiplexer(socket);
   await once(socket, 'open', { signal: AbortSignal.timeout(HANDSHAKE_TIMEOUT_MS) });
   return tunnel;
+}
+
+/** Joins `client` to a new stream. Resolves when that stream is closed. */
+export async function forwardThrough(tunnel: Multiplexer, client: Duplex, target: string): Promise<void> {
+  if (client.destroyed) return;
+  const stream = tunnel.open(target);
+  joinSockets(client, stream);
+  await whenClosed(stream);
 }
