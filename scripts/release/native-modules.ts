@@ -2,7 +2,7 @@
 // has their JavaScript as one file each, and their Node-API builds for Linux in the places where they look first.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { build } from 'esbuild';
+import { build, type Plugin } from 'esbuild';
 import { thirdPartyNotices } from '../licenses.ts';
 import { fetchPackage, lockedVersion } from './fetch-package.ts';
 import { stripElf } from './strip-elf.ts';
@@ -14,6 +14,28 @@ export const nativeDirs = (cpu: string) => ({
   lmdb: `lmdb/prebuilds/linux-${cpu}`,
   koffi: `koffi/build/koffi/linux_${cpu}`,
 });
+
+/** lmdb's own error for a missing native module names no remedy. */
+const explainMissingAddon: Plugin = {
+  name: 'explain-missing-addon',
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: /^node-gyp-build-optional-packages$/ }, ({ path }) => ({ path, namespace: 'addon-loader' }));
+    onLoad({ filter: /.*/, namespace: 'addon-loader' }, ({ path }) => ({
+      resolveDir: 'node_modules/lmdb',
+      contents: `const load = require('${path}/node-gyp-build.js');
+        module.exports = (dir) => {
+          try {
+            load.resolve(dir);
+          } catch (cause) {
+            throw new Error("Skiff's store needs the optional dependency @lmdb/lmdb-" + process.platform + '-' + process.arch +
+              ', which is not installed. Install Skiff again on this machine, with optional dependencies ' +
+              '(npm install --include=optional).', { cause });
+          }
+          return load(dir);
+        };`,
+    }));
+  },
+};
 
 /** Writes both packages into `modules`, with the native modules for the given values of `process.arch`. */
 export async function addNativeModules(modules: string, cpus: readonly string[], work: string): Promise<void> {
@@ -31,6 +53,7 @@ export async function addNativeModules(modules: string, cpus: readonly string[],
       platform: 'node',
       // msgpackr-extract only speeds up an encoding that Skiff does not use.
       external: ['@koromix/*', 'msgpackr-extract', 'bun:ffi'],
+      plugins: [explainMissingAddon],
       legalComments: 'none',
       metafile: true,
       logLevel: 'error',
