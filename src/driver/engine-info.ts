@@ -64,6 +64,7 @@ export function engineProblem(name: string, info: EngineInfo): string | undefine
 export function unreachableRemedy(name: string, message: string): string | undefined {
   if (/permission denied.*(docker\.sock|docker (daemon|API))/i.test(message))
     return 'Add your user to the group "docker" and log in again, or use sudo.';
+  if (message === 'no answer') return `Restart ${name === 'podman' ? 'Podman' : 'Docker'}, and try again.`;
   if (!/cannot connect to|error during connect|unable to connect to|failed to connect to the docker/i.test(message))
     return undefined;
   return name === 'podman' ? 'Start Podman: podman machine start' : 'Start Docker, and try again.';

@@ -12,6 +12,8 @@ import { type EngineInfo, parseEngineInfo, unreachableRemedy } from './engine-in
 /** Saving an image or copying a volume can take long. */
 const TIMEOUT_MS = 6 * 3_600_000;
 const INFO_TIMEOUT_MS = 30_000;
+/** Most commands inspect first, so this ends them if the engine hangs. */
+const INSPECT_TIMEOUT_MS = 60_000;
 
 export class EngineMissingError extends ConfigurationError {}
 
@@ -23,7 +25,10 @@ export class Engine {
   }
 
   /** Returns standard output. The error has the engine's message. */
-  async run(args: readonly string[], { timeout = TIMEOUT_MS, env = process.env } = {}): Promise<string> {
+  async run(
+    args: readonly string[],
+    { timeout = args[1] === 'inspect' ? INSPECT_TIMEOUT_MS : TIMEOUT_MS, env = process.env } = {},
+  ): Promise<string> {
     const options = { timeoutMs: timeout, env, maxStderrBytes: 64 << 10, windowsHide: true };
     const { stdout, stderr, code, signal, stopped } = await runProgram(this.name, args, options).catch(
       (error: unknown) => Promise.reject(this.#missing(error) ?? this.failure(args[0] ?? '', messageOf(error))),
