@@ -212,9 +212,10 @@ async function syncLinks({ paths, settings }: Cluster): Promise<void> {
 export async function execOnNode(dataDir: string, name: string, command: readonly string[]): Promise<number> {
   const cluster = requireCluster(dataDir);
   const node = name === cluster.settings.nodeName ? undefined : requireWorker(cluster, name);
-  if (node) requireAttached(cluster.paths, node);
-  const args = [...(node ? nsenterArgs(node) : ['--']), ...command];
-  return runInForeground(findProgram('nsenter') ?? 'nsenter', args);
+  // The first node has the host's namespaces, and recent versions of nsenter refuse to run without one to enter.
+  if (!node) return runInForeground('/bin/sh', ['-c', 'exec "$@"', 'skiff', ...command]);
+  requireAttached(cluster.paths, node);
+  return runInForeground(findProgram('nsenter') ?? 'nsenter', [...nsenterArgs(node), ...command]);
 }
 
 /** The ExecStartPre of a worker's systemd unit. Takes no lock, because `skiff up` holds it while it starts the unit. */

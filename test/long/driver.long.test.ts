@@ -192,6 +192,12 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl() ?? whyNoHelm())('the contain
       expect(await sh('kubectl get node skiff -o jsonpath={.status.nodeInfo.machineID}')).toMatch(/^[0-9a-f]{32}$/);
     });
 
+    it('runs a program on the first node, and passes on its input and exit code', async () => {
+      const result = await attempt(`echo hi | skiff node exec skiff -- sh -c 'uname -n; cat; exit 3'`);
+      expect(result).toMatchObject({ code: 3, stdout: expect.stringMatching(/^skiff\nhi\n?$/) });
+      expect((await attempt('skiff node exec skiff -- missing </dev/null')).code).toBe(127);
+    });
+
     it('runs a Compose project with a build, a bind mount and a published port', async () => {
       await sh(`mkdir -p app/html; cd app; echo first >html/index.html; echo 'FROM busybox:1.36' >Dockerfile
         cat >compose.yaml <<'END'\n${composeFile}\nEND`);
