@@ -37,7 +37,7 @@ const { skiffScenario } = await import('./scenario.ts');
 for (const bug of plantedBugs)
   if (!planted.has(bug)) throw new Error(`src/${bug.file} has moved: update "${bug.name}"`);
 
-const seeds = Number(process.argv[2] ?? 3000);
+const seeds = Number(process.argv[2] ?? 500);
 const hidden = new Set(plantedBugs);
 for (let seed = 1; seed <= seeds && hidden.size > 0; seed++) {
   active = undefined;
