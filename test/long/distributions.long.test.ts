@@ -77,7 +77,7 @@ describe.skipIf(skip)('the release files', { timeout: TIMEOUT_MS }, () => {
   });
 
   it('Debian sid: its programs and their libraries run two nodes', async () => {
-    const root = await cleanRoot('trixie', ['ca-certificates']);
+    const root = await cleanRoot('trixie', ['ca-certificates', 'netbase']);
     const debs = downloadForRoot(NODE_PACKAGES, 'sid', join(dir, 'sid'), root.dir);
     await root.sh(`apt-get install -y --no-install-recommends ${debs}/*.deb ${files.deb()}`);
     const versions = await root.sh(`dpkg-query --show ${NODE_PACKAGES.join(' ')} libc6`);

@@ -33,8 +33,17 @@ export function checkNode(): void {
   if (process.platform !== 'linux') throw refusal(`Containers need Linux, this is ${process.platform}`);
   if (process.getuid?.() !== 0) throw refusal('Running containers needs root: try again with sudo');
   const missing = missingPackages();
-  if (missing.length === 0) return;
-  throw refusal(`Missing for running containers: ${missing.join(', ')}. ${installHint(missing, readOsRelease())}`);
+  if (missing.length > 0)
+    throw refusal(`Missing for running containers: ${missing.join(', ')}. ${installHint(missing, readOsRelease())}`);
+  checkHostsFile();
+}
+
+/** Minimal root file systems lack the file, and every sandbox would then fail on a node that reports Ready. */
+export function checkHostsFile(exists: (file: string) => boolean = existsSync): void {
+  if (exists('/etc/hosts')) return;
+  throw new ConfigurationError(
+    '/etc/hosts is missing, and containerd copies it for each pod. Create it: echo "127.0.0.1 localhost" >/etc/hosts',
+  );
 }
 
 /** Throws a ConfigurationError if a program is too old, or the kernel refuses nftables. Returns warnings. */
