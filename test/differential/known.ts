@@ -13,9 +13,8 @@ interface Known {
 
 const known: readonly Known[] = [
   {
-    reason:
-      'A dry run of kube-apiserver echoes the selfLink and resourceVersion of a new object, which it never stores.',
-    pattern: /dryRun=All.*\n.*\n.*\n.*"object metadata\.(selfLink|resourceVersion)":null/,
+    reason: 'kube-apiserver echoes a given selfLink or resourceVersion when it stores nothing.',
+    pattern: /(dryRun=All|"selfLink").*\n.*\n.*\n.*"object metadata\.(selfLink|resourceVersion)":null/,
     facts: /^object metadata\.(selfLink|resourceVersion)$/,
   },
   {
@@ -37,8 +36,8 @@ const known: readonly Known[] = [
     pattern: /^.*"0001-01-01T00:00:00/,
   },
   {
-    reason: 'Applying an int32 that overflows is an error. Kubernetes keeps its lowest 32 bits.',
-    pattern: /apply-patch.*\n.*\n.*\n.*cannot convert int64 to int32/,
+    reason: 'Applying or merging an int32 that overflows is an error. Kubernetes keeps its lowest 32 bits.',
+    pattern: /(apply|strategic-merge)-patch.*\n.*\n.*\n.*cannot convert int64 to int32/,
   },
   {
     reason: 'Server-side apply works on the scale of a custom resource. kube-apiserver answers 500.',
@@ -90,6 +89,11 @@ const known: readonly Known[] = [
     reason: 'An empty list in the status of a CRD is returned as null.',
     pattern: /customresourcedefinitions.*\nobject status.*\n.*"\[\]"/,
     facts: /^object status\.conditions$/,
+  },
+  {
+    reason: 'A dry-run delete that drops a finalizer returns an empty object, in Kubernetes with spec.replicas: 0.',
+    pattern: /^DELETE .*dryRun.*\nobject spec\.replicas: peer has it, Skiff none\n.*replicas":"0"/,
+    facts: /^object spec\.replicas$/,
   },
 ];
 

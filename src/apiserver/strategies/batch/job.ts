@@ -64,6 +64,12 @@ function inheritLabels({ metadata, spec }: Mutable<Job>): void {
   if (labels && Object.keys(metadata.labels ?? {}).length === 0) metadata.labels = labels;
 }
 
+/** The request may have no template, so the labels come from the stored one. */
+function updateJobStatus(job: Mutable<Job>, old: Job): void {
+  updateStatus<Job>(job, old);
+  inheritLabels(job);
+}
+
 const MANY_COMPLETIONS = 100_000;
 const MANY_AT_ONCE = 10_000;
 
@@ -122,7 +128,7 @@ export const job = define<Job>({
     updateSpec<Job>(job, old);
   },
   validateUpdate: validateJobUpdate,
-  subresources: { status: { prepareForUpdate: updateStatus<Job>, validateUpdate: validateJobStatusUpdate } },
+  subresources: { status: { prepareForUpdate: updateJobStatus, validateUpdate: validateJobStatusUpdate } },
   // The legacy default of batch/v1.
   defaultPropagation: 'orphan',
   deletionWarning:
