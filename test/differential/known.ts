@@ -95,6 +95,27 @@ const known: readonly Known[] = [
     pattern: /^DELETE .*dryRun.*\nobject spec\.replicas: peer has it, Skiff none\n.*replicas":"0"/,
     facts: /^object spec\.replicas$/,
   },
+  {
+    reason:
+      'A dry-run delete that drops the last finalizer of a custom resource returns a Status, not an empty object.',
+    pattern: /^DELETE \S*differential\S*dryRun.*\nobject apiVersion.*\n.*"object metadata":null.*\n.*Success/,
+  },
+  {
+    reason: "Kubernetes takes an empty map in a LimitRange's limits for a change.",
+    pattern: /\/limitranges.*":\{\}.*\nmanagedFields Update \.spec\.limits: peer has it/,
+    facts: /^managedFields .*\.spec\.limits$/,
+  },
+  {
+    reason: "Kubernetes takes a repeated apply of a non-UTC time in an embedded resource's metadata for a change.",
+    pattern: /apply-patch.*"embedded".*\+02:00.*\nobject metadata\.generation/,
+    facts: /^object metadata\.(generation|resourceVersion)$/,
+  },
+  {
+    reason: 'Kubernetes adds a field error to an invalid StorageClass or VolumeAttachment.',
+    pattern:
+      /\nerror (allowedTopologies\S*: peer Duplicate, Skiff none|\S*inlineVolumeSpec.nodeAffinity: peer Forbidden,Required)/,
+    facts: /^(error|message) .*(matchLabelExpressions|nodeAffinity)$/,
+  },
 ];
 
 export interface Verdict {
