@@ -86,6 +86,8 @@ export function dataInvariants({ observers, state, world }: SimulatedCluster): v
       if (cascades) cascading.add(uid);
       noteRetention(object, cascades);
       if (object.kind === 'PersistentVolumeClaim') {
+        // A stale controller can create a claim for a set whose deletion has already covered it.
+        if (!before && object.metadata.ownerReferences?.some((owner) => cascading.has(owner.uid))) surplus.add(uid);
         const set = state.get(statefulsets, NAMESPACE, 'db');
         noteRetention(set, cascading.has(set?.metadata.uid ?? ''));
       }
