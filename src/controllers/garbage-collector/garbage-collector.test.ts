@@ -56,6 +56,18 @@ test('orphan deletion keeps dependents and removes their owner references', asyn
   }
 });
 
+test('an orphan deletion in a large namespace waits for the pause after the last scan', async () => {
+  for (let i = 0; i < 1000; i++) await map(`other-${i}`);
+  const owner = await map('owner');
+  await map('child', ownedBy(owner));
+  await remove('other-0', 'Orphan');
+  await remove('owner', 'Orphan');
+  expect(await names()).toContain('owner');
+  await cluster.advance(40);
+  expect(await names()).not.toContain('owner');
+  expect((await cluster.get(configmaps, 'child')).metadata.ownerReferences ?? []).toEqual([]);
+});
+
 test('foreground deletion waits for blocking dependents', async () => {
   const owner = await map('owner');
   await map('slow', ownedBy(owner), ['example.com/hold']);

@@ -65,17 +65,20 @@ export function startGarbageCollector(context: ControllerContext): ControllerHan
 class GarbageCollector {
   readonly #context: ControllerContext;
   readonly #deletions: WorkQueue;
+  readonly #orphans: WorkQueue;
   readonly #catalog: ResourceCatalog;
   readonly #graph: Graph;
   readonly #monitors: Monitors;
   readonly #absent = new AbsentOwners();
-  readonly #uncached = new UncachedDependents((namespace) => this.#monitors.uncached(namespace));
+  readonly #uncached: UncachedDependents;
   /** End of each object's grace period, by key. */
   readonly #graces = new Map<string, number>();
 
   constructor(context: ControllerContext, deletions: WorkQueue, orphans: WorkQueue) {
     this.#context = context;
     this.#deletions = deletions;
+    this.#orphans = orphans;
+    this.#uncached = new UncachedDependents(context.clock, (namespace) => this.#monitors.uncached(namespace));
     this.#catalog = new ResourceCatalog(context);
     this.#graph = new Graph(
       {
@@ -155,6 +158,7 @@ class GarbageCollector {
     const node = this.#graph.get(key);
     if (node) {
       const uncached = await this.#uncached.of(key, node.identity);
+      if ('retryInMs' in uncached) return this.#orphans.addAfter(key, uncached.retryInMs);
       const dependents = [...uncached, ...this.#graph.dependentsOf(node).map(({ identity }) => identity)];
       await runAll(dependents, (dependent) => this.#dropOwners(dependent, new Set([node.identity.uid])));
       await this.#dropFinalizer(node.identity, ORPHAN);

@@ -4,6 +4,10 @@ import { Informer, type ResourceEventHandler } from '../../client/informer.ts';
 import type { CatalogEntry, ResourceCatalog } from '../../component-base/resource-catalog.ts';
 import { timeSlices } from '../../utils/async/time-slices.ts';
 import type { ControllerContext } from '../shared/context.ts';
+import type { ScanResult } from './uncached-dependents.ts';
+
+/** An empty list counts as this many objects. */
+const LIST_COST = 2;
 
 interface Monitor {
   readonly type: CatalogEntry;
@@ -61,8 +65,9 @@ export class Monitors {
   }
 
   /** Lists a namespace ("": everything), and returns the objects with owners whose version is not the cached one. */
-  async uncached(namespace: string): Promise<KubeObject[]> {
+  async uncached(namespace: string): Promise<ScanResult> {
     const found: KubeObject[] = [];
+    let cost = 0;
     for (const { type, informer } of [...this.#monitors.values()]) {
       if (namespace && !type.namespaced) continue;
       if (timeSlices.over) await timeSlices.enter();
@@ -71,13 +76,14 @@ export class Monitors {
         .list(namespace, { metadataOnly: true })
         // A custom resource that has never been readable must not block the collector.
         .catch((error: unknown) => (informer.synced ? unlessNotFound(error) : undefined));
+      cost += LIST_COST + (list?.items.length ?? 0);
       for (const object of list?.items ?? []) {
         const { namespace = '', name, resourceVersion, ownerReferences } = object.metadata;
         if (ownerReferences && informer.store.get(namespace, name)?.metadata.resourceVersion !== resourceVersion)
           found.push(object);
       }
     }
-    return found;
+    return { found, cost };
   }
 
   stop(): void {
