@@ -80,11 +80,42 @@ test('Math.random is seeded during a run, and restored after it', async () => {
   expect(Math.random).toBe(random);
 });
 
+test.for(['setTimeout', 'setInterval'] as const)('%s fails the run, and is restored after it', async (name) => {
+  const original = globalThis[name];
+  const waiting = (): ControllerTest => ({
+    actions,
+    controller: () => globalThis[name](() => {}, 5000),
+    always: () => true,
+  });
+  await expect(check(waiting)).rejects.toThrow(`"no real timers": Error: ${name} runs on real time`);
+  expect(globalThis[name]).toBe(original);
+});
+
+test('real timers outside the simulation do not fail it', async () => {
+  const started = Promise.withResolvers<void>();
+  const run = check(() => ({ actions, controller: () => started.resolve(), always: () => true }), {
+    seeds: 1,
+    faults: [],
+  });
+  await started.promise;
+  clearTimeout(setTimeout(() => {}, 1));
+  await expect(run).resolves.toBeUndefined();
+});
+
+test('a misspelt option or check is refused', async () => {
+  const options = { seeds: 1, seed: 7 };
+  await expect(check(duplicating, options)).rejects.toThrow('there is no option "seed"');
+  await expect(check(() => ({ ...duplicating(), eventualy: () => false }))).rejects.toThrow(
+    'there is no test field "eventualy"',
+  );
+});
+
 test.for<[Partial<ControllerTest>, SimulateFaultsOptions, RegExp]>([
   [{}, { seeds: 0 }, /seeds must be a positive integer/],
   [{}, { replay: '1:x' }, /expected a seed such as 12/],
   [{}, { replay: '1:999', trace() {} }, /cannot replay step 999/],
   [{ actions: {} }, {}, /"actions" is empty/],
+  [{ actions: { a: () => Promise.reject(new Error('bad')) } }, { faults: [] }, /Seed 1 .*bad.*SKIFF_REPLAY=1:0 /s],
   [{ always: undefined }, {}, /add an "always" or an "eventually" check/],
   [{ always: async () => true }, { actions: 1 }, /a check returned a promise/],
   [{ controller: () => Promise.reject(new Error('no config')) }, {}, /no config/],

@@ -1,5 +1,5 @@
 import { controllerScenario } from './controller-scenario.ts';
-import { type ControllerTest, faultNames, type SimulateFaultsOptions } from './controller-test.ts';
+import { type ControllerTest, faultNames, rejectUnknownKeys, type SimulateFaultsOptions } from './controller-test.ts';
 import { explainFailure, report } from './explain.ts';
 import { parseReplay } from './replay.ts';
 import { runSeed } from './run.ts';
@@ -14,6 +14,18 @@ export async function checkController(
   const { firstSeed = Number(env.SKIFF_SEED ?? 1), faults = faultNames.filter((name) => name !== 'restore') } = options;
   if (typeof define !== 'function')
     throw new TypeError('simulateFaults takes a function that returns the test, so that each run has fresh state');
+  rejectUnknownKeys('option', options, [
+    'seeds',
+    'firstSeed',
+    'actions',
+    'faults',
+    'replicas',
+    'nodes',
+    'featureGates',
+    'allowEndlessWrites',
+    'replay',
+    'trace',
+  ]);
   for (const [name, value] of Object.entries({ seeds, actions, replicas, nodes, 'firstSeed (SKIFF_SEED)': firstSeed }))
     if (!Number.isSafeInteger(value) || value < 1)
       throw new RangeError(`simulateFaults: ${name} must be a positive integer, not ${value}`);

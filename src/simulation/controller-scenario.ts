@@ -2,12 +2,19 @@ import { InformerFactory } from '../client/informer.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
 import { SimulatedCluster } from './cluster.ts';
 import type { ClusterState } from './cluster-state.ts';
-import type { ControllerTest, FaultName, SimulateFaultsOptions, StateCheck } from './controller-test.ts';
+import {
+  type ControllerTest,
+  type FaultName,
+  rejectUnknownKeys,
+  type SimulateFaultsOptions,
+  type StateCheck,
+} from './controller-test.ts';
 import { atWrite, backups, clockStep, crash, lostNode, partition, pause, staleCache } from './faults.ts';
 import { Machine, SimulatedProcess } from './process.ts';
 import type { Random } from './random.ts';
+import { isFailedRequest } from './run.ts';
 import type { Plan, Scenario, Step } from './scenario.ts';
-import type { World } from './world.ts';
+import { stackOf, type World } from './world.ts';
 
 type Options = Required<Pick<SimulateFaultsOptions, 'actions' | 'faults' | 'replicas' | 'nodes'>> &
   Pick<SimulateFaultsOptions, 'featureGates' | 'allowEndlessWrites'>;
@@ -20,6 +27,8 @@ export const controllerScenario =
   (define: () => ControllerTest, options: Options): Scenario =>
   async (world): Promise<Plan> => {
     const test = define();
+    rejectUnknownKeys('test field', test, ['setUp', 'controller', 'actions', 'always', 'eventually']);
+    world.forbidRealTimers();
     const names = Object.keys(test.actions);
     if (names.length === 0)
       throw new Error('simulateFaults: "actions" is empty; add what a user of the controller does');
@@ -103,16 +112,22 @@ function actionStep(cluster: SimulatedCluster, test: ControllerTest, name: strin
     get description() {
       return [name, ...picked.map((item) => (typeof item === 'string' ? item : JSON.stringify(item)))].join(' ');
     },
-    run: () =>
-      test.actions[name]?.({
-        client: cluster.client,
-        clock: cluster.world.time,
-        pick(items) {
-          const item = random.pick(items);
-          picked.push(item);
-          return item;
-        },
-      }),
+    async run() {
+      try {
+        await test.actions[name]?.({
+          client: cluster.client,
+          clock: cluster.world.time,
+          pick(items) {
+            const item = random.pick(items);
+            picked.push(item);
+            return item;
+          },
+        });
+      } catch (error) {
+        if (isFailedRequest(error)) throw error;
+        cluster.world.fail('actions fail only with API errors', stackOf(error));
+      }
+    },
   };
 }
 

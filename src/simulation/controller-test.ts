@@ -20,6 +20,17 @@ export const faultNames = [
 ] as const;
 export type FaultName = (typeof faultNames)[number];
 
+/** JavaScript callers and test runners that skip type checks would otherwise lose a misspelt check or option. */
+export function rejectUnknownKeys<T extends object>(
+  what: string,
+  value: T,
+  known: readonly (keyof T & string)[],
+): void {
+  const unknown = Object.keys(value).find((key) => !known.some((one) => one === key));
+  if (unknown !== undefined)
+    throw new TypeError(`simulateFaults: there is no ${what} "${unknown}"; choose from ${known.join(', ')}`);
+}
+
 /** What one start of the controller gets. After a crash its requests never settle and its timers never fire. */
 export interface SimulatedControllerContext {
   readonly client: Client;

@@ -29,6 +29,10 @@ export interface RunResult {
   readonly writes: number;
 }
 
+/** A step may end with such an error: earlier steps and faults decide whether a request can succeed. */
+export const isFailedRequest = (error: unknown): error is Error =>
+  error instanceof ApiError || error instanceof NoResponseError;
+
 /** Runs one seed. Rejects if the scenario itself throws. */
 export async function runSeed(scenario: Scenario, options: RunOptions): Promise<RunResult> {
   const world = new World(options.seed, options.trace);
@@ -47,8 +51,7 @@ export async function runSeed(scenario: Scenario, options: RunOptions): Promise<
       try {
         await step.run();
       } catch (error) {
-        // Earlier steps and faults decide whether a request can succeed.
-        if (!(error instanceof ApiError || error instanceof NoResponseError)) throw error;
+        if (!isFailedRequest(error)) throw error;
         outcome = ` (failed: ${error.message})`;
       }
       timeout.stop();

@@ -5,6 +5,7 @@ import { messageOf } from '../utils/errors/message-of.ts';
 import type { Logger } from '../utils/log.ts';
 import { seedUids } from '../utils/uid.ts';
 import { Random } from './random.ts';
+import { reportRealTimers } from './real-timers.ts';
 import type { Write } from './trace.ts';
 import { EPOCH, VirtualTime } from './virtual-time.ts';
 
@@ -16,8 +17,11 @@ export interface Violation {
 
 /** Holds who is acting. Unset in code of this process that is not part of the simulation. */
 const actors = new AsyncLocalStorage<string>();
+const isInside = () => actors.getStore() !== undefined;
 /** Simulations share the event loop and the hooks for randomness, so they run one after the other. */
 let previous: Promise<unknown> = Promise.resolve();
+
+export const stackOf = (error: unknown): string => (error instanceof Error && error.stack) || messageOf(error);
 
 /** One run: its time, randomness, trace and outcome. */
 export class World {
@@ -33,6 +37,8 @@ export class World {
   writes = 0;
   lastWrite: Write | undefined;
   readonly #repairs = new Set<() => void>();
+  /** Undo changes to globals when the run ends. */
+  readonly #restores: (() => void)[] = [];
 
   constructor(seed: number, trace?: (line: string) => void) {
     this.random = new Random(String(seed));
@@ -56,6 +62,11 @@ export class World {
     this.trace?.(`VIOLATION ${invariant}: ${message}`);
   }
 
+  /** For the rest of the run. Virtual time would pass such a timer by, so the checks would judge work that never ran. */
+  forbidRealTimers(): void {
+    this.#restores.push(reportRealTimers(isInside, (error) => this.fail('no real timers', stackOf(error))));
+  }
+
   /** Ends a fault after `ms`, or at `repairAll`. */
   repairAfter(ms: number, repair: () => void): void {
     const once = () => void (this.#repairs.delete(once) && repair());
@@ -69,7 +80,7 @@ export class World {
 
   /** Runs `main` on virtual time, until it ends or an invariant is violated. Rejects with what `main` throws. */
   run(main: () => Promise<void>): Promise<void> {
-    if (actors.getStore() !== undefined) throw new Error('a simulation cannot start another simulation');
+    if (isInside()) throw new Error('a simulation cannot start another simulation');
     const result = previous.then(() => this.as('', () => this.#run(main)));
     previous = result.catch(() => {});
     return result;
@@ -93,20 +104,22 @@ export class World {
   #takeOver(): () => void {
     const { random: original } = Math;
     const [numbers, uids] = [this.random.fork('Math.random'), this.random.fork('uids')];
-    const isInside = () => actors.getStore() !== undefined;
     const onRejection = (error: unknown) => this.#crashed(error);
     Math.random = () => (isInside() ? numbers.next() : original());
     process.on('unhandledRejection', onRejection);
-    const restores = [turns.stopTiming(), seedUids(() => (isInside() ? uids.uuid() : undefined))];
+    this.#restores.push(
+      turns.stopTiming(),
+      seedUids(() => (isInside() ? uids.uuid() : undefined)),
+    );
     return () => {
       Math.random = original;
       process.off('unhandledRejection', onRejection);
-      for (const restore of restores) restore();
+      for (const restore of this.#restores) restore();
     };
   }
 
   #crashed(error: unknown): void {
-    this.fail('no uncaught error', (error instanceof Error && error.stack) || messageOf(error));
+    this.fail('no uncaught error', stackOf(error));
   }
 
   #onLog([fields, text]: readonly unknown[]): void {
