@@ -112,6 +112,18 @@ test('a resource is served as soon as the create of its CRD resolves', async () 
   await informers.stop();
 });
 
+test.for(['shop', { namespaces: 'shop' }])(
+  'refuses the options %j instead of applying to "default"',
+  async (options) => {
+    const text = '{ apiVersion: v1, kind: ConfigMap, metadata: { name: a } }';
+    for (const [apply, source] of [
+      [cluster.applyYaml, text],
+      [cluster.applyFiles, file('a.yaml', text)],
+    ] as const)
+      await expect(Reflect.apply(apply, cluster, [source, options])).rejects.toThrow('must be { namespace: NAME }');
+  },
+);
+
 test("a ServiceAccount's client has the permissions of the account and of its groups", async () => {
   await expect(cluster.serviceAccountClient('default', 'operator')).rejects.toThrow('no ServiceAccount "operator"');
   const grant = (resource: string, subject: string) => `---

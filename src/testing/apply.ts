@@ -9,23 +9,28 @@ import { ManifestError, problemAt } from '../manifests/read.ts';
 import { parseManifests, readManifestPath, type SourcedManifest } from '../manifests/sources.ts';
 import { realClock } from '../utils/async/clock.ts';
 
+type Options = { readonly namespace?: string } | undefined;
+
 export function applyFiles(
   plane: ControlPlane,
   paths: string | URL | readonly (string | URL)[],
-  namespace: string | undefined,
+  options: Options,
 ): Promise<void> {
   const manifests = [paths].flat().flatMap((path) => {
     if (typeof path === 'string' && path.includes('\n'))
       throw new Error('applyFiles takes paths: use applyYaml for text');
     return readManifestPath(typeof path === 'string' ? path : fileURLToPath(path));
   });
-  return apply(plane, manifests, namespace);
+  return apply(plane, manifests, options);
 }
 
-export const applyYaml = (plane: ControlPlane, text: string, namespace: string | undefined): Promise<void> =>
-  apply(plane, parseManifests(text, 'applyYaml'), namespace);
+export const applyYaml = (plane: ControlPlane, text: string, options: Options): Promise<void> =>
+  apply(plane, parseManifests(text, 'applyYaml'), options);
 
-async function apply(plane: ControlPlane, found: readonly SourcedManifest[], namespace = 'default'): Promise<void> {
+async function apply(plane: ControlPlane, found: readonly SourcedManifest[], options: Options = {}): Promise<void> {
+  if (typeof options !== 'object' || Object.keys(options).some((key) => key !== 'namespace'))
+    throw new TypeError(`the options must be { namespace: NAME }, not ${JSON.stringify(options)}`);
+  const { namespace = 'default' } = options;
   if (found.length === 0) throw new Error('there are no Kubernetes objects to apply');
   const manifests = found.map((manifest) => {
     const { object } = manifest;

@@ -237,8 +237,8 @@ async function start(options: TestClusterOptions, manager: ComponentManager): Pr
         return () => watch.stop();
       });
     },
-    applyFiles: async (paths, options) => (await import('./apply.ts')).applyFiles(plane, paths, options?.namespace),
-    applyYaml: async (text, options) => (await import('./apply.ts')).applyYaml(plane, text, options?.namespace),
+    applyFiles: async (paths, options) => (await import('./apply.ts')).applyFiles(plane, paths, options),
+    applyYaml: async (text, options) => (await import('./apply.ts')).applyYaml(plane, text, options),
     serviceAccountClient: (namespace, name) => serviceAccountClient(plane, namespace, name),
     waitFor,
     stop: () => manager.stop(),
