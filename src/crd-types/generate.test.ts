@@ -55,6 +55,11 @@ function compile(modules: Record<string, string>): Promise<string> {
   return new Promise((resolve) => execFile(tsc, ['-p', dir], (error, out) => resolve(out || (error?.message ?? ''))));
 }
 
+test('an empty type is an absent one, as for the API server', () => {
+  const free = { type: '', 'x-kubernetes-preserve-unknown-fields': true };
+  expect(generate(crd({ properties: { free } }))).toContain('readonly free?: unknown;');
+});
+
 test('a CRD gives an interface and a resource', () => {
   const source = generate(widgetsCrd);
   expect(source).toContain(`export interface Widget extends KubeObject {

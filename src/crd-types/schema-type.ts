@@ -76,7 +76,7 @@ function plainTypes(schema: Schema, field: string, depth: number): string[] {
     case 'object':
       return [objectType(schema, field, depth)];
     default:
-      if (schema.type === undefined && schema['x-kubernetes-preserve-unknown-fields'] === true) return ['unknown'];
+      if ((schema.type ?? '') === '' && schema['x-kubernetes-preserve-unknown-fields'] === true) return ['unknown'];
       throw new CrdError(`${field}.type`, 'must be object, array, string, integer, number or boolean');
   }
 }
