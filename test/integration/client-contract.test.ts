@@ -73,7 +73,7 @@ function normalized(value: unknown, key = ''): unknown {
   if (typeof value === 'string')
     return value
       .replace(/[\da-f]{8}-[\da-f-]{27}/g, 'UID')
-      .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z|(?<=: |Version\\":\\")\d+/g, 'N');
+      .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z|(?<=: |Version\\":\\"|in record \()\d+/g, 'N');
   if (Array.isArray(value)) return value.map((item) => normalized(item));
   if (typeof value !== 'object' || value === null || value instanceof Date || value instanceof Number) return value;
   return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, normalized(item, name)]));
@@ -369,7 +369,7 @@ describe('delete', () =>
     [
       'another version',
       (g) => g.maps.delete(g.ns, 'a', { preconditions: { resourceVersion: '1' } }),
-      refused('Conflict'),
+      refused('Conflict', 'precondition (1) does not match the ResourceVersion in record (N)'),
     ],
     ['a bad policy', (g) => g.maps.delete(g.ns, 'a', { propagationPolicy: untyped('x') }), refused('Invalid')],
     ['a fractional grace period', (g) => g.pods.delete(g.ns, 'p', { gracePeriodSeconds: 0.5 }), refused('BadRequest')],
