@@ -337,7 +337,7 @@ test('before the cluster stops, a 0.1.0 Job is kept from starting without its VO
     metadata: { name: 'db', labels: metadata.labels },
     spec: { template: { metadata, spec: { ...spec, restartPolicy: 'OnFailure' } } },
   });
-  await cluster.waitFor(async () => (await cluster.client.resource(jobs).get('held', 'db')).status.ready);
+  await cluster.waitFor(async () => (await cluster.client.resource(jobs).get('held', 'db')).status.ready === 1);
   const { nodeFiles } = await oldDisk('held');
   const { session, lines, pods: list } = project('held', { nodeFiles });
   await saveImageVolumes(session);
