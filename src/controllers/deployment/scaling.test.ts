@@ -128,3 +128,11 @@ test('a single active ReplicaSet gets all replicas, and a saturated new one scal
     { set: { metadata: { name: 'old' } }, replicas: 0 },
   ]);
 });
+
+test('pods of a ReplicaSet that was just scaled down still count against maxSurge', () => {
+  const sizeWith = (oldPods: number) => {
+    const old = { ...set('old', 24, 24), status: { replicas: oldPods, availableReplicas: oldPods } };
+    return scaleCurrent(deployment(40, '25%', '25%'), { current: set('new', 20, 6), old: [old] })?.replicas;
+  };
+  expect([30, 26, 24].map(sizeWith)).toEqual([undefined, 24, 26]);
+});

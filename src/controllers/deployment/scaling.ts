@@ -44,7 +44,9 @@ export function maxUnavailable(deployment: Deployment): number {
 export function currentSize(deployment: Deployment, all: readonly ReplicaSet[], size: number): number {
   const wanted = replicasOf(deployment);
   if (!isRolling(deployment)) return wanted;
-  const room = wanted + limits(deployment).surge - sumReplicas(all);
+  // A ReplicaSet that was scaled down keeps its pods until its controller has run.
+  const pods = sum(all.map((set) => Math.max(replicasOf(set), set.status.replicas)));
+  const room = wanted + limits(deployment).surge - pods;
   return room <= 0 ? size : size + Math.min(room, wanted - size);
 }
 
