@@ -22,8 +22,11 @@ import { keepStatus, updateStatus } from '../shared/spec-and-status.ts';
 const CPU_UTILIZATION = 80;
 /** Maximum number of metrics in the table cell. */
 const SHOWN = 2;
-/** Absent metrics are written as null. */
-const NO_METRICS = null as unknown as undefined;
+
+/** Kubernetes writes absent metrics as null, which the generated type does not express. */
+function nullIfNoMetrics(status: { readonly currentMetrics?: unknown }): void {
+  Object.assign(status, { currentMetrics: status.currentMetrics ?? null });
+}
 
 function setRules(given: Mutable<HPAScalingRules> | undefined, defaults: HPAScalingRules): Mutable<HPAScalingRules> {
   const rules: Mutable<HPAScalingRules> = given ?? {};
@@ -108,7 +111,8 @@ export const horizontalPodAutoscaler = define<HorizontalPodAutoscaler>({
   validateUpdate: validateAutoscalerUpdate,
   setDefaults,
   prepareForCreate: (scaler) => {
-    scaler.status = { desiredReplicas: 0, currentMetrics: NO_METRICS };
+    scaler.status = { desiredReplicas: 0 };
+    nullIfNoMetrics(scaler.status);
   },
   prepareForUpdate: keepStatus<HorizontalPodAutoscaler>,
   subresources: {
@@ -117,7 +121,7 @@ export const horizontalPodAutoscaler = define<HorizontalPodAutoscaler>({
         updateStatus<HorizontalPodAutoscaler>(scaler, old);
         // v1 writes other empty fields than v2, which would make a no-op look like a change.
         scaler.status.currentReplicas ||= undefined;
-        scaler.status.currentMetrics ??= NO_METRICS;
+        nullIfNoMetrics(scaler.status);
       },
       validateUpdate: validateAutoscalerStatusUpdate,
     },
