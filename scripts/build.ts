@@ -72,13 +72,26 @@ const script = {
   footer: { js: 'return module.exports; })' },
 } satisfies BuildOptions;
 /** Most servers never load these. Each is a file in dist/node_modules, so that an install need not fetch its package. */
-const onDemand = ['@grpc/grpc-js', '@grpc/proto-loader', 'protobufjs', 'ws', 'dns-packet', 'tar-stream', 're2js'];
+const onDemand = [
+  '@grpc/grpc-js',
+  '@grpc/proto-loader',
+  'protobufjs',
+  'ws',
+  'dns-packet',
+  'tar-stream',
+  're2js',
+  'age-encryption',
+];
 const programs = await Promise.all([
   build({
     ...script,
     entryPoints: { program: 'src/cli/program.ts' },
     // The launcher runs the commands that import these from the other two bundles.
-    external: [...common.external, ...['cluster/server', 'cluster/agent', 'envtest'].map((f) => `./src/${f}/run.ts`)],
+    external: [
+      ...common.external,
+      'age-encryption',
+      ...['cluster/server', 'cluster/agent', 'envtest'].map((f) => `./src/${f}/run.ts`),
+    ],
   }),
   build({ ...script, entryPoints: { agent: 'src/cli/agent-program.ts' }, plugins: [withoutAddonCli] }),
   build({

@@ -34,6 +34,8 @@ export interface Entry extends EntryHeader {
   readonly body: Iterable<Buffer> | AsyncIterable<Buffer>;
 }
 
+export type Chunks = AsyncIterable<Uint8Array>;
+
 /** Entries are added one at a time. */
 export type AddEntry = (entry: Entry) => Promise<void>;
 
@@ -58,7 +60,7 @@ const digestLine = ({ name, target, type, size, mode, uid, gid, mtime }: EntryHe
   JSON.stringify([name, target, type, size, mode, uid, gid, mtime]);
 
 export async function writeArchive(
-  file: FileHandle,
+  store: (chunks: Chunks) => Promise<void>,
   fill: (add: AddEntry) => Promise<void>,
   signal?: AbortSignal,
 ): Promise<void> {
@@ -75,9 +77,6 @@ export async function writeArchive(
   };
   const producing = produce().catch((error: Error) => tar.destroy(error));
   try {
-    const store = async (chunks: AsyncIterable<Buffer>) => {
-      for await (const chunk of chunks) await file.writeFile(chunk);
-    };
     // The fastest level, because the store's snapshot stays open meanwhile.
     await pipeline(Readable.from(tar, { objectMode: false }), createGzip({ level: 1, chunkSize: CHUNK_BYTES }), store, {
       signal,
@@ -169,13 +168,13 @@ export async function* exactChunks(file: FileHandle, size: number): AsyncIterabl
 }
 
 /** Yields the entries; read a body completely or not at all. The checksums are verified when the iteration ends. */
-export async function* readArchive(file: FileHandle, signal?: AbortSignal): AsyncIterable<Entry> {
+export async function* readArchive(chunks: Chunks, signal?: AbortSignal): AsyncIterable<Entry> {
   const tar = extract();
   const plain = new PassThrough();
   plain.on('data', (chunk: Buffer) => tar.write(chunk) || plain.pause()).on('end', () => tar.end(undefined));
   tar.on('drain', () => plain.resume());
-  const feeding = pipeline(fileChunks(file), createGunzip({ chunkSize: CHUNK_BYTES }), plain, { signal }).catch(
-    (error: Error) => tar.destroy(error),
+  const feeding = pipeline(chunks, createGunzip({ chunkSize: CHUNK_BYTES }), plain, { signal }).catch((error: Error) =>
+    tar.destroy(error),
   );
   const hash = createHash('sha256');
   let verified = false;

@@ -15,13 +15,18 @@ import { isErrno } from '../utils/errors/errno.ts';
 import { makeDirectorySync } from '../utils/fs/make-directory.ts';
 import { silent } from '../utils/log.ts';
 import type { Progress } from '../utils/progress.ts';
+import { type EncryptionFlags, readEncryptionKeys } from './age-keys.ts';
 import { listVolumes } from './pack-volumes.ts';
 import { describeContents } from './reader.ts';
 import { checkReplaceable } from './replaceable.ts';
 import { finishInterruptedRestore } from './staging.ts';
-import { readClusterFiles, writeBackup } from './writer.ts';
+import { STDIO } from './stdio.ts';
+import { type BackupSource, readClusterFiles, streamBackup, writeBackup } from './writer.ts';
 
 const MAX_WARNINGS = 20;
+export const UNENCRYPTED_NOTE =
+  "The file contains the cluster's CA keys and Secrets: keep it private, or encrypt it with --recipient.";
+export const ENCRYPTED_NOTE = 'The backup is encrypted. Keep its key off this machine: a restore needs it.';
 
 export interface CommandOptions extends EtcdFlags {
   readonly file: string;
@@ -31,25 +36,36 @@ export interface CommandOptions extends EtcdFlags {
   readonly signal?: AbortSignal;
 }
 
+export interface BackupOptions extends CommandOptions, EncryptionFlags {
+  readonly volumes?: boolean;
+}
+
 /** `skiff backup`. It reads the store directly, so the server may be running or stopped. */
-export async function backup(options: CommandOptions & { readonly volumes?: boolean }): Promise<void> {
+export async function backup(options: BackupOptions): Promise<void> {
   const { progress, clock, signal } = options;
   const paths = clusterPaths(options.dataDir);
   const flags = locateStore(paths, options);
   const files = readClusterFiles(paths);
-  const file = resolveSymlinks(options.file);
-  await prepareDestination(file, paths, options.volumes ?? false);
+  const encryption = await readEncryptionKeys(options);
+  const toOutput = options.file === STDIO;
+  const file = toOutput ? 'standard output' : resolveSymlinks(options.file);
+  if (!toOutput) {
+    prepareDirectory(file, paths);
+    await checkReplaceable(file, options.volumes ?? false, encryption);
+  }
+  const write = (source: BackupSource) => (toOutput ? streamBackup(process.stdout, source) : writeBackup(file, source));
   const warnings: string[] = [];
   let warningCount = 0;
   const warn = (text: string) => {
     if (warningCount++ < MAX_WARNINGS) warnings.push(text);
   };
   const contents = await progress.step('Write and verify the backup', (onProgress) =>
-    writeBackup(file, {
+    write({
       snapshot: () => (usesEtcd(flags) ? etcdSnapshot(flags, clock) : openSnapshot(paths.database)),
       files,
       dataDir: paths.dataDir,
       ...(options.volumes && { volumes: { dir: paths.localVolumes, warn } }),
+      encryption,
       now: clock.now(),
       signal,
       onProgress,
@@ -57,11 +73,11 @@ export async function backup(options: CommandOptions & { readonly volumes?: bool
   );
   for (const text of warnings) progress.say(`Warning: ${text}.`);
   if (warningCount > MAX_WARNINGS) progress.say(`${warningCount - MAX_WARNINGS} more warnings are not shown.`);
-  progress.say(`Wrote ${file}: ${describeContents(contents)}`);
+  progress.say(`Wrote ${toOutput ? 'to ' : ''}${file}: ${describeContents(contents)}`);
   if (!options.volumes && (await listVolumes(paths.localVolumes)).length > 0) {
     progress.say(`The local volumes in ${paths.localVolumes} are not included: add --volumes for that.`);
   }
-  progress.say("The file contains the cluster's CA keys and Secrets: keep it private.");
+  progress.say(encryption ? ENCRYPTED_NOTE : UNENCRYPTED_NOTE);
 }
 
 function locateStore(paths: ClusterPaths, given: EtcdFlags): EtcdFlags {
@@ -78,12 +94,11 @@ function locateStore(paths: ClusterPaths, given: EtcdFlags): EtcdFlags {
   return flags;
 }
 
-async function prepareDestination(file: string, paths: ClusterPaths, withVolumes: boolean): Promise<void> {
+function prepareDirectory(file: string, paths: ClusterPaths): void {
   if (file.startsWith(`${resolveSymlinks(paths.localVolumes)}/`)) {
     throw new ConfigurationError(`${file} is inside a volume, where a pod could read it: choose another path`);
   }
   makeDirectorySync(dirname(file), 0o700);
-  await checkReplaceable(file, withVolumes);
 }
 
 async function etcdSnapshot(flags: EtcdFlags, clock: Clock): Promise<Snapshot> {
@@ -102,5 +117,6 @@ function explainFailure(error: unknown, file: string, paths: ClusterPaths): neve
   }
   if (isErrno(error, 'ENOSPC', 'EDQUOT'))
     throw new Error(`no space left for ${file}: free some, or choose another path`);
+  if (isErrno(error, 'EPIPE')) throw new Error('the program that reads the backup has exited: its copy is incomplete');
   return explainDamage(paths)(error);
 }

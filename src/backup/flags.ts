@@ -15,9 +15,15 @@ export interface BackupFlags {
   readonly backupInterval?: number;
   readonly backupRetention?: number;
   readonly backupDir?: string;
+  readonly backupRecipient?: readonly string[];
+  readonly backupRecipientsFile?: readonly string[];
 }
 
-export function checkBackupFlags({ backupInterval, backupRetention, backupDir }: BackupFlags): void {
+export function checkBackupFlags(flags: BackupFlags): void {
+  const { backupInterval, backupRetention, backupDir } = flags;
+  if (backupInterval === undefined && (flags.backupRecipient?.length || flags.backupRecipientsFile?.length)) {
+    throw new ConfigurationError('--backup-recipient and --backup-recipients-file need --backup-interval');
+  }
   if (backupInterval === undefined && (backupRetention ?? backupDir) !== undefined) {
     throw new ConfigurationError('--backup-dir and --backup-retention need --backup-interval');
   }
@@ -33,6 +39,10 @@ export async function startScheduledBackups(
   if (!flags.backupInterval) return undefined;
   const { scheduleBackups } = await import('./schedule.ts');
   const { readClusterFiles, writeBackup } = await import('./writer.ts');
+  const { readEncryptionKeys } = await import('./age-keys.ts');
+  // Read for each backup, so that an edited recipients file takes effect without a restart.
+  const readKeys = () =>
+    readEncryptionKeys({ recipient: flags.backupRecipient, recipientsFile: flags.backupRecipientsFile }, '--backup-');
   // A cluster that is created after a reset must not prune the backups of the one before it.
   const cluster = createHash('sha256')
     .update(readClusterFiles(paths).get('pki/sa.pub') ?? '')
@@ -41,10 +51,18 @@ export async function startScheduledBackups(
   return scheduleBackups({
     dir: resolve(flags.backupDir ?? paths.backups),
     prefix: `skiff-${hostname()}-${cluster}`,
+    encrypted: (await readKeys()) !== undefined,
     intervalMs: flags.backupInterval,
     retention: flags.backupRetention ?? DEFAULT_RETENTION,
-    write: (file, signal) =>
-      writeBackup(file, { snapshot, files: readClusterFiles(paths), dataDir: paths.dataDir, now: clock.now(), signal }),
+    write: async (file, signal) =>
+      writeBackup(file, {
+        snapshot,
+        files: readClusterFiles(paths),
+        dataDir: paths.dataDir,
+        encryption: await readKeys(),
+        now: clock.now(),
+        signal,
+      }),
     clock,
     log,
   });

@@ -7,7 +7,9 @@ import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { ignoreErrno } from '../utils/errors/errno.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
 import { type AddonArea, addonAreas, areaOf, filesIn } from './addon-files.ts';
-import { type Entry, readArchive, readBody } from './archive.ts';
+import { openPlaintext } from './age.ts';
+import type { DecryptionKeys } from './age-keys.ts';
+import { type Chunks, type Entry, readArchive, readBody } from './archive.ts';
 import {
   decodeManifest,
   decodeRecords,
@@ -17,6 +19,7 @@ import {
   SETTINGS_ENTRIES,
   STORE_ENTRY,
 } from './format.ts';
+import { STDIO, spoolInput } from './stdio.ts';
 import { VolumeTree } from './volume-tree.ts';
 
 const MAX_FILE_BYTES = 2 ** 20;
@@ -38,21 +41,28 @@ export interface BackupContents {
 
 /** An open backup file. Every pass reads the same file, even if its name is reused meanwhile. */
 export class BackupReader implements AsyncDisposable {
-  readonly #path: string;
+  readonly #name: string;
   readonly #file: FileHandle;
   readonly #signal: AbortSignal | undefined;
+  /** Reads the archive from its start, decrypted. */
+  readonly plaintext: () => Chunks;
 
-  static async open(path: string, signal?: AbortSignal): Promise<BackupReader> {
-    const stats = await stat(path).catch(ignoreErrno('ENOENT'));
-    if (!stats?.isFile()) {
-      throw new ConfigurationError(`${path} ${stats ? 'is not a regular file' : 'does not exist'}: name a backup file`);
+  /** The path "-" reads standard input. */
+  static async open(path: string, signal?: AbortSignal, keys?: DecryptionKeys): Promise<BackupReader> {
+    const name = path === STDIO ? 'standard input' : path;
+    const file = await (path === STDIO ? spoolInput(process.stdin, signal) : openRegularFile(path));
+    try {
+      return new BackupReader(name, file, await openPlaintext(file, name, keys), signal);
+    } catch (error) {
+      await file.close();
+      throw error;
     }
-    return new BackupReader(path, await open(path), signal);
   }
 
-  private constructor(path: string, file: FileHandle, signal: AbortSignal | undefined) {
-    this.#path = path;
+  private constructor(name: string, file: FileHandle, plaintext: () => Chunks, signal: AbortSignal | undefined) {
+    this.#name = name;
     this.#file = file;
+    this.plaintext = plaintext;
     this.#signal = signal;
   }
 
@@ -68,11 +78,11 @@ export class BackupReader implements AsyncDisposable {
   /** Reads the whole file and checks every name, record and checksum. Call it before the methods that read entries. */
   async verify(): Promise<BackupContents> {
     try {
-      return await this.#verify();
+      return await verifyEntries(this.#entries());
     } catch (error) {
       if (error instanceof ConfigurationError || this.#signal?.aborted) throw error;
       throw new ConfigurationError(
-        `${this.#path} is damaged or not a Skiff backup (${messageOf(error)}). Nothing was changed; use another backup.`,
+        `${this.#name} is damaged or not a Skiff backup (${messageOf(error)}). Nothing was changed; use another backup.`,
       );
     }
   }
@@ -103,35 +113,48 @@ export class BackupReader implements AsyncDisposable {
   }
 
   #entries(): AsyncIterable<Entry> {
-    return readArchive(this.#file, this.#signal);
+    return readArchive(this.plaintext(), this.#signal);
   }
+}
 
-  async #verify(): Promise<BackupContents> {
-    const manifest = await this.manifest();
-    const files = new Map<string, string>();
-    const addonFiles = new Set<string>();
-    const tree = new VolumeTree();
-    const store = new StoreSummary();
-    for await (const entry of this.#entries()) {
-      if (SETTINGS_ENTRIES.includes(entry.name) || PKI_ENTRY.test(entry.name)) {
-        files.set(entry.name, (await readBody(entry, MAX_FILE_BYTES)).toString());
-      } else if (STORE_ENTRY.test(entry.name) && tree.volumes.length + addonFiles.size === 0) {
-        for (const record of decodeRecords(await readBody(entry, MAX_RECORDS_BYTES))) store.add(record);
-      } else if (areaOf(entry.name) && entry.type === 'file' && !addonFiles.has(entry.name)) {
-        addonFiles.add(entry.name);
-      } else if (entry.name !== MANIFEST_ENTRY) tree.enter(entry);
-    }
-    const missing = SIGNING_FILES.find((name) => !files.has(`pki/${name}`));
-    if (missing) throw new Error(`it has no pki/${missing}`);
-    return {
-      manifest,
-      files,
-      ...store,
-      encryptionKeys: [...store.encryptionKeys],
-      addonFiles: [...addonFiles],
-      volumes: tree.volumes,
-    };
+async function openRegularFile(path: string): Promise<FileHandle> {
+  const stats = await stat(path).catch(ignoreErrno('ENOENT'));
+  if (stats?.isFile()) return open(path);
+  throw new ConfigurationError(
+    `${path} ${stats ? 'is not a regular file' : 'does not exist'}: name a backup file, or "-" for standard input`,
+  );
+}
+
+/** Checks every name, record and checksum in one pass. */
+export async function verifyEntries(entries: AsyncIterable<Entry>): Promise<BackupContents> {
+  let manifest: Manifest | undefined;
+  const files = new Map<string, string>();
+  const addonFiles = new Set<string>();
+  const tree = new VolumeTree();
+  const store = new StoreSummary();
+  for await (const entry of entries) {
+    if (!manifest) {
+      if (entry.name !== MANIFEST_ENTRY) break;
+      manifest = decodeManifest((await readBody(entry, MAX_FILE_BYTES)).toString());
+    } else if (SETTINGS_ENTRIES.includes(entry.name) || PKI_ENTRY.test(entry.name)) {
+      files.set(entry.name, (await readBody(entry, MAX_FILE_BYTES)).toString());
+    } else if (STORE_ENTRY.test(entry.name) && tree.volumes.length + addonFiles.size === 0) {
+      for (const record of decodeRecords(await readBody(entry, MAX_RECORDS_BYTES))) store.add(record);
+    } else if (areaOf(entry.name) && entry.type === 'file' && !addonFiles.has(entry.name)) {
+      addonFiles.add(entry.name);
+    } else if (entry.name !== MANIFEST_ENTRY) tree.enter(entry);
   }
+  if (!manifest) throw new Error(`it does not start with ${MANIFEST_ENTRY}`);
+  const missing = SIGNING_FILES.find((name) => !files.has(`pki/${name}`));
+  if (missing) throw new Error(`it has no pki/${missing}`);
+  return {
+    manifest,
+    files,
+    ...store,
+    encryptionKeys: [...store.encryptionKeys],
+    addonFiles: [...addonFiles],
+    volumes: tree.volumes,
+  };
 }
 
 class StoreSummary {

@@ -10,6 +10,7 @@ import { importFile } from '../store/lmdb/build.ts';
 import type { RestoredRecord } from '../store/snapshot.ts';
 import { findInstallation, startCommand } from '../supervisor/installation.ts';
 import { addonAreas, filesIn, listAddonFiles, unpackAddonFiles } from './addon-files.ts';
+import { type DecryptionFlags, readDecryptionKeys } from './age-keys.ts';
 import type { CommandOptions } from './backup.ts';
 import { type BackupContents, BackupReader, describeContents } from './reader.ts';
 import { restoreIntoEtcd } from './restore-etcd.ts';
@@ -26,7 +27,7 @@ import { finishInterruptedRestore, Staging } from './staging.ts';
 import { unpackVolumes } from './unpack-volumes.ts';
 import { fileTimestamp } from './writer.ts';
 
-export interface RestoreOptions extends CommandOptions {
+export interface RestoreOptions extends CommandOptions, DecryptionFlags {
   /** Confirms that a data directory moves from etcd to the embedded store. */
   readonly embedded?: boolean;
   readonly verifyOnly?: boolean;
@@ -45,7 +46,7 @@ interface Restore {
 /** `skiff restore`: verify the archive, stage everything beside the current state, then switch. */
 export async function restore(options: RestoreOptions): Promise<void> {
   const { progress } = options;
-  await using reader = await BackupReader.open(options.file, options.signal);
+  await using reader = await BackupReader.open(options.file, options.signal, await readDecryptionKeys(options));
   const contents = await progress.step('Verify the backup', () => reader.verify());
   progress.say(describeContents(contents));
   if (options.verifyOnly) return;

@@ -40,6 +40,26 @@ test('backups follow the interval across restarts, and only a successful one pru
   expect(clock.pending).toBe(0);
 });
 
+test('backups that a wrong clock dated in the future do not displace new ones', async () => {
+  const dir = scratchDirectory();
+  const clock = new FakeClock();
+  const name = (minutes: number) => `a-${fileTimestamp(clock.now() + minutes * MINUTE)}.tar.gz`;
+  for (const minutes of [-70, 1e6, 2e6]) writeFileSync(join(dir, name(minutes)), '');
+  const write = async (file: string) => writeFileSync(file, '');
+  const schedule = scheduleBackups({
+    dir,
+    prefix: 'a',
+    intervalMs: 60 * MINUTE,
+    retention: 2,
+    write,
+    clock,
+    log: silent,
+  });
+  await clock.advance(0);
+  await schedule.stop();
+  expect(readdirSync(dir)).toEqual([name(-70), name(0)]);
+});
+
 test('a server with --backup-interval writes a backup that restores', async () => {
   const source = await TestDataDir.create(manyValues(5));
   const written = () => readdirSync(source.paths.backups).filter((name) => name.endsWith('.tar.gz'));

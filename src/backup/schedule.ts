@@ -13,6 +13,7 @@ export interface ScheduleOptions {
   readonly dir: string;
   /** Starts the file names. Retention counts only these files, so servers and clusters can share a directory. */
   readonly prefix: string;
+  readonly encrypted?: boolean;
   readonly intervalMs: number;
   readonly retention: number;
   readonly write: (file: string, signal: AbortSignal) => Promise<unknown>;
@@ -31,7 +32,9 @@ export function scheduleBackups(options: ScheduleOptions): { stop(): Promise<voi
   }
   const stopped = new AbortController();
   const { signal } = stopped;
-  const newest = listBackups(options).findLast(({ time }) => time <= clock.now());
+  const newest = listBackups(options).findLast(
+    ({ path, time }) => time <= clock.now() && path.endsWith(extension(options)),
+  );
   const run = async () => {
     if (newest) await clock.sleep(Math.max(newest.time + intervalMs - clock.now(), 0), signal);
     while (!signal.aborted) {
@@ -56,7 +59,7 @@ export function scheduleBackups(options: ScheduleOptions): { stop(): Promise<voi
 
 async function backUpAndPrune(options: ScheduleOptions, signal: AbortSignal): Promise<void> {
   const { dir, prefix, retention, clock, log } = options;
-  const file = join(dir, `${prefix}-${fileTimestamp(clock.now())}.tar.gz`);
+  const file = join(dir, `${prefix}-${fileTimestamp(clock.now())}${extension(options)}`);
   makeDirectorySync(dir, 0o700);
   await options.write(file, signal);
   // The new file stays even if the clock was set back.
@@ -65,14 +68,17 @@ async function backUpAndPrune(options: ScheduleOptions, signal: AbortSignal): Pr
   log.info({ file }, 'scheduled backup written');
 }
 
-/** Oldest first. */
-function listBackups({ dir, prefix }: ScheduleOptions): { path: string; time: number }[] {
-  const stamp = /^-(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\dZ)\.tar\.gz$/;
+const extension = ({ encrypted }: ScheduleOptions) => (encrypted ? '.tar.gz.age' : '.tar.gz');
+
+/** Oldest first. Those dated in the future by a wrong clock come before the rest, or they would displace every new one. */
+function listBackups({ dir, prefix, clock }: ScheduleOptions): { path: string; time: number }[] {
+  const stamp = /^-(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\dZ)\.tar\.gz(?:\.age)?$/;
   return readdirSync(dir)
     .filter((name) => name.startsWith(prefix) && stamp.test(name.slice(prefix.length)))
     .sort()
     .map((name) => ({
       path: join(dir, name),
       time: Date.parse(name.slice(prefix.length).replace(stamp, '$1-$2-$3:$4:$5')),
-    }));
+    }))
+    .sort((a, b) => Number(b.time > clock.now()) - Number(a.time > clock.now()));
 }

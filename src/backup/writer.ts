@@ -1,7 +1,9 @@
 import { existsSync, readdirSync, unlinkSync } from 'node:fs';
-import { open, rename, rm } from 'node:fs/promises';
+import { open, rename, rm, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
+import { PassThrough, Readable, type Writable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
 import { backupRecords } from '../cluster-state/keys.ts';
 import { stateFileText, unlessErrno } from '../data-dir/files.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
@@ -13,10 +15,12 @@ import { batches } from '../utils/collections/batches.ts';
 import { fsyncPath } from '../utils/fs/fsync.ts';
 import { skiffVersion } from '../utils/version.ts';
 import { areaOf, listAddonFiles, packAddonFiles } from './addon-files.ts';
-import { type AddEntry, fileEntry, writeArchive } from './archive.ts';
+import { encrypt } from './age.ts';
+import type { DecryptionKeys, EncryptionKeys } from './age-keys.ts';
+import { type AddEntry, type Chunks, fileEntry, readArchive, writeArchive } from './archive.ts';
 import { encodeRecords, formatFor, MANIFEST_ENTRY, type Manifest, PKI_ENTRY, SETTINGS_ENTRIES } from './format.ts';
 import { packVolumes } from './pack-volumes.ts';
-import { type BackupContents, BackupReader } from './reader.ts';
+import { type BackupContents, BackupReader, verifyEntries } from './reader.ts';
 
 /** Small, because a scheduled backup reads each entry in one turn of the server's event loop. */
 const RECORDS_PER_ENTRY = { count: 1000, bytes: 2 ** 20, sizeOf: ({ value }: SnapshotRecord) => value.length };
@@ -29,6 +33,7 @@ export interface BackupSource {
   /** Where the files of add-ons are. Without it they are left out. */
   readonly dataDir?: string;
   readonly volumes?: { readonly dir: string; readonly warn: (text: string) => void };
+  readonly encryption?: EncryptionKeys;
   /** Milliseconds since the epoch. */
   readonly now: number;
   readonly signal?: AbortSignal;
@@ -57,10 +62,16 @@ export async function writeBackup(path: string, source: BackupSource): Promise<B
   await rm(partial, { force: true });
   await using file = await open(partial, 'wx', 0o600);
   try {
-    await writeArchive(file, (add) => addEntries(add, source), source.signal);
+    let keys: DecryptionKeys | undefined;
+    const store = async (plain: Chunks) => {
+      const sealed = await seal(plain, source);
+      keys = sealed.keys;
+      await writeFile(file, sealed.chunks);
+    };
+    await writeArchive(store, (add) => addEntries(add, source), source.signal);
     await file.sync();
     source.onProgress?.('verifying');
-    await using reader = await BackupReader.open(partial, source.signal);
+    await using reader = await BackupReader.open(partial, source.signal, keys);
     const contents = await reader.verify();
     await rename(partial, path);
     fsyncPath(dirname(path));
@@ -69,6 +80,30 @@ export async function writeBackup(path: string, source: BackupSource): Promise<B
     await rm(partial, { force: true });
   }
 }
+
+/** Writes a backup to a stream, which stays open, and verifies it on the way. After a failure the output is truncated. */
+export async function streamBackup(output: Writable, source: BackupSource): Promise<BackupContents> {
+  const [sent, verified] = [new PassThrough(), new PassThrough()];
+  const verifying = verifyEntries(readArchive(verified));
+  const store = async (plain: Chunks) => {
+    const archive = Readable.from(plain, { objectMode: false });
+    const copying = Promise.allSettled([pipeline(archive, sent), pipeline(archive, verified), verifying]);
+    await pipeline((await seal(sent, source)).chunks, output, { end: false, signal: source.signal });
+    await copying;
+  };
+  try {
+    await writeArchive(store, (add) => addEntries(add, source), source.signal);
+    return await verifying;
+  } finally {
+    sent.destroy();
+  }
+}
+
+const seal = async (
+  chunks: Chunks,
+  { encryption, volumes }: BackupSource,
+): Promise<{ chunks: Chunks; keys?: DecryptionKeys }> =>
+  encryption ? encrypt(chunks, encryption, volumes !== undefined) : { chunks };
 
 async function addEntries(write: AddEntry, source: BackupSource): Promise<void> {
   const { now, volumes, dataDir } = source;

@@ -3,6 +3,7 @@ import type { CommandOptions } from '../../backup/backup.ts';
 import type { EtcdFlags } from '../../cluster-state/open-etcd.ts';
 import { consoleProgress } from '../../component-base/cli/progress.ts';
 import { UsageError } from '../../component-base/cli/usage-error.ts';
+import { repeatedOption } from '../../component-base/cli/values.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
 import { realClock } from '../../utils/async/clock.ts';
 import { isErrno } from '../../utils/errors/errno.ts';
@@ -16,13 +17,19 @@ export function backupCommand(): Command {
   const command = new Command('backup')
     .summary('Write a backup of the cluster')
     .description('Write a consistent backup of a running or stopped cluster: objects, CAs, signing keys and settings.')
-    .argument('<file>', 'Archive to write (tar.gz, mode 0600); replaces an older backup')
+    .argument('<file>', 'Archive to write (tar.gz, mode 0600); replaces an older backup. "-" is standard output')
     .option('--data-dir <dir>', 'Data directory of the server', defaultDataDir)
-    .option('--volumes', "Include this node's local volumes, copied file by file while pods may write");
+    .option('--volumes', "Include this node's local volumes, copied file by file while pods may write")
+    .addOption(repeatedOption('-r, --recipient <key>', 'Encrypt to this age public key (repeatable)'))
+    .addOption(
+      repeatedOption('-R, --recipients-file <file>', 'Encrypt to the age public keys in this file (repeatable)'),
+    )
+    .option('--passphrase-file <file>', 'Encrypt with the passphrase in this file');
   return addEtcdLocation(command, 'etcd (only to override the flags that the server last ran with):').action(
     async (file: string, flags: Flags) => {
       const { backup } = await import('../../backup/backup.ts');
-      await run(backup, file, flags);
+      checkBackupFile(file, process.stdout);
+      await run(backup, file, flags, file === '-' ? process.stderr : process.stdout);
     },
   );
 }
@@ -31,8 +38,10 @@ export function restoreCommand(): Command {
   const command = new Command('restore')
     .summary('Restore a stopped cluster from a backup')
     .description('Restore a backup into a new or stopped cluster. What it replaces is kept in DATA_DIR/rollback.')
-    .argument('<file>', 'Archive written by "skiff backup"')
+    .argument('<file>', 'Archive written by "skiff backup". "-" is standard input')
     .option('--data-dir <dir>', 'Data directory to restore into', defaultDataDir)
+    .addOption(repeatedOption('-i, --identity <file>', 'Decrypt with the age secret keys in this file (repeatable)'))
+    .option('--passphrase-file <file>', 'Decrypt with the passphrase in this file')
     .option('--verify-only', 'Check the archive and change nothing')
     .addOption(
       new Option('--embedded', 'Move a data directory from etcd to the embedded store').conflicts('etcdServers'),
@@ -40,7 +49,8 @@ export function restoreCommand(): Command {
   addDriverFlags(command, 'native on Linux, else an engine');
   return addEtcdLocation(command, 'Restore into etcd:').action(async (file: string, flags: Flags) => {
     const { restore } = await import('../../backup/restore.ts');
-    await run(restore, file, flags);
+    checkBackupFile(file, process.stdin);
+    await run(restore, file, flags, process.stdout);
   });
 }
 
@@ -52,20 +62,32 @@ function addEtcdLocation(command: Command, heading: string): Command {
   return command;
 }
 
-export function checkBackupFile(file: string): void {
-  if (file === '' || file === '-') throw new UsageError('name a file: a backup is read twice, so it cannot be a pipe');
+export function checkBackupFile(file: string, stream: { readonly isTTY?: boolean }): void {
+  if (file === '') throw new UsageError('name a file, or "-" for a pipe');
+  if (file === '-' && stream.isTTY)
+    throw new UsageError('"-" is a terminal here: use a pipe or a redirection, or name a file');
 }
 
 /** The first SIGINT or SIGTERM lets the command remove its partial files; a second one ends it at once. */
-async function run(command: (options: CommandOptions) => Promise<void>, file: string, flags: Flags): Promise<void> {
-  checkBackupFile(file);
+async function run(
+  command: (options: CommandOptions) => Promise<void>,
+  file: string,
+  flags: Flags,
+  messages: NodeJS.WriteStream,
+): Promise<void> {
   if (!flags.etcdServers?.length && Object.keys(flags).some((name) => name.startsWith('etcd'))) {
     throw new UsageError('the --etcd-* flags need --etcd-servers with at least one URL');
   }
   const interrupted = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => interrupted.abort());
   try {
-    await command({ ...flags, file, progress: consoleProgress(), clock: realClock, signal: interrupted.signal });
+    await command({
+      ...flags,
+      file,
+      progress: consoleProgress(messages),
+      clock: realClock,
+      signal: interrupted.signal,
+    });
   } catch (error) {
     if (error instanceof Error && error.name === 'AbortError') throw new Error('interrupted; nothing was changed');
     throw isErrno(error, 'EACCES') ? new Error(`${messageOf(error)}: try again with sudo`) : error;

@@ -24,6 +24,8 @@ export const forwardedFlags: Readonly<Record<Component, readonly string[]>> = {
     'backup-interval',
     'backup-retention',
     'backup-dir',
+    'backup-recipient',
+    'backup-recipients-file',
   ],
   agent: [
     'registry-mirror',
@@ -64,7 +66,7 @@ const helpGroups: Readonly<Record<string, readonly string[]>> = {
     'pod-routing',
     'vxlan-port',
   ],
-  'Backups:': ['backup-interval', 'backup-retention', 'backup-dir'],
+  'Backups:': ['backup-interval', 'backup-retention', 'backup-dir', 'backup-recipient', 'backup-recipients-file'],
 };
 
 /** Adds the flags of `skiff up` and `skiff service install`. Their values stay text until `readUpFlags`. */

@@ -1,8 +1,21 @@
 // The commands of the container driver that read or write the user's files.
-import { closeSync, existsSync, fstatSync, fsyncSync, openSync, renameSync, rmSync, statSync } from 'node:fs';
+import { closeSync, existsSync, fstatSync, openSync, renameSync, rmSync, statSync } from 'node:fs';
+import { open, writeFile } from 'node:fs/promises';
 import { basename, dirname, posix, relative, resolve, sep } from 'node:path';
+import { pipeline } from 'node:stream/promises';
 import type { Command } from 'commander';
+import { encrypt } from '../../backup/age.ts';
+import {
+  type DecryptionFlags,
+  type EncryptionFlags,
+  readDecryptionKeys,
+  readEncryptionKeys,
+} from '../../backup/age-keys.ts';
+import { fileChunks } from '../../backup/archive.ts';
+import { ENCRYPTED_NOTE, UNENCRYPTED_NOTE } from '../../backup/backup.ts';
+import { BackupReader } from '../../backup/reader.ts';
 import { checkReplaceable } from '../../backup/replaceable.ts';
+import { openSpool, STDIO, spool } from '../../backup/stdio.ts';
 import { consoleProgress } from '../../component-base/cli/progress.ts';
 import { resolveSymlinks } from '../../data-dir/files.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
@@ -44,49 +57,83 @@ function openInput(file: string): number {
 }
 
 /** The command in the container knows the file by another name. */
-function printAs(file: string, scratch: string, { code, stderr }: { code: number; stderr: string }): number {
-  (code === 0 ? process.stdout : process.stderr).write(stderr.replaceAll(scratch, () => file));
+function printAs(
+  file: string,
+  scratch: string,
+  { code, stderr }: { code: number; stderr: string },
+  messages: NodeJS.WriteStream,
+): number {
+  (code === 0 ? messages : process.stderr).write(stderr.replaceAll(scratch, () => file));
   return code;
 }
+
+/** The keys stay on the host, which encrypts and decrypts: a stopped cluster shares no files with it. */
+const KEY_FLAGS = ['recipient', 'recipients-file', 'passphrase-file', 'identity'];
 
 /** `backup` and `diagnostics`. The file appears complete or not at all, and belongs to the user. */
 export async function writeArchive(cluster: DriverCluster, command: Command): Promise<number> {
   const [given = ''] = command.args;
-  const file = resolveSymlinks(given);
-  if (command.name() === 'backup') {
-    checkBackupFile(given);
-    await checkReplaceable(file, command.getOptionValue('volumes') === true);
+  const isBackup = command.name() === 'backup';
+  const toOutput = isBackup && given === STDIO;
+  const file = toOutput ? 'standard output' : resolveSymlinks(given);
+  const withVolumes = command.getOptionValue('volumes') === true;
+  const keys = isBackup ? await readEncryptionKeys(command.opts<EncryptionFlags>()) : undefined;
+  if (isBackup) checkBackupFile(given, process.stdout);
+  else if (existsSync(file)) throw new ConfigurationError(`${file} exists already: remove it, or choose another name.`);
+  if (isBackup && !toOutput) {
+    await checkReplaceable(file, withVolumes, keys);
     makeDirectorySync(dirname(file), 0o700);
-  } else if (existsSync(file))
-    throw new ConfigurationError(`${file} exists already: remove it, or choose another name.`);
-  const target = await volumeTarget(cluster, consoleProgress());
+  }
+  const messages = toOutput ? process.stderr : process.stdout;
+  const target = await volumeTarget(cluster, consoleProgress(messages));
   const [scratch, temporary] = [scratchPath(), `${file}.${process.pid}.new`];
-  const args = commandLine(command, { path: (path) => sharedPath(cluster, path), operands: [scratch] });
-  const discard = () => rmSync(temporary, { force: true });
+  const args = commandLine(command, {
+    omit: KEY_FLAGS,
+    path: (path) => sharedPath(cluster, path),
+    operands: [scratch],
+  });
   const interrupt = () => process.exit(1);
-  const output = openSync(temporary, 'wx', 0o600);
-  process.once('exit', discard).once('SIGINT', interrupt).once('SIGTERM', interrupt);
-  const result = await execInNode(cluster, target, ['with-output', scratch, ...args], { output, errors: 'capture' });
-  fsyncSync(output);
-  closeSync(output);
-  if (result.code === 0) renameSync(temporary, file);
-  return printAs(file, scratch, result);
+  await using output = toOutput ? undefined : await open(temporary, 'wx', 0o600);
+  if (output) process.once('exit', () => rmSync(temporary, { force: true }));
+  process.once('SIGINT', interrupt).once('SIGTERM', interrupt);
+  await using plain = keys && (await openSpool());
+  const { code, stderr } = await execInNode(cluster, target, ['with-output', scratch, ...args], {
+    output: (plain ?? output)?.fd,
+    errors: 'capture',
+  });
+  if (code === 0 && keys && plain) {
+    const { chunks } = await encrypt(fileChunks(plain), keys, withVolumes);
+    await (output ? writeFile(output, chunks) : pipeline(chunks, process.stdout, { end: false }));
+  }
+  await output?.sync();
+  await output?.close();
+  if (code === 0 && output) renameSync(temporary, file);
+  return printAs(
+    file,
+    scratch,
+    { code, stderr: keys ? stderr.replace(UNENCRYPTED_NOTE, ENCRYPTED_NOTE) : stderr },
+    messages,
+  );
 }
 
 export async function restore(request: DriverRequest, command: Command): Promise<number> {
   const [file = ''] = command.args;
-  checkBackupFile(file);
-  const input = openInput(file);
+  checkBackupFile(file, process.stdin);
+  const keys = await readDecryptionKeys(command.opts<DecryptionFlags>());
+  await using reader = keys && (await BackupReader.open(file, undefined, keys));
+  await reader?.verify();
+  await using plain = reader && (await spool(reader.plaintext()));
+  const input = plain?.fd ?? (file === STDIO ? 0 : openInput(file));
   const plan = await planCluster(request);
   const target = await volumeTarget(plan.cluster, request.progress, async () => {
     if (!plan.stored) createHostDir(plan.cluster, request.name);
     await ensureVolume(plan.cluster);
   });
   const scratch = scratchPath();
-  const omit = ['driver', 'image', 'base-image', 'mount', 'publish'];
+  const omit = ['driver', 'image', 'base-image', 'mount', 'publish', ...KEY_FLAGS];
   const args = commandLine(command, { omit, path: (path) => sharedPath(plan.cluster, path), operands: [scratch] });
   const result = await execInNode(plan.cluster, target, ['with-input', scratch, ...args], { input, errors: 'capture' });
-  const code = printAs(file, scratch, result);
+  const code = printAs(file === STDIO ? 'standard input' : file, scratch, result, process.stdout);
   if (code === 0 && !plan.stored)
     console.log('Not restored: --registry, --secure-port, --publish and --mount. Pass them to "skiff up" again.');
   return code;

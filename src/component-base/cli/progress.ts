@@ -1,8 +1,7 @@
 import type { Progress } from '../../utils/progress.ts';
 
 /** Shows each step as it is worked on and how long it took; on a terminal the line is rewritten, elsewhere it is printed once. */
-export function consoleProgress(): Progress {
-  const out = process.stdout;
+export function consoleProgress(out: NodeJS.WriteStream = process.stdout): Progress {
   return {
     async step(title, work) {
       const started = performance.now();
