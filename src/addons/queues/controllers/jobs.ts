@@ -1,7 +1,10 @@
 import { type Job, jobs } from '../../../api/batch/v1.gen.ts';
 import { isFederationTemplate } from '../../../api/contracts/federation-template.ts';
+import { pods } from '../../../api/core/v1.gen.ts';
 import { findCondition } from '../../../api/machinery/conditions.ts';
 import { unlessNotFound } from '../../../api/machinery/errors.ts';
+import { labelSelector } from '../../../api/machinery/labels.ts';
+import { controllerOf } from '../../../api/machinery/owner-references.ts';
 import { controlledBy, indexByController } from '../../../client/controller-ref.ts';
 import { deepEqual } from '../../../schema/json/equal.ts';
 import { JOB_UID_LABEL, QUEUE_LABEL } from '../api/names.ts';
@@ -13,6 +16,8 @@ import { resumed, wasResumed, withoutAdmission } from './job-template.ts';
 import { FLAVOR_DELETED, type OwnedWorkloads, stoppedAt } from './owned-workloads.ts';
 
 const POD_SET = 'main';
+/** Retry interval while the informer lacks a pod that the API server has. */
+const STALE_RETRY_MS = 1000;
 
 /** A Job that was started while the add-on was off is left to run. */
 const isQueued = (job: Job): boolean =>
@@ -138,6 +143,11 @@ export class JobReconciler {
       .get(job.metadata.namespace ?? '', job.metadata.name)
       .catch(unlessNotFound);
     if (live?.metadata.resourceVersion !== job.metadata.resourceVersion) return undefined;
+    // Neither the informer nor the Job's status may show yet a pod that was created just before the suspension.
+    const selector = labelSelector(job.spec.selector).toString();
+    const { items } = await client.resource(pods).list(job.metadata.namespace ?? '', { labelSelector: selector });
+    if (stoppedAt(items.filter((pod) => controllerOf(pod)?.uid === job.metadata.uid)) > clock.now())
+      return clock.now() + STALE_RETRY_MS;
     return this.#owned.updateStatus(released(workload, clock.now()));
   }
 
