@@ -8,6 +8,8 @@ import { DAEMONS } from './memory.ts';
 
 /** Idle connections come and go; a leak of one descriptor per pod exceeds this. */
 const SPARE_DESCRIPTORS = 4;
+/** The proxy keeps one chain per protocol and endpoint count, up to 64, for all Services to share. */
+const SELECTOR_CHAINS = /chain select-(tcp|udp|sctp)-([1-9]|[1-5]\d|6[0-4]) \{[^}]*\}/g;
 
 /** The fault test's inventory, and also rules, routes, files and the daemons' descriptors. */
 export async function hostState(node: TestNode) {
@@ -16,7 +18,10 @@ export async function hostState(node: TestNode) {
     const { code, stdout, stderr } = await cluster.namespace.run(command, args);
     if (code !== 0) throw new Error(`${command}: ${stderr}`);
     // nft prints several elements of a set on one line.
-    return stdout.split(/elements = |[{},\n]/).map((line) => `${kind} ${line.trim()}`);
+    return stdout
+      .replace(SELECTOR_CHAINS, '')
+      .split(/elements = |[{},\n]/)
+      .map((line) => `${kind} ${line.trim()}`);
   };
   const directories = [paths.agentDir, paths.localVolumes, paths.cniStateDir, paths.runDir, paths.containerd.dir];
   // Names with a pod's UID, a container's ID or a churned pod's name.
