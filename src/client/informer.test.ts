@@ -167,3 +167,23 @@ test('stopping before the first list rejects hasSynced and leaves no timer', asy
   await settle();
   expect(clock.pending).toBe(0);
 });
+
+test('relist replaces a silent watch with the latest state', async () => {
+  const { script, informer, told } = await start();
+  script.items = [map('a', 11)];
+  await informer.relist();
+  expect([script.lists.at(-1), script.stopped, told]).toEqual([{}, 1, ['add a']]);
+  await settle();
+  expect(script.watches).toHaveLength(2);
+});
+
+test('relist skips a backoff, and resolves after a failed attempt', async () => {
+  const { script, informer } = await start();
+  script.listError = errors.internal('down');
+  await informer.relist();
+  await settle();
+  script.listError = undefined;
+  script.items = [map('a', 11)];
+  await informer.relist();
+  expect(informer.store.size).toBe(1);
+});

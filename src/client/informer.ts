@@ -65,6 +65,9 @@ export class Informer<T extends KubeObject> {
   /** Copy-on-write: handlers may be added or removed during a dispatch. */
   #listeners: readonly Listener<T>[] = [];
   readonly #abort = new AbortController();
+  /** Ends the current watch or backoff. */
+  #interrupt = new AbortController();
+  readonly #awaitingRelist: (() => void)[] = [];
   /** Handlers never saw a skipped object, so it is delivered as an add. */
   readonly #guarded = GuardedWork.create((key) => {
     const { namespace, name } = splitKey(key);
@@ -150,26 +153,42 @@ export class Informer<T extends KubeObject> {
   stop(): void {
     if (this.#abort.signal.aborted) return;
     this.#abort.abort();
+    this.#interrupt.abort();
+    for (const resolve of this.#awaitingRelist.splice(0)) resolve();
     this.#rejectSynced(new Error(`the informer for ${this.type.resource} was stopped`));
   }
 
+  /** Replaces the cache with the latest state. Resolves after one attempt, also a failed one; at once before the first sync. */
+  relist(): Promise<void> {
+    if (!this.#synced || this.#abort.signal.aborted) return Promise.resolve();
+    this.#interrupt.abort();
+    return new Promise((resolve) => this.#awaitingRelist.push(resolve));
+  }
+
   async #run(): Promise<void> {
-    const { signal } = this.#abort;
     let listFrom = '0';
     let relist = true;
-    while (!signal.aborted) {
+    while (!this.#abort.signal.aborted) {
+      this.#interrupt = new AbortController();
+      const { signal } = this.#interrupt;
+      const waiting = this.#awaitingRelist.splice(0);
+      if (waiting.length > 0) [relist, listFrom] = [true, ''];
       try {
         if (relist) {
-          await this.#list(listFrom);
-          if (signal.aborted) return;
+          try {
+            await this.#list(listFrom);
+          } finally {
+            for (const resolve of waiting) resolve();
+          }
+          if (signal.aborted) continue;
           relist = false;
         }
         const started = this.#clock.now();
-        const events = await this.#watch();
+        const events = await this.#watch(signal);
         // Avoids a hot loop when the server closes every watch immediately.
         if (events === 0 && this.#clock.now() - started < 1000) await this.#clock.sleep(this.#backoff.next(), signal);
       } catch (error) {
-        if (signal.aborted) return;
+        if (signal.aborted) continue;
         const delay = this.#backoff.next();
         if (isReason(error, 'Expired', 'Gone', 'Timeout')) {
           // The resourceVersion is too old or too new: list the latest state.
@@ -224,11 +243,13 @@ export class Informer<T extends KubeObject> {
   }
 
   /** Resolves with the number of events when the watch closes without an error. */
-  #watch(): Promise<number> {
-    const { signal } = this.#abort;
+  #watch(signal: AbortSignal): Promise<number> {
     return new Promise((resolve, reject) => {
       let events = 0;
-      const stop = () => session.stop();
+      const stop = () => {
+        session.stop();
+        resolve(events);
+      };
       const session = this.#resource.watch(
         this.#options.namespace ?? '',
         {
@@ -252,7 +273,7 @@ export class Informer<T extends KubeObject> {
           },
         },
       );
-      if (signal.aborted) session.stop();
+      if (signal.aborted) stop();
       else signal.addEventListener('abort', stop, { once: true });
     });
   }
@@ -351,6 +372,11 @@ export class InformerFactory {
   /** Waits until every informer that exists now has its first list. */
   async waitForSync(): Promise<void> {
     await Promise.all([...this.#informers.values()].map((informer) => informer.hasSynced));
+  }
+
+  /** Brings every cache up to date. A new leader calls it first, since its watches may lag behind the old leader's writes. */
+  async relist(): Promise<void> {
+    await Promise.all([...this.#informers.values()].map((informer) => informer.relist()));
   }
 
   stop(): void {

@@ -249,7 +249,7 @@ export class SimulatedCluster {
       eventClock: incarnation,
       log: this.world.log,
       random: incarnation.random.fork('components').next,
-      ...(shared && { shared, hostname: incarnation.process.name, instance: String(incarnation.number) }),
+      ...(shared && { shared, hostname: incarnation.process.hostname, instance: String(incarnation.number) }),
       controllers: { rootCA: { current: () => 'simulated' } },
       scheduler: { configuration: undefined },
       nodePortRepair: { store, nodePorts: this.#nodePorts },

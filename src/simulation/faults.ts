@@ -105,7 +105,7 @@ export const partition = (process: SimulatedProcess, ms: number): Step => ({
 /** The process that holds a Lease in kube-system; the only one in a cluster without leader election. */
 export function leaderOf(cluster: SimulatedCluster, lease: string): SimulatedProcess | undefined {
   const holder = cluster.state.get(leases, 'kube-system', lease)?.spec.holderIdentity;
-  return cluster.controllers.find(({ name }) => !holder || holder.startsWith(`${name}_`));
+  return cluster.controllers.find(({ hostname }) => !holder || holder.startsWith(`${hostname}_`));
 }
 
 /** Cuts the leader off for longer than its Lease lasts. It stays a candidate, with its caches. */

@@ -93,6 +93,11 @@ export class SimulatedProcess {
     this.#main = main;
   }
 
+  /** The name as a valid label value. */
+  get hostname(): string {
+    return this.name.replaceAll('/', '-');
+  }
+
   /** Does nothing if it is running. A start that fails counts as a crash. */
   start(): void {
     if (this.#current) return;

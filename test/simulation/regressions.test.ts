@@ -1,14 +1,19 @@
 // Faults that the simulator has found, spelled out, because a seed's steps change with the code.
 import { expect, test } from 'vitest';
+import { PRIORITY_LABEL } from '../../src/addons/queues/api/names.ts';
+import { workloadpriorityclasses } from '../../src/addons/queues/api/resources.ts';
 import { statefulsets } from '../../src/api/apps/v1.gen.ts';
+import { jobs } from '../../src/api/batch/v1.gen.ts';
 import { namespaces, persistentvolumeclaims, pods, resourcequotas } from '../../src/api/core/v1.gen.ts';
 import { runWhileLeading } from '../../src/client/leader-election.ts';
 import { type ClusterOptions, SimulatedCluster } from '../../src/simulation/cluster.ts';
-import { clockStep, staleCache } from '../../src/simulation/faults.ts';
+import { clockStep, leaderOf, staleCache } from '../../src/simulation/faults.ts';
 import { Machine, SimulatedProcess } from '../../src/simulation/process.ts';
 import { runSeed } from '../../src/simulation/run.ts';
+import { Team } from '../support/queues.ts';
 import { apply, claimSpec, NAMESPACE, podTemplate } from './feature.ts';
 import { addInvariants } from './invariants/all.ts';
+import { queuesAddon } from './workloads/queues.ts';
 
 /** Runs `script` in a cluster with one node, under the general invariants. */
 async function simulate(script: (cluster: SimulatedCluster) => Promise<void>, options: Partial<ClusterOptions> = {}) {
@@ -126,3 +131,62 @@ test('a clock step neither makes a second leader nor delays a takeover', () =>
     await wait(cluster, 17);
     expect(leaders).toEqual(['first', 'second']);
   }));
+
+const createJob = ({ client }: SimulatedCluster) =>
+  client.resource(jobs).create(NAMESPACE, {
+    metadata: { name: 'job' },
+    spec: { parallelism: 2, template: podTemplate('job', 'v1', { restartPolicy: 'Never', schedulerName: 'none' }) },
+  });
+
+test('a clock step does not make a controller with a stale cache create its pods again', () =>
+  simulate(async (cluster) => {
+    holdBack(cluster, 'pods', 30);
+    await createJob(cluster);
+    await wait(cluster, 1);
+    for (const process of cluster.controllers) clockStep(process, 600_000, 30_000).run();
+    await cluster.client
+      .resource(jobs)
+      .patch(NAMESPACE, 'job', { type: 'merge', body: { metadata: { labels: { changed: 'yes' } } } });
+    await wait(cluster, 5);
+    expect(cluster.state.list(pods)).toHaveLength(2);
+  }));
+
+test("a new leader with a stale cache does not create the old leader's pods again", () =>
+  simulate(
+    async (cluster) => {
+      // Each server leads once, so that both have a pod informer.
+      leaderOf(cluster, 'kube-controller-manager')?.crash(20_000);
+      await wait(cluster, 30);
+      const leader = leaderOf(cluster, 'kube-controller-manager') ?? expect.unreachable();
+      holdBack(cluster, 'pods', 60);
+      await createJob(cluster);
+      await wait(cluster, 1);
+      leader.crash(60_000);
+      await wait(cluster, 30);
+      expect(leaderOf(cluster, 'kube-controller-manager')).not.toBe(leader);
+      expect(cluster.state.list(pods)).toHaveLength(2);
+    },
+    { highAvailability: true },
+  ));
+
+test('a preempted Job keeps its quota while it has a pod that the cache does not show', () =>
+  simulate(
+    async (cluster) => {
+      const { client, state } = cluster;
+      await wait(cluster, 3);
+      await client.resource(workloadpriorityclasses).create('', { metadata: { name: 'high' }, value: 1 });
+      const preemption = { withinClusterQueue: 'LowerPriority' } as const;
+      const team = await new Team(client, NAMESPACE).setUp({ cpu: '1' }, { preemption });
+      await wait(cluster, 1);
+      holdBack(cluster, 'pods', 30);
+      await team.submit('low', { cpu: '1' }, { pods: 1, seconds: 600 });
+      await wait(cluster, 1);
+      await team.submit('high', { cpu: '1' }, { pods: 1, seconds: 600, labels: { [PRIORITY_LABEL]: 'high' } });
+      const running = () => state.list(pods).map(({ metadata }) => metadata.labels?.['job-name']);
+      await wait(cluster, 10);
+      expect(running()).toEqual(['low']);
+      await wait(cluster, 90);
+      expect(running()).toEqual(['high']);
+    },
+    { addons: () => [queuesAddon] },
+  ));

@@ -126,8 +126,18 @@ function singleton(
   const identity = `${context.hostname ?? hostname()}_${instance}`;
   const log = context.log.child({ component: name });
   return runWhileLeading({ client: plane.client(name), name, identity, clock, log, ...lease }, () => {
-    const running = start();
-    return { stop: async () => running.stop() };
+    let running: Running | undefined;
+    let stopped = false;
+    // A standby's caches may lag, after a partition for one, and acting on them would repeat the old leader's work.
+    void context.informers.relist().then(() => {
+      if (!stopped) running = start();
+    });
+    return {
+      async stop() {
+        stopped = true;
+        await running?.stop();
+      },
+    };
   });
 }
 
