@@ -7,7 +7,7 @@ import { jobs } from '../../src/api/batch/v1.gen.ts';
 import { namespaces, persistentvolumeclaims, pods, resourcequotas } from '../../src/api/core/v1.gen.ts';
 import { runWhileLeading } from '../../src/client/leader-election.ts';
 import { type ClusterOptions, SimulatedCluster } from '../../src/simulation/cluster.ts';
-import { clockStep, leaderOf, staleCache } from '../../src/simulation/faults.ts';
+import { clockStep, leaderChange, leaderOf, staleCache } from '../../src/simulation/faults.ts';
 import { Machine, SimulatedProcess } from '../../src/simulation/process.ts';
 import { runSeed } from '../../src/simulation/run.ts';
 import { Team } from '../support/queues.ts';
@@ -155,7 +155,7 @@ test("a new leader with a stale cache does not create the old leader's pods agai
   simulate(
     async (cluster) => {
       // Each server leads once, so that both have a pod informer.
-      leaderOf(cluster, 'kube-controller-manager')?.crash(20_000);
+      leaderChange(cluster, 'kube-controller-manager').run();
       await wait(cluster, 30);
       const leader = leaderOf(cluster, 'kube-controller-manager') ?? expect.unreachable();
       holdBack(cluster, 'pods', 60);
@@ -179,12 +179,16 @@ test('a preempted Job keeps its quota while it has a pod that the cache does not
       const team = await new Team(client, NAMESPACE).setUp({ cpu: '1' }, { preemption });
       await wait(cluster, 1);
       holdBack(cluster, 'pods', 30);
+      // The preemption comes before the Job's status counts the pod.
+      const noStatus = (write: string) => (write.startsWith('update jobs/status') ? 'refused' : undefined);
+      for (const process of cluster.controllers) process.writeFaults.add(noStatus);
       await team.submit('low', { cpu: '1' }, { pods: 1, seconds: 600 });
       await wait(cluster, 1);
       await team.submit('high', { cpu: '1' }, { pods: 1, seconds: 600, labels: { [PRIORITY_LABEL]: 'high' } });
       const running = () => state.list(pods).map(({ metadata }) => metadata.labels?.['job-name']);
       await wait(cluster, 10);
       expect(running()).toEqual(['low']);
+      for (const process of cluster.controllers) process.writeFaults.delete(noStatus);
       await wait(cluster, 90);
       expect(running()).toEqual(['high']);
     },
