@@ -26,7 +26,7 @@ export interface ApplyContext {
   readonly untilEstablished?: (name: string) => Promise<void>;
 }
 
-const groupOf = ({ apiVersion }: KubeObject) => parseApiVersion(apiVersion)?.group ?? '';
+export const groupOf = ({ apiVersion }: KubeObject) => parseApiVersion(apiVersion)?.group ?? '';
 const isCrd = ({ object }: Manifest) => object.kind === 'CustomResourceDefinition';
 const isNamespace = ({ object }: Manifest) => object.kind === namespaces.kind && object.apiVersion === 'v1';
 

@@ -13,6 +13,7 @@ import {
   InformerFactory,
   pods,
   secrets,
+  serviceaccounts,
   startCluster,
   type TestCluster,
 } from './index.ts';
@@ -76,6 +77,13 @@ test.each([
   ['invalid YAML', `${configMap('b')}---\na: [\n`, /bad\.yaml:[67]: /],
   ['an unknown kind', widget(1), /bad\.yaml:2: Widget w: .*install its CRD/],
   ['a duplicate', configMap('a'), /bad\.yaml:4: ConfigMap a: is also at .*a\.yaml:1/],
+  [
+    'a cluster-scoped duplicate',
+    ['a', 'b']
+      .map((ns) => `{ apiVersion: v1, kind: Node, metadata: { name: node, namespace: ${ns} } }`)
+      .join('\n---\n'),
+    /bad\.yaml:3: Node node: is also at .*bad\.yaml:1/,
+  ],
   ['generateName', configMap('b').replace('name', 'generateName'), /bad\.yaml:4: .*needs metadata\.name/],
 ])('%s is reported with its file and line, and nothing is applied', async (_, text, message) => {
   file('a.yaml', configMap('a'));
@@ -149,6 +157,13 @@ ${grant('configmaps', 'kind: ServiceAccount, name: operator, namespace: default'
     await expect(refused()).rejects.toThrow('User "system:serviceaccount:default:operator" cannot');
   await cluster.applyYaml(grant('secrets', 'kind: Group, name: "system:serviceaccounts:default"'));
   await expect(operator.resource(secrets).list('default')).resolves.toMatchObject({ items: [] });
+
+  // Like a token, the client is bound to the account's UID.
+  await cluster.client.resource(serviceaccounts).delete('default', 'operator');
+  await cluster.applyYaml('{ apiVersion: v1, kind: ServiceAccount, metadata: { name: operator } }');
+  await expect(operator.resource(secrets).list('default')).rejects.toThrow('Unauthorized');
+  const ended = new Promise((end) => operator.resource(secrets).watch('default', {}, { event() {}, end }));
+  expect(await ended).toMatchObject({ message: 'Unauthorized' });
 });
 
 test('admission reports a missing namespace or ServiceAccount while the clock stands still', async () => {

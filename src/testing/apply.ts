@@ -4,7 +4,7 @@ import { findCondition } from '../api/machinery/conditions.ts';
 import type { ResourceType } from '../api/machinery/resource.ts';
 import type { Client } from '../client/client.ts';
 import type { ControlPlane } from '../cluster/server/control-plane.ts';
-import { applyManifests, objectKey } from '../manifests/apply.ts';
+import { applyManifests, groupOf, objectKey } from '../manifests/apply.ts';
 import { ManifestError, problemAt } from '../manifests/read.ts';
 import { parseManifests, readManifestPath, type SourcedManifest } from '../manifests/sources.ts';
 import { realClock } from '../utils/async/clock.ts';
@@ -34,7 +34,9 @@ async function apply(plane: ControlPlane, found: readonly SourcedManifest[], opt
   if (found.length === 0) throw new Error('there are no Kubernetes objects to apply');
   const manifests = found.map((manifest) => {
     const { object } = manifest;
-    const metadata = { ...object.metadata, namespace: object.metadata.namespace || namespace };
+    // The namespace of a cluster-scoped object is ignored, and must not hide a duplicate.
+    const own = servedKind(plane, groupOf(object), object.kind)?.namespaced !== false && object.metadata.namespace;
+    const metadata = { ...object.metadata, namespace: own || namespace };
     return { ...manifest, object: { ...object, metadata } };
   });
   const client = plane.client('test');

@@ -9,23 +9,29 @@ import type { ControlPlane } from '../cluster/server/control-plane.ts';
 import type { UserInfo } from '../component-base/authentication/user.ts';
 import { groups, serviceAccountGroups, serviceAccountUsername } from '../component-base/authentication/users.ts';
 import { jsonParse } from '../utils/json-parse.ts';
+import { authenticatedClient } from './authenticated-client.ts';
 import { serializingClient } from './serializing-client.ts';
 
 /** An in-process client that behaves as `createClient` does; see test/integration/client-contract.test.ts. */
-export function testClient(plane: ControlPlane, user: UserInfo, userAgent: string): Client {
-  const raw = (path: string) => getPath(plane, user, path);
-  return serializingClient(createInProcessClient(plane.core, { user, userAgent, raw }), plane);
-}
+export const testClient = (plane: ControlPlane, user: UserInfo, userAgent: string): Client =>
+  serializingClient(clientAs(plane, user, userAgent), plane);
+
+const clientAs = (plane: ControlPlane, user: UserInfo, userAgent: string): Client =>
+  createInProcessClient(plane.core, { user, userAgent, raw: (path) => getPath(plane, user, path) });
 
 export async function serviceAccountClient(plane: ControlPlane, namespace: string, name: string): Promise<Client> {
-  const account = await plane.client('test').resource(serviceaccounts).get(namespace, name).catch(unlessNotFound);
+  const find = () => plane.client('test').resource(serviceaccounts).get(namespace, name).catch(unlessNotFound);
+  const account = await find();
   if (!account) throw new Error(`there is no ServiceAccount "${name}" in namespace "${namespace}": create it first`);
   const user = {
     name: serviceAccountUsername(namespace, name),
     uid: account.metadata.uid,
     groups: [...serviceAccountGroups(namespace), groups.authenticated],
   };
-  return testClient(plane, user, name);
+  const stillExists = async () => {
+    if ((await find())?.metadata.uid !== user.uid) throw errors.unauthorized();
+  };
+  return serializingClient(authenticatedClient(clientAs(plane, user, name), stillExists), plane);
 }
 
 async function getPath(plane: ControlPlane, user: UserInfo, url: string): Promise<unknown> {
