@@ -6,10 +6,15 @@ import { delimiter, join, relative } from 'node:path';
 
 export const root = join(import.meta.dirname, '..');
 
+/** How many files each suite names, as candidates for test/long when CI takes too long. */
+const SLOWEST_FILES = 15;
+
 interface VitestReport {
   readonly testResults: readonly {
     readonly name: string;
     readonly message: string;
+    readonly startTime: number;
+    readonly endTime: number;
     readonly assertionResults: readonly {
       readonly fullName: string;
       readonly status: string;
@@ -63,6 +68,11 @@ export class TestRun {
   }
 
   #add({ testResults }: VitestReport): void {
+    const slowest = testResults
+      .map(({ name, startTime, endTime }) => ({ name, seconds: Math.round((endTime - startTime) / 1000) }))
+      .sort((a, b) => b.seconds - a.seconds)
+      .slice(0, SLOWEST_FILES);
+    console.log(`slowest: ${slowest.map(({ name, seconds }) => `${relative(root, name)} ${seconds} s`).join(', ')}`);
     for (const { name, message, assertionResults } of testResults) {
       if (message) this.#failures.push(`${relative(root, name)}\n${message.slice(0, 600)}`);
       for (const { fullName, status, failureMessages } of assertionResults) {
