@@ -1,4 +1,4 @@
-// npm run bench -- simulator [busy|steady]: the CPU time of one simulated hour of a 20-node cluster.
+// npm run bench -- simulator [busy|steady]: the elapsed and CPU time of one simulated hour of a 20-node cluster.
 import { deployments } from '../src/api/apps/v1.gen.ts';
 import { jobs } from '../src/api/batch/v1.gen.ts';
 import { namespaces, services } from '../src/api/core/v1.gen.ts';
@@ -61,9 +61,10 @@ const [kind = 'busy'] = process.argv.slice(2);
 if (kind !== 'busy' && kind !== 'steady') throw new Error(`unknown hour "${kind}"; choose busy or steady`);
 // The first run includes V8's compilation.
 for (let run = 1; run <= RUNS; run++) {
-  const before = process.cpuUsage();
+  const [before, began] = [process.cpuUsage(), performance.now()];
   const { violation, writes } = await runSeed(hour(kind === 'busy'), { seed: run });
   if (violation) throw new Error(`${violation.invariant}: ${violation.message}`);
   const { user, system } = process.cpuUsage(before);
-  console.log(`run ${run}: ${((user + system) / 1e6).toFixed(1)} s of CPU, ${writes} writes besides Leases and Events`);
+  const took = `${((performance.now() - began) / 1000).toFixed(1)} s, ${((user + system) / 1e6).toFixed(1)} s of CPU`;
+  console.log(`run ${run}: ${took}, ${writes} writes besides Leases and Events`);
 }
