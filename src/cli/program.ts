@@ -11,6 +11,7 @@ import { dashboardCommand } from './commands/dashboard.ts';
 import { diagnosticsCommand } from './commands/diagnostics.ts';
 import { driverCommand } from './commands/driver.ts';
 import { envtestCommand } from './commands/envtest.ts';
+import { etcdCommand } from './commands/etcd.ts';
 import { explainCommand } from './commands/explain.ts';
 import { generateCommand } from './commands/generate.ts';
 import { imageCommand } from './commands/image.ts';
@@ -59,6 +60,7 @@ First steps:
     'Administration:': [
       serviceCommand(),
       tokenCommand(),
+      etcdCommand(),
       kubeconfigCommand(),
       certsCommand(),
       backupCommand(),

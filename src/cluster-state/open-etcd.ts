@@ -11,6 +11,8 @@ export interface EtcdFlags {
   readonly etcdKeyfile?: string;
   /** Milliseconds. */
   readonly etcdCompactionInterval?: number;
+  /** Not a flag: the other members of a supervised etcd, which change while a server runs. */
+  readonly etcdPeers?: () => readonly string[];
 }
 
 type Context = Pick<EtcdOptions, 'clock' | 'log' | 'historyMs'>;
@@ -44,7 +46,8 @@ export function etcdOptions(flags: EtcdFlags, context: Context): EtcdOptions {
   for (const [name, file] of Object.entries({ caFile, certFile, keyFile })) {
     if (file) readTextFile(file, `--etcd-${name.toLowerCase()}`);
   }
-  return { servers, prefix, caFile, certFile, keyFile, historyMs: flags.etcdCompactionInterval, ...context };
+  const { etcdPeers: peers, etcdCompactionInterval: historyMs } = flags;
+  return { servers, peers, prefix, caFile, certFile, keyFile, historyMs, ...context };
 }
 
 /** Writes nothing. `historyMs: 0` also keeps the compactor from writing later. */

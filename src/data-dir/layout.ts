@@ -58,6 +58,8 @@ const coreLayout: readonly LayoutEntry[] = [
   directory('audit', 'server', file(/refused(-\d{4}-[\dT.-]+)?\.log/, 'server')),
   directory('logs', 'up', file(/(server|agent)\.log(\.[12])?/, 'up'), ...addonLogs),
   tree(/rollback|join|local-registry/, 'server'),
+  tree('etcd-member', 'server'),
+  file('etcd-member.json', 'server'),
   // Without children: backups outlive the cluster.
   directory('backups', undefined),
   directory(

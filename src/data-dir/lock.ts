@@ -38,6 +38,12 @@ export async function withLock<T>(
   }
 }
 
+/** Whether a command holds the lock. */
+export async function isLocked(dataDir: string): Promise<boolean> {
+  const directory = openSync(dataDir, 'r');
+  return !(await flock(directory, ['--nonblock']).finally(() => closeSync(directory)));
+}
+
 /** The lock belongs to the open file description, which flock(1) shares with this process, so it outlives flock. */
 function flock(directory: number, flags: readonly string[]): Promise<boolean> {
   return new Promise((resolve, reject) => {

@@ -5,14 +5,17 @@ import { makeDirectorySync } from '../utils/fs/make-directory.ts';
 import { unlessErrno } from './files.ts';
 import type { ClusterPaths } from './paths.ts';
 
-export const componentLogs = ['server', 'agent', 'containerd'] as const;
+export const componentLogs = ['server', 'agent', 'containerd', 'etcd'] as const;
 
 export const MAX_LOG_BYTES = 10 << 20;
 const CHECK_INTERVAL_MS = 5000;
 
 /** `source` is one of `componentLogs`, or an add-on with a log. */
-export const logFile = (paths: ClusterPaths, source: string): string =>
-  join(source === 'containerd' ? paths.containerd.dir : paths.logs, `${source}.log`);
+export function logFile(paths: ClusterPaths, source: string): string {
+  // A user who runs their own etcd may keep its log in `logs`.
+  if (source === 'etcd') return join(paths.dataDir, 'etcd-member', 'etcd.log');
+  return join(source === 'containerd' ? paths.containerd.dir : paths.logs, `${source}.log`);
+}
 
 /** Oldest first. */
 export const withRotatedFiles = (file: string): string[] => [`${file}.2`, `${file}.1`, file];

@@ -6,6 +6,7 @@ import { claimDataDir } from '../data-dir/ownership.ts';
 import { readOwnership, writeOwnership } from '../data-dir/ownership-record.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { removeRuntimeDirs, requireOwnInstance } from '../data-dir/run-dir.ts';
+import { leaveCluster, stopMember } from '../etcd/lifecycle.ts';
 import { areKernelNamesLocked } from '../network/name-lock.ts';
 import { findInstallation, type Installation, nodeIdentity, startCommand } from '../supervisor/installation.ts';
 import { stopComponent } from '../supervisor/supervision.ts';
@@ -44,7 +45,9 @@ const warnStartsAtBoot = (paths: ClusterPaths, progress: Progress) =>
   progress.say(`It still starts at boot. To turn that off: ${commandFor(paths, 'service uninstall')}`);
 
 /** Stops the cluster and deletes everything that Skiff created for it, except backups. */
-export async function reset(options: StopOptions & { readonly confirmed: boolean }): Promise<void> {
+export async function reset(
+  options: StopOptions & { readonly confirmed: boolean; readonly force?: boolean },
+): Promise<void> {
   const { progress } = options;
   const paths = clusterPaths(options.dataDir);
   refuseWorkerDataDir(paths);
@@ -54,7 +57,10 @@ export async function reset(options: StopOptions & { readonly confirmed: boolean
   }
   await withInstallation(options, 'delete', async (installation) => {
     const { ownership, components } = installation;
-    const node = components.join() === 'agent' ? nodeIdentity(installation).name : '';
+    const node =
+      components.join() === 'agent'
+        ? nodeIdentity(installation).name
+        : await leaveCluster(paths, options.force ?? false, progress);
     await stopInstallation(installation, progress);
     for (const node of [...allWorkers(installation), installation]) await removeUnits(node.paths);
     let kubeconfigProblem: string | undefined;
@@ -153,6 +159,7 @@ export async function stopInstallation(installation: Installation, progress: Pro
     }
   } finally {
     if (components.join() !== 'agent') await progress.step('Control plane', () => stopComponent(paths, 'server'));
+    await stopMember(paths, progress);
   }
   if (existsSync(paths.runDir)) await removeTree(paths.runDir);
 }

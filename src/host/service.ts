@@ -17,7 +17,7 @@ import { type UpOptions, withPrepared } from './setup/prepare.ts';
 import { startComponents, startInstallation } from './up.ts';
 import { allWorkers, enableWorkerUnit } from './workers.ts';
 
-function requireSystemd(): void {
+export function requireSystemd(): void {
   if (!findProgram('systemctl'))
     throw new ConfigurationError('systemctl was not found. Without systemd, run "skiff up" from a boot script.');
   if (process.getuid?.() !== 0) throw new ConfigurationError('Managing systemd units needs root: try again with sudo.');

@@ -11,6 +11,7 @@ import { commandFor } from '../data-dir/invocation.ts';
 import type { Component } from '../data-dir/layout.ts';
 import { logFile } from '../data-dir/log-files.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
+import { checkMember } from '../etcd/lifecycle.ts';
 import { dropInErrorFile } from '../kubelet/containerd/containerd.ts';
 import { CriClient } from '../kubelet/cri/client.ts';
 import { checkManifests } from '../manifests/report.ts';
@@ -85,6 +86,7 @@ export async function status(dataDir: string): Promise<StatusReport> {
     states.agent.mode === 'stopped' ? [] : [checkRuntime(installation), checkNetwork(paths), checkMountPropagation()];
   const checks = await Promise.all([
     components.map((component) => checkComponent(installation, component, states[component])),
+    checkMember(paths),
     checkApi(installation),
     ...nodeChecks,
     checkWorkers(paths, workersOf(paths, installation.settings)),

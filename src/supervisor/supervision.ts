@@ -60,7 +60,7 @@ export async function startComponent(paths: ClusterPaths, component: Component, 
 }
 
 /** systemd kills what is in a terminal's or a login session's cgroup when that ends. */
-async function leaveSession(name: string, pid: number): Promise<void> {
+export async function leaveSession(name: string, pid: number): Promise<void> {
   if (process.getuid?.() !== 0 || !systemdManagesCgroups()) return;
   await new TransientUnits().adopt(name, pid, {
     Description: ['s', `${name} (skiff up)`],

@@ -1,16 +1,21 @@
+import { resolve } from 'node:path';
 import { Command, Option } from 'commander';
 import { consoleProgress } from '../../component-base/cli/progress.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
 import { addDriverFlags } from '../flags/driver.ts';
+import { addMachineFlags, readMachineFlags } from '../flags/machine.ts';
+import { mapFlagPaths } from './component-flags.ts';
 import { addUpFlags, readUpFlags } from './up-flags.ts';
 
 export const dataDirOption = ['--data-dir <dir>', 'Data directory', defaultDataDir] as const;
 
 export function upCommand(): Command {
   const command = addDriverFlags(addUpFlags(new Command('up')), 'native as root on Linux, else an engine');
+  addMachineFlags(command);
   return command.description('Start a cluster in the background and wait until it is ready').action(async () => {
-    const { up } = await import('../../host/up.ts');
-    await up({ ...readUpFlags(command), progress: consoleProgress() });
+    const { upMachine } = await import('../../host/ha/up.ts');
+    const resolvePaths = (flag: string, dir: string) => mapFlagPaths('server', flag, (path) => resolve(dir, path));
+    await upMachine({ ...readUpFlags(command), progress: consoleProgress(), resolvePaths }, readMachineFlags(command));
   });
 }
 
@@ -32,10 +37,11 @@ export function resetCommand(): Command {
     .description('Stop the cluster or node and delete its objects, images, volumes and certificates')
     .option(...dataDirOption)
     .option('--yes', 'Do not ask for confirmation')
+    .option('--force', 'Delete a server even if it cannot leave its etcd cluster first')
     .addHelpText('after', '\nBackups, and files that Skiff did not create, are kept.')
-    .action(async (options: { dataDir: string; yes?: boolean }) => {
+    .action(async (options: { dataDir: string; yes?: boolean; force?: boolean }) => {
       const { reset } = await import('../../host/down.ts');
-      await reset({ dataDir: options.dataDir, confirmed: options.yes === true, progress: consoleProgress() });
+      await reset({ ...options, confirmed: options.yes === true, progress: consoleProgress() });
     });
 }
 

@@ -1,7 +1,8 @@
 import { Command, Option } from 'commander';
 import { table } from '../../component-base/cli/table.ts';
 import { parseWait } from '../../component-base/cli/usage-error.ts';
-import { defaultDataDir } from '../../data-dir/paths.ts';
+import { clusterPaths, defaultDataDir } from '../../data-dir/paths.ts';
+import { readMember } from '../../etcd/record.ts';
 import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
 
 export function tokenCommand(): Command {
@@ -12,7 +13,7 @@ export function tokenCommand(): Command {
     .command('create')
     .description('Create a token and print the command that joins a machine with it')
     .addOption(
-      new Option('--role <role>', 'Role of the joining machine; "server" requires etcd')
+      new Option('--role <role>', 'Role of the joining machine; "server" needs "skiff up --ha" or your own etcd')
         .choices(['agent', 'server'])
         .default('agent'),
     )
@@ -23,7 +24,12 @@ export function tokenCommand(): Command {
     )
     .option('--description <text>', 'Description of the token', '')
     .option(...dataDir)
-    .action(async (options: CreateFlags) => console.log(await joinCommand(options)));
+    .action(async (options: CreateFlags) => {
+      const command = await joinCommand(options);
+      console.log(command);
+      if (process.stdout.isTTY && !command.startsWith('skiff up '))
+        console.error('That runs in the foreground. For the background, begin it with "skiff up" and the same flags.');
+    });
   token
     .command('list')
     .description('List tokens, without their secrets')
@@ -65,5 +71,7 @@ async function joinCommand({ dataDir, role, ttl, description }: CreateFlags): Pr
   const { createToken, joinWarning } = await import('../../membership/join/tokens.ts');
   const warning = joinWarning(dataDir);
   if (warning) console.error(warning);
-  return (await createToken(dataDir, { ttl: ttl ?? 86_400_000, description })).command;
+  const { command } = await createToken(dataDir, { ttl: ttl ?? 86_400_000, description });
+  // Scripts for other clusters parse the command that earlier releases printed.
+  return readMember(clusterPaths(dataDir)) ? command.replace(/^skiff agent /, 'skiff up ') : command;
 }

@@ -1,4 +1,5 @@
 // `up` and `restore`, which choose the driver of a new cluster.
+
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { Command } from 'commander';
@@ -18,6 +19,7 @@ import { mapFlagPaths } from '../commands/component-flags.ts';
 import { readUpFlags } from '../commands/up-flags.ts';
 import { driverNames } from '../flags/driver.ts';
 import { readFlagFile } from '../flags/flag-file.ts';
+import { givenMachineFlag } from '../flags/machine.ts';
 
 function parseDriver(source: string, text: string | undefined): DriverFlags['driver'] {
   const driver = driverNames.find((name) => name === text);
@@ -98,6 +100,12 @@ export async function up(command: Command): Promise<number | undefined> {
   const flags = { ...readDriverFlags(command), securePort: settings.securePort, serverFlags: settings.serverFlags };
   const request = await choose(dataDir, name, flags, process.platform === 'linux' && process.getuid?.() === 0);
   if (!request) return undefined;
+  const ofMachines = givenMachineFlag(command);
+  if (ofMachines) {
+    throw new UsageError(
+      `--${ofMachines} needs --driver native, as root on Linux: other machines cannot reach a cluster in a container.`,
+    );
+  }
   if (settings.nodeIp !== undefined)
     throw new UsageError("--node-ip: the node has its container's address. To serve other machines, use --publish.");
   const [driver, { sharedPath }] = await Promise.all([import('../../driver/up.ts'), import('./files.ts')]);

@@ -35,6 +35,7 @@ const routes: Readonly<Record<string, Route>> = {
   simulate: 'host',
   server: separately,
   agent: separately,
+  etcd: { refusal: 'It has one server and no etcd. High availability needs --driver native on Linux' },
   service: { refusal: 'The engine restarts the container by itself; run "skiff up" after a boot to forward its ports' },
   'token create': {
     refusal: 'Other machines cannot reach its nodes. Add nodes with "skiff node add", or use --driver native on Linux',

@@ -1,7 +1,13 @@
+import { clusterPaths } from '../../data-dir/paths.ts';
+import { isInvited, readMember } from '../../etcd/record.ts';
 import { startInDataDir } from '../../host/setup/component-setup.ts';
 import { runComponent, STOP_MS } from '../../supervisor/run-component.ts';
+import { realClock } from '../../utils/async/clock.ts';
+import { within } from '../../utils/async/hedge.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
+import type { Logger } from '../../utils/log.ts';
 import type { ServerOptions } from './config.ts';
-import { startServer } from './server.ts';
+import { type RunningServer, startServer } from './server.ts';
 
 export async function runServer(options: ServerOptions & { readonly logLevel: string }): Promise<void> {
   // Accepted requests may finish, after the delay that load balancers need.
@@ -10,7 +16,28 @@ export async function runServer(options: ServerOptions & { readonly logLevel: st
   await runComponent(
     'server',
     options.logLevel,
-    (log) => startInDataDir('server', options.dataDir, log, () => startServer({ ...options, log, ownsProcess: true })),
+    (log) => startInDataDir('server', options.dataDir, log, () => startWithEtcd(options, log)),
     stopMs,
   );
+}
+
+/** Starts the data directory's etcd member first, if it has one. */
+async function startWithEtcd(options: ServerOptions, log: Logger): Promise<RunningServer> {
+  const paths = clusterPaths(options.dataDir);
+  if (!readMember(paths) && !isInvited(paths)) return startServer({ ...options, log, ownsProcess: true });
+  const { EtcdKeeper } = await import('../../etcd/keeper.ts');
+  const keeper = await EtcdKeeper.start(paths, options, log.child({ component: 'etcd' }));
+  const server = await startServer({ ...options, ...keeper.storeFlags, log, ownsProcess: true });
+  keeper.run().catch(async (error: unknown) => {
+    await within(realClock, STOP_MS, server.stop());
+    log.fatal(messageOf(error));
+    process.exit(78);
+  });
+  return {
+    url: server.url,
+    stop() {
+      keeper.stop();
+      return server.stop();
+    },
+  };
 }

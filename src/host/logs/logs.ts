@@ -26,7 +26,7 @@ interface Log {
 
 function selectLogs(installation: Installation, sources: readonly string[], node: string | undefined): Log[] {
   const { paths, settings } = installation;
-  const nodeSources = sources.filter((source) => source !== 'server');
+  const nodeSources = sources.filter((source) => source !== 'server' && source !== 'etcd');
   const workers = workersOf(paths, settings);
   const own = (list: readonly string[]) => list.map((source) => ({ label: source, file: logFile(paths, source) }));
   const theirs = workers

@@ -14,13 +14,14 @@ import {
   componentArgs,
   defaultSettings,
   firstNodeIp,
-  flagName,
+  overrideFlags,
   type RequestedSettings,
   rangeSettings,
   resolveSettings,
   storeSettings,
 } from '../../data-dir/settings.ts';
 import { isWorkerDir } from '../../data-dir/worker-dirs.ts';
+import { readFlagsFile, sharedFlagsFile } from '../../membership/join/shared-flags.ts';
 import { requireKernelNamesFree } from '../../network/name-lock.ts';
 import { findConflict, type UsedRange } from '../../network/range-conflicts.ts';
 import { withClient } from '../../pki/connect.ts';
@@ -36,6 +37,8 @@ import {
 import { componentState } from '../../supervisor/supervision.ts';
 import { hasUnit } from '../../supervisor/systemd.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { isHostLocal } from '../../utils/net/ip.ts';
+import { localAddresses } from '../../utils/net/local-addresses.ts';
 import { type Progress, silentProgress } from '../../utils/progress.ts';
 import { checkInstalledPrograms, checkNode, checkNodeIp, checkPort, isPortFree } from '../checks/preflight.ts';
 import { checkNodeCidr, pickNodeCidr, readForeignRanges } from '../nodes/node-cidr.ts';
@@ -44,6 +47,7 @@ import { removeDataDir } from '../teardown/remove-data-dir.ts';
 import { allocateOrdinal, allocateRanges, reservedRanges, takenRanges } from './allocation.ts';
 import { checkKubeletSettings } from './kubelet-settings.ts';
 import { findOtherClusters } from './other-clusters.ts';
+import { agentArgs, namedFlags, serverSettings } from './recorded-flags.ts';
 
 export interface UpOptions {
   readonly dataDir: string;
@@ -52,6 +56,10 @@ export interface UpOptions {
   /** Only what the user asked for. */
   readonly settings: RequestedSettings;
   readonly progress: Progress;
+  /** Makes the paths in a server's "NAME=VALUE" flag absolute. */
+  readonly resolvePaths?: (flag: string, baseDir: string) => string;
+  /** Runs under the lock, and calls `start` to do the command's work. */
+  readonly around?: (prepared: Prepared, start: () => Promise<void>) => Promise<void>;
 }
 
 interface PrepareRequest extends Omit<UpOptions, 'settings'> {
@@ -97,7 +105,9 @@ export async function withPrepared(
         if (isNew && found?.components.length === 0) await removeDataDir(ownership);
         throw error;
       });
-      await work({ ...prepared, previous: found?.settings, wasDown });
+      const installation = { ...prepared, previous: found?.settings, wasDown };
+      const start = () => work(installation);
+      await (request.around ? request.around(installation, start) : start());
     });
     done = locked !== undefined;
   }
@@ -108,9 +118,26 @@ function isStandalone({ settings, components, paths }: Installation, keepServer:
   return !components.includes('server') || keepServer || hasUnit(paths, 'server');
 }
 
-async function prepareStandalone(installation: Installation, options: UpOptions): Promise<Installation> {
-  const { paths, components } = installation;
-  if (Object.keys(options.settings).length > 0) {
+/** The flags apply to this start, and are recorded if it succeeds. */
+async function withAgentFlags(installation: Installation, asked: RequestedSettings): Promise<Installation> {
+  const { paths } = installation;
+  const launch = launchOf(installation, 'agent');
+  const args = agentArgs(launch.args, asked);
+  if (args === launch.args) return installation;
+  if (flagValue(args, '--node-name') !== flagValue(launch.args, '--node-name'))
+    throw new ConfigurationError(`To rename this node, join it anew after: ${commandFor(paths, 'reset')}`);
+  if ((await componentState(paths, 'agent')).mode !== 'stopped')
+    throw new ConfigurationError(
+      `The node runs with other flags. To change them, stop it first: ${commandFor(paths, 'down')}`,
+    );
+  return { ...installation, launches: { agent: { ...launch, args } } };
+}
+
+async function prepareStandalone(found: Installation, options: UpOptions): Promise<Installation> {
+  const { paths, components } = found;
+  const isAgent = components.join() === 'agent';
+  const installation = isAgent ? await withAgentFlags(found, options.settings) : found;
+  if (!isAgent && Object.keys(options.settings).length > 0) {
     throw new ConfigurationError(
       `${paths.dataDir} was set up by "skiff ${components[0]}" and starts with the flags it last ran with. To change them, run that command once with the new flags.`,
     );
@@ -156,7 +183,6 @@ async function prepareCluster(
     const claimed = claimDataDir(paths, ...components);
     refuseForeignWorkerDirs(paths, settings, stored);
     if (options.name !== undefined) claimName(claimed, options.name);
-    if (!stored) reportDroppedFlags(found?.launches.server?.args ?? [], settings, options.progress);
     storeSettings(paths.dataDir, settings);
     claimRunDir(paths);
     return withSettings({ paths, ownership: findOwnership(paths) ?? claimed }, settings);
@@ -198,7 +224,9 @@ async function chooseSettings(
   const asked = options.settings;
   const named = (options.name ?? found?.ownership.name ?? DEFAULT_CLUSTER) !== DEFAULT_CLUSTER;
   const host = { ranges: await readForeignRanges(paths), clusters: findOtherClusters(paths) };
-  let settings = resolveSettings(stored, { ...inheritedRanges(found), ...asked }, { running });
+  const recorded = stored || !found ? {} : recordedSettings(found, options);
+  const serverFlags = overrideFlags(recorded.serverFlags, asked.serverFlags);
+  let settings = resolveSettings(stored, { ...recorded, ...asked, serverFlags }, { running });
   // Objects in an existing store already have addresses, so its ranges are kept.
   const isNew = !stored && !isInitialized(paths);
   if (isNew) {
@@ -213,19 +241,13 @@ async function chooseSettings(
   return { ...settings, nodeCidr: pickNodeCidr(settings, reservedRanges(host, named)) };
 }
 
-/** The ranges that a server last ran with in this directory. */
-function inheritedRanges(found: Installation | undefined): Partial<ClusterSettings> {
-  const args = found?.launches.server?.args ?? [];
-  return Object.fromEntries(rangeSettings.map(({ key, flag }) => [key, flagValue(args, `--${flag}`)]));
-}
-
-function reportDroppedFlags(serverArgs: readonly string[], settings: ClusterSettings, progress: Progress): void {
-  const kept = componentArgs(settings, 'server').map(flagName);
-  const dropped = serverArgs.map(flagName).filter((name) => name.startsWith('--') && !kept.includes(name));
-  if (dropped.length > 0)
-    progress.say(
-      `Warning: "skiff server" last ran here with ${dropped.join(', ')}. To keep a flag, pass it as --server-flag.`,
-    );
+/** What `skiff server` last ran with in this directory. */
+function recordedSettings({ paths, launches }: Installation, { resolvePaths }: UpOptions): RequestedSettings {
+  const { args = [], cwd = '/' } = launches.server ?? {};
+  const own = namedFlags(args).map((flag) => resolvePaths?.(flag, cwd) ?? flag);
+  const inherited = readFlagsFile(sharedFlagsFile(paths))?.flags?.map(({ name, value }) => `${name}=${value}`);
+  const addresses = localAddresses().filter((address) => !isHostLocal(address));
+  return serverSettings(own, inherited ?? [], addresses);
 }
 
 /** The ranges cannot change, and refusing to start would lock the user out of the cluster on this network. */

@@ -1,4 +1,6 @@
 import { aesGcm } from '../../apiserver/encryption/ciphers.ts';
+import type { Invitation } from '../../etcd/invitation.ts';
+import type { KeyPair } from '../../utils/x509/x509.ts';
 import { recordFormat } from '../join/record-format.ts';
 import { type Flag, flagFields } from '../join/shared-flags.ts';
 
@@ -19,10 +21,16 @@ export interface JoinBundle {
   readonly pki: Readonly<Record<string, string>>;
   /** Here the value of a file flag is the file's text. */
   readonly flags?: readonly Flag[];
+  /** Set if Skiff runs the cluster's etcd: its CA, and the members to join through. */
+  readonly etcd?: KeyPair & Partial<Invitation>;
 }
 
+/** In the flags of a bundle with `etcd`. Releases that would start without an etcd refuse a flag they do not know. */
+export const SUPERVISED_ETCD_FLAG = 'supervised-etcd';
+
 const format = recordFormat<JoinBundle>('JoinBundle', {
-  JoinBundle: { pki: { map: 'string' }, flags: { list: 'Flag' } },
+  JoinBundle: { pki: { map: 'string' }, flags: { list: 'Flag' }, etcd: { type: 'Etcd', pointer: true } },
+  Etcd: { cert: { type: 'string' }, key: { type: 'string' }, peers: { list: 'string' }, flags: { list: 'string' } },
   Flag: flagFields,
 });
 

@@ -5,7 +5,8 @@ import { isReason } from '../../api/machinery/errors.ts';
 import { API_SERVER_NAME } from '../../client/http/config.ts';
 import { createHttpClient } from '../../client/http/http-client.ts';
 import { claimDataDir } from '../../data-dir/ownership.ts';
-import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
+import { clusterPaths } from '../../data-dir/paths.ts';
+import { storeInvitation } from '../../etcd/invitation.ts';
 import { read } from '../../pki/key-pairs.ts';
 import { realClock as clock } from '../../utils/async/clock.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
@@ -18,6 +19,7 @@ import {
   openBundle,
   parseServerToken,
   type ServerToken,
+  SUPERVISED_ETCD_FLAG,
   sharedPkiFiles,
 } from './join-bundle.ts';
 
@@ -38,7 +40,7 @@ const NEW_TOKEN = 'Run "skiff token create --role server" on a running server an
 export async function inheritFlags(options: JoinFlags): Promise<readonly Flag[]> {
   const paths = clusterPaths(options.dataDir);
   const dir = join(paths.dataDir, 'join');
-  const inherited = readFlagsFile(join(dir, 'flags.json')) ?? (await joinCluster(options, paths, dir));
+  const inherited = readFlagsFile(join(dir, 'flags.json')) ?? (await joinCluster(options));
   if (options.join !== undefined && options.join !== inherited?.server) {
     throw new ConfigurationError(
       `${paths.dataDir} has already joined through ${inherited?.server}. Start it without --join, or choose an empty --data-dir.`,
@@ -49,7 +51,10 @@ export async function inheritFlags(options: JoinFlags): Promise<readonly Flag[]>
   );
 }
 
-async function joinCluster(options: JoinFlags, paths: ClusterPaths, dir: string): Promise<SharedFlags | undefined> {
+/** Fetches and stores the cluster's credentials and flags. Undefined if the options do not ask to join. */
+export async function joinCluster(options: JoinFlags): Promise<SharedFlags | undefined> {
+  const paths = clusterPaths(options.dataDir);
+  const dir = join(paths.dataDir, 'join');
   const { join: server, caCertHash } = options;
   if ((server ?? options.token ?? caCertHash) === undefined) return undefined;
   if (!server || !options.token || !caCertHash) {
@@ -68,14 +73,19 @@ async function joinCluster(options: JoinFlags, paths: ClusterPaths, dir: string)
     );
   }
   claimDataDir(paths, 'server');
+  // First: with the cluster's keys alone, a start would create a second cluster.
+  if (bundle.etcd)
+    storeInvitation(paths, bundle.etcd, { peers: bundle.etcd.peers ?? [], flags: bundle.etcd.flags ?? [] });
   for (const { path, text } of pki) if (text !== undefined) replaceFile(path, text);
-  const flags = bundle.flags?.map((flag, i, all) => {
-    if (!flag.isFile) return flag;
-    const repeated = all.findIndex(({ name }) => name === flag.name) < i;
-    const value = encodeURIComponent(flag.name) + (repeated ? `.${i}` : '');
-    replaceFile(join(dir, value), flag.value ?? '');
-    return { ...flag, value };
-  });
+  const flags = bundle.flags
+    ?.filter(({ name }) => name !== SUPERVISED_ETCD_FLAG)
+    .map((flag, i, all) => {
+      if (!flag.isFile) return flag;
+      const repeated = all.findIndex(({ name }) => name === flag.name) < i;
+      const value = encodeURIComponent(flag.name) + (repeated ? `.${i}` : '');
+      replaceFile(join(dir, value), flag.value ?? '');
+      return { ...flag, value };
+    });
   // Last, so that an interrupted join is repeated.
   writeFlagsFile(join(dir, 'flags.json'), { server, flags });
   return { server, flags };

@@ -2,7 +2,12 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { secrets } from '../../api/core/v1.gen.ts';
 import { rolebindings, roles } from '../../api/rbac/v1.gen.ts';
-import { clusterPaths } from '../../data-dir/paths.ts';
+import { usesEtcd } from '../../cluster-state/open-etcd.ts';
+import { readStoreRecord } from '../../cluster-state/store-record.ts';
+import { commandFor } from '../../data-dir/invocation.ts';
+import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
+import { readEtcdCa } from '../../etcd/certificates.ts';
+import { clientUrl, readMember } from '../../etcd/record.ts';
 import { read } from '../../pki/key-pairs.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { readTextFile } from '../../utils/fs/text-file.ts';
@@ -10,7 +15,14 @@ import { publicKeyPin } from '../join/ca-pinning.ts';
 import { ensureTokenBootstrapping } from '../join/cluster-info.ts';
 import { type Flag, readFlagsFile, sharedFlagsFile } from '../join/shared-flags.ts';
 import { createBootstrapToken, serverJoinGroup, type TokenOptions, withAdmin } from '../join/tokens.ts';
-import { bundleName, formatServerToken, type JoinBundle, sealBundle, sharedPkiFiles } from './join-bundle.ts';
+import {
+  bundleName,
+  formatServerToken,
+  type JoinBundle,
+  SUPERVISED_ETCD_FLAG,
+  sealBundle,
+  sharedPkiFiles,
+} from './join-bundle.ts';
 
 const MAX_TTL_MS = 86_400_000;
 const namespace = 'kube-system';
@@ -28,12 +40,12 @@ export async function createServerToken(dataDir: string, options: TokenOptions):
   }
   const paths = clusterPaths(dataDir);
   const shared = readFlagsFile(sharedFlagsFile(paths));
-  if (!shared) {
+  if (!shared || !usesEtcd(readStoreRecord(paths.dataDir) ?? {})) {
     throw new ConfigurationError(
-      `Several servers need etcd, and no server has run with --etcd-servers in ${paths.dataDir}. To move a cluster to etcd, use "skiff backup" and "skiff restore --etcd-servers".`,
+      `Several servers need etcd, and the cluster in ${paths.dataDir} is in the embedded store. Move it to etcd, without restarting pods: ${commandFor(paths, 'up --ha')}`,
     );
   }
-  const bundle = collectBundle(paths.certificates, shared.flags ?? []);
+  const bundle = withEtcd(paths, collectBundle(paths.certificates, shared.flags ?? []));
   return withAdmin(dataDir, async (client, ca) => {
     await ensureTokenBootstrapping(client, shared.server, ca);
     const { id, token: bootstrapToken, owner } = await createBootstrapToken(client, serverJoinGroup, options);
@@ -51,7 +63,7 @@ export async function createServerToken(dataDir: string, options: TokenOptions):
       roleRef: { apiGroup, kind: 'Role', name },
       subjects: [{ apiGroup, kind: 'User', name: `system:bootstrap:${id}` }],
     });
-    return `skiff server --join ${shared.server} --token ${formatServerToken(token)} --ca-cert-hash ${publicKeyPin(ca)}`;
+    return `skiff ${bundle.etcd ? 'up' : 'server'} --join ${shared.server} --token ${formatServerToken(token)} --ca-cert-hash ${publicKeyPin(ca)}`;
   });
 }
 
@@ -64,4 +76,11 @@ function collectBundle(pkiDir: string, flags: readonly Flag[]): JoinBundle {
   const inline = (flag: Flag) =>
     flag.isFile ? { ...flag, value: readTextFile(flag.value ?? '', `--${flag.name}`) } : flag;
   return { pki, flags: flags.map(inline) };
+}
+
+function withEtcd(paths: ClusterPaths, bundle: JoinBundle): JoinBundle {
+  const member = readMember(paths);
+  if (!member) return bundle;
+  const etcd = { ...readEtcdCa(paths), peers: [clientUrl(member), ...member.peers], flags: member.flags };
+  return { ...bundle, flags: [...(bundle.flags ?? []), { name: SUPERVISED_ETCD_FLAG }], etcd };
 }

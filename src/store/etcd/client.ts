@@ -34,6 +34,8 @@ export const retryBackoff = (): Promise<void> => sleep(100);
 export interface EtcdConnection extends EtcdTls {
   /** "https://10.0.0.1:2379", as in --etcd-servers. */
   readonly servers: readonly string[];
+  /** The other current members, where membership changes while the client runs. Tried after `servers`. */
+  readonly peers?: () => readonly string[];
   readonly log: Logger;
 }
 
@@ -175,8 +177,7 @@ export class EtcdClient {
 
   /** The first member to serve a linearizable read, the current one being tried last. Undefined once aborted. */
   async #search(signal: AbortSignal): Promise<MemberConnection | undefined> {
-    const { servers, log } = this.#options;
-    const next = servers.indexOf(this.#member?.url ?? '') + 1;
+    const { log } = this.#options;
     const attempt = async (url: string, lost: AbortSignal) => {
       const member = new MemberConnection(url, this.#options);
       lost.addEventListener('abort', () => member.close());
@@ -186,6 +187,8 @@ export class EtcdClient {
     };
     for (let round = 0; ; round++) {
       try {
+        const servers = [...new Set([...this.#options.servers, ...(this.#options.peers?.() ?? [])])];
+        const next = servers.indexOf(this.#member?.url ?? '') + 1;
         return await hedge([...servers.slice(next), ...servers.slice(0, next)], attempt, { ...SEARCH, signal });
       } catch (error) {
         if (signal.aborted) return undefined;

@@ -28,7 +28,7 @@ import type { RangeRequest, RequestOp } from './proto.ts';
 import { OFFSETS_KEY, RevisionOffsets } from './revision-offsets.ts';
 
 /** Covers revisions that other servers saw before a restore and this one did not. */
-const RESTORE_MARGIN = 1_000_000_000;
+export const RESTORE_MARGIN = 1_000_000_000;
 
 export interface EtcdOptions extends EtcdConnection {
   /** Times compaction and lease reuse. */
@@ -270,7 +270,7 @@ export class EtcdStore implements Store {
 export async function raiseEtcdRevision(
   options: EtcdOptions,
   minimum: number,
-  { unlessRaisedPast = Number.POSITIVE_INFINITY } = {},
+  { unlessRaisedPast = Number.POSITIVE_INFINITY, by = 0 } = {},
 ): Promise<void> {
   const key = new Keyspace(options.prefix).toEtcd(OFFSETS_KEY);
   const client = await EtcdClient.connect(options);
@@ -279,9 +279,11 @@ export async function raiseEtcdRevision(
       const { header, kvs } = await client.range({ key });
       const offsets = new RevisionOffsets(kvs[0]);
       if (offsets.floor > unlessRaisedPast) return;
+      const current = Number(header.revision);
+      const value = offsets.raised(current, Math.max(minimum, offsets.fromEtcd(current) + by));
       const { succeeded } = await client.txn({
         compare: [{ target: 'MOD', key, modRevision: Number(kvs[0]?.modRevision ?? 0) }],
-        success: [{ requestPut: { key, value: offsets.raised(Number(header.revision), minimum) } }],
+        success: [{ requestPut: { key, value } }],
         failure: [],
       });
       if (succeeded) return;

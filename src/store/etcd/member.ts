@@ -107,7 +107,7 @@ function requireLeader(): Metadata {
   return metadata;
 }
 
-function createClient({ protocol, hostname, port }: URL, { caFile, certFile, keyFile }: EtcdTls): Client {
+export function createClient({ protocol, hostname, port }: URL, { caFile, certFile, keyFile }: EtcdTls): Client {
   const options = {
     'grpc.max_receive_message_length': MAX_RESPONSE_BYTES,
     'grpc.max_send_message_length': -1,

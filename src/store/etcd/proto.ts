@@ -2,7 +2,7 @@ import type { ServiceDefinition } from '@grpc/proto-loader';
 import { loadProto } from '../../utils/proto.ts';
 
 /**
- * The subset of etcd's v3 API that the store uses. Field numbers match etcd's api/etcdserverpb/rpc.proto and
+ * The subset of etcd's v3 API that Skiff uses. Field numbers match etcd's api/etcdserverpb/rpc.proto and
  * api/mvccpb/kv.proto. Oneofs are declared as plain fields, of which only one is ever set.
  */
 const proto = `
@@ -12,6 +12,19 @@ service KV {
   rpc Compact(CompactionRequest) returns (CompactionResponse);
 }
 service Watch { rpc Watch(stream WatchRequest) returns (stream WatchResponse); }
+service Cluster {
+  rpc MemberAdd(MemberAddRequest) returns (MemberAddResponse);
+  rpc MemberRemove(MemberRequest) returns (Empty);
+  rpc MemberUpdate(MemberRequest) returns (Empty);
+  rpc MemberList(Empty) returns (MemberListResponse);
+  rpc MemberPromote(MemberRequest) returns (Empty);
+}
+service Maintenance {
+  rpc Alarm(AlarmRequest) returns (AlarmResponse);
+  rpc Status(Empty) returns (StatusResponse);
+  rpc Defragment(Empty) returns (Empty);
+  rpc MoveLeader(MemberRequest) returns (Empty);
+}
 service Lease { rpc LeaseGrant(LeaseGrantRequest) returns (LeaseGrantResponse); }
 
 message ResponseHeader { uint64 cluster_id = 1; uint64 member_id = 2; int64 revision = 3; uint64 raft_term = 4; }
@@ -56,10 +69,28 @@ message WatchResponse {
 
 message LeaseGrantRequest { int64 ttl = 1; int64 id = 2; }
 message LeaseGrantResponse { ResponseHeader header = 1; int64 id = 2; int64 ttl = 3; string error = 4; }
+
+message Empty {}
+message Member { uint64 id = 1; string name = 2; repeated string peer_urls = 3; bool is_learner = 5; }
+message MemberAddRequest { repeated string peer_urls = 1; bool is_learner = 2; }
+message MemberAddResponse { ResponseHeader header = 1; Member member = 2; repeated Member members = 3; }
+message MemberRequest { uint64 id = 1; repeated string peer_urls = 2; }
+message MemberListResponse { ResponseHeader header = 1; repeated Member members = 2; }
+enum AlarmAction { GET = 0; ACTIVATE = 1; DEACTIVATE = 2; }
+enum AlarmType { NONE = 0; NOSPACE = 1; CORRUPT = 2; }
+message AlarmRequest { AlarmAction action = 1; uint64 member_id = 2; AlarmType alarm = 3; }
+message Alarm { uint64 member_id = 1; AlarmType alarm = 2; }
+message AlarmResponse { ResponseHeader header = 1; repeated Alarm alarms = 2; }
+message StatusResponse {
+  ResponseHeader header = 1; string version = 2; int64 db_size = 3; uint64 leader = 4; uint64 raft_index = 5;
+  repeated string errors = 8; int64 db_size_in_use = 9; bool is_learner = 10;
+}
 `;
 
 /** Decoded form: int64 is a decimal string, and an absent message is null. */
 export interface Header {
+  readonly clusterId: string;
+  readonly memberId: string;
   readonly revision: string;
   readonly raftTerm: string;
 }
@@ -144,7 +175,7 @@ export interface Method<In, Out> {
 
 const definitions = loadProto('etcdserverpb', proto);
 
-function method<In extends object, Out extends object>(service: string, name: string): Method<In, Out> {
+export function method<In extends object, Out extends object>(service: string, name: string): Method<In, Out> {
   // The loader has no types for messages; the interfaces above mirror the proto text.
   const found = (definitions[`etcdserverpb.${service}`] as ServiceDefinition)[name];
   if (!found) throw new Error(`the etcd proto has no method ${service}.${name}`);
@@ -157,7 +188,7 @@ function method<In extends object, Out extends object>(service: string, name: st
 export const rpc = {
   range: method<RangeRequest, RangeResponse>('KV', 'Range'),
   txn: method<TxnRequest, TxnResponse>('KV', 'Txn'),
-  compact: method<{ readonly revision: number }, Response>('KV', 'Compact'),
+  compact: method<{ readonly revision: number; readonly physical?: boolean }, Response>('KV', 'Compact'),
   leaseGrant: method<{ readonly ttl: number }, Response & { readonly id: string }>('Lease', 'LeaseGrant'),
   watch: method<WatchRequest, WatchResponse>('Watch', 'Watch'),
 };

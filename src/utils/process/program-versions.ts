@@ -6,6 +6,7 @@ export const minimumVersions = {
   ip: '5.9',
   conntrack: '1.4.6',
   setpriv: '2.36',
+  etcd: '3.4',
   haproxy: '2.4',
   buildah: '1.23',
   kubectl: '1.32',

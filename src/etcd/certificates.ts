@@ -1,0 +1,85 @@
+import { X509Certificate } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import type { ClusterPaths } from '../data-dir/paths.ts';
+import { matches, read } from '../pki/key-pairs.ts';
+import { ConfigurationError } from '../utils/errors/configuration-error.ts';
+import { replaceFile } from '../utils/fs/replace-file.ts';
+import { createCertificate, generateKey, type KeyPair, loadCa, privateKeyPem } from '../utils/x509/x509.ts';
+import { memberFiles } from './record.ts';
+
+const DAY_MS = 86_400_000;
+const LIFETIME_MS = 365 * DAY_MS;
+const RENEW_BEFORE_MS = 90 * DAY_MS;
+/** RFC 5280, 4.1.2.5. etcd reads its CA only at start, and every member has the CA's key anyway. */
+const NO_EXPIRY = Date.parse('9999-12-31T23:59:59Z');
+/** A machine whose clock is behind must not lose its peers. */
+const ALWAYS = 0;
+
+type DataDir = Pick<ClusterPaths, 'dataDir'>;
+
+export function writeEtcdCa(paths: DataDir, { cert, key }: KeyPair): void {
+  replaceFile(memberFiles(paths).caKey, key);
+  replaceFile(memberFiles(paths).ca, cert);
+}
+
+/** etcd grants everything to any client of its CA, so that is not the cluster's CA. Keeps an existing one. */
+export function createEtcdCa(paths: DataDir): void {
+  if (existsSync(memberFiles(paths).ca)) return;
+  const { publicKey, privateKey } = generateKey();
+  const cert = createCertificate({
+    subject: { commonName: 'etcd-ca', organizations: [] },
+    publicKey,
+    signingKey: privateKey,
+    notBefore: ALWAYS,
+    notAfter: NO_EXPIRY,
+    isCa: true,
+    usages: ['digital signature', 'cert sign'],
+  });
+  writeEtcdCa(paths, { cert, key: privateKeyPem(privateKey) });
+}
+
+function isKeyPair(pair: KeyPair): boolean {
+  try {
+    return matches(pair);
+  } catch {
+    return false;
+  }
+}
+
+export function readEtcdCa(paths: DataDir): KeyPair {
+  const { ca, caKey } = memberFiles(paths);
+  const pair = { cert: read(ca) ?? '', key: read(caKey) ?? '' };
+  if (isKeyPair(pair)) return pair;
+  throw new ConfigurationError(`${ca} or ${caKey} is missing or damaged: copy both from another server.`);
+}
+
+function isCurrent(pem: string, ca: KeyPair, address: string, now: number): boolean {
+  if (!isKeyPair({ cert: pem, key: pem })) return false;
+  const certificate = new X509Certificate(pem);
+  const left = certificate.validToDate.getTime() - now;
+  const isOwn =
+    certificate.verify(new X509Certificate(ca.cert).publicKey) && certificate.checkIP(address) !== undefined;
+  // More than a lifetime: it was issued while the clock was ahead.
+  return isOwn && left > RENEW_BEFORE_MS && left < LIFETIME_MS + DAY_MS;
+}
+
+/** Issues the certificate with which the member serves and dials, if it is due. etcd reads it for each connection. */
+export function ensureMemberCertificate(paths: DataDir, address: string, now: number): void {
+  const ca = readEtcdCa(paths);
+  const { keyPair } = memberFiles(paths);
+  if (isCurrent(read(keyPair) ?? '', ca, address, now)) return;
+  const issuer = loadCa(ca);
+  const { publicKey, privateKey } = generateKey();
+  const cert = createCertificate({
+    subject: { commonName: 'etcd-member', organizations: [] },
+    publicKey,
+    issuer,
+    signingKey: issuer.key,
+    notBefore: ALWAYS,
+    notAfter: now + LIFETIME_MS,
+    usages: ['digital signature'],
+    extendedUsages: ['server auth', 'client auth'],
+    names: { ips: [address] },
+  });
+  replaceFile(keyPair, `${cert}${privateKeyPem(privateKey)}`);
+}

@@ -1,0 +1,100 @@
+// The subcommands of `skiff etcd`.
+import { table } from '../../component-base/cli/table.ts';
+import { commandFor } from '../../data-dir/invocation.ts';
+import { withLock } from '../../data-dir/lock.ts';
+import { clusterPaths } from '../../data-dir/paths.ts';
+import { defragment } from '../../etcd/defragment.ts';
+import { alarmsOf, describeTolerance, isHealthy, isLeader, nameOf } from '../../etcd/quorum.ts';
+import { forceNewCluster, requireRecoverable } from '../../etcd/recover.ts';
+import { removeMember } from '../../etcd/remove.ts';
+import { noQuorumRemedy, openSession, type Session, survey } from '../../etcd/survey.ts';
+import { findInstallation } from '../../supervisor/installation.ts';
+import { stopComponent } from '../../supervisor/supervision.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import type { Progress } from '../../utils/progress.ts';
+import { startComponents } from '../up.ts';
+
+/** One entry of `skiff etcd members -o json`. */
+export interface MemberReport {
+  readonly name: string;
+  readonly url: string;
+  readonly role: 'leader' | 'follower' | 'learner';
+  readonly status: 'healthy' | 'no leader' | 'unreachable';
+  readonly alarms: readonly string[];
+  readonly version?: string;
+  readonly bytes?: number;
+}
+
+function open(dataDir: string): Session {
+  const paths = clusterPaths(dataDir);
+  // Reports missing permission, which would otherwise look like a cluster without etcd.
+  findInstallation(paths);
+  return openSession(paths);
+}
+
+export async function listMembers(dataDir: string): Promise<MemberReport[]> {
+  using session = open(dataDir);
+  const { members } = await survey(session);
+  if (members.length === 0) {
+    const { paths } = session;
+    throw new Error(
+      `No etcd member answers. If this server is stopped: "${commandFor(paths, 'up')}". ${noQuorumRemedy(paths)}`,
+    );
+  }
+  const alarms = alarmsOf(members);
+  return members.map((member) => ({
+    name: nameOf(member),
+    url: member.url,
+    role: member.isLearner ? 'learner' : isLeader(member) ? 'leader' : 'follower',
+    status: isHealthy(member) ? 'healthy' : member.status ? 'no leader' : 'unreachable',
+    alarms: alarms.filter(({ memberId }) => memberId === member.id).map(({ alarm }) => alarm),
+    ...(member.status && { version: member.status.version, bytes: Number(member.status.dbSize) }),
+  }));
+}
+
+export const formatMembers = (members: readonly MemberReport[]): string =>
+  table([
+    ['NAME', 'URL', 'STATUS', 'ROLE', 'VERSION', 'SIZE'],
+    ...members.map(({ name, url, role, status, alarms, version = '-', bytes }) => [
+      name,
+      url,
+      alarms.join() || status,
+      role,
+      version,
+      bytes === undefined ? '-' : `${(bytes / 2 ** 20).toFixed(1)} MiB`,
+    ]),
+  ]);
+
+export async function remove(dataDir: string, name: string, progress: Progress): Promise<void> {
+  using session = open(dataDir);
+  const rest = await removeMember(session, name);
+  progress.say(`Removed ${name}. etcd has ${describeTolerance(rest)}.`);
+  progress.say(`If the machine is gone, also delete its node: kubectl delete node ${name}`);
+}
+
+export async function defragmentAll(dataDir: string, progress: Progress): Promise<void> {
+  using session = open(dataDir);
+  await defragment(session, (member, work) => progress.step(`Defragment ${nameOf(member)}`, work));
+  progress.say(formatMembers(await listMembers(dataDir)));
+}
+
+export async function recover(dataDir: string, confirmed: boolean, progress: Progress): Promise<void> {
+  using session = open(dataDir);
+  const { paths } = session;
+  await withLock(paths.dataDir, progress, async () => {
+    await progress.step('Check the other members', () => requireRecoverable(session));
+    if (!confirmed) {
+      const others = session.member.peers.map((url) => new URL(url).hostname).join(', ');
+      throw new ConfigurationError(
+        `Recovery drops the servers at ${others}, and any write that only they have. If they are merely cut off from this one, it splits the cluster in two. Once they are stopped or gone: ${commandFor(paths, 'etcd recover --yes')}`,
+      );
+    }
+    await stopComponent(paths, 'server');
+    const kept = await progress.step('Recover etcd', () => forceNewCluster(session));
+    const installation = findInstallation(paths);
+    if (installation)
+      await startComponents({ ...installation, previous: installation.settings, wasDown: false }, progress);
+    progress.say(`${session.member.name} is the only member now. etcd's previous data is kept in ${kept}.`);
+    progress.say(`To add servers: ${commandFor(paths, 'token create --role server')}`);
+  });
+}

@@ -1,0 +1,80 @@
+import { hostname } from 'node:os';
+import { followHostAddress } from '../../addressing/addresses.ts';
+import { readIfPresent } from '../../data-dir/files.ts';
+import { commandFor } from '../../data-dir/invocation.ts';
+import { withLock } from '../../data-dir/lock.ts';
+import { claimDataDir, findOwnership } from '../../data-dir/ownership.ts';
+import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
+import { parseServerToken } from '../../membership/ha/join-bundle.ts';
+import { bootstrapTokenPattern, join } from '../../membership/join/join.ts';
+import { requireKernelNamesFree } from '../../network/name-lock.ts';
+import { flagValue } from '../../supervisor/component-processes.ts';
+import { findInstallation } from '../../supervisor/installation.ts';
+import { writeLaunch } from '../../supervisor/launch-record.ts';
+import { componentState, stopComponent } from '../../supervisor/supervision.ts';
+import { realClock as clock } from '../../utils/async/clock.ts';
+import { untilAborted } from '../../utils/async/until-aborted.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { silent } from '../../utils/log.ts';
+import { checkNode, checkNodeIp } from '../checks/preflight.ts';
+import type { UpOptions } from '../setup/prepare.ts';
+import { agentArgs } from '../setup/recorded-flags.ts';
+import { startTimeoutSeconds } from '../start-deadline.ts';
+import { removeDataDir } from '../teardown/remove-data-dir.ts';
+import { up } from '../up.ts';
+import type { JoinRequest } from './request.ts';
+
+const JOIN_TIMEOUT_SECONDS = 90;
+
+/** `skiff up --server`. The command itself obtains the node's certificate, so the token reaches no file or process. */
+export async function joinAsAgent(options: UpOptions, request: JoinRequest): Promise<void> {
+  const { progress, dataDir } = options;
+  if (!bootstrapTokenPattern.test(request.token)) {
+    throw new ConfigurationError(
+      parseServerToken(request.token)
+        ? '--token is a server token: join with --join, or create a token without "--role server".'
+        : '--token is not a bootstrap token. Use the command that "skiff token create" prints on a server.',
+    );
+  }
+  checkNode();
+  const paths = clusterPaths(dataDir);
+  const found = findInstallation(paths);
+  if (found?.components.includes('server')) {
+    throw new ConfigurationError(
+      `${paths.dataDir} holds a cluster of its own. To join another, first delete it: ${commandFor(paths, 'reset')}`,
+    );
+  }
+  const previous = found?.launches.agent ?? { args: ['--node-name', hostname().toLowerCase()], cwd: '/' };
+  const args = agentArgs(previous.args, options.settings);
+  for (const address of flagValue(args, '--node-ip')?.split(',') ?? []) await checkNodeIp(address);
+  if ((await componentState(paths, 'agent')).mode === 'stopped') await requireKernelNamesFree(paths.clusterId);
+  const isNew = findOwnership(paths) === undefined;
+  const ownership = claimDataDir(paths, 'agent');
+  await withLock(paths.dataDir, progress, async () => {
+    const before = readIfPresent(paths.kubeletKubeconfig);
+    try {
+      await progress.step(`Join ${request.url}`, () => obtainCertificate(paths, args, request));
+    } catch (error) {
+      if (isNew) await removeDataDir(ownership);
+      throw error;
+    }
+    const isChanged = before !== readIfPresent(paths.kubeletKubeconfig) || args.join() !== previous.args.join();
+    if (isChanged) await stopComponent(paths, 'agent');
+    writeLaunch(paths.dataDir, 'agent', { args, cwd: previous.cwd });
+  });
+  await up({ ...options, settings: {} });
+}
+
+async function obtainCertificate(paths: ClusterPaths, args: readonly string[], request: JoinRequest): Promise<void> {
+  const { url: server, token, caCertHash } = request;
+  const nodeName = flagValue(args, '--node-name') ?? hostname().toLowerCase();
+  const nodeIPs = [followHostAddress({ fixed: flagValue(args, '--node-ip')?.split(',')[0], clock }).current];
+  const seconds = startTimeoutSeconds(JOIN_TIMEOUT_SECONDS);
+  const timeout = AbortSignal.timeout(seconds * 1000);
+  const joining = join({ paths, nodeName, nodeIPs, server, token, caCertHash, clock, log: silent });
+  const joined = await untilAborted(joining, timeout).catch((error: unknown) => {
+    if (!timeout.aborted) throw error;
+    throw new Error(`${server} issued no certificate in ${seconds} s. On a server, see: kubectl get csr`);
+  });
+  await joined.stop();
+}

@@ -1,0 +1,70 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { isInitialized } from '../../cluster-state/store-record.ts';
+import { commandFor } from '../../data-dir/invocation.ts';
+import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
+import { defaultSettings, type RequestedSettings, rangeSettings } from '../../data-dir/settings.ts';
+import { hasMemberData, isInvited, readMember } from '../../etcd/record.ts';
+import { isSuperseded, openSession } from '../../etcd/survey.ts';
+import { joinCluster } from '../../membership/ha/join-server.ts';
+import { fetchPinnedClusterInfo } from '../../membership/join/ca-pinning.ts';
+import type { Flag } from '../../membership/join/shared-flags.ts';
+import { read } from '../../pki/key-pairs.ts';
+import { findInstallation } from '../../supervisor/installation.ts';
+import { realClock } from '../../utils/async/clock.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { checkNode } from '../checks/preflight.ts';
+import type { UpOptions } from '../setup/prepare.ts';
+import type { JoinRequest } from './request.ts';
+
+/** `skiff up --join`: fetches the cluster's credentials and flags, and returns the options with which to start. */
+export async function joinAsServer(options: UpOptions, request: JoinRequest): Promise<UpOptions> {
+  const { url, token, caCertHash } = request;
+  checkNode();
+  const paths = clusterPaths(options.dataDir);
+  const isAgent = findInstallation(paths)?.components.join() === 'agent';
+  const isUsed = isAgent || isInitialized(paths);
+  if (isUsed && (isAgent || !(await hasSameCa(paths, request)))) {
+    throw new ConfigurationError(
+      `${paths.dataDir} holds ${isAgent ? 'an agent' : 'another cluster'}. To join as a server, first delete it: ${commandFor(paths, 'reset')}`,
+    );
+  }
+  // The token may have expired since.
+  if (isUsed && (await isStillJoined(paths))) return options;
+  const joined = await options.progress.step(`Join ${url}`, () =>
+    joinCluster({ dataDir: paths.dataDir, join: url, token, caCertHash }),
+  );
+  return { ...options, settings: { ...inheritedSettings(joined?.flags ?? [], options.settings), ...options.settings } };
+}
+
+async function hasSameCa(paths: ClusterPaths, { url, caCertHash }: JoinRequest): Promise<boolean> {
+  const { ca } = await fetchPinnedClusterInfo(url, caCertHash, realClock);
+  return ca.includes(read(join(paths.certificates, 'ca.crt'))?.trim() ?? 'none');
+}
+
+async function isStillJoined(paths: ClusterPaths): Promise<boolean> {
+  const member = readMember(paths);
+  if (isInvited(paths)) return false;
+  if (!member) {
+    if (existsSync(paths.database) && !existsSync(join(paths.dataDir, 'join'))) {
+      throw new ConfigurationError(
+        `${paths.dataDir} holds its own copy of the cluster. Run this on another machine, or first: ${commandFor(paths, 'reset')}`,
+      );
+    }
+    return true;
+  }
+  if (member.state !== 'member' || !hasMemberData(paths)) return false;
+  using session = openSession(paths);
+  return !(await isSuperseded(session));
+}
+
+/** `skiff up` passes the port and the ranges itself, which would override the inherited ones with its defaults. */
+function inheritedSettings(flags: readonly Flag[], asked: RequestedSettings): RequestedSettings {
+  const value = (name: string) => flags.findLast((flag) => flag.name === name)?.value;
+  const ranges = rangeSettings.map(({ key, flag, label }) => {
+    const range = value(flag) ?? defaultSettings[key];
+    if (asked[key] === undefined || asked[key] === range) return [key, range];
+    throw new ConfigurationError(`The cluster's ${label} is ${range}: remove --${flag}.`);
+  });
+  return { ...Object.fromEntries(ranges), securePort: Number(value('secure-port') ?? defaultSettings.securePort) };
+}

@@ -1,0 +1,18 @@
+/** The flags of the command that `skiff token create` prints. */
+export interface JoinRequest {
+  readonly role: 'server' | 'agent';
+  readonly url: string;
+  readonly token: string;
+  readonly caCertHash: string;
+}
+
+/** The flags of `skiff up` that are not stored with the cluster's settings. */
+export interface MachineRequest {
+  readonly ha: boolean;
+  readonly join: JoinRequest | undefined;
+  readonly etcdPort: number | undefined;
+  /** Each "NAME=VALUE". */
+  readonly etcdFlags: readonly string[];
+  /** Also install the systemd units. */
+  readonly service: boolean;
+}

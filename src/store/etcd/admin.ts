@@ -1,0 +1,146 @@
+import type { Client } from '@grpc/grpc-js';
+import { createClient, type EtcdTls } from './member.ts';
+import { type Header, type Method, method, revisionRequest, rpc } from './proto.ts';
+
+const PROBE_TIMEOUT_MS = 2_000;
+const CHANGE_TIMEOUT_MS = 10_000;
+/** Defragmentation rewrites the whole database. */
+const REWRITE_TIMEOUT_MS = 300_000;
+
+/** IDs are 64-bit numbers in decimal. */
+export interface EtcdMember {
+  readonly id: string;
+  /** Empty until the member has started. */
+  readonly name: string;
+  readonly peerUrls: readonly string[];
+  readonly isLearner: boolean;
+}
+
+export interface EtcdStatus {
+  readonly header: Header;
+  readonly version: string;
+  readonly dbSize: string;
+  readonly dbSizeInUse: string;
+  /** "0" while the member knows no leader. */
+  readonly leader: string;
+  readonly raftIndex: string;
+  /** Includes the cluster's alarms, as "memberID:1 alarm:NOSPACE". */
+  readonly errors: readonly string[];
+  readonly isLearner: boolean;
+}
+
+export interface EtcdAlarm {
+  readonly memberId: string;
+  readonly alarm: 'NOSPACE' | 'CORRUPT';
+}
+
+interface MemberList {
+  readonly header: Header;
+  readonly members: readonly EtcdMember[];
+}
+
+type ById = { readonly id: string; readonly peerUrls?: readonly string[] };
+
+const adminRpc = {
+  add: method<Partial<EtcdMember>, MemberList & { readonly member: EtcdMember }>('Cluster', 'MemberAdd'),
+  remove: method<ById, object>('Cluster', 'MemberRemove'),
+  update: method<ById, object>('Cluster', 'MemberUpdate'),
+  promote: method<ById, object>('Cluster', 'MemberPromote'),
+  list: method<object, MemberList>('Cluster', 'MemberList'),
+  alarm: method<EtcdAlarm & { readonly action: 'DEACTIVATE' }, object>('Maintenance', 'Alarm'),
+  status: method<object, EtcdStatus>('Maintenance', 'Status'),
+  defragment: method<object, object>('Maintenance', 'Defragment'),
+  moveLeader: method<ById, object>('Maintenance', 'MoveLeader'),
+};
+
+/** Membership and maintenance calls. Each goes to the member at `url`, once: the caller decides what to repeat. */
+export class EtcdAdmin implements Disposable {
+  readonly #tls: EtcdTls;
+  readonly #clients = new Map<string, Client>();
+
+  constructor(tls: EtcdTls) {
+    this.#tls = tls;
+  }
+
+  /** Also answered by a learner, and without a quorum. */
+  status(url: string): Promise<EtcdStatus> {
+    return this.#call(url, adminRpc.status, {}, PROBE_TIMEOUT_MS);
+  }
+
+  /** As this member has applied them. After `revision` or `get`, that includes every earlier change. */
+  members(url: string): Promise<MemberList> {
+    return this.#call(url, adminRpc.list, {}, PROBE_TIMEOUT_MS);
+  }
+
+  /** Linearizable, so it needs a quorum. */
+  async revision(url: string): Promise<number> {
+    return Number((await this.#call(url, rpc.range, revisionRequest, PROBE_TIMEOUT_MS)).header.revision);
+  }
+
+  /** Linearizable. */
+  async get(url: string, key: string): Promise<string | undefined> {
+    return (await this.#call(url, rpc.range, { key: Buffer.from(key) }, PROBE_TIMEOUT_MS)).kvs[0]?.value.toString();
+  }
+
+  async put(url: string, key: string, value: string): Promise<void> {
+    const requestPut = { key: Buffer.from(key), value: Buffer.from(value) };
+    await this.#call(url, rpc.txn, { compare: [], success: [{ requestPut }], failure: [] });
+  }
+
+  addLearner(url: string, peerUrl: string): Promise<MemberList & { readonly member: EtcdMember }> {
+    return this.#call(url, adminRpc.add, { peerUrls: [peerUrl], isLearner: true });
+  }
+
+  /** Fails until the learner has caught up with the leader. */
+  async promote(url: string, id: string): Promise<void> {
+    await this.#call(url, adminRpc.promote, { id });
+  }
+
+  async remove(url: string, id: string): Promise<void> {
+    await this.#call(url, adminRpc.remove, { id });
+  }
+
+  async setPeerUrl(url: string, id: string, peerUrl: string): Promise<void> {
+    await this.#call(url, adminRpc.update, { id, peerUrls: [peerUrl] });
+  }
+
+  /** `url` must be the leader's. */
+  async moveLeader(url: string, id: string): Promise<void> {
+    await this.#call(url, adminRpc.moveLeader, { id });
+  }
+
+  /** Returns when the history before `revision` is gone from this member's database. */
+  async compact(url: string, revision: number): Promise<void> {
+    await this.#call(url, rpc.compact, { revision, physical: true }, REWRITE_TIMEOUT_MS);
+  }
+
+  /** The member serves no requests meanwhile. */
+  async defragment(url: string): Promise<void> {
+    await this.#call(url, adminRpc.defragment, {}, REWRITE_TIMEOUT_MS);
+  }
+
+  async disarm(url: string, alarm: EtcdAlarm): Promise<void> {
+    await this.#call(url, adminRpc.alarm, { ...alarm, action: 'DEACTIVATE' });
+  }
+
+  [Symbol.dispose](): void {
+    for (const client of this.#clients.values()) client.close();
+    this.#clients.clear();
+  }
+
+  #call<In, Out>(url: string, called: Method<In, Out>, request: In, timeoutMs = CHANGE_TIMEOUT_MS): Promise<Out> {
+    return new Promise((resolve, reject) => {
+      const client = this.#clients.get(url) ?? createClient(new URL(url), this.#tls);
+      this.#clients.set(url, client);
+      const { path, requestSerialize, responseDeserialize } = called;
+      const options = { deadline: Date.now() + timeoutMs };
+      client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, options, (error, response) => {
+        if (response) return resolve(response);
+        // A new channel reads renewed certificates, and has no reconnection backoff.
+        if (this.#clients.get(url) === client) this.#clients.delete(url);
+        client.close();
+        reject(new Error(error?.details));
+      });
+    });
+  }
+}
