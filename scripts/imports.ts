@@ -54,6 +54,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     ...machine,
     'addon-manager',
     'addons',
+    'addressing',
     'backup',
     'cluster-state',
     'controllers',
