@@ -5,6 +5,7 @@ import type { KubeObject, ResourceType } from '../api/machinery/resource.ts';
 import { FakeClock, settle } from '../utils/async/clock.ts';
 import { silent } from '../utils/log.ts';
 import type { Client, ResourceClient } from './client.ts';
+import { InformerFactory } from './informer.ts';
 import { runWhileLeading } from './leader-election.ts';
 
 async function setUp() {
@@ -149,4 +150,27 @@ test('a leader that lost the lease leads again once it can renew', async () => {
   await clock.advance(2_000);
   expect(told).toEqual(['a leads', 'a stops', 'a leads']);
   await a.stop();
+});
+
+test('a candidate that watches the lease takes over at its expiry, although it could not read it meanwhile', async () => {
+  const { clock, client, told, candidate } = await setUp();
+  const [leader, standby] = [new Breakable(client), new Breakable(client)];
+  const informers = new InformerFactory(client, { clock, log: silent });
+  informers.start();
+  candidate('a', leader);
+  await clock.advance(1_000);
+  const options = { client: standby, informers, name: 'lock', identity: 'b', clock, log: silent };
+  const b = runWhileLeading(options, () => ({ stop: async () => {}, started: told.push('b leads') }));
+  await clock.advance(8_900);
+  standby.broken = true;
+  await clock.advance(100);
+  leader.broken = true;
+  await clock.advance(5_000);
+  standby.broken = false;
+  await clock.advance(9_999);
+  expect(told).toEqual(['a leads', 'a stops']);
+  await clock.advance(1);
+  expect(told).toContain('b leads');
+  await b.stop();
+  informers.stop();
 });

@@ -5,6 +5,7 @@ import { untilAborted } from '../utils/async/until-aborted.ts';
 import type { Logger } from '../utils/log.ts';
 import type { Client } from './client.ts';
 import type { RunningController } from './controller.ts';
+import type { InformerFactory } from './informer.ts';
 import { LeaseLock } from './lease.ts';
 
 export interface LeaderElectionOptions {
@@ -18,7 +19,9 @@ export interface LeaderElectionOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly random?: () => number;
-  /** How long others wait after the last renewal they saw. Default 12 s, so that a failover takes under 20 s. */
+  /** If given, a candidate watches the Lease, and takes over as soon as it expires. */
+  readonly informers?: InformerFactory;
+  /** How long others wait after the last renewal they saw. Default 12 s. */
   readonly leaseDurationMs?: number;
   /** How long the leader keeps working after its last renewal. Must be below the lease duration. Default 9 s. */
   readonly renewDeadlineMs?: number;
@@ -44,6 +47,7 @@ export function runWhileLeading(options: LeaderElectionOptions, start: () => Run
   }
   const lock = new LeaseLock({ ...options, namespace, leaseDurationMs });
   const term = new Term(clock, log.child({ lease: name }), start);
+  const unfollow = options.informers && lock.follow(options.informers);
   const abort = new AbortController();
   let hasHeldLock = false;
 
@@ -54,7 +58,8 @@ export function runWhileLeading(options: LeaderElectionOptions, start: () => Run
     const heldByOther = await within(clock, renewDeadlineMs, untilAborted(lock.claim(), abort.signal)).catch(
       logFailure,
     );
-    if (heldByOther === undefined) return retryPeriodMs;
+    // A leader retries sooner, so that it outlasts an outage that ends just before its deadline.
+    if (heldByOther === undefined) return term.isRunning ? retryPeriodMs / 4 : retryPeriodMs;
     if (heldByOther > 0) {
       term.end();
       // Retrying at the expiry bounds a takeover to the lease duration plus one period.
@@ -78,6 +83,7 @@ export function runWhileLeading(options: LeaderElectionOptions, start: () => Run
   return {
     async stop() {
       abort.abort();
+      unfollow?.();
       term.end();
       await Promise.all([loop, term.ended]);
       if (!hasHeldLock) return;
@@ -101,6 +107,10 @@ class Term {
     this.#clock = clock;
     this.#log = log;
     this.#start = start;
+  }
+
+  get isRunning(): boolean {
+    return this.#work !== undefined;
   }
 
   extendTo(deadline: number): void {

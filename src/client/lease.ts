@@ -1,8 +1,9 @@
-import { type LeaseSpec, leases } from '../api/coordination/v1.gen.ts';
+import { type Lease, type LeaseSpec, leases } from '../api/coordination/v1.gen.ts';
 import { isNotFound } from '../api/machinery/errors.ts';
 import { formatMicroTime } from '../schema/scalars/time.ts';
 import type { Clock, Timer } from '../utils/async/clock.ts';
 import type { Client } from './client.ts';
+import type { InformerFactory } from './informer.ts';
 import { retryOnConflict } from './retry.ts';
 
 export interface LeaseLockOptions {
@@ -53,6 +54,19 @@ export class LeaseLock {
     }
     await client.resource(leases).update({ ...lease, spec: this.#claimed(spec) });
     return 0;
+  }
+
+  /**
+   * Counts a holder's claim from the watch event of each renewal. Otherwise it counts from the next `claim`, which adds
+   * a retry period and any outage of the store to a takeover. Returns the function that stops this.
+   */
+  follow(informers: InformerFactory): () => void {
+    const { namespace, name, identity } = this.#options;
+    const observe = ({ metadata, spec }: Lease) => {
+      if (metadata.name !== name || !spec.holderIdentity || spec.holderIdentity === identity) return;
+      this.#observe(metadata.resourceVersion, (spec.leaseDurationSeconds ?? 0) * 1000);
+    };
+    return informers.informer(leases, { namespace }).addHandler({ onUpdate: (_, lease) => observe(lease) });
   }
 
   /** Clears the holder if it is this candidate, so that another one need not wait for the expiry. */

@@ -40,3 +40,10 @@ export class TunnelAgent extends Agent {
     return `${super.getName(options)}:${options.tunnel?.id ?? ''}`;
   }
 }
+
+/** Whether agents answer this server, which is known long before their Nodes stop being Ready. */
+export interface NodeLiveness {
+  isUnresponsive(node: string): boolean;
+  /** Asks the node now. After false, it counts as unresponsive until it is heard again. */
+  probe(node: string): Promise<boolean>;
+}

@@ -1,6 +1,7 @@
 import { type Pod, pods } from '../api/core/v1.gen.ts';
 import { ApiError, isNotFound } from '../api/machinery/errors.ts';
 import type { Client } from '../client/client.ts';
+import type { NodeLiveness } from '../component-base/node-tunnel.ts';
 import type { Clock } from '../utils/async/clock.ts';
 import type { Logger } from '../utils/log.ts';
 import type { Cache } from './cache/cache.ts';
@@ -25,6 +26,7 @@ export interface BinderOptions {
   readonly podGroups: PodGroups;
   readonly waitingPods: WaitingPods;
   readonly failures: FailureHandler;
+  readonly liveness?: NodeLiveness;
   /** Registers a binding for shutdown to wait for. */
   readonly track: (work: Promise<void>) => void;
   /** Called when a pod is no longer assumed on, or nominated to, its node. */
@@ -107,6 +109,12 @@ export class Binder {
     const { name, namespace = '', uid } = pod.metadata;
     let binding = performance.now();
     try {
+      const { liveness } = this.#options;
+      // A binding is final, so a node that has just died must be noticed first. A silent one was the only choice.
+      if (liveness && !pod.spec.schedulingGroup && !liveness.isUnresponsive(cycle.node.name)) {
+        const responds = await liveness.probe(cycle.node.name);
+        if (!responds || this.#stopped.signal.aborted) throw new Error(`node ${cycle.node.name} does not respond`);
+      }
       const refusal = cycle.isPrepared ? undefined : await this.#prepare(uid, cycle);
       if (refusal) {
         this.giveUp(cycle);

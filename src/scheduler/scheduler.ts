@@ -7,6 +7,7 @@ import type { InformerFactory } from '../client/informer.ts';
 import type { EventRecorder } from '../client/recorder.ts';
 import { keyOf, splitKey } from '../client/store.ts';
 import { GuardedWork, templateOf } from '../client/work-guard.ts';
+import type { NodeLiveness } from '../component-base/node-tunnel.ts';
 import type { Clock } from '../utils/async/clock.ts';
 import { turns } from '../utils/async/turns.ts';
 import type { Logger } from '../utils/log.ts';
@@ -40,6 +41,8 @@ export interface SchedulerOptions {
   readonly configuration?: SchedulerConfiguration;
   /** The enabled optional feature gates; none by default. */
   readonly gates?: FeatureGates;
+  /** If given, pods are kept off nodes that do not answer, as far as other nodes fit. */
+  readonly liveness?: NodeLiveness;
   /** No metrics are recorded if absent. */
   readonly metrics?: Registry;
 }
@@ -112,6 +115,7 @@ class Scheduler implements RunningScheduler {
           cache: this.#cache,
           random,
           rotation,
+          liveness: options.liveness,
           recorder,
           metrics: this.#metrics?.of(schedulerName),
         });
@@ -148,6 +152,7 @@ class Scheduler implements RunningScheduler {
     this.#binder = new Binder({
       ...shared,
       failures: this.#failures,
+      liveness: options.liveness,
       onCapacity: () => {
         if (this.#queue.canPop) this.#wake();
       },

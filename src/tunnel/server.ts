@@ -4,6 +4,7 @@ import type { WebSocket } from 'ws';
 import type { NodeTunnel } from '../component-base/node-tunnel.ts';
 import type { Clock } from '../utils/async/clock.ts';
 import { LIFETIME_MS, SILENCE_MS } from './limits.ts';
+import { TunnelLiveness } from './liveness.ts';
 import { Multiplexer } from './multiplexer.ts';
 
 const DIAL_TIMEOUT_MS = 30_000;
@@ -19,6 +20,7 @@ interface Tunnel {
 
 /** The tunnels that agents have opened to this server. */
 export class TunnelServer {
+  readonly liveness: TunnelLiveness;
   /** By node, oldest first. */
   readonly #tunnels = new Map<string, Tunnel[]>();
   readonly #clock: Clock;
@@ -26,6 +28,7 @@ export class TunnelServer {
 
   constructor(clock: Clock) {
     this.#clock = clock;
+    this.liveness = new TunnelLiveness(clock);
   }
 
   /** Takes over a connection whose client has been authenticated as `node`. */
@@ -40,6 +43,7 @@ export class TunnelServer {
     const tunnels = this.#tunnels.get(node) ?? [];
     this.#tunnels.set(node, tunnels);
     tunnels.push(tunnel);
+    this.liveness.add(node, socket);
     const expire = () => this.#clock.after(SILENCE_MS, () => socket.terminate());
     let silence = expire();
     socket.on('ping', () => {

@@ -204,3 +204,17 @@ test.each([
   links[0]?.send(message);
   await expect(text(stream)).rejects.toThrow(cause);
 });
+
+test('a node is unresponsive after an unanswered probe or a closed tunnel, until it is heard again', async () => {
+  const { advance, server, relay } = await start();
+  const { liveness } = server;
+  expect([await liveness.probe('n1'), await liveness.probe('without-tunnel')]).toEqual([true, true]);
+  relay.partitioned = true;
+  const probe = liveness.probe('n1');
+  await advance(3_000);
+  expect([await probe, liveness.isUnresponsive('n1')]).toEqual([false, true]);
+  await advance(3_000);
+  await expect.poll(() => liveness.isUnresponsive('n1')).toBe(false);
+  server.stop();
+  await expect.poll(() => liveness.isUnresponsive('n1')).toBe(true);
+});

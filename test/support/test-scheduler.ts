@@ -3,7 +3,7 @@ import { nodes, type Pod, pods } from '../../src/api/core/v1.gen.ts';
 import type { Draft } from '../../src/api/machinery/resource.ts';
 import { apiVersion } from '../../src/scheduler/config/configuration.ts';
 import { parseSchedulerConfiguration } from '../../src/scheduler/config/read.ts';
-import { startScheduler } from '../../src/scheduler/scheduler.ts';
+import { type SchedulerOptions, startScheduler } from '../../src/scheduler/scheduler.ts';
 import { Registry } from '../../src/utils/metrics.ts';
 import { testCluster } from './controller-cluster.ts';
 
@@ -12,10 +12,14 @@ export const configurationText = (fields: object): string =>
   JSON.stringify({ apiVersion, kind: 'KubeSchedulerConfiguration', ...fields });
 
 /** `cpus` has each node's CPU count, by name. */
-export async function testScheduler(fields: object, cpus: Readonly<Record<string, number>>) {
+export async function testScheduler(
+  fields: object,
+  cpus: Readonly<Record<string, number>>,
+  more: Partial<SchedulerOptions> = {},
+) {
   const configuration = parseSchedulerConfiguration(configurationText(fields));
   const metrics = new Registry();
-  const cluster = await testCluster((context) => startScheduler({ ...context, configuration, metrics }));
+  const cluster = await testCluster((context) => startScheduler({ ...context, configuration, metrics, ...more }));
   const addNode = (name: string, cpu: number) =>
     cluster.create(nodes, {
       metadata: { name },

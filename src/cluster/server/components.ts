@@ -10,6 +10,7 @@ import { createEventRecorder, type EventRecorder } from '../../client/recorder.t
 import type { Addon } from '../../component-base/addon.ts';
 import type { Component, ComponentManager, Running } from '../../component-base/component.ts';
 import type { Features } from '../../component-base/features.ts';
+import type { NodeLiveness } from '../../component-base/node-tunnel.ts';
 import { type ControllerContext, type ControllerDescriptor, startControllers } from '../../controllers/index.ts';
 import { type ManifestsOptions, startManifests } from '../../manifests/start.ts';
 import type { SchedulerConfigurationFile } from '../../scheduler/config/read.ts';
@@ -48,7 +49,10 @@ export interface ComponentConfig {
   };
   /** The node on this server's machine. */
   readonly nodeName?: string;
-  readonly scheduler?: { readonly configuration: SchedulerConfigurationFile | undefined };
+  readonly scheduler?: {
+    readonly configuration: SchedulerConfigurationFile | undefined;
+    readonly liveness?: NodeLiveness;
+  };
   readonly addons?: AddonHostConfig & {
     readonly available: readonly Addon[];
   };
@@ -114,6 +118,9 @@ export async function startComponents(
   return { informers, synced };
 }
 
+/** A new pod should run 15 s after the leader fails. The leader outlasts an etcd outage or a stall of 6.5 s. */
+const LEASE = { leaseDurationMs: 10_000, renewDeadlineMs: 8_500 };
+
 /** Runs `start` in one server of the cluster at a time. */
 function singleton(
   context: Context,
@@ -122,23 +129,26 @@ function singleton(
   lease?: Partial<LeaderElectionOptions>,
 ): Running {
   if (!context.shared) return start();
-  const { plane, clock, instance } = context;
+  const { plane, clock, instance, informers } = context;
   const identity = `${context.hostname ?? hostname()}_${instance}`;
   const log = context.log.child({ component: name });
-  return runWhileLeading({ client: plane.client(name), name, identity, clock, log, ...lease }, () => {
-    let running: Running | undefined;
-    let stopped = false;
-    // A standby's caches may lag, after a partition for one, and acting on them would repeat the old leader's work.
-    void context.informers.relist().then(() => {
-      if (!stopped) running = start();
-    });
-    return {
-      async stop() {
-        stopped = true;
-        await running?.stop();
-      },
-    };
-  });
+  return runWhileLeading(
+    { client: plane.client(name), name, identity, clock, log, informers, ...LEASE, ...lease },
+    () => {
+      let running: Running | undefined;
+      let stopped = false;
+      // A standby's caches may lag, after a partition for one, and acting on them would repeat the old leader's work.
+      void informers.relist().then(() => {
+        if (!stopped) running = start();
+      });
+      return {
+        async stop() {
+          stopped = true;
+          await running?.stop();
+        },
+      };
+    },
+  );
 }
 
 function controllerManager(context: Context): Running {
@@ -167,7 +177,7 @@ function controllerManager(context: Context): Running {
 async function scheduler(context: Context): Promise<Running | undefined> {
   if (!context.scheduler) return undefined;
   const { plane, informers, clock, recorder, random, registry, features } = context;
-  const { configuration } = context.scheduler;
+  const { configuration, liveness } = context.scheduler;
   const start = () =>
     startScheduler({
       client: plane.client('kube-scheduler'),
@@ -177,6 +187,7 @@ async function scheduler(context: Context): Promise<Running | undefined> {
       recorder,
       random,
       configuration,
+      liveness,
       metrics: registry,
       gates: features.gates,
     });

@@ -13,6 +13,7 @@ import { recordFormat } from '../join/record-format.ts';
 import { type Flag, sharedFlagsFile, writeFlagsFile } from '../join/shared-flags.ts';
 import { ROTATION_KEY, syncCaRotation } from './ca-rotation.ts';
 import { type Credentials, describeCredentials, findMismatch } from './credentials.ts';
+import { removeOverdueServers } from './overdue-servers.ts';
 import { AUTHORITY_KEY, claimAuthority, JOIN_HINT } from './shared-authority.ts';
 
 /** A record for each running server. */
@@ -72,10 +73,15 @@ export class Membership {
 
   /** Announces this server. `onChange` is called whenever the list of servers may have changed. */
   start(onChange: () => void): void {
-    const { store, keeper } = this.#options;
+    const { store, keeper, clock } = this.#options;
     keeper.onChange(() => this.#wake.abort());
     const watch = store.watch(ROTATION_KEY, `${ROTATION_KEY}\0`, 0, { changes: () => this.#wake.abort() });
-    this.#running = this.#run(onChange).finally(() => watch.stop());
+    const onGone = () => this.#wake.abort();
+    const overdue = removeOverdueServers({ store, clock, overdueMs: RENEW_MS + 1_000, onGone });
+    this.#running = this.#run(onChange).finally(() => {
+      watch.stop();
+      overdue.stop();
+    });
   }
 
   /** All running servers, in the same order on each of them. */

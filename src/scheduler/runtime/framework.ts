@@ -1,5 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
+import type { NodeLiveness } from '../../component-base/node-tunnel.ts';
 import type { Steps } from '../../utils/async/turns.ts';
 import type { Cache } from '../cache/cache.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
@@ -29,6 +30,7 @@ export interface FrameworkOptions {
   readonly random: () => number;
   /** Shared by all profiles. */
   readonly rotation: Rotation;
+  readonly liveness?: Pick<NodeLiveness, 'isUnresponsive'>;
   /** Records events under the profile's scheduler name. */
   readonly recorder: EventRecorder;
   readonly metrics: ProfileMetrics | undefined;
@@ -94,15 +96,31 @@ export class Framework {
   }
 
   /** Chooses a node for the pod, or says why none fits. `only` restricts the choice to one node. */
-  *decide(info: PodInfo, only?: NodeInfo): Steps<Decision> {
+  decide(info: PodInfo, only?: NodeInfo): Steps<Decision> {
+    const choose = () => this.#decide(info, only);
+    return only || !this.#options.liveness ? choose() : this.#preferResponsive(this.#compiled, info, choose);
+  }
+
+  /** As `choose`, but an unresponsive node gets the pod only if no other fits. Nothing is preempted to avoid one. */
+  *#preferResponsive(profile: CompiledProfile, info: PodInfo, choose: () => Steps<Decision>): Steps<Decision> {
+    const { cache, liveness, rotation } = this.#options;
+    const decision = yield* choose();
+    if (!decision.node || !liveness?.isUnresponsive(decision.node.name)) return decision;
+    const responsive = cache.nodes.filter(({ name }) => !liveness.isUnresponsive(name));
+    const other = yield* this.#schedule(onlyOn(responsive, profile), info, rotation, yield* this.#prepare(info));
+    // The first decision may be stale after a pause.
+    return other.node ? other : yield* choose();
+  }
+
+  *#decide(info: PodInfo, only?: NodeInfo): Steps<Decision> {
     const { cache, random, rotation } = this.#options;
     const preparation = prepare(this.#compiled, info, cache.nodes);
     const prepared = preparation && (yield* preparation);
-    if (only) return yield* this.#schedule(onlyOn(only, this.#compiled), info, { next: 0 }, prepared);
+    if (only) return yield* this.#schedule(onlyOn([only], this.#compiled), info, { next: 0 }, prepared);
     // Try the nominated node first.
     const nominated = cache.nominatedNode(info.pod.metadata.uid);
     if (nominated?.node) {
-      const decision = yield* this.#schedule(onlyOn(nominated, this.#compiled), info, { next: 0 }, prepared);
+      const decision = yield* this.#schedule(onlyOn([nominated], this.#compiled), info, { next: 0 }, prepared);
       if (decision.node) return decision;
     }
     const best = this.#rankings.best(info, random, prepared);
@@ -141,7 +159,8 @@ export class Framework {
   *decideWith(answers: ExtenderResults, info: PodInfo, only?: NodeInfo): Steps<Decision> {
     const profile = withExtenderResults(this.#compiled, answers);
     const prepared = yield* this.#prepare(info);
-    return yield* this.#schedule(only ? onlyOn(only, profile) : profile, info, { next: 0 }, prepared);
+    const choose = () => this.#schedule(only ? onlyOn([only], profile) : profile, info, { next: 0 }, prepared);
+    return yield* only ? choose() : this.#preferResponsive(profile, info, choose);
   }
 
   *#prepare(info: PodInfo): Steps<CycleState | undefined> {
@@ -190,10 +209,13 @@ export class Framework {
   }
 }
 
-/** Filters only one node. PreFilter still sees all nodes, since it may count pods on the others. */
-const onlyOn = ({ name }: NodeInfo, profile: CompiledProfile): CompiledProfile => ({
+/** Filters only these nodes. PreFilter still sees all nodes, since it may count pods on the others. */
+const onlyOn = (nodes: readonly NodeInfo[], profile: CompiledProfile): CompiledProfile => ({
   ...profile,
-  preFilter: [...profile.preFilter, { name: 'NominatedNode', preFilter: () => ({ nodeNames: new Set([name]) }) }],
+  preFilter: [
+    ...profile.preFilter,
+    { name: 'NominatedNode', preFilter: () => ({ nodeNames: new Set(nodes.map(({ name }) => name)) }) },
+  ],
 });
 
 function combine(why: string, results: readonly (Nomination | NoNomination)[]): PostFilterResult {
