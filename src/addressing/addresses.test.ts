@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { FakeClock } from '../utils/async/clock.ts';
-import { chooseAddress, followHostAddress, stableIPv6Addresses } from './addresses.ts';
+import { chooseAddress, followHostAddress, stableIPv6Addresses, withoutVirtualIPs } from './addresses.ts';
 
 const on = (name: string, address: string) => ({ name, address, tunnel: name.startsWith('tun') });
 const [wifi, wired, vpn] = [on('wlan0', '192.0.2.1'), on('eth0', '192.0.2.2'), on('tun0', '10.8.0.2')];
@@ -36,4 +36,11 @@ test('only stable global IPv6 addresses can be the node address', () => {
     `20010db8${'0'.repeat(23)}${last} 02 40 ${scope} ${flags}     eth0\n`;
   const table = [row(1, '00', '01'), row(2, '00', '00'), row(3, '00', 'a0'), row(4, '20', '80'), row(5, '00', '80')];
   expect([...stableIPv6Addresses(table.join(''))]).toEqual(['2001:db8::2', '2001:db8::5']);
+});
+
+test("a floating address is never the node's own, and a cloud's lone /32 is", () => {
+  const of = (...cidrs: string[]) =>
+    withoutVirtualIPs(cidrs.map((cidr) => ({ cidr, address: cidr.replace(/\/.*/, '') }))).map(({ cidr }) => cidr);
+  expect(of('10.0.0.9/32', '10.0.0.1/24')).toEqual(['10.0.0.1/24']);
+  expect(of('203.0.113.7/32', '10.0.0.1/24')).toEqual(['203.0.113.7/32', '10.0.0.1/24']);
 });

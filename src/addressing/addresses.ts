@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import type { Clock, Timer } from '../utils/async/clock.ts';
 import { poll } from '../utils/async/poll.ts';
-import { addressInRange, addressText, type IPFamily } from '../utils/net/ip.ts';
+import { addressInRange, addressText, type IPFamily, rangesContain } from '../utils/net/ip.ts';
 
 export interface InterfaceAddress {
   readonly name: string;
@@ -28,11 +28,19 @@ export function chooseAddress(all: readonly InterfaceAddress[], defaults: readon
   return (ranked.find(({ tunnel }) => !tunnel) ?? ranked[0])?.address;
 }
 
+/** A /32 inside another subnet of its interface is a floating address, which may be listed first after a DHCP renewal. */
+export function withoutVirtualIPs<T extends { readonly address: string; readonly cidr: string | null }>(
+  list: readonly T[],
+): T[] {
+  const subnets = list.flatMap(({ cidr }) => (cidr && !cidr.endsWith('/32') ? [cidr] : []));
+  return list.filter(({ address, cidr }) => !(cidr?.endsWith('/32') && rangesContain(subnets, address)));
+}
+
 /** Undefined on a host without a network. */
 function readHostAddress(wanted: IPFamily): string | undefined {
   const stable = wanted === 'IPv6' ? stableIPv6Addresses(readProc('/proc/net/if_inet6')) : undefined;
   const all = Object.entries(networkInterfaces()).flatMap(([name, list = []]) =>
-    list
+    withoutVirtualIPs(list)
       .filter(({ family, internal, address }) => family === wanted && !internal && (stable?.has(address) ?? true))
       .map(({ address, mac }) => ({ name, address, tunnel: mac === '00:00:00:00:00:00' })),
   );

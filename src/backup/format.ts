@@ -13,7 +13,8 @@ export const MANIFEST_ENTRY = 'manifest.json';
 /** The options of `skiff up`, and the flags of a server that was started by hand. */
 export const SETTINGS_ENTRIES = ['cluster.json', 'skiff-server.json'];
 /** Leaf certificates are left out: the server reissues them for the host it starts on. */
-export const PKI_ENTRY = /^pki\/((front-proxy-)?ca(\.key|(-previous|-cross)?\.crt)|sa\.(key|pub))$/;
+export const PKI_ENTRY =
+  /^pki\/((front-proxy-)?ca(\.key|(-previous|-cross)?\.crt)|sa\.(key|pub)|secrets-encryption\.json)$/;
 export const STORE_ENTRY = /^store\/\d+$/;
 
 export interface Manifest {

@@ -23,6 +23,7 @@ import { logsCommand } from './commands/logs.ts';
 import { nodeCommand } from './commands/node.ts';
 import { packageCommand } from './commands/package.ts';
 import { schedulerCommand } from './commands/scheduler.ts';
+import { secretsEncryptCommand } from './commands/secrets-encrypt.ts';
 import { serverCommand } from './commands/server.ts';
 import { serviceCommand } from './commands/service.ts';
 import { simulateCommand } from './commands/simulate.ts';
@@ -63,6 +64,7 @@ First steps:
       etcdCommand(),
       kubeconfigCommand(),
       certsCommand(),
+      secretsEncryptCommand(),
       backupCommand(),
       restoreCommand(),
     ],

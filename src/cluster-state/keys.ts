@@ -21,10 +21,10 @@ export const hasObjects = (store: Store): Promise<boolean> => hasKeys(store, '/r
 export const clusterUid = (systemNamespace: Buffer | undefined): string | undefined =>
   /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/.exec(systemNamespace?.toString('latin1') ?? '')?.[0];
 
-/** "aescbc:key1" or "kms:vault" for a value that is encrypted at rest. */
+/** "aescbc:key1" or "kms:vault" for a value that is encrypted with a user's key. Skiff's own keys are in backups. */
 export function encryptionKeyOf(value: Buffer): string | undefined {
   const match = /^k8s:enc:([^:]+):v\d+:([^:]*):/.exec(value.toString('latin1', 0, 300));
-  return match ? `${match[1]}:${match[2]}` : undefined;
+  return match && !/^skiff-[0-9a-f]{12}$/.test(match[2] ?? '') ? `${match[1]}:${match[2]}` : undefined;
 }
 
 /** The records that belong in a backup, in key order. */

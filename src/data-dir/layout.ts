@@ -44,7 +44,7 @@ const coreLayout: readonly LayoutEntry[] = [
   // worker-dirs.ts decides which of its children are Skiff's.
   directory('nodes', undefined),
   file(/(store|shared-flags|manifests-report)\.json/, 'server'),
-  file(/crash-marker|quarantine\.json/, 'server'),
+  file(/floating-server|crash-marker|quarantine\.json/, 'server'),
   file(/(admin|node|kube-proxy)\.kubeconfig/, 'server'),
   directory('db', 'server', file(/(data|lock)\.mdb|reader-\d+/, 'server'), tree(/\.rollback|\.build-\w{6}/, 'server')),
   directory(
@@ -52,6 +52,7 @@ const coreLayout: readonly LayoutEntry[] = [
     'server',
     tree('.rollback'),
     file(/(front-proxy-)?ca(-next|-previous|-cross)?\.(crt|key|rotate)|sa\.(key|pub)/),
+    file('secrets-encryption.json'),
     file(/(admin|apiserver|apiserver-kubelet-client|front-proxy-client)\.(crt|key)/, 'server'),
     file(/(controller-manager|scheduler|kube-proxy|node-.+-(client|serving))\.(crt|key)/, 'server'),
   ),

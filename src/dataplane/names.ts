@@ -21,6 +21,9 @@ export function kernelNames(clusterId = ''): KernelNames {
     : { table: `skiff-${clusterId}`, device: `skiff-${clusterId}`, tunnel: `skiffvx-${clusterId}` };
 }
 
+/** Marks the API servers' floating address on an interface. Without a prefix route a metric has no other effect. */
+export const FLOATING_ADDRESS_METRIC = 6_443_000;
+
 /** Distinguishes a cluster's VXLAN packets from those of other overlays on the host. */
 export interface VxlanIdentity {
   /** UDP port. */

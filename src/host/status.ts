@@ -15,6 +15,8 @@ import { checkMember } from '../etcd/lifecycle.ts';
 import { dropInErrorFile } from '../kubelet/containerd/containerd.ts';
 import { CriClient } from '../kubelet/cri/client.ts';
 import { checkManifests } from '../manifests/report.ts';
+import { checkFloatingAddress } from '../membership/floating-address/check.ts';
+import { checkSecretsEncryption } from '../membership/secrets-encryption/api.ts';
 import { withClient } from '../pki/connect.ts';
 import { flagValue } from '../supervisor/component-processes.ts';
 import { checkQuarantine } from '../supervisor/crash-guard/check.ts';
@@ -130,6 +132,7 @@ async function checkApi(installation: Installation): Promise<readonly CheckResul
       ...summarizeNodes([...own, ...checks]),
       await countPods(client, isServer ? undefined : node?.name),
       ...addonChecks,
+      ...(isServer ? [...(await checkSecretsEncryption(client)), ...(await checkFloatingAddress(client, paths))] : []),
     ];
   };
   try {

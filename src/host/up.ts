@@ -1,5 +1,6 @@
 import { ensureDefaultStorageClass } from '../controllers/localpath/default-class.ts';
 import { driverHost } from '../data-dir/driver-host.ts';
+import { readFloatingServer } from '../data-dir/floating-server.ts';
 import { commandFor, shellQuote } from '../data-dir/invocation.ts';
 import type { Component } from '../data-dir/layout.ts';
 import { logFile } from '../data-dir/log-files.ts';
@@ -43,7 +44,9 @@ export async function startInstallation(installation: Prepared, progress: Progre
   // The container driver sets up kubectl on the user's machine.
   const isForUser = !driverHost();
   const access =
-    settings && isForUser && `https://127.0.0.1:${settings.securePort}, ${configureKubectl(installation, started)}`;
+    settings &&
+    isForUser &&
+    `${readFloatingServer(paths) ?? `https://127.0.0.1:${settings.securePort}`}, ${configureKubectl(installation, started)}`;
   if (started && components.includes('agent')) await progress.step('Pod network and DNS', () => waitForDataPath(paths));
   const failure = !started && components.includes('agent') && (await dataPathFailure(paths));
   if (failure) progress.say(`Warning: ${failure}`);

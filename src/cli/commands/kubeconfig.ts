@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { Command } from 'commander';
-import { defaultDataDir } from '../../data-dir/paths.ts';
+import { readFloatingServer } from '../../data-dir/floating-server.ts';
+import { clusterPaths, defaultDataDir } from '../../data-dir/paths.ts';
 import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
 
 export function kubeconfigCommand(): Command {
@@ -8,6 +9,8 @@ export function kubeconfigCommand(): Command {
     .description('Print the kubeconfig of the cluster administrator')
     .option('--data-dir <dir>', 'Data directory', defaultDataDir)
     .action(async (options: { dataDir: string }) => {
-      process.stdout.write(readFileSync(await requireAdminKubeconfig(options.dataDir), 'utf8'));
+      const text = readFileSync(await requireAdminKubeconfig(options.dataDir), 'utf8');
+      const server = readFloatingServer(clusterPaths(options.dataDir));
+      process.stdout.write(server ? text.replace(/(?<=^ *server: ).*/m, server) : text);
     });
 }

@@ -33,6 +33,10 @@ export function serverCommand(): Command {
     .option('--bind-address <address>', 'IP address to listen on', '0.0.0.0')
     .option('--secure-port <port>', 'HTTPS port to listen on', parsePort, 6443)
     .option('--advertise-address <address>', 'IP address at which nodes and pods reach this server')
+    .option(
+      '--floating-address <address>',
+      "Virtual IP address of the API, held by one healthy server; must be unused and in the servers' subnet",
+    )
     .option('--service-cluster-ip-range <cidr>', 'Service CIDR, or one per IP family', '10.96.0.0/16')
     .option('--service-node-port-range <range>', 'Port range for NodePort Services', '30000-32767')
     .option('--cluster-cidr <cidr>', 'Pod CIDR, or one per IP family', '10.244.0.0/16')

@@ -21,6 +21,8 @@ export const forwardedFlags: Readonly<Record<Component, readonly string[]>> = {
     'vxlan-port',
     'cluster-domain',
     'tls-san',
+    'floating-address',
+    'secrets-encryption',
     'backup-interval',
     'backup-retention',
     'backup-dir',
@@ -44,7 +46,14 @@ export const forwardedFlags: Readonly<Record<Component, readonly string[]>> = {
 /** The sections of --help. Other flags come first, under "Options". */
 const helpGroups: Readonly<Record<string, readonly string[]>> = {
   'Images:': ['registry', 'registry-mirror', 'insecure-registry', 'registry-ca'],
-  'Control plane:': ['secure-port', 'tls-san', 'scheduler-config', 'server-flag'],
+  'Control plane:': [
+    'secure-port',
+    'tls-san',
+    'floating-address',
+    'secrets-encryption',
+    'scheduler-config',
+    'server-flag',
+  ],
   'Nodes:': [
     'node-name',
     'node-labels',

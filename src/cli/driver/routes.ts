@@ -23,6 +23,7 @@ const routes: Readonly<Record<string, Route>> = {
   image: 'node',
   node: 'node',
   token: 'node',
+  'secrets-encrypt': 'node',
   logs: 'volume',
   certs: 'volume',
   'explain denied': 'volume',

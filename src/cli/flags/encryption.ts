@@ -1,9 +1,16 @@
 import type { Command } from 'commander';
+import { booleanOption } from '../../component-base/cli/values.ts';
 
-/** kube-apiserver's flags for encryption at rest. */
+/** kube-apiserver's flags for encryption at rest, and Skiff's own. */
 export function addEncryptionFlags(command: Command): Command {
   return command
     .optionsGroup('Encryption at rest:')
+    .addOption(
+      booleanOption(
+        'secrets-encryption',
+        'Encrypt Secrets at rest with a key that Skiff generates; stays on for all servers',
+      ),
+    )
     .option(
       '--encryption-provider-config <file>',
       'EncryptionConfiguration file: resources to encrypt and their providers',

@@ -5,9 +5,9 @@ import type { JoinFlags } from '../../membership/ha/join-server.ts';
 import type { Flag } from '../../membership/join/shared-flags.ts';
 import { TOKEN_FILE_HELP, type TokenFlags, takeJoinToken } from './join-token.ts';
 
-/** Flags that describe one machine. A joining server inherits all others. */
+/** Flags that describe one machine, or whose effect is stored in the cluster. A joining server inherits all others. */
 const machineFlags =
-  /^(data-dir|(bind|advertise)-address|node-name|manifests-dir|registry-.*|log-.*|backup-.*|tls-(cert-file|private-key-file|sni-cert-key)|join|token(-file)?|ca-cert-hash)$/;
+  /^(data-dir|(bind|advertise)-address|node-name|secrets-encryption|manifests-dir|registry-.*|log-.*|backup-.*|tls-(cert-file|private-key-file|sni-cert-key)|join|token(-file)?|ca-cert-hash)$/;
 /** Names a file that the server writes. */
 const outputFlag = 'audit-log-path';
 

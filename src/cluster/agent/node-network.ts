@@ -10,7 +10,7 @@ import { SyncLoop } from '../../client/sync-loop.ts';
 import type { NodeDnsServer, NodeServices } from '../../component-base/addon.ts';
 import { NODE_DNS_PORT } from '../../component-base/service-addresses.ts';
 import { startMonitor } from '../../dataplane/monitor.ts';
-import { kernelNames } from '../../dataplane/names.ts';
+import { FLOATING_ADDRESS_METRIC, kernelNames } from '../../dataplane/names.ts';
 import { canRewritePackets, supportsNumgenKeys } from '../../dataplane/nft.ts';
 import { startBandwidthLimits } from '../../network/bandwidth.ts';
 import { watchClusterView } from '../../network/cluster-view.ts';
@@ -155,6 +155,8 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     : startBandwidthLimits({ ...common, pods, recorder: recorder.as('pod-network') });
   const loadBalancers = startLoadBalancerIPs({ ...common, device: names.device, sysctls: podNetwork.sysctls });
   const onKernelEvent = (line = names.device) => {
+    // Its lifetime is extended every second.
+    if (line.includes(` metric ${FLOATING_ADDRESS_METRIC} `)) return;
     podNetwork.observe(line);
     loops.routing.syncSoon();
     loadBalancers.observe(line);

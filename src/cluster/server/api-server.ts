@@ -4,7 +4,8 @@ import { createConnector } from '../../apiserver/http/connect/connector.ts';
 import type { Connector } from '../../apiserver/http/pipeline.ts';
 import { createHttpServer } from '../../apiserver/http/server.ts';
 import type { NodeConnector } from '../../component-base/node-connector.ts';
-import type { FindPodTunnel } from '../../component-base/node-tunnel.ts';
+import type { FindPodTunnel, NodeLiveness } from '../../component-base/node-tunnel.ts';
+import { SECRETS_ENCRYPTION_PATH, secretsEncryptionHandler } from '../../membership/secrets-encryption/api.ts';
 import { TunnelServer } from '../../tunnel/server.ts';
 import { isErrno } from '../../utils/errors/errno.ts';
 import type { ServerConfig } from './config.ts';
@@ -29,6 +30,7 @@ export interface ApiServer {
   readonly kubelets: NodeConnector;
   /** The port in use, which differs from --secure-port if that is 0. */
   readonly port: number;
+  readonly liveness: NodeLiveness;
   /** The address that a node's tunnel comes from. */
   tunnelOrigin(node: string): string | undefined;
 }
@@ -69,7 +71,7 @@ export async function startApiServer(inputs: Inputs, runtime: Runtime): Promise<
   runtime.manager.defer('listener', () => http.close());
   runtime.manager.add('tunnels', tunnels);
   identity.onTlsChange(() => http.reload(identity.tls()));
-  return { plane, kubelets, port, tunnelOrigin: (node) => tunnels.originOf(node) };
+  return { plane, kubelets, port, liveness: tunnels.liveness, tunnelOrigin: (node) => tunnels.originOf(node) };
 }
 
 async function startPlane(
@@ -139,6 +141,9 @@ function createListener(inputs: Inputs, runtime: Runtime, plane: ControlPlane, c
     registry,
     auditor,
     refusals,
-    handlers: tokenIssuerHandlers(plane.tokens, () => identity.advertise.current, flags.securePort),
+    handlers: {
+      ...tokenIssuerHandlers(plane.tokens, () => identity.advertise.current, flags.securePort),
+      [SECRETS_ENCRYPTION_PATH]: secretsEncryptionHandler(storage.secrets),
+    },
   });
 }

@@ -15,6 +15,7 @@ import { readServingFlags, type ServingFlags } from '../../apiserver/http/servin
 import { parseClusterDomain } from '../../component-base/cluster-domain.ts';
 import { type FeatureFlags, readFeatureFlags, warnOfUnsupportedGates } from '../../component-base/features.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
+import { readFloatingAddress } from '../../membership/floating-address/flag.ts';
 import type { Flag } from '../../membership/join/shared-flags.ts';
 import {
   readSchedulerConfiguration,
@@ -42,6 +43,8 @@ export interface ServerOptions
   readonly bindAddress: string;
   readonly securePort: number;
   readonly advertiseAddress?: string;
+  /** A virtual IP address that one server holds. */
+  readonly floatingAddress?: string;
   readonly serviceClusterIpRange: string;
   readonly serviceNodePortRange: string;
   readonly clusterCidr: string;
@@ -89,16 +92,19 @@ export function readServerConfig(flags: ServerOptions, log: Logger) {
     throw new ConfigurationError(
       `--disable: ${unknownAddon(unknown, addons)}. The flag also takes ${networkComponents.join(', ')}`,
     );
+  // In an IPv6 cluster pods reach the server over IPv6. As in kube-apiserver, 0.0.0.0 then means both families.
+  const listenAddress = isIPv6 && flags.bindAddress === '0.0.0.0' ? '::' : flags.bindAddress;
+  const loadBalancerAddresses =
+    loadBalancerIpRange === undefined
+      ? undefined
+      : readLoadBalancerAddresses(loadBalancerIpRange, [serviceClusterIpRange, clusterCidr]);
   return {
     flags,
     clusterDomain: parseClusterDomain(flags.clusterDomain),
     paths: clusterPaths(flags.dataDir),
-    // In an IPv6 cluster pods reach the server over IPv6. As in kube-apiserver, 0.0.0.0 then means both families.
-    listenAddress: isIPv6 && flags.bindAddress === '0.0.0.0' ? '::' : flags.bindAddress,
-    loadBalancerAddresses:
-      loadBalancerIpRange === undefined
-        ? undefined
-        : readLoadBalancerAddresses(loadBalancerIpRange, [serviceClusterIpRange, clusterCidr]),
+    listenAddress,
+    loadBalancerAddresses,
+    floatingAddress: readFloatingAddress(flags, listenAddress, loadBalancerAddresses),
     networkSettings: parseNetworkSettings({
       disable: flags.disable?.join(),
       'pod-routing': flags.podRouting,

@@ -25,7 +25,7 @@ export interface ServerIdentity {
 }
 
 export function startIdentity(
-  { flags, paths, serving, clusterDomain }: ServerConfig,
+  { flags, paths, serving, clusterDomain, floatingAddress }: ServerConfig,
   runtime: Runtime,
 ): ServerIdentity {
   const { manager, clock, log } = runtime;
@@ -42,6 +42,7 @@ export function startIdentity(
     ips: [
       kubernetesServiceIP(flags.serviceClusterIpRange),
       advertise.current,
+      ...(floatingAddress ? [floatingAddress] : []),
       ...flags.tlsSan.filter((san) => isIP(san)),
     ],
     ...(flags.nodeName && { node: { name: flags.nodeName, ips: [advertise.current] } }),

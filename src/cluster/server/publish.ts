@@ -16,7 +16,7 @@ export const listenerOf = ({ bindAddress, tlsCertFile }: ServerOptions, port: nu
 
 /** Keeps the data directory's kubeconfigs and the cluster-info ConfigMap in step with the server's address and CA. */
 export function publishAccess(
-  { flags, paths }: ServerConfig,
+  { flags, paths, floatingAddress }: ServerConfig,
   { keeper, advertise, rootCA }: ServerIdentity,
   { plane, port }: ApiServer,
   log: Logger,
@@ -26,7 +26,7 @@ export function publishAccess(
   const updateClusterInfo = () =>
     void refreshClusterInfo(
       plane.client('kube-apiserver'),
-      serverUrl({ address: advertise.current, port }),
+      serverUrl({ address: floatingAddress ?? advertise.current, port }),
       rootCA(),
     ).catch((error: unknown) => log.error({ err: error }, 'failed to update the cluster-info ConfigMap'));
   writeKubeconfigs();

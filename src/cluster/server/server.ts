@@ -20,12 +20,14 @@ import { localAddresses } from '../../utils/net/local-addresses.ts';
 import { type ApiServer, startApiServer } from './api-server.ts';
 import { type ComponentConfig, startComponents } from './components.ts';
 import { readServerConfig, type ServerConfig, type ServerOptions } from './config.ts';
+import { startFloatingAddress } from './floating-address.ts';
 import { ServerHealth } from './health.ts';
 import { type ServerIdentity, startIdentity } from './identity.ts';
 import { ensureKubernetesService } from './kubernetes-service.ts';
 import { listenerOf, publishAccess } from './publish.ts';
 import { reservedPorts } from './reserved-ports.ts';
 import type { Runtime } from './runtime.ts';
+import { startSecretsEncryption } from './secrets-encryption.ts';
 import { type Storage, startStorage } from './storage.ts';
 
 export interface RunningServer {
@@ -72,6 +74,7 @@ async function startOnce(config: ServerConfig, runtime: Runtime, ownsProcess: bo
   const membership = storage.shared
     ? await Membership.admit({ ...storage, keeper: identity.keeper, paths, flags, serviceAccounts, own, clock, log })
     : undefined;
+  await startSecretsEncryption(storage.secrets, identity, { membership, port }, runtime);
   const health = new ServerHealth(manager);
   const api = await startApiServer({ config, storage, identity, health }, runtime);
   port = api.port;
@@ -100,11 +103,13 @@ async function startOnce(config: ServerConfig, runtime: Runtime, ownsProcess: bo
   health.serviceCreated = true;
   const components = componentConfig(config, storage, identity, api, membership);
   if (ownsProcess) manager.add('crash-guard', startCrashGuard({ paths, client, clock, log }));
-  await startComponents(manager, { ...runtime, ...components, kubernetesService });
+  const { informers } = await startComponents(manager, { ...runtime, ...components, kubernetesService });
   manager.defer('shutdown-delay', async () => {
     health.stopping = true;
     if (shutdownDelayMs > 0) await clock.sleep(shutdownDelayMs);
   });
+  // Last, so that a stopping server gives up the address first.
+  await startFloatingAddress(config, identity, api, { ...runtime, informers });
   log.info({ port, ms: Math.round(performance.now() - started) }, 'ready');
   return { url: `https://127.0.0.1:${port}`, invalidated: storage.invalidated, stop: () => manager.stop() };
 }
@@ -129,7 +134,7 @@ function componentConfig(
   }: ServerConfig,
   { store, shared }: Storage,
   { keeper, names, rootCA, advertise }: ServerIdentity,
-  { plane, kubelets, port, tunnelOrigin }: ApiServer,
+  { plane, kubelets, port, tunnelOrigin, liveness }: ApiServer,
   membership: Membership | undefined,
 ): Omit<ComponentConfig, keyof Runtime> {
   const { serviceClusterIpRange, disable: disabled = [] } = flags;
@@ -158,7 +163,7 @@ function componentConfig(
         ],
       },
     },
-    scheduler: flags.disableScheduler ? undefined : { configuration: scheduling },
+    scheduler: flags.disableScheduler ? undefined : { configuration: scheduling, ...(shared && { liveness }) },
     addons: {
       available: addons,
       disabled,

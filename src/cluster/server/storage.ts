@@ -2,21 +2,28 @@ import type { Encryption } from '../../apiserver/encryption/encryption.ts';
 import type { EncryptionFlags } from '../../apiserver/encryption/flags.ts';
 import { checkStoredObjects } from '../../apiserver/kube-storage/check.ts';
 import { requireClusterPki } from '../../membership/ha/shared-authority.ts';
+import type { SecretsEncryption } from '../../membership/secrets-encryption/manager.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { makeDirectorySync } from '../../utils/fs/make-directory.ts';
 import type { ServerConfig } from './config.ts';
 import { type OpenedStore, openStore } from './open-store.ts';
 import type { Runtime } from './runtime.ts';
+import { withSecretsEncryption } from './secrets-encryption.ts';
 
 export interface Storage extends OpenedStore {
+  /** From --encryption-provider-config. */
   readonly encryption: Encryption | undefined;
+  readonly secrets: SecretsEncryption;
 }
 
 /** Opens the store and checks, before the first write, that this server can read it. */
-export async function startStorage({ flags, paths }: ServerConfig, runtime: Runtime): Promise<Storage> {
+export async function startStorage(config: ServerConfig, runtime: Runtime): Promise<Storage> {
+  const { flags, paths } = config;
   const { manager, clock, log } = runtime;
   makeDirectorySync(paths.dataDir, 0o700);
-  const opened = await openStore(flags, paths, { clock, log: log.child({ component: 'store' }) });
+  const opened = await withSecretsEncryption(config, runtime, () =>
+    openStore(flags, paths, { clock, log: log.child({ component: 'store' }) }),
+  );
   manager.defer('store', () => opened.close());
   const encryption = await loadEncryption(flags, runtime);
   manager.defer('encryption', () => encryption?.close());

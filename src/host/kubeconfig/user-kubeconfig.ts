@@ -3,6 +3,7 @@ import { homedir, userInfo } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
 import { readIfPresent, removeIfEmpty, resolveSymlinks, unlessErrno } from '../../data-dir/files.ts';
+import { readFloatingServer } from '../../data-dir/floating-server.ts';
 import { missingPaths } from '../../data-dir/ownership.ts';
 import { type KubeconfigRecord, type OwnershipRecord, writeOwnership } from '../../data-dir/ownership-record.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
@@ -67,9 +68,15 @@ function edit(file: string, change: (text: string) => string): void {
   });
 }
 
+/** The administrator's credentials, with the floating address if the cluster has one. */
+function userConfig(paths: ClusterPaths) {
+  const config = loadKubeconfig(paths.adminKubeconfig);
+  return { ...config, server: readFloatingServer(paths) ?? config.server };
+}
+
 function isUpToDate(file: string, context: string, paths: ClusterPaths): boolean {
   try {
-    return deepEqual(loadKubeconfig(file, context), loadKubeconfig(paths.adminKubeconfig));
+    return deepEqual(loadKubeconfig(file, context), userConfig(paths));
   } catch {
     return false;
   }
@@ -85,7 +92,7 @@ export function addUserContext(
   options: { readonly keepCurrent: boolean; readonly env: NodeJS.ProcessEnv },
 ): { readonly context: string; readonly files: readonly string[] } {
   const files = userKubeconfigFiles(options.env);
-  const { server, ca = '', cert = '', key = '', serverName } = loadKubeconfig(paths.adminKubeconfig);
+  const { server, ca = '', cert = '', key = '', serverName } = userConfig(paths);
   const texts = [...files, ...listedFiles(options.env)].map(textOf);
   const preferred =
     ownership.kubeconfigs.find(({ file }) => files.includes(file))?.context ??

@@ -3,6 +3,7 @@ import { type Secret, secrets } from '../../api/core/v1.gen.ts';
 import type { OwnerReference } from '../../api/meta/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
 import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
+import { readFloatingServer } from '../../data-dir/floating-server.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
 import { connect } from '../../pki/connect.ts';
@@ -47,7 +48,7 @@ export async function createToken(
   options: TokenOptions,
 ): Promise<{ readonly token: string; readonly command: string }> {
   return withAdmin(dataDir, async (client, certificateAuthority) => {
-    const server = await advertisedServer(client);
+    const server = readFloatingServer(clusterPaths(dataDir)) ?? (await advertisedServer(client));
     await ensureTokenBootstrapping(client, server, certificateAuthority);
     const { token } = await createBootstrapToken(client, joinGroup, options);
     const hash = publicKeyPin(certificateAuthority);

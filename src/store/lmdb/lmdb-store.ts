@@ -235,6 +235,11 @@ export class LmdbStore implements Store {
     await done;
   }
 
+  /** Resolves when no commit or compaction is in progress. */
+  async idle(): Promise<void> {
+    while (this.#running) await this.#idle;
+  }
+
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;

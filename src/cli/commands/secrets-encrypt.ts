@@ -1,0 +1,59 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Command, Option } from 'commander';
+import { defaultDataDir } from '../../data-dir/paths.ts';
+import type { Action } from '../../membership/secrets-encryption/api.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
+import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
+
+const POLL_MS = 200;
+const dataDir = ['--data-dir <dir>', 'Data directory', defaultDataDir] as const;
+
+export function secretsEncryptCommand(): Command {
+  const command = new Command('secrets-encrypt')
+    .description('Inspect and rotate the key that encrypts Secrets at rest')
+    .addHelpText('after', '\nTo turn encryption on, start a server with --secrets-encryption.');
+  command
+    .command('status')
+    .description('Show whether Secrets are encrypted, and with which key')
+    .addOption(new Option('-o, --output <format>', 'Output format').choices(['text', 'json']).default('text'))
+    .option(...dataDir)
+    .action(async (options: { readonly dataDir: string; readonly output: string }) => {
+      const { describeStatus, requestStatus } = await import('../../membership/secrets-encryption/api.ts');
+      const status = await requestStatus(await requireAdminKubeconfig(options.dataDir));
+      if (options.output === 'json') return console.log(JSON.stringify(status, null, 2));
+      console.log(`Secrets encryption: ${describeStatus(status)}.`);
+      if (status.error) console.log(`The last attempt failed: ${status.error}`);
+    });
+  command
+    .command('rotate-keys')
+    .alias('rotate')
+    .description('Change to a new key on all servers, and re-encrypt all Secrets; needs no restart')
+    .option(...dataDir)
+    .action((options: { readonly dataDir: string }) => change(options.dataDir, 'rotate'));
+  command
+    .command('disable')
+    .description('Decrypt all Secrets, and store new ones in clear text')
+    .option(...dataDir)
+    .action(async (options: { readonly dataDir: string }) => {
+      await change(options.dataDir, 'disable');
+      console.log(
+        'A server that starts with --secrets-encryption turns it on again. To remove the stored flag: skiff down; skiff up --secrets-encryption=false',
+      );
+    });
+  return command;
+}
+
+/** Starts a change and waits until all Secrets are rewritten. */
+async function change(dir: string, action: Action): Promise<void> {
+  const { describeStatus, requestStatus } = await import('../../membership/secrets-encryption/api.ts');
+  const kubeconfig = await requireAdminKubeconfig(dir);
+  let status = await requestStatus(kubeconfig, action);
+  const unfinished = (cause: string) =>
+    new Error(`${cause}. The servers keep rewriting Secrets; follow that with "skiff secrets-encrypt status".`);
+  while (status.reencrypting) {
+    await sleep(POLL_MS);
+    status = await requestStatus(kubeconfig).catch((error: unknown) => Promise.reject(unfinished(messageOf(error))));
+    if (status.error) throw unfinished(status.error);
+  }
+  console.log(`Secrets encryption: ${describeStatus(status)}.`);
+}

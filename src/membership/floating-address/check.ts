@@ -1,0 +1,40 @@
+import { leases } from '../../api/coordination/v1.gen.ts';
+import type { Client } from '../../client/client.ts';
+import { createHttpClient } from '../../client/http/http-client.ts';
+import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
+import { readFloatingServer } from '../../data-dir/floating-server.ts';
+import { commandFor } from '../../data-dir/invocation.ts';
+import type { ClusterPaths } from '../../data-dir/paths.ts';
+import { realClock } from '../../utils/async/clock.ts';
+import { untilAborted } from '../../utils/async/until-aborted.ts';
+import type { CheckResult } from '../../utils/check-result.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
+import { floatingLeaseName } from './flag.ts';
+
+const TIMEOUT_MS = 5_000;
+
+/** For `skiff status`: whether a server of this cluster answers at the floating address. */
+export async function checkFloatingAddress(local: Client, paths: ClusterPaths): Promise<CheckResult[]> {
+  const server = readFloatingServer(paths);
+  if (!server) return [];
+  const name = 'floating address';
+  const address = new URL(server).hostname.replace(/^\[|\]$/g, '');
+  const holder = await local
+    .resource(leases)
+    .get('kube-system', floatingLeaseName(address))
+    .then(
+      ({ spec }) => spec.holderIdentity,
+      () => undefined,
+    );
+  const config = { ...loadKubeconfig(paths.adminKubeconfig), server };
+  const client = createHttpClient({ config, userAgent: 'skiff', clock: realClock });
+  try {
+    await untilAborted(client.raw('/readyz'), AbortSignal.timeout(TIMEOUT_MS));
+    return [{ name, healthy: true, message: `${server}, held by ${holder ?? 'a server'}` }];
+  } catch (error) {
+    const remedy = `Check that no other host uses ${address}, and that the servers are in its subnet. The log of ${holder ? `the server ${holder}` : 'each server'} has the cause: ${commandFor(paths, 'logs server')}`;
+    return [{ name, healthy: false, message: `${server} is not ready: ${messageOf(error)}`, remedy }];
+  } finally {
+    await client.close();
+  }
+}

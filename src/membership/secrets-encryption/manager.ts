@@ -1,0 +1,233 @@
+import { errors } from '../../api/machinery/errors.ts';
+import type { EncryptionFlags } from '../../apiserver/encryption/flags.ts';
+import { CompactedError, prefixEnd, type Store } from '../../store/store.ts';
+import type { Clock } from '../../utils/async/clock.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
+import type { Logger } from '../../utils/log.ts';
+import { KeyMaterial } from './key-material.ts';
+import { disabled, finished, keysInUse, MAX_KEYS_IN_USE, STATE_KEY, withNewKey } from './key-state.ts';
+import { findForeignSecret, reencrypt } from './reencrypt.ts';
+import { Keyring, SECRETS, SecretsStore } from './secrets-store.ts';
+
+/** A key for each server on etcd that follows the key state. Earlier releases write none. */
+const FOLLOWERS = '/skiff/secrets-encryption-servers/';
+const RETRY_MS = 5_000;
+/** The other servers' watches get this long to pass the revision that is compacted. */
+const COMPACTION_DELAY_MS = 1_000;
+const NAMESPACES = '/registry/namespaces/';
+
+export interface SecretsEncryptionOptions {
+  readonly store: Store;
+  /** Other servers may use the store. */
+  readonly shared: boolean;
+  readonly flags: EncryptionFlags;
+  readonly pkiDir: string;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** The URLs of this server and of all running ones. */
+export interface Servers {
+  readonly own: string;
+  readonly all: readonly string[];
+}
+
+export interface SecretsEncryptionStatus {
+  /** "external": --encryption-provider-config is in charge. */
+  readonly mode: 'enabled' | 'disabled' | 'external';
+  readonly activeKey?: string;
+  readonly keyCreatedAt?: string;
+  /** Secrets are being rewritten. */
+  readonly reencrypting: boolean;
+  /** Why the last attempt to rewrite them failed on this server. */
+  readonly error?: string;
+}
+
+/** Encrypts Secrets with a key that Skiff generates, and changes that key. */
+export class SecretsEncryption {
+  /** The view that the API server uses. */
+  readonly store: Store;
+  readonly #options: SecretsEncryptionOptions;
+  readonly #material: KeyMaterial;
+  readonly #keyring: Keyring;
+  readonly #stopped = new AbortController();
+  #wake = new AbortController();
+  #running: Promise<void> | undefined;
+  #followerKey: string | undefined;
+  #error: string | undefined;
+
+  private constructor(options: SecretsEncryptionOptions, material: KeyMaterial, keyring: Keyring) {
+    this.#options = options;
+    this.#material = material;
+    this.#keyring = keyring;
+    const { store, shared, flags, log } = options;
+    // On etcd another server may turn encryption on at any time.
+    const mayEncrypt = shared || flags.secretsEncryption || keyring.current.revision > 0;
+    this.store = mayEncrypt && !this.#isExternal ? new SecretsStore(store, keyring, log) : store;
+  }
+
+  /** Writes nothing to the store. Throws a ConfigurationError if the flags contradict its state, or a key is lost. */
+  static async open(options: SecretsEncryptionOptions): Promise<SecretsEncryption> {
+    const { store, flags, pkiDir, log } = options;
+    const material = new KeyMaterial(pkiDir);
+    const keyring = new Keyring(store, material, log);
+    const { state } = await keyring.refresh();
+    const turnOff = 'start without it and run "skiff secrets-encrypt disable"';
+    if (flags.encryptionProviderConfig !== undefined && keysInUse(state).length > 0) {
+      throw new ConfigurationError(
+        `--encryption-provider-config cannot be used: this cluster's Secrets are encrypted with Skiff's own key. To change to your own keys, first ${turnOff}.`,
+      );
+    }
+    if (flags.secretsEncryption === false && state.active) {
+      throw new ConfigurationError(
+        `--secrets-encryption=false does not decrypt this cluster's Secrets. To do that, ${turnOff}.`,
+      );
+    }
+    return new SecretsEncryption(options, material, keyring);
+  }
+
+  /**
+   * For the embedded store, before it serves: encrypts the Secrets of an existing cluster. Returns whether its file
+   * still has clear text, which the caller must purge before `start`.
+   */
+  async encryptExisting(): Promise<boolean> {
+    if (this.#mustEnable && (await this.#hasObjects())) await this.#enable();
+    const version = this.#keyring.current;
+    if (!version.state.clearText) return false;
+    await reencrypt(this.#options.store, version);
+    return true;
+  }
+
+  /** Turns encryption on if the flag asks for it, and completes changes. Call it once this server's keys are admitted. */
+  async start(servers?: Servers): Promise<void> {
+    const { store } = this.#options;
+    if (this.store === store) return;
+    if (servers) {
+      this.#followerKey = FOLLOWERS + servers.own;
+      await store.txn([{ type: 'put', key: this.#followerKey, value: Buffer.from('v1') }]);
+    }
+    await this.#keyring.refresh();
+    if (this.#mustEnable) await this.#enable(servers?.all);
+    await this.reseal();
+    const watch = store.watch(STATE_KEY, `${STATE_KEY}\0`, 0, { changes: () => this.#wake.abort() });
+    this.#running = this.#run().finally(() => watch.stop());
+  }
+
+  /** Call it after the front proxy CA has changed. */
+  async reseal(): Promise<void> {
+    await this.#keyring.update((state) => this.#material.resealed(state));
+  }
+
+  async status(): Promise<SecretsEncryptionStatus> {
+    if (this.#isExternal) return { mode: 'external', reencrypting: false };
+    const { active, keys, reencrypting = false } = (await this.#keyring.refresh()).state;
+    return {
+      mode: active ? 'enabled' : 'disabled',
+      ...(active && { activeKey: active, keyCreatedAt: keys?.[0]?.createdAt }),
+      reencrypting,
+      ...(reencrypting && { error: this.#error }),
+    };
+  }
+
+  /** Makes a new key the active one. Secrets are rewritten in the background. */
+  async rotate(): Promise<void> {
+    this.#refuseIfExternal();
+    await this.#keyring.update((state) => {
+      if (!state.active)
+        throw errors.badRequest('Secrets are not encrypted: start a server with --secrets-encryption first');
+      if (keysInUse(state).length >= MAX_KEYS_IN_USE)
+        throw errors.badRequest('earlier rotations have not finished: see "skiff secrets-encrypt status"');
+      return withNewKey(state, this.#material.generate(this.#options.clock.now()));
+    });
+  }
+
+  async disable(): Promise<void> {
+    this.#refuseIfExternal();
+    await this.#keyring.update((state) => (state.active ? disabled(state) : undefined));
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped.abort();
+    this.#wake.abort();
+    await this.#running;
+    if (!this.#followerKey) return;
+    await this.#options.store.txn([{ type: 'delete', key: this.#followerKey }]).catch(() => undefined);
+  }
+
+  get #isExternal(): boolean {
+    return this.#options.flags.encryptionProviderConfig !== undefined;
+  }
+
+  get #mustEnable(): boolean {
+    return this.#options.flags.secretsEncryption === true && !this.#keyring.current.state.active;
+  }
+
+  #refuseIfExternal(): void {
+    if (!this.#isExternal) return;
+    throw errors.badRequest('this cluster uses --encryption-provider-config: change the keys in that file');
+  }
+
+  async #hasObjects(): Promise<boolean> {
+    return (await this.#options.store.range(NAMESPACES, prefixEnd(NAMESPACES), { countOnly: true })).count > 0;
+  }
+
+  async #enable(servers: readonly string[] = []): Promise<void> {
+    const { store, clock, log } = this.#options;
+    for (const server of servers) {
+      if (await store.get(FOLLOWERS + server)) continue;
+      throw new ConfigurationError(
+        `--secrets-encryption: the server ${server} could not read encrypted Secrets. Restart it with this version of Skiff and without --encryption-provider-config, or stop it.`,
+      );
+    }
+    const foreign = await findForeignSecret(store, this.#keyring.current.names);
+    // Another server may have turned it on during the search.
+    if (foreign && !(await this.#keyring.refresh()).state.active) {
+      throw new ConfigurationError(
+        `--secrets-encryption: the Secret ${foreign.slice(SECRETS.length)} is encrypted with a key of an --encryption-provider-config. ` +
+          'Start with that file instead, with "identity" as its first provider, and decrypt all Secrets: kubectl get secrets -A -o json | kubectl replace -f -',
+      );
+    }
+    const clearText = await this.#hasObjects();
+    await this.#keyring.update((state) =>
+      state.active ? undefined : { ...withNewKey(state, this.#material.generate(clock.now())), clearText },
+    );
+    log.info({ key: this.#keyring.current.state.active }, 'Secrets encryption is enabled');
+    if (clearText) log.warn('backups taken before Secrets encryption was enabled contain Secrets in clear text');
+  }
+
+  async #run(): Promise<void> {
+    const { clock, log } = this.#options;
+    while (!this.#stopped.signal.aborted) {
+      this.#wake = new AbortController();
+      const { signal } = this.#wake;
+      try {
+        await this.#complete();
+        this.#error = undefined;
+        if (!signal.aborted) await new Promise((resolve) => signal.addEventListener('abort', resolve));
+      } catch (error) {
+        this.#error = messageOf(error);
+        log.warn({ err: error }, 'failed to re-encrypt Secrets; retrying');
+        await clock.sleep(RETRY_MS, signal);
+      }
+    }
+  }
+
+  /** Every server does this, so that the change completes whichever of them fails. */
+  async #complete(): Promise<void> {
+    const { store, shared, clock, log } = this.#options;
+    const { signal } = this.#stopped;
+    const version = await this.#keyring.refresh();
+    const { state } = version;
+    if (!state.reencrypting || !(await reencrypt(store, version, signal))) return;
+    if (state.clearText && shared) {
+      const revision = await store.revision();
+      await clock.sleep(COMPACTION_DELAY_MS, signal);
+      if (signal.aborted) return;
+      await store.compact(revision).catch((error: unknown) => {
+        if (!(error instanceof CompactedError)) throw error;
+      });
+    }
+    if (await this.#keyring.write(version, finished(state))) log.info({ key: state.active }, 'rewrote all Secrets');
+  }
+}
