@@ -33,7 +33,7 @@ export async function listAddons(client: Client, addons: readonly Addon[], clock
     statuses = await readStatuses(client);
   }
   if (statuses.size === 0) {
-    throw new Error('the server reports no add-ons. If it is of an older release, run "skiff down" and "skiff up".');
+    throw new Error('the server reports no add-ons. If it is of an older release, run "skiff up".');
   }
   return [...statuses]
     .map(([name, { enabled, problem }]) => {

@@ -23,6 +23,12 @@ test('the next start with the same use loads the cache', () => {
   expect(compile('agent').save).toBeDefined();
 });
 
+test('a copy of the program uses the same cache', () => {
+  const { program, directory } = saved();
+  writeFileSync(`${program}.copy`, readFileSync(program));
+  expect(compileCached(`${program}.copy`, directory, 'server').script.cachedDataRejected).toBe(false);
+});
+
 test('a changed program of the same length does not use the old cache', () => {
   const { compile, program } = saved();
   writeFileSync(program, '(() => 2)()');

@@ -5,7 +5,7 @@ import { crc32 } from 'node:zlib';
 import { makeDirectorySync } from '../utils/fs/make-directory.ts';
 
 const CHECKSUM_BYTES = 4;
-/** Each install path and Node version adds files of a few megabytes. */
+/** Each build and Node version adds files of a few megabytes. */
 const MAX_FILES = 32;
 
 export interface CachedScript {
@@ -20,12 +20,14 @@ export interface CachedScript {
  * unreadable, untrusted or unwritable cache only costs time.
  */
 export function compileCached(filename: string, directory: string, use: string): CachedScript {
-  const { mtimeMs, ctimeMs, size } = statSync(filename);
-  const source = readFileSync(filename, 'utf8');
+  const bytes = readFileSync(filename);
+  const source = bytes.toString();
   if (!isPrivate(directory)) return { script: new Script(source, { filename }), save: undefined };
-  const file = join(directory, `${use}-${crc32([filename, process.version, ...process.execArgv].join()).toString(16)}`);
+  // By content, because each data directory has its own copy of the program.
+  const key = crc32([process.version, ...process.execArgv].join(), crc32(bytes));
+  const file = join(directory, `${use}-${key.toString(16)}`);
   // V8 checks only the source's length, and would run a corrupt cache.
-  const checksum = (code: Buffer) => crc32(code, crc32(`${mtimeMs} ${ctimeMs} ${size}`));
+  const checksum = (code: Buffer) => crc32(code, key);
   const cachedData = read(file, checksum);
   const script = new Script(source, { filename, cachedData });
   const isCached = cachedData && !script.cachedDataRejected;

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { delimiter, dirname, join, relative } from 'node:path';
 import { namedDataDirs } from './cluster-name.ts';
 import { driverHost } from './driver-host.ts';
-import { resolveSymlinks } from './files.ts';
+import { readIfPresent, resolveSymlinks } from './files.ts';
 import { type ClusterPaths, defaultDataDir } from './paths.ts';
 
 export const shellQuote = (word: string): string =>
@@ -15,9 +15,18 @@ export interface Invocation {
   readonly env: NodeJS.ProcessEnv;
 }
 
+/** In a copy of a build, the file that names the script it was copied from. */
+export const INSTALLED_AT = 'installed-at';
+
+/** A server or agent that runs from a copy names the installed command in its messages. */
+function installedScript([, script = '', command]: readonly string[]): string {
+  const isComponent = command === 'server' || command === 'agent';
+  return (isComponent && readIfPresent(join(dirname(script), '..', INSTALLED_AT))) || script;
+}
+
 const currentInvocation = (): Invocation => ({
   node: process.execPath,
-  script: process.argv[1] ?? '',
+  script: installedScript(process.argv),
   cwd: process.env.INIT_CWD ?? process.cwd(),
   env: process.env,
 });

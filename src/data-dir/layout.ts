@@ -37,10 +37,14 @@ const addonLogs = addons.flatMap(({ name, node }) =>
   node?.log ? file(new RegExp(`${name}\\.log(\\.[12])?`), 'agent') : [],
 );
 
+/** A copy of a build: version, commit and checksum. */
+export const BUILD_DIR = /\d+\.\d+\.\d+-[\w.-]+-[0-9a-f]{8}(\.new)?/;
+
 /** Everything Skiff creates in a data directory. `skiff reset` deletes nothing else: add new files here. */
 const coreLayout: readonly LayoutEntry[] = [
   file(/skiff-(ownership|server|agent)\.json/),
   file('cluster.json', 'up'),
+  directory('builds', 'up', file('selected.json', 'up'), tree(BUILD_DIR)),
   // worker-dirs.ts decides which of its children are Skiff's.
   directory('nodes', undefined),
   file(/(store|shared-flags|manifests-report)\.json/, 'server'),

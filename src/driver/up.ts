@@ -80,7 +80,7 @@ export async function up(
   for (const problem of (await forwarderStatus(dataDir))?.problems ?? []) progress.say(`Warning: ${problem}`);
   if (!started && container?.image.name !== nodeImageName(cluster.record))
     progress.say(
-      `Warning: another build of Skiff is running. To run this one: ${commandFor(paths, 'down')} && ${commandFor(paths, 'up')}`,
+      `Warning: another build of Skiff is running. To run this one, which replaces the container and restarts the pods: ${commandFor(paths, 'down')} && ${commandFor(paths, 'up')}`,
     );
   for (const paragraph of nextSteps(paths, isFresh)) progress.say(`\n${paragraph}`);
   return 0;

@@ -48,11 +48,7 @@ export async function installService(options: UpOptions): Promise<void> {
       if (uninitialized) progress.say(`Before that, create the cluster: ${commandFor(paths, 'up')}`);
       return;
     }
-    for (const node of workers)
-      if ((await componentState(node.paths, 'agent')).mode !== 'systemd') await stopComponent(node.paths, 'agent');
-    for (const component of installed.toReversed())
-      if ((await componentState(paths, component)).mode !== 'systemd') await stopComponent(paths, component);
-    await startInstallation(installation, progress);
+    await startInstallation(installation, progress, { moveToSystemd: true });
   });
 }
 

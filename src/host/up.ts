@@ -26,21 +26,33 @@ import { workersOf } from './nodes/topology.ts';
 import { StartError, waitUntilReady } from './readiness.ts';
 import { type Prepared, type UpOptions, withPrepared } from './setup/prepare.ts';
 import { StartDeadline } from './start-deadline.ts';
+import type { UpgradeFlags } from './upgrade/flags.ts';
+import { startOwnBuild } from './upgrade/upgrade.ts';
 import { type StartedWorker, startWorkers, waitForWorkers } from './workers.ts';
 
 /** For Service rules and DNS endpoints to appear after the node is Ready. */
 const DATA_PATH_TIMEOUT_SECONDS = 15;
 
-/** Starts the stopped components and waits until they are ready. Idempotent; concurrent calls are serialized. */
+/** Starts the stopped components, restarts those of another build, and waits until they are ready. Idempotent; concurrent calls are serialized. */
 export const up = (options: UpOptions): Promise<void> =>
-  withPrepared(options, (prepared) => startInstallation(prepared, options.progress));
+  withPrepared(options, (prepared) => startInstallation(prepared, options.progress, options.upgrade));
 
-export async function startInstallation(installation: Prepared, progress: Progress): Promise<void> {
+export async function startInstallation(
+  installation: Prepared,
+  progress: Progress,
+  upgrade: UpgradeFlags = {},
+): Promise<void> {
   const { paths, settings, components } = installation;
   // On a full disk the node never becomes ready, and cannot log why.
   for (const disk of await checkDisks(paths))
     if (!disk.healthy) progress.say(`Warning: ${disk.message}. ${disk.remedy}`);
-  const started = await startComponents(installation, progress);
+  const { started, restarted } = await startOwnBuild(installation, {
+    ...upgrade,
+    progress,
+    start: (some, shown) => startComponents({ ...installation, components: some }, shown),
+    dataPathFailure: () => dataPathFailure(paths),
+    waitForDataPath: () => waitForDataPath(paths),
+  });
   // The container driver sets up kubectl on the user's machine.
   const isForUser = !driverHost();
   const access =
@@ -52,7 +64,7 @@ export async function startInstallation(installation: Prepared, progress: Progre
   if (failure) progress.say(`Warning: ${failure}`);
   const subject = settings ? 'cluster' : components.includes('server') ? 'control plane' : 'node';
   progress.say(
-    `The ${subject} ${started ? 'is ready' : 'runs already, nothing was changed'}${access ? `: ${access}` : ''}.`,
+    `The ${subject} ${started || restarted ? 'is ready' : 'runs already, nothing was changed'}${access ? `: ${access}` : ''}.`,
   );
   await warnOfOtherBuild(installation, progress);
   if (await hasExternalPodNetwork(paths.cniStateDir)) {
@@ -124,7 +136,8 @@ async function warnOfOtherBuild(installation: Prepared, progress: Progress): Pro
   const check = await withClient(kubeconfig, (client) => checkBuild(client, installation)).catch((error: unknown) => {
     progress.say(`Warning: cannot tell which build is running: ${messageOf(error)}`);
   });
-  if (check?.healthy && check.warning) progress.say(`Warning: ${check.message}. ${check.warning}`);
+  const remedy = check && (check.healthy ? check.warning : check.remedy);
+  if (remedy) progress.say(`Warning: ${check.message}. ${remedy}`);
 }
 
 /** Leaves no crash loop behind, and no stored flag that would make the next start fail too. */

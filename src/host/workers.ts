@@ -11,6 +11,7 @@ import { markWorkerDir, workerDirNames, workersDir } from '../data-dir/worker-di
 import { ensureNodeAccess } from '../membership/join/cluster-info.ts';
 import { withClient } from '../pki/connect.ts';
 import { serverUrl } from '../pki/server-url.ts';
+import { selectedScript } from '../supervisor/builds.ts';
 import type { Installation } from '../supervisor/installation.ts';
 import type { Launch } from '../supervisor/launch-record.ts';
 import { componentState, startComponent, stopComponent } from '../supervisor/supervision.ts';
@@ -32,6 +33,7 @@ export function workerLaunch(cluster: ClusterPaths, settings: ClusterSettings, n
     // A worker has its own network namespace, so it can use the standard ports.
     args: componentArgs({ ...settings, ordinal: 0, nodeName: node.name, nodeIp: node.addresses.join() }, 'agent'),
     cwd: '/',
+    script: selectedScript(cluster.dataDir),
     worker: {
       nsenterArgs: nsenterArgs(node),
       provisionArgs: ['node', 'provision', node.name, '--data-dir', cluster.dataDir],

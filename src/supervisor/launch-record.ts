@@ -1,9 +1,13 @@
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { readStateFile, resolveSymlinks, stateFileText } from '../data-dir/files.ts';
+import { UNRECORDED_BUILD } from '../api/contracts/version-skew.ts';
+import { type Fields, readStateFile, stateFileText } from '../data-dir/files.ts';
 import type { Component } from '../data-dir/layout.ts';
+import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { replaceFile } from '../utils/fs/replace-file.ts';
 import { findProgram } from '../utils/process/find-program.ts';
+import { skiffBuild } from '../utils/version.ts';
+import { ownScript, selectedScript } from './builds.ts';
 import { flagValue } from './component-processes.ts';
 import { nodeFlags } from './process.ts';
 
@@ -11,6 +15,8 @@ import { nodeFlags } from './process.ts';
 export interface Launch {
   readonly args: readonly string[];
   readonly cwd: string;
+  /** Default: the data directory's selected build. */
+  readonly script?: string;
   /** Set for the agent of a worker node, which runs in namespaces of its own. */
   readonly worker?: {
     readonly nsenterArgs: readonly string[];
@@ -50,19 +56,42 @@ export const readLaunch = (dataDir: string, component: Component): Launch | unde
     `delete it; "skiff ${component}" writes it again`,
   );
 
-export function writeLaunch(dataDir: string, component: Component, launch: Launch): void {
-  replaceFile(fileOf(dataDir, component), stateFileText(launch));
+/** The last successful start of a component. Without `script`, it is of Skiff 0.1.0, or a restore or a join came after it. */
+export interface LastStart extends Launch {
+  readonly build: string;
 }
 
-/** The program and arguments that run a component with the current Node.js and Skiff installation. */
+/** Undefined for a damaged record too, which must not prevent the start that writes it again. */
+export function readLastStart(dataDir: string, component: Component): LastStart | undefined {
+  const decode = (fields: Fields) => ({
+    args: fields.strings('args'),
+    cwd: fields.string('cwd'),
+    build: fields.has('build') ? fields.string('build') : UNRECORDED_BUILD,
+    script: fields.has('script') ? fields.string('script') : undefined,
+  });
+  try {
+    return readStateFile(fileOf(dataDir, component), decode, 'delete it');
+  } catch (error) {
+    if (error instanceof ConfigurationError) return undefined;
+    throw error;
+  }
+}
+
+/** Records this process's build too, unless `launch` names another. */
+export function writeLaunch(dataDir: string, component: Component, launch: Launch | LastStart): void {
+  replaceFile(fileOf(dataDir, component), stateFileText({ build: skiffBuild, ...launch }));
+}
+
+/** The program and arguments that run a component with the current Node.js. */
 export function commandLine(dataDir: string, component: Component, launch: Launch): [string, ...string[]] {
-  const command = skiffCommandLine([component, '--data-dir', dataDir, ...launch.args]);
+  const script = launch.script ?? selectedScript(dataDir);
+  const command = skiffCommandLine([component, '--data-dir', dataDir, ...launch.args], script);
   return launch.worker ? [findProgram('nsenter') ?? 'nsenter', ...launch.worker.nsenterArgs, ...command] : command;
 }
 
-export const skiffCommandLine = (args: readonly string[]): [string, ...string[]] => [
+export const skiffCommandLine = (args: readonly string[], script = ownScript()): [string, ...string[]] => [
   process.execPath,
   ...nodeFlags,
-  resolveSymlinks(process.argv[1] ?? ''),
+  script,
   ...args,
 ];

@@ -29,7 +29,7 @@ it.skipIf(!findProgram('systemd-analyze')).each(components)(
     expect(parsed).toContain(`RequiresMountsFor: ${dataDir} (`);
     expect(parsed).toContain(`WorkingDirectory: ${dataDir}\n`);
     expect(parsed).toContain(`Environment: PATH=${spec.searchPath}\n`);
-    expect(parsed).toContain(`KillMode: ${component === 'agent' ? 'process' : 'control-group'}`);
+    expect(parsed).toContain('KillMode: process');
   },
 );
 

@@ -61,8 +61,9 @@ export function renderUnit(spec: UnitSpec): string {
     'TimeoutStopSec=45',
     'RestartPreventExitStatus=2 78',
     'LimitNOFILE=1048576',
-    // containerd and its shims must outlive a restart of the agent.
-    ...(isAgent ? ['KillMode=process', 'Delegate=yes', 'TasksMax=infinity'] : ['NoNewPrivileges=yes']),
+    // containerd, its shims and HAProxy must outlive a restart of the agent, and etcd one of the server.
+    'KillMode=process',
+    ...(isAgent ? ['Delegate=yes', 'TasksMax=infinity'] : ['NoNewPrivileges=yes']),
     '',
     '[Install]',
     'WantedBy=multi-user.target',

@@ -37,7 +37,7 @@ export function unitText(paths: ClusterPaths, component: Component, launch: Laun
   const { instance, dataDir } = paths;
   const command = commandLine(dataDir, component, launch);
   const worker = launch.worker && {
-    startPre: skiffCommandLine(launch.worker.provisionArgs),
+    startPre: skiffCommandLine(launch.worker.provisionArgs, launch.script),
     after: launch.worker.after,
   };
   return renderUnit({ instance, dataDir, component, command, cwd: launch.cwd, searchPath, ...worker });

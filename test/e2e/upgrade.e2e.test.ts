@@ -6,7 +6,7 @@ import { busyboxImageName } from './busybox-image.ts';
 import { checkOutRelease } from './package.ts';
 import { releases, whyNoContainers, whyNoKubectl, whyNoRelease } from './requirements.ts';
 import { checkoutCommand, eventually, SkiffCluster } from './skiff-cluster.ts';
-import { runOnePod, startWeb } from './web.ts';
+import { runOnePod, startWeb, webContainers } from './web.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoRelease();
 if (reason) console.log(`the upgrade test is skipped: ${reason}`);
@@ -47,7 +47,8 @@ describe.skipIf(reason !== undefined).each(releases)('a data directory of store 
   let cluster: SkiffCluster;
   let before: Awaited<ReturnType<typeof storedObjects>>;
   let oldKubeconfig: string;
-  const output = { statusOverOld: '', upOverOld: '', up: '' };
+  const output = { statusOverOld: '', up: '' };
+  let containers: string[];
 
   const inDatabase = (script: string) => cluster.kubectl(['exec', 'db-0', '--', 'sh', '-c', script]);
   /** Everything but status and bookkeeping, which a restart changes. */
@@ -83,12 +84,10 @@ resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: one, secr
     oldKubeconfig = join(cluster.home, 'old.kubeconfig');
     writeFileSync(oldKubeconfig, readFileSync(join(cluster.dataDir, 'admin.kubeconfig')));
 
-    // The package is replaced while the cluster runs, so the new version has to stop the old one.
+    containers = await webContainers(cluster);
+
     cluster.command = checkoutCommand;
     output.statusOverOld = (await cluster.skiff('status')).stdout;
-    output.upOverOld = (await cluster.skiff('up')).stdout;
-    expect(await cluster.skiff('down')).toMatchObject({ code: 0 });
-    expect(await cluster.leftovers()).toEqual([]);
     const started = await cluster.skiff('up');
     expect(started).toMatchObject({ code: 0 });
     output.up = started.stdout;
@@ -105,11 +104,15 @@ resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: one, secr
   });
 
   it('warns of the old build only while it runs', async () => {
-    const warning = 'another build is running: 0.1.0 (server, node node-a)';
-    expect(output.statusOverOld).toContain(warning);
-    expect(output.upOverOld).toContain(warning);
+    expect(output.statusOverOld).toContain('another build is running: server, node node-a (0.1.0)');
     expect(output.up).not.toContain('another build');
     expect((await cluster.skiff('status')).stdout).toMatch(/^✓ version +\d+\.\d+\.\d+\+[0-9a-f]{8}/m);
+  });
+
+  it('restarts no container, and leaves a backup from before', async () => {
+    expect(await webContainers(cluster)).toEqual(containers);
+    const file = /The backup from before is (\S+)\. /.exec(output.up)?.[1] ?? '';
+    expect(await cluster.skiff('restore', '--verify-only', file)).toMatchObject({ code: 0 });
   });
 
   it('keeps every object and rolls no workload', async () => {

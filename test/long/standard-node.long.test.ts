@@ -172,10 +172,6 @@ runtime_type = "io.containerd.runc.v2"`);
       await host.sh(`${old} up; ${old} image load busybox.tar`);
       await expect.poll(() => runPod(host, echoPod('a', 'host')), patiently).toContain('condition met');
       const before = await containerId('a');
-      // `up` replaces components that have lost their supervisors.
-      await host.sh(
-        `kill -KILL $(ps -eo ppid,args | awk '$2 ~ /node$/ && / (agent|server) --data-dir / { print $1 }')`,
-      );
       await host.sh('skiff up');
       await runPod(host, nodeAgent('agent', 'host'));
       const address = await host.sh('kubectl get pod a -o jsonpath={.status.podIP}');

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { services } from '../../api/core/v1.gen.ts';
 import { endpointslices } from '../../api/discovery/v1.gen.ts';
 import type { InformerFactory } from '../../client/informer.ts';
+import type { SocketPair } from '../../dataplane/socket-handover.ts';
 import type { Clock, Timer } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import { Registry } from '../../utils/metrics.ts';
@@ -20,7 +21,9 @@ export interface DnsOptions {
   /** "cluster.local" */
   readonly clusterDomain: string;
   /** Listen addresses, each for UDP and TCP. Port 0 picks a free port. */
-  readonly bind: readonly { readonly address: string; readonly port: number }[];
+  readonly bind: readonly { readonly address: string; readonly port: number; readonly inherited?: SocketPair }[];
+  /** Applies from the first query on. */
+  readonly config?: () => DnsConfig;
   /** Upstream resolvers. Default: the name servers in `resolvConf`, reloaded when it changes. */
   readonly upstreams?: readonly Upstream[];
   /** Default /etc/resolv.conf. */
@@ -42,7 +45,8 @@ export interface DnsServer {
   /** The bound addresses, in the order of `bind`. */
   readonly addresses: readonly { readonly address: string; readonly port: number }[];
   configure(config: DnsConfig): void;
-  stop(): Promise<void>;
+  /** See `Listener.close`. */
+  stop(successor?: SocketPair): Promise<void>;
 }
 
 /** Query IDs must be unpredictable. */
@@ -82,15 +86,16 @@ export async function startDns(options: DnsOptions): Promise<DnsServer> {
   const metrics = new DnsMetrics(options.metrics ?? new Registry());
   const respond: Resolver['respond'] = (message, transport) => metrics.count(resolver.respond(message, transport));
   let following: Timer | undefined;
-  const stop = async () => {
+  const stop = async (successor?: SocketPair) => {
+    await Promise.all(listeners.map((listener) => listener.close(successor)));
     following?.stop();
     upstreams.stop();
     for (const one of zones) one.close();
-    await Promise.all(listeners.map((listener) => listener.close()));
   };
   try {
     await Promise.all([informers.informer(services).hasSynced, informers.informer(endpointslices).hasSynced]);
-    for (const { address, port } of options.bind) listeners.push(await listen({ respond }, address, port, log));
+    for (const { address, port, inherited } of options.bind)
+      listeners.push(await listen({ respond }, address, port, log, inherited));
   } catch (error) {
     await stop();
     throw error;
@@ -104,6 +109,6 @@ export async function startDns(options: DnsOptions): Promise<DnsServer> {
     else
       following = followResolvConf(options.resolvConf ?? '/etc/resolv.conf', clock, (all) => upstreams.setDefault(all));
   };
-  configure(emptyConfig);
+  configure(options.config?.() ?? emptyConfig);
   return { addresses: listeners.map(({ address, port }) => ({ address, port })), configure, stop };
 }

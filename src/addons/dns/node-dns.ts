@@ -1,6 +1,7 @@
 import type { NodeAddonContext } from '../../component-base/addon.ts';
 import type { Running } from '../../component-base/component.ts';
 import { dnsServiceIP, NODE_DNS_PORT } from '../../component-base/service-addresses.ts';
+import { addressOfPair, offeredSockets, type SocketPair } from '../../dataplane/socket-handover.ts';
 import { isErrno } from '../../utils/errors/errno.ts';
 import { type DnsConfig, emptyConfig, parseDnsConfig } from './config.ts';
 import { watchDnsConfigMap } from './config-map.ts';
@@ -20,8 +21,11 @@ export async function startNodeDns(context: NodeAddonContext): Promise<Running> 
   } = context;
   const serviceIPs = [dnsServiceIP(serviceClusterIpRange)];
   const ranges = `${serviceClusterIpRange},${clusterCidr}`.split(',');
-  const server = new NodeDns({ informers, clock, log, resolvConf, clusterDomain, serviceIPs, ranges, metrics });
-  watchDnsConfigMap(informers, (map) => {
+  const server: NodeDns = new NodeDns(
+    { informers, clock, log, resolvConf, clusterDomain, serviceIPs, ranges, metrics },
+    { offered: () => offeredSockets(context.runDir), configSynced: () => configMap.hasSynced },
+  );
+  const configMap = watchDnsConfigMap(informers, (map) => {
     const { config, problems } = parseDnsConfig(map?.data ?? {}, clusterDomain, server.config);
     if (problems.length > 0) log.warn({ problems }, 'invalid DNS configuration');
     server.configure(config);
@@ -30,15 +34,23 @@ export async function startNodeDns(context: NodeAddonContext): Promise<Running> 
   return server;
 }
 
+/** During an upgrade, `skiff up` holds the sockets from before the old agent stops until the new one serves. */
+interface Handover {
+  offered(): SocketPair | undefined;
+  configSynced(): Promise<void>;
+}
+
 /** The node's DNS server, which moves when the node gets another pod range. */
 class NodeDns {
   config = emptyConfig;
   readonly #options: Omit<DnsOptions, 'bind'>;
+  readonly #handover: Handover;
   #server: DnsServer | undefined;
   #stopped = false;
 
-  constructor(options: Omit<DnsOptions, 'bind'>) {
+  constructor(options: Omit<DnsOptions, 'bind'>, handover: Handover) {
     this.#options = options;
+    this.#handover = handover;
   }
 
   configure(config: DnsConfig): void {
@@ -50,14 +62,12 @@ class NodeDns {
   async listenOn(address: string): Promise<DnsServer['addresses'][number] | undefined> {
     if (this.#stopped) return undefined;
     if (this.#server?.addresses[0]?.address !== address) await this.#close();
-    const start = (port: number) => startDns({ ...this.#options, bind: [{ address, port }] });
-    if (!this.#server) {
-      this.#server = await start(NODE_DNS_PORT).catch((error: unknown) => {
+    this.#server ??=
+      (await this.#takeOver(address)) ??
+      (await this.#start({ address, port: NODE_DNS_PORT }).catch((error: unknown) => {
         if (!isErrno(error, 'EADDRINUSE')) throw error;
-        return start(0);
-      });
-      this.#server.configure(this.config);
-    }
+        return this.#start({ address, port: 0 });
+      }));
     if (this.#stopped) await this.#close();
     return this.#server?.addresses[0];
   }
@@ -67,8 +77,26 @@ class NodeDns {
     await this.#close();
   }
 
+  #start(bind: DnsOptions['bind'][number]): Promise<DnsServer> {
+    return startDns({ ...this.#options, bind: [bind], config: () => this.config });
+  }
+
+  async #takeOver(address: string): Promise<DnsServer | undefined> {
+    const inherited = this.#handover.offered();
+    try {
+      if (!inherited || addressOfPair(inherited) !== address) return undefined;
+      // Queries are arriving, and those for a stub domain must not go to the default upstreams.
+      await this.#handover.configSynced();
+      return await this.#start({ address, port: 0, inherited });
+    } catch (error) {
+      this.#options.log.warn({ err: error }, 'cannot take over the DNS sockets, opening new ones');
+      return undefined;
+    }
+  }
+
   async #close(): Promise<void> {
-    await this.#server?.stop();
+    const server = this.#server;
     this.#server = undefined;
+    await server?.stop(this.#handover.offered());
   }
 }

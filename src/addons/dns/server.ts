@@ -1,6 +1,8 @@
-import { createSocket, type Socket as UdpSocket } from 'node:dgram';
+import { createSocket, type RemoteInfo } from 'node:dgram';
 import { createServer, isIPv6, type Server, type Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { ConnectionCount } from '../../component-base/http/connection-count.ts';
+import { bindToDuplicate, duplicateSocket, type OpenSocket, type SocketPair } from '../../dataplane/socket-handover.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Resolver } from './resolver.ts';
 
@@ -10,7 +12,8 @@ export interface Listener {
   readonly address: string;
   /** The bound port, even if 0 was requested. */
   readonly port: number;
-  close(): Promise<void>;
+  /** With `successor`, the same sockets in another process, it first answers the queries that it has received. */
+  close(successor?: SocketPair): Promise<void>;
 }
 
 /** TCP connection limits, in total and per client, since a pod can hold connections open indefinitely. */
@@ -22,34 +25,47 @@ const RECEIVE_BUFFER_BYTES = 1024 * 1024;
 const IDLE_MS = 10_000;
 /** Maximum UDP queries waiting for an upstream. Further ones are dropped, as with a full socket buffer. */
 const MAX_WAITING = 4000;
+/** How long a server that hands over its sockets waits for upstreams and for TCP clients. */
+const DRAIN_MS = 3000;
+const DRAIN_POLL_MS = 10;
 
-/** Listens on UDP and TCP at the same address and port. Rejects when one of them is taken. */
-export async function listen(resolver: Responder, address: string, port: number, log: Logger): Promise<Listener> {
+/**
+ * Listens on UDP and TCP at the same address and port, or on the `inherited` sockets of another process. Rejects when one of
+ * them is taken.
+ */
+export async function listen(
+  resolver: Responder,
+  address: string,
+  port: number,
+  log: Logger,
+  inherited?: SocketPair,
+): Promise<Listener> {
   const count = new ConnectionCount(limits);
+  const connections = new Set<Socket>();
   const tcp = createServer((socket) => {
-    if (count.admit(socket)) serveConnection(socket, resolver);
-    else socket.destroy();
+    if (!count.admit(socket)) return void socket.destroy();
+    connections.add(socket);
+    socket.on('close', () => connections.delete(socket));
+    serveConnection(socket, resolver);
   });
   await new Promise<void>((resolve, reject) => {
     tcp.once('error', reject);
-    tcp.listen({ host: address, port }, () => resolve());
+    tcp.listen(inherited ? { fd: duplicateSocket(inherited.tcp) } : { host: address, port }, () => resolve());
   });
   tcp.on('error', (error) => log.warn({ err: error }, 'DNS TCP listener failed'));
   const bound = tcp.address();
   const actual = typeof bound === 'object' && bound ? bound.port : port;
-  const connections = new Set<Socket>();
-  tcp.on('connection', (socket) => {
-    connections.add(socket);
-    socket.on('close', () => connections.delete(socket));
-  });
   try {
-    const udp = await listenUdp(resolver, address, actual, log);
+    const udp = await listenUdp(resolver, address, actual, log, inherited?.udp);
     return {
       address,
       port: actual,
-      close: async () => {
+      async close(successor) {
+        const closed = Promise.all([closeTcp(tcp), udp.close(successor?.udp)]);
+        const deadline = performance.now() + (successor ? DRAIN_MS : 0);
+        while (udp.waiting() + connections.size > 0 && performance.now() < deadline) await sleep(DRAIN_POLL_MS);
         for (const socket of connections) socket.destroy();
-        await Promise.all([closeTcp(tcp), new Promise<void>((resolve) => udp.close(() => resolve()))]);
+        await closed;
       },
     };
   } catch (error) {
@@ -62,41 +78,64 @@ function closeTcp(server: Server): Promise<void> {
   return new Promise((resolve) => server.close(() => resolve()));
 }
 
-async function listenUdp(resolver: Responder, address: string, port: number, log: Logger): Promise<UdpSocket> {
+async function listenUdp(resolver: Responder, address: string, port: number, log: Logger, inherited?: OpenSocket) {
   const family = isIPv6(address) ? 6 : 4;
-  const udp = createSocket({
-    type: `udp${family}`,
-    recvBufferSize: RECEIVE_BUFFER_BYTES,
-    // Every address here is numeric; the default lookup costs a tick per datagram.
-    lookup: (host, _, done) => done(null, host, family),
-  });
-  await new Promise<void>((resolve, reject) => {
-    udp.once('error', reject);
-    udp.bind({ address, port }, () => {
-      udp.removeListener('error', reject);
-      resolve();
+  const newSocket = () =>
+    createSocket({
+      type: `udp${family}`,
+      recvBufferSize: RECEIVE_BUFFER_BYTES,
+      // Every address here is numeric; the default lookup costs a tick per datagram.
+      lookup: (host, _, done) => done(null, host, family),
     });
-  });
+  const udp = newSocket();
+  if (inherited) bindToDuplicate(udp, inherited);
+  else {
+    await new Promise<void>((resolve, reject) => {
+      udp.once('error', reject);
+      udp.bind({ address, port }, () => {
+        udp.removeListener('error', reject);
+        resolve();
+      });
+    });
+  }
   udp.on('error', (error) => log.warn({ err: error }, 'DNS UDP socket failed'));
   let waiting = 0;
   let open = true;
-  udp.on('close', () => {
-    open = false;
-  });
+  let successor: OpenSocket | undefined;
+  // A failed send is like any lost datagram: the client retries.
+  const send = (bytes: Buffer, to: RemoteInfo) => {
+    if (open) return udp.send(bytes, to.port, to.address);
+    if (!successor) return;
+    // Node cannot send from a socket without receiving. One that is closed in the same tick receives nothing.
+    const brief = newSocket();
+    try {
+      bindToDuplicate(brief, successor);
+      brief.send(bytes, to.port, to.address);
+    } catch (error) {
+      log.debug({ err: error }, 'cannot send a DNS response after the handover');
+    } finally {
+      brief.close();
+    }
+  };
   udp.on('message', (message, from) => {
     if (from.port === 0) return;
     const answer = resolver.respond(message, 'udp');
     if (!answer) return;
-    // A failed send is like any lost datagram: the client retries.
-    const send = (bytes: Buffer) => open && udp.send(bytes, from.port, from.address);
     if (Buffer.isBuffer(answer)) {
-      send(answer);
+      send(answer, from);
     } else if (waiting < MAX_WAITING) {
       waiting++;
-      void answer.then(send).finally(() => waiting--);
+      void answer.then((bytes) => send(bytes, from)).finally(() => waiting--);
     }
   });
-  return udp;
+  return {
+    waiting: () => waiting,
+    close(next: OpenSocket | undefined): Promise<void> {
+      open = false;
+      successor = next;
+      return new Promise((resolve) => udp.close(() => resolve()));
+    },
+  };
 }
 
 /** Serves length-prefixed messages. Responses may be out of order (RFC 7766). */

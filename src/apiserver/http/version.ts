@@ -1,4 +1,4 @@
-import { kubernetesMinor, kubernetesVersion, skiffCommit } from '../../utils/version.ts';
+import { kubernetesMinor, kubernetesVersion, skiffCommit, skiffVersion } from '../../utils/version.ts';
 
 /** The response to GET /version (k8s.io/apimachinery version.Info). */
 export const version = {
@@ -13,6 +13,7 @@ export const version = {
   gitTreeState: '',
   buildDate: '1970-01-01T00:00:00Z',
   goVersion: '',
-  compiler: `node ${process.version}`,
+  // No field of its own for Skiff's version: the Java client refuses unknown ones.
+  compiler: `node ${process.version} (skiff ${skiffVersion})`,
   platform: `linux/${process.arch === 'x64' ? 'amd64' : process.arch}`,
 };

@@ -4,6 +4,7 @@ import { consoleProgress } from '../../component-base/cli/progress.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
 import { addDriverFlags } from '../flags/driver.ts';
 import { addMachineFlags, readMachineFlags } from '../flags/machine.ts';
+import { addUpgradeFlags, readUpgradeFlags } from '../flags/upgrade.ts';
 import { mapFlagPaths } from './component-flags.ts';
 import { addUpFlags, readUpFlags } from './up-flags.ts';
 
@@ -12,10 +13,12 @@ export const dataDirOption = ['--data-dir <dir>', 'Data directory', defaultDataD
 export function upCommand(): Command {
   const command = addDriverFlags(addUpFlags(new Command('up')), 'native as root on Linux, else an engine');
   addMachineFlags(command);
+  addUpgradeFlags(command);
   return command.description('Start a cluster in the background and wait until it is ready').action(async () => {
     const { upMachine } = await import('../../host/ha/up.ts');
     const resolvePaths = (flag: string, dir: string) => mapFlagPaths('server', flag, (path) => resolve(dir, path));
-    await upMachine({ ...readUpFlags(command), progress: consoleProgress(), resolvePaths }, readMachineFlags(command));
+    const options = { ...readUpFlags(command), upgrade: readUpgradeFlags(command), resolvePaths };
+    await upMachine({ ...options, progress: consoleProgress() }, readMachineFlags(command));
   });
 }
 

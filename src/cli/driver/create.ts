@@ -20,6 +20,7 @@ import { readUpFlags } from '../commands/up-flags.ts';
 import { driverNames } from '../flags/driver.ts';
 import { readFlagFile } from '../flags/flag-file.ts';
 import { givenMachineFlag } from '../flags/machine.ts';
+import { upgradeArgs } from '../flags/upgrade.ts';
 
 function parseDriver(source: string, text: string | undefined): DriverFlags['driver'] {
   const driver = driverNames.find((name) => name === text);
@@ -114,9 +115,10 @@ export async function up(command: Command): Promise<number | undefined> {
     throw new UsageError("--node-ip: the node has its container's address. To serve other machines, use --publish.");
   const [driver, { sharedPath }] = await Promise.all([import('../../driver/up.ts'), import('./files.ts')]);
   // The node's own data directory is a good place for an audit log.
-  return driver.up(request, (cluster) =>
-    nodeUpArgs(settings, (path) => (isWithin(path, systemDataDir) ? path : sharedPath(cluster, path))),
-  );
+  return driver.up(request, (cluster) => [
+    ...nodeUpArgs(settings, (path) => (isWithin(path, systemDataDir) ? path : sharedPath(cluster, path))),
+    ...upgradeArgs(command),
+  ]);
 }
 
 /** On Linux anybody can restore a control plane, so only --driver makes a new cluster one of the container driver. */

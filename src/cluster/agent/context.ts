@@ -11,9 +11,12 @@ import { startNodeNetworkController } from '../../host/nodes/controller.ts';
 import { hasJoined } from '../../membership/join/join.ts';
 import { KnownServers } from '../../membership/join/known-servers.ts';
 import { loadNetworkConfig } from '../../membership/join/network-config.ts';
+import { requireSupportedSkew } from '../../membership/join/server-builds.ts';
+import { readLastStart } from '../../supervisor/launch-record.ts';
 import { type Clock, realClock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import { Registry } from '../../utils/metrics.ts';
+import { skiffBuild } from '../../utils/version.ts';
 import { loadCredentials, type NodeCredentials } from './credentials.ts';
 import type { AgentFlags, AgentOptions } from './options.ts';
 
@@ -60,6 +63,10 @@ export async function connectAgent(options: AgentFlags, log: Logger, manager: Co
   const proxyClient = createHttpClient({ config: credentials.proxy, userAgent: 'kube-proxy', ...connection });
   manager.defer('clients', async () => void (await Promise.all([client.close(), proxyClient.close()])));
   manager.add('credentials', credentials);
+  // At a join, and at the first start of a build. A node that has run must also start when its skew has become too large.
+  const last = readLastStart(paths.dataDir, 'agent');
+  if (!serverIsLocal && !(last?.script && last.build === skiffBuild))
+    await requireSupportedSkew('agent', client, credentials.node);
   const network = await loadNetworkConfig(
     { 'cluster-cidr': options.clusterCidr, 'service-cluster-ip-range': options.serviceClusterIpRange },
     { client, paths, clock, log },

@@ -1,51 +1,71 @@
-// Compares the build of the running processes with that of this command.
+// Compares the builds of this command, of this machine's processes and of the other machines.
 
-import { AGENT_VERSION_ANNOTATION } from '../../api/contracts/node-agent.ts';
+import {
+  agentSkewProblem,
+  buildOfVersionInfo,
+  clusterSkewProblem,
+  listBuilds,
+  type MachineBuild,
+  type Machines,
+} from '../../api/contracts/version-skew.ts';
 import { nodes } from '../../api/core/v1.gen.ts';
 import { unlessNotFound } from '../../api/machinery/errors.ts';
 import type { Client } from '../../client/client.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
-import { isJsonObject } from '../../schema/json/json.ts';
-import { type Installation, nodeIdentity, startCommand } from '../../supervisor/installation.ts';
+import { readServerBuilds } from '../../membership/join/server-builds.ts';
+import type { Installation } from '../../supervisor/installation.ts';
 import type { CheckResult } from '../../utils/check-result.ts';
 import { skiffBuild } from '../../utils/version.ts';
+import { localConfig, localNodeNames, nodeBuilds } from '../upgrade/cluster-builds.ts';
 
-export interface RunningBuild {
-  /** "server", or "node NAME". */
-  readonly process: string;
-  /** Undefined for Skiff 0.1.0, which reported none. */
-  readonly commit: string | undefined;
+/** A machine without a server knows only its own node. */
+export interface ClusterBuilds extends Machines {
+  /** This machine's server and nodes. */
+  readonly local: readonly MachineBuild[];
 }
 
-const commitIn = (build: string | undefined) => build?.split('+')[1];
+const name = 'version';
 
-/** A different build is only a warning: the cluster works, and a rolling upgrade passes through this state. */
-export function compareBuilds(own: string, running: readonly RunningBuild[], restart: string): CheckResult {
-  const others = running.filter(({ commit }) => commit !== commitIn(own));
-  if (others.length === 0) return { name: 'version', healthy: true, message: own };
-  const byCommit = Map.groupBy(others, ({ commit }) => (commit ? `commit ${commit}` : '0.1.0'));
-  const listed = [...byCommit].map(([build, all]) => `${build} (${all.map(({ process }) => process).join(', ')})`);
-  return {
-    name: 'version',
-    healthy: true,
-    message: `this command is ${own}, but another build is running: ${listed.join(', ')}`,
-    warning: `To run this build, restart Skiff: ${restart}`,
-  };
+/** A supported skew is only a warning: a rolling upgrade passes through it. `up` is this machine's command. */
+export function compareBuilds(own: string, cluster: ClusterBuilds, up: string): CheckResult {
+  const machines = [...cluster.servers, ...cluster.nodes];
+  const skew = `machines run different builds: ${listBuilds(machines)}`;
+  const problem = clusterSkewProblem(cluster);
+  if (problem) return { name, healthy: false, message: skew, remedy: problem };
+  const others = cluster.local.filter(({ build }) => build !== own);
+  if (others.length > 0) {
+    const isAgentOnly = cluster.local.every((one) => one.name !== 'server');
+    return {
+      name,
+      healthy: true,
+      message: `this command is ${own}, but another build is running: ${listBuilds(others)}`,
+      warning:
+        (isAgentOnly && agentSkewProblem(own, cluster.servers)) ||
+        `To change to this build while containers keep running: ${up}`,
+    };
+  }
+  if (machines.every(({ build }) => build === own)) return { name, healthy: true, message: own };
+  const warning = 'Install one version and run "skiff up" on each machine in turn: the servers first, then the agents.';
+  return { name, healthy: true, message: skew, warning };
 }
 
-/** Asks the API about this machine's server and nodes. */
 export async function checkBuild(client: Client, installation: Installation): Promise<CheckResult> {
-  const { paths, components, settings } = installation;
-  const running: RunningBuild[] = [];
-  if (components.includes('server')) {
-    const version = await client.raw('/version');
-    running.push({ process: 'server', commit: (isJsonObject(version) && String(version.gitCommit)) || undefined });
-  }
-  const first = components.includes('agent') ? [nodeIdentity(installation).name] : [];
-  for (const name of [...first, ...(settings?.workers ?? []).map((worker) => worker.name)]) {
-    const node = await client.resource(nodes).get('', name).catch(unlessNotFound);
-    const build = node?.metadata.annotations?.[AGENT_VERSION_ANNOTATION];
-    if (node) running.push({ process: `node ${name}`, commit: commitIn(build) });
-  }
-  return compareBuilds(skiffBuild, running, `${commandFor(paths, 'down')} && ${startCommand(installation)}`);
+  const isServer = installation.components.includes('server');
+  const names = localNodeNames(installation);
+  const api = client.resource(nodes);
+  const [servers, version, found] = await Promise.all([
+    readServerBuilds(client, localConfig(installation)),
+    isServer ? client.raw('/version') : undefined,
+    isServer
+      ? api.list('').then(({ items }) => items)
+      : Promise.all(names.map((node) => api.get('', node).catch(unlessNotFound))),
+  ]);
+  const known = found.flatMap((node) => node ?? []);
+  const build = buildOfVersionInfo(version);
+  const local = [
+    ...(build ? [{ name: 'server', build }] : []),
+    ...nodeBuilds(known.filter(({ metadata }) => names.includes(metadata.name))),
+  ];
+  const cluster = { local, servers, nodes: nodeBuilds(known) };
+  return compareBuilds(skiffBuild, cluster, commandFor(installation.paths, 'up'));
 }

@@ -27,7 +27,7 @@ export async function checkNetwork(paths: ClusterPaths): Promise<CheckResult[]> 
     if (!record?.podCIDRs.length) {
       return failed(
         'the agent has not set up the pod network, or is of an older release',
-        'See "skiff logs agent". After an upgrade, run "skiff down" and "skiff up".',
+        'See "skiff logs agent". After an upgrade, run "skiff up".',
       );
     }
     const host = await readHostState(run);

@@ -7,6 +7,7 @@ import { claimDataDir } from '../../data-dir/ownership.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
 import { claimRunDir } from '../../data-dir/run-dir.ts';
 import { lockKernelNames } from '../../network/name-lock.ts';
+import { ownScript } from '../../supervisor/builds.ts';
 import { componentProcesses } from '../../supervisor/component-processes.ts';
 import { restartArgs, writeLaunch } from '../../supervisor/launch-record.ts';
 import { recordOf } from '../../supervisor/process.ts';
@@ -15,6 +16,7 @@ import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { copyLogTo, type Logger } from '../../utils/log.ts';
 import { checkNode } from '../checks/preflight.ts';
+import { refuseDowngrade } from '../upgrade/downgrade.ts';
 
 /** The server writes only secrets. The agent's umask reaches containerd, and through it the files in containers. */
 const umasks = { server: 0o077, agent: 0o022 } as const;
@@ -33,6 +35,7 @@ export async function startInDataDir<T>(
     refuseSecondAgent(paths);
     await lockKernelNames(paths.clusterId);
   }
+  if (component === 'server') refuseDowngrade(paths);
   const { preexisting } = claimDataDir(paths, component);
   const rotate = (file: string) =>
     keepRotating(file, realClock, (error) => log.warn(`cannot rotate ${file}: ${messageOf(error)}`));
@@ -46,8 +49,8 @@ export async function startInDataDir<T>(
     rotate(logFile(paths, 'containerd'));
   }
   const running = await start();
-  const args = restartArgs(component, process.argv.slice(3));
-  unlessErrno(['ENOSPC'], () => writeLaunch(paths.dataDir, component, { args, cwd: process.cwd() }));
+  const launch = { args: restartArgs(component, process.argv.slice(3)), cwd: process.cwd(), script: ownScript() };
+  unlessErrno(['ENOSPC'], () => writeLaunch(paths.dataDir, component, launch));
   return running;
 }
 

@@ -44,6 +44,7 @@ import { checkInstalledPrograms, checkNode, checkNodeIp, checkPort, isPortFree }
 import { checkNodeCidr, pickNodeCidr, readForeignRanges } from '../nodes/node-cidr.ts';
 import { refuseWorkerDataDir, workersOf } from '../nodes/topology.ts';
 import { removeDataDir } from '../teardown/remove-data-dir.ts';
+import type { UpgradeFlags } from '../upgrade/flags.ts';
 import { allocateOrdinal, allocateRanges, reservedRanges, takenRanges } from './allocation.ts';
 import { checkKubeletSettings } from './kubelet-settings.ts';
 import { findOtherClusters } from './other-clusters.ts';
@@ -55,6 +56,7 @@ export interface UpOptions {
   readonly name?: string;
   /** Only what the user asked for. */
   readonly settings: RequestedSettings;
+  readonly upgrade?: UpgradeFlags;
   readonly progress: Progress;
   /** Makes the paths in a server's "NAME=VALUE" flag absolute. */
   readonly resolvePaths?: (flag: string, baseDir: string) => string;

@@ -12,6 +12,7 @@ import { realClock as clock } from '../../utils/async/clock.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { replaceFile } from '../../utils/fs/replace-file.ts';
 import { fetchPinnedClusterInfo } from '../join/ca-pinning.ts';
+import { requireSupportedSkew } from '../join/server-builds.ts';
 import { type Flag, readFlagsFile, type SharedFlags, writeFlagsFile } from '../join/shared-flags.ts';
 import {
   bundleName,
@@ -95,9 +96,8 @@ async function fetchBundle(server: string, token: ServerToken, caCertHash: strin
   const { ca } = await fetchPinnedClusterInfo(server, caCertHash, clock);
   const config = { server, ca, serverName: API_SERVER_NAME, token: token.bootstrapToken };
   const client = createHttpClient({ config, userAgent: 'skiff', clock });
-  const { data } = await client
-    .resource(secrets)
-    .get('kube-system', bundleName(token))
+  const { data } = await requireSupportedSkew('server', client, config)
+    .then(() => client.resource(secrets).get('kube-system', bundleName(token)))
     .catch((error: unknown) => {
       if (!isReason(error, 'Unauthorized', 'Forbidden', 'NotFound')) throw error;
       throw new ConfigurationError(

@@ -1,0 +1,49 @@
+import { readdirSync, rmSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { ROLLBACK_DIR } from '../../backup/staging.ts';
+import { usesEtcd } from '../../cluster-state/open-etcd.ts';
+import { readStoreRecord } from '../../cluster-state/store-record.ts';
+import { subdirectories } from '../../data-dir/files.ts';
+import { commandFor } from '../../data-dir/invocation.ts';
+import type { ClusterPaths } from '../../data-dir/paths.ts';
+import { realClock } from '../../utils/async/clock.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
+import { type Progress, silentProgress } from '../../utils/progress.ts';
+import type { SkiffProcess } from './processes.ts';
+
+const KEPT_BACKUPS = 3;
+const BACKUP_NAME = /^pre-upgrade-\d{8}T\d{6}Z-[\w.+-]+\.tar\.gz$/;
+
+/** Returns the file. Throws if it cannot be written, unless the store is an etcd that may have stopped with the server. */
+export async function backUpBeforeUpgrade(server: SkiffProcess, progress: Progress): Promise<string | undefined> {
+  const { paths } = server;
+  const { backup } = await import('../../backup/backup.ts');
+  const { fileTimestamp } = await import('../../backup/writer.ts');
+  const dir = join(paths.dataDir, ROLLBACK_DIR);
+  const name = `pre-upgrade-${fileTimestamp(realClock.now())}-${server.build.replace(/[^\w.+-]/g, '-')}.tar.gz`;
+  const file = join(dir, name);
+  try {
+    await progress.step('Backup', () =>
+      backup({ file, dataDir: paths.dataDir, progress: silentProgress, clock: realClock }),
+    );
+  } catch (error) {
+    if (server.mode === 'stopped' && usesEtcd(readStoreRecord(paths.dataDir) ?? {})) {
+      progress.say(`Warning: the stopped server starts without a backup: ${messageOf(error)}`);
+      return undefined;
+    }
+    throw new Error(
+      `Cannot back up the cluster before the upgrade: ${messageOf(error).replace(/\.$/, '')}. Nothing was changed. To upgrade without a backup: ${commandFor(paths, 'up --skip-backup')}`,
+    );
+  }
+  // The new file stays even if the clock was set back.
+  const older = readdirSync(dir).filter((one) => BACKUP_NAME.test(one) && one !== name);
+  for (const one of older.sort().slice(0, 1 - KEPT_BACKUPS)) rmSync(join(dir, one));
+  return file;
+}
+
+/** The copy of the store that a server saved, at `time` or later, before it changed the store's format. */
+export const storeMigratedSince = ({ dataDir }: ClusterPaths, time: number): string | undefined =>
+  subdirectories(join(dataDir, ROLLBACK_DIR))
+    .filter((dir) => basename(dir).startsWith('pre-migration-'))
+    .map((dir) => join(dir, 'data.mdb'))
+    .find((file) => (statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0) >= time);

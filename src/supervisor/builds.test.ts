@@ -1,0 +1,53 @@
+import { chmodSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { expect, test } from 'vitest';
+import { scratchDir, writeFiles } from '../data-dir/files.testing.ts';
+import { isKeptScript, keepBuild, ownScript, pruneBuilds, selectedScript, selectScript } from './builds.ts';
+
+function setUp() {
+  const root = scratchDir();
+  writeFiles(root, ['data/builds/mine/notes']);
+  const script = join(root, 'package/dist/skiff.mjs');
+  const install = (text: string) => {
+    const files = ['skiff.mjs', 'program.js', 'server.js', 'agent.js', 'agent.js.map', 'node_modules/ws/index.js'];
+    writeFiles(dirname(script), files, text);
+    chmodSync(script, 0o755);
+  };
+  return { dataDir: join(root, 'data'), script, install };
+}
+
+test('a copy keeps its files when the installed ones are overwritten', async () => {
+  const { dataDir, script, install } = setUp();
+  install('one');
+  const first = await keepBuild(dataDir, script);
+  expect(await keepBuild(dataDir, script)).toBe(first);
+  expect(await keepBuild(dataDir, first)).toBe(first);
+  install('two');
+  const second = await keepBuild(dataDir, script);
+  const library = (kept: string) => readFileSync(join(dirname(kept), 'node_modules/ws/index.js'), 'utf8');
+  expect([first, second].map(library)).toEqual(['one', 'two']);
+  expect([first, script].map((one) => isKeptScript(dataDir, one))).toEqual([true, false]);
+  expect(readdirSync(dirname(first))).not.toContain('agent.js.map');
+});
+
+test('a copy that has lost a bundle is made again', async () => {
+  const { dataDir, script, install } = setUp();
+  install('one');
+  const bundle = join(dirname(await keepBuild(dataDir, script)), 'server.js');
+  rmSync(bundle);
+  await keepBuild(dataDir, script);
+  expect(existsSync(bundle)).toBe(true);
+});
+
+test("pruning keeps the named builds and the user's files, and a deleted build is no longer selected", async () => {
+  const { dataDir, script, install } = setUp();
+  install('one');
+  const first = await keepBuild(dataDir, script);
+  install('two');
+  const second = await keepBuild(dataDir, script);
+  selectScript(dataDir, first);
+  expect(selectedScript(dataDir)).toBe(first);
+  await pruneBuilds(dataDir, [second]);
+  expect([first, second, join(dataDir, 'builds/mine/notes')].map(existsSync)).toEqual([false, true, true]);
+  expect(selectedScript(dataDir)).toBe(ownScript());
+});

@@ -1,0 +1,110 @@
+// Background processes run from a copy of the build in DATA_DIR/builds. A package manager then replaces no file under
+// them, a crash or reboot changes no version, and the previous build is still there when an upgrade fails.
+
+import { accessSync, constants, existsSync, readdirSync, readFileSync, rmSync, statfsSync } from 'node:fs';
+import { copyFile, mkdir, open, rename, symlink, writeFile } from 'node:fs/promises';
+import { createRequire } from 'node:module';
+import { basename, dirname, join, relative } from 'node:path';
+import { crc32 } from 'node:zlib';
+import { readStateFile, resolveSymlinks, stateFileText, subdirectories } from '../data-dir/files.ts';
+import { INSTALLED_AT } from '../data-dir/invocation.ts';
+import { BUILD_DIR } from '../data-dir/layout.ts';
+import { fsyncPath } from '../utils/fs/fsync.ts';
+import { makeDirectorySync } from '../utils/fs/make-directory.ts';
+import { removeTree } from '../utils/fs/remove-tree.ts';
+import { replaceFile } from '../utils/fs/replace-file.ts';
+import { skiffBuild } from '../utils/version.ts';
+
+const LAUNCHER = 'skiff.mjs';
+const BUNDLES = [LAUNCHER, 'program.js', 'server.js', 'agent.js'];
+/** A checkout has these in its own node_modules, not in dist. */
+const NATIVE_PACKAGES = ['lmdb', 'koffi'];
+/** A copy takes about 25 MB. It must not be what fills a small disk. */
+const MIN_FREE_BYTES = 256 * 2 ** 20;
+
+const buildsDir = (dataDir: string) => join(dataDir, 'builds');
+const selectionFile = (dataDir: string) => join(buildsDir(dataDir), 'selected.json');
+
+export const ownScript = (): string => resolveSymlinks(process.argv[1] ?? '');
+
+export const isKeptScript = (dataDir: string, script: string): boolean =>
+  dirname(dirname(dirname(script))) === resolveSymlinks(buildsDir(dataDir)) && existsSync(script);
+
+/** The script that this data directory's background processes are started from. */
+export function selectedScript(dataDir: string): string {
+  const script = readStateFile(selectionFile(dataDir), (fields) => fields.string('script'), 'delete it');
+  return script !== undefined && existsSync(script) ? script : ownScript();
+}
+
+export function selectScript(dataDir: string, script: string): void {
+  if (script === ownScript() && !isKeptScript(dataDir, script)) rmSync(selectionFile(dataDir), { force: true });
+  else replaceFile(selectionFile(dataDir), stateFileText({ script }));
+}
+
+/**
+ * Copies the build of `script` into the data directory, unless it is there, and returns the copy's script. Returns `script`
+ * itself for unbuilt source, and on a disk that is nearly full or mounted noexec.
+ */
+export async function keepBuild(dataDir: string, script = ownScript()): Promise<string> {
+  const dist = dirname(script);
+  if (basename(script) !== LAUNCHER || !BUNDLES.every((name) => existsSync(join(dist, name)))) return script;
+  const checksum = BUNDLES.reduce((sum, name) => crc32(readFileSync(join(dist, name)), sum), 0);
+  const name = `${skiffBuild.replace(/[^\w.]/g, '-')}-${checksum.toString(16).padStart(8, '0')}`;
+  const dir = join(resolveSymlinks(buildsDir(dataDir)), name);
+  const kept = join(dir, 'dist', LAUNCHER);
+  if (!BUNDLES.every((bundle) => existsSync(join(dir, 'dist', bundle)))) {
+    const { bavail, bsize } = statfsSync(dataDir);
+    if (bavail * bsize < MIN_FREE_BYTES) return script;
+    makeDirectorySync(dirname(dir), 0o700);
+    const partial = `${dir}.new`;
+    for (const damaged of [partial, dir]) if (existsSync(damaged)) await removeTree(damaged);
+    await copyBuild(script, partial);
+    await rename(partial, dir);
+    fsyncPath(dirname(dir));
+  }
+  return isExecutable(kept) ? kept : script;
+}
+
+async function copyBuild(script: string, target: string): Promise<void> {
+  const dist = dirname(script);
+  const files = readdirSync(dist, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile() && !/\.(map|d\.ts)$/.test(entry.name))
+    .map(({ parentPath, name }) => relative(dist, join(parentPath, name)));
+  const copies = files.map((file) => join(target, 'dist', file));
+  const dirs = [target, ...new Set(copies.map((file) => dirname(file)))];
+  for (const dir of dirs) await mkdir(dir, { recursive: true });
+  // Not hard links: a rebuild, or cp, overwrites the installed files in place.
+  for (const file of files) await copyFile(join(dist, file), join(target, 'dist', file), constants.COPYFILE_FICLONE);
+  await writeFile(join(target, INSTALLED_AT), script);
+  for (const name of NATIVE_PACKAGES) {
+    const places = createRequire(script).resolve.paths(name) ?? [];
+    const found = places.map((dir) => join(dir, name)).find((dir) => existsSync(dir));
+    if (!found || found.startsWith(`${dist}/`)) continue;
+    await mkdir(join(target, 'node_modules'), { recursive: true });
+    await symlink(resolveSymlinks(found), join(target, 'node_modules', name));
+  }
+  // A unit starts this copy after a power cut. In batches, which share a journal commit and bound the open files.
+  for (const pending = [...copies, ...dirs]; pending.length > 0; ) await Promise.all(pending.splice(0, 64).map(flush));
+}
+
+async function flush(path: string): Promise<void> {
+  const file = await open(path, 'r');
+  await file.sync().finally(() => file.close());
+}
+
+/** Native modules do not load from a file system that is mounted noexec. */
+function isExecutable(file: string): boolean {
+  try {
+    accessSync(file, constants.X_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Deletes the copies that none of `scripts` belongs to. */
+export async function pruneBuilds(dataDir: string, scripts: readonly string[]): Promise<void> {
+  const isBuild = new RegExp(`^${BUILD_DIR.source}$`);
+  for (const dir of subdirectories(resolveSymlinks(buildsDir(dataDir))))
+    if (isBuild.test(basename(dir)) && !scripts.some((script) => script.startsWith(`${dir}/`))) await removeTree(dir);
+}

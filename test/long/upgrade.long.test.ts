@@ -1,0 +1,235 @@
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { skiffVersion } from '../../src/utils/version.ts';
+import { copyBusybox } from '../e2e/multi-node.ts';
+import { checkOutRelease } from '../e2e/package.ts';
+import { PrivateHost } from '../e2e/private-host.ts';
+import { whyNoContainers, whyNoKubectl, whyNoProgram, whyNoRelease } from '../e2e/requirements.ts';
+import { eventually } from '../e2e/skiff-cluster.ts';
+import {
+  continuity,
+  expectNoLoss,
+  install,
+  minorAfter,
+  slowResolver,
+  startClient,
+  startWeb,
+  underTraffic,
+} from './upgrade-hosts.ts';
+
+const reason =
+  whyNoContainers() ??
+  whyNoKubectl() ??
+  whyNoRelease() ??
+  whyNoProgram('haproxy', 'curl', 'openssl', 'etcd', 'etcdctl');
+if (reason) console.log(`the upgrade tests are skipped: ${reason}`);
+
+let releaseDir: string;
+let release: { command: string };
+beforeAll(async () => {
+  releaseDir = mkdtempSync(join(tmpdir(), 'skiff-release-'));
+  if (!reason) release = { command: await checkOutRelease('3200725a', releaseDir) };
+});
+afterAll(() => rmSync(releaseDir, { recursive: true }));
+
+async function failure(host: PrivateHost, script: string): Promise<string> {
+  const { code, stdout, stderr } = await host.attempt(script);
+  expect(code, `${script}\n${stdout}${stderr}`).not.toBe(0);
+  return stdout + stderr;
+}
+
+const printLogs = async (host: PrivateHost) =>
+  console.log((await host.attempt('tail -n 15 /var/lib/skiff/{,nodes/*/}logs/{server,agent}.log *.log')).stdout);
+
+describe.skipIf(reason !== undefined)('one machine with two nodes', () => {
+  let host: PrivateHost;
+  let before: string;
+  const next = minorAfter(1);
+  /** Of the server and the two agents, without the commit. */
+  const versions = async () => {
+    const server = JSON.parse(await host.sh('kubectl get --raw /version')).compiler.match(/skiff (.*)\)/)?.[1];
+    const nodes = await host.sh(`kubectl get nodes -o 'jsonpath={..annotations.skiff\\.dev/agent-version}'`);
+    return [server, ...nodes.split(' ').map((build) => build.split('+')[0])];
+  };
+  const skiffPids = () => host.sh('pgrep -f "^\\S*node .*skiff.mjs (server|agent)"');
+  const containerdPids = () => host.sh('pgrep -x containerd');
+
+  beforeAll(async () => {
+    host = await PrivateHost.create();
+    host.spawn(slowResolver);
+    install(host, release);
+    await copyBusybox(host);
+    await host.sh('skiff up --nodes 2; skiff image load busybox.tar');
+    await startWeb(host);
+    before = await continuity(host);
+  });
+  afterEach(async ({ task }) => {
+    if (task.result?.state === 'fail') await printLogs(host);
+    expect(await continuity(host)).toBe(before);
+  });
+  afterAll(() => host?.remove());
+
+  it('upgrades from commit 3200725a, whose files are gone, after a backup', async () => {
+    install(host);
+    expect(await host.sh('skiff status || true')).toContain('another build is running: server, node host, node host-2');
+    expectNoLoss(await underTraffic([host], async () => console.log(await host.sh('skiff up'))), 2);
+    expect(await versions()).toEqual(Array(3).fill(skiffVersion));
+    await host.sh('skiff restore --verify-only /var/lib/skiff/rollback/pre-upgrade-*-0.1.0.tar.gz');
+    expect(await host.sh('skiff up')).toContain('runs already, nothing was changed');
+  });
+
+  it.each(['server', 'agent'] as const)('goes back when the new %s fails, and keeps the writes', async (broken) => {
+    install(host, { version: next, broken });
+    const writer = `i=0; echo ready
+      until read -t 0.5; [ $? = 1 ]; do kubectl create configmap ${broken}-$((++i)) -o name >>written 2>/dev/null || true; done; echo {}`;
+    const report = await underTraffic([host], async () => {
+      const stopWriter = await startClient(host, writer);
+      const output = await failure(host, 'skiff up').finally(stopWriter);
+      console.log(output);
+      expect(output).toMatch(/failed to start: Error: planted.*\nThe upgrade was undone/);
+    });
+    expectNoLoss(report);
+    expect(await versions()).toEqual(Array(3).fill(skiffVersion));
+    await host.sh('test -s written; kubectl get $(cat written)');
+  });
+
+  it('restarts a crashed process with the build that ran, whatever is installed', async () => {
+    const pid = await host.sh('pgrep -f "^\\S*node .*skiff.mjs server"');
+    await host.sh(`kill -9 ${pid}; sleep 1`);
+    await eventually(async () => expect(await versions()).toEqual(Array(3).fill(skiffVersion)));
+  });
+
+  it('moves to systemd, and upgrades there to a newer version although its terminal closes', async () => {
+    install(host);
+    const runtime = await containerdPids();
+    const report = await underTraffic([host], async () => {
+      await host.sh('mkdir -p /run/systemd/system; install "$REPO/test/long/fake-systemctl.sh" bin/systemctl');
+      await host.sh('skiff service install');
+      install(host, { version: next });
+      await host.sh(
+        `skiff up >up.log 2>&1 & until grep -q 'Control plane' up.log; do sleep 0.05; done; kill -HUP $!; wait $!`,
+      );
+    });
+    expectNoLoss(report);
+    expect(await versions()).toEqual([next, next, next]);
+    expect(await containerdPids()).toBe(runtime);
+    expect(await host.sh(`grep -l 'ExecStart=.*/builds/${next}-' /etc/systemd/system/skiff*.service | wc -l`)).toBe(
+      '3',
+    );
+    expect(await host.sh('ls -d /var/lib/skiff/builds/*/ | wc -l')).toBe('2');
+  });
+
+  it('refuses a downgrade unless told to, and completes one that was killed', async () => {
+    install(host);
+    const pids = await skiffPids();
+    expect(await failure(host, 'skiff up')).toMatch(new RegExp(`last ran Skiff ${next}.*--allow-downgrade`));
+    expect(await skiffPids()).toBe(pids);
+    const agent = await host.sh('pgrep -f "^\\S*node .*skiff.mjs agent --data-dir /var/lib/skiff "');
+    await host.sh(
+      `skiff up --allow-downgrade >up.log 2>&1 & while [ -e /proc/${agent}/fd/0 ]; do sleep 0.02; done; kill -9 $!`,
+    );
+    await host.sh('skiff up');
+    expect(await versions()).toEqual(Array(3).fill(skiffVersion));
+    await host.sh('skiff status');
+  });
+});
+
+describe.skipIf(reason !== undefined)('a stopped machine', () => {
+  it('prints the command that goes back when the new build fails, and leaves nothing after a reset', async (context) => {
+    const host = await PrivateHost.create();
+    context.onTestFinished(() => host.remove());
+    install(host);
+    await host.sh('skiff up; kubectl create configmap kept; skiff down');
+    install(host, { version: minorAfter(1), broken: 'agent' });
+    const command = /To go back to \S+, run: (.*)/.exec(await failure(host, 'skiff up'))?.[1];
+    expect(await host.sh(`${command}; kubectl get configmap kept`)).toContain('The cluster is ready');
+    await host.sh('skiff reset --yes; ! test -e /var/lib/skiff');
+  });
+});
+
+describe.skipIf(reason !== undefined)("three servers on the user's etcd and an agent, from commit 3200725a", () => {
+  const hosts: PrivateHost[] = [];
+  let [a, agent]: PrivateHost[] = [];
+  const ip = (host: PrivateHost) => `172.30.0.${hosts.indexOf(host) + 1}`;
+  const etcd = 'http://172.30.0.1:2379';
+  const joinCommand = (role: string) => a.sh(`skiff token create --role ${role} | grep -o 'skiff .*--token.*'`);
+
+  beforeAll(async () => {
+    for (let i = 0; i < 4; i++) hosts.push(await PrivateHost.create());
+    [a, , , agent] = hosts;
+    await a.sh('ip link add lan up type bridge');
+    for (const [i, host] of hosts.entries()) {
+      if (host !== a) {
+        execFileSync(
+          'ip',
+          `link add port${i} netns ${a.initPid} type veth peer name lan netns ${host.initPid}`.split(' '),
+        );
+        await a.sh(`ip link set port${i} master lan up`);
+      }
+      await host.sh(`hostname m${i}; ip address add ${ip(host)}/24 dev lan; ip link set lan up`);
+      host.spawn(slowResolver);
+      install(host, release);
+      await copyBusybox(host);
+    }
+    a.spawn(`exec etcd --data-dir etcd --listen-client-urls ${etcd} --advertise-client-urls ${etcd} 2>etcd.out`);
+    await a.sh(`skiff up --node-ip ${ip(a)} --server-flag etcd-servers=${etcd}`);
+    for (const host of hosts.slice(1, 3)) {
+      await host.sh(`${await joinCommand('server')} --advertise-address ${ip(host)} 2>join.log &
+        until grep -q '"msg":"ready"' join.log; do kill -0 $!; sleep 0.2; done; kill $!; wait
+        skiff up --node-ip ${ip(host)}`);
+    }
+    // It stays in the foreground, as the join command of that release runs it.
+    agent.spawn(`exec ${await joinCommand('agent')} --node-ip ${ip(agent)} 2>join.log`);
+    await eventually(() => a.sh('kubectl wait --for=condition=Ready node/m3'), { withinMs: 120_000 });
+    for (const host of hosts) await host.sh('skiff image load busybox.tar');
+    await startWeb(a);
+  });
+  afterEach(async ({ task }) => {
+    for (const host of task.result?.state === 'fail' ? hosts : []) await printLogs(host);
+  });
+  afterAll(() => Promise.all(hosts.map((host) => host.remove())));
+
+  it('upgrades one machine after the other, the servers first, and loses no write or request', async () => {
+    const before = await continuity(a);
+    const servers = hosts.slice(0, 3);
+    const urls = servers.map((host) => `https://${ip(host)}:6443`).join(' ');
+    const script = `node $REPO/test/long/upgrade-writes.ts /var/lib/skiff/admin.kubeconfig ${etcd} ${urls}`;
+    for (const host of hosts) install(host);
+    const stopWrites = await startClient<{ acknowledged: number; violations: string[] }>(a, script);
+    const report = await underTraffic(hosts, async () => {
+      for (const host of servers) {
+        if (host === servers[2])
+          expect(await failure(agent, 'skiff up')).toMatch(
+            /newer than server https:..172.30.0.3:6443 .0.1.0.. Upgrade every server first/,
+          );
+        const output = await host.sh('skiff up');
+        console.log(output);
+        expect(output).toMatch(/machines run different builds: .*node m3 \(0\.1\.0\)/);
+      }
+      console.log(await agent.sh('skiff up'));
+    });
+    const { acknowledged, violations } = await stopWrites();
+    console.log(`${acknowledged} acknowledged writes`);
+    expectNoLoss(report, 4);
+    expect(violations).toEqual([]);
+    expect(acknowledged).toBeGreaterThan(100);
+    expect(await continuity(a)).toBe(before);
+    expect(await a.sh('skiff status')).toMatch(/^✓ version /m);
+  });
+
+  it('refuses a server that would be two minor versions ahead, at an upgrade and at a join, and a newer agent', async () => {
+    install(a, { version: minorAfter(2) });
+    expect(await failure(a, 'skiff up')).toMatch(/Servers may differ by 1 minor version.*Nothing was changed/);
+    install(a);
+    install(agent, { version: minorAfter(2) });
+    const joinWith = async (role: string) =>
+      failure(agent, `timeout 100 ${await joinCommand(role)} --data-dir /var/lib/${role} --node-name new-${role}`);
+    await agent.sh('skiff reset --yes');
+    expect(await joinWith('server')).toContain('Servers may differ by 1 minor version');
+    expect(await joinWith('agent')).toContain('Upgrade every server first');
+    expect(await a.sh('kubectl get nodes -o name')).not.toContain('new-');
+  });
+});
