@@ -7,12 +7,14 @@ import { commandFor } from '../data-dir/invocation.ts';
 import type { Component } from '../data-dir/layout.ts';
 import { logFile } from '../data-dir/log-files.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
+import { KnownServers } from '../membership/join/known-servers.ts';
 import { hasExternalPodNetwork } from '../network/record.ts';
 import { connect, withClient } from '../pki/connect.ts';
 import { componentTitles, type Installation, nodeIdentity } from '../supervisor/installation.ts';
 import { componentState } from '../supervisor/supervision.ts';
 import { untilAborted } from '../utils/async/until-aborted.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
+import { silent } from '../utils/log.ts';
 import { failureMessage, recentLines } from './logs/log-reader.ts';
 import { StartDeadline } from './start-deadline.ts';
 
@@ -63,7 +65,8 @@ export async function waitUntilNodeReady(node: NodeTarget, start: Start, detail:
   let client: Client | undefined;
   const probe = async () => {
     if (!node.kubeconfig) return 'the node has no credentials';
-    client ??= connect(node.kubeconfig, 'skiff');
+    // The server that the node joined may be down.
+    client ??= connect(node.kubeconfig, 'skiff', new KnownServers(node.paths.agentDir, silent).urls);
     return untilAborted(whyNodeNotReady(client, node, start.time), AbortSignal.timeout(PROBE_TIMEOUT_MS));
   };
   try {

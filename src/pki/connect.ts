@@ -7,8 +7,8 @@ import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { fileProblem } from '../utils/fs/text-file.ts';
 
 /** A client with the server and the credentials of a kubeconfig file. */
-export function connect(kubeconfigFile: string, userAgent: string): Client {
-  return createHttpClient({ config: loadKubeconfig(kubeconfigFile), userAgent, clock: realClock });
+export function connect(kubeconfigFile: string, userAgent: string, fallbackServers?: () => readonly string[]): Client {
+  return createHttpClient({ config: loadKubeconfig(kubeconfigFile), userAgent, clock: realClock, fallbackServers });
 }
 
 /** Like `connect`, for commands with --kubeconfig. Throws a ConfigurationError with a remedy. */
