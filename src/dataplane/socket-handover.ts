@@ -2,7 +2,7 @@
 // is refused, and neither nftables rules nor conntrack entries change.
 
 import { createSocket, type Socket } from 'node:dgram';
-import { fstatSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { isErrno } from '../utils/errors/errno.ts';
 import { replaceFile } from '../utils/fs/replace-file.ts';
@@ -13,6 +13,12 @@ const PIDFD_OPEN = 434;
 const PIDFD_GETFD = 438;
 const SOL_SOCKET = 1;
 const SO_REUSEADDR = 2;
+const SOCK_DGRAM = 2;
+const SOCK_NONBLOCK = 0o4000;
+const SOCK_CLOEXEC = 0o2000000;
+const CLONE_NEWNET = 0x40000000;
+/** sizeof(struct sockaddr_storage) */
+const ADDRESS_BYTES = 128;
 const TCP_LISTEN = '0A';
 
 export interface OpenSocket {
@@ -62,6 +68,10 @@ const loadLibc = () => ({
   syscall: libcFunction('long syscall(long, long, long, long)'),
   setsockopt: libcFunction('int setsockopt(int, int, int, const void *, int)'),
   close: libcFunction('int close(int)'),
+  socket: libcFunction('int socket(int, int, int)'),
+  getsockname: libcFunction('int getsockname(int, void *, void *)'),
+  bind: libcFunction('int bind(int, const void *, int)'),
+  setns: libcFunction('int setns(int, int)'),
 });
 let loaded: ReturnType<typeof loadLibc> | undefined;
 
@@ -88,7 +98,52 @@ export function bindToDuplicate(socket: Socket, shared: OpenSocket): void {
   const fd = duplicateSocket(shared);
   socket.bind({ fd });
   // libuv has just set the option, with which any local user could bind the same port and receive the queries.
-  libc().setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, new Int32Array(1), Int32Array.BYTES_PER_ELEMENT);
+  setReuseAddress(fd, false);
+}
+
+const setReuseAddress = (fd: number, isOn: boolean) =>
+  libc().setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, Int32Array.of(Number(isOn)), Int32Array.BYTES_PER_ELEMENT);
+
+/**
+ * Binds a second UDP socket to the address and port of `old`. Linux delivers to the one that was bound last, so the owner
+ * of `old` gets no further datagram, and can still answer those that it has.
+ */
+export function supersedeSocket(old: OpenSocket): OpenSocket & { stop(): void } {
+  const { socket, getsockname, bind, close } = libc();
+  const oldFd = duplicateSocket(old);
+  try {
+    const [address, length] = [new Int32Array(ADDRESS_BYTES / 4), Int32Array.of(ADDRESS_BYTES)];
+    getsockname(oldFd, address, length);
+    const [family = 0] = new Uint16Array(address.buffer);
+    const fd = inNetworkOf(old.pid, () => socket(family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    for (const one of [oldFd, fd]) setReuseAddress(one, true);
+    const isBound = bind(fd, address, length[0] ?? 0) === 0;
+    for (const one of [oldFd, fd]) setReuseAddress(one, false);
+    if (isBound) return { pid: process.pid, fd, inode: fstatSync(fd).ino, stop: () => void close(fd) };
+    close(fd);
+    throw new Error('cannot bind a second socket to the DNS port');
+  } finally {
+    close(oldFd);
+  }
+}
+
+/** Only this thread changes its namespace, and `action` is synchronous, so nothing else runs there. */
+function inNetworkOf<T>(pid: number, action: () => T): T {
+  const [own, theirs] = [openSync('/proc/thread-self/ns/net', 'r'), openSync(`/proc/${pid}/ns/net`, 'r')];
+  const enter = (namespace: number) => {
+    if (libc().setns(namespace, CLONE_NEWNET) !== 0) throw new Error('cannot change the network namespace');
+  };
+  try {
+    if (fstatSync(own).ino === fstatSync(theirs).ino) return action();
+    enter(theirs);
+    try {
+      return action();
+    } finally {
+      enter(own);
+    }
+  } finally {
+    for (const namespace of [own, theirs]) closeSync(namespace);
+  }
 }
 
 export function addressOfPair({ udp }: SocketPair): string {

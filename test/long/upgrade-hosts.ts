@@ -128,15 +128,12 @@ export async function underTraffic(hosts: readonly PrivateHost[], work: () => Pr
   return total;
 }
 
-/**
- * An agent of Skiff 0.1.0 drops the forwarded query and the TCP connection that it holds when it stops. Each client has one
- * of each at most, so `oldAgents` bounds these losses.
- */
+/** An agent of Skiff 0.1.0 drops the DNS connections that it holds when it stops: one per client at most. */
 export function expectNoLoss(report: TrafficReport, oldAgents = 0): void {
   expect(Object.keys(report)).toHaveLength(10);
   for (const [kind, { served, failures }] of Object.entries(report)) {
     expect(served, kind).toBeGreaterThan(2);
-    const unavoidable = ['DNS, forwarded', 'DNS, TCP'].includes(kind) ? oldAgents : 0;
+    const unavoidable = kind === 'DNS, TCP' ? oldAgents : 0;
     expect.soft(failures.slice(unavoidable), kind).toEqual([]);
   }
 }

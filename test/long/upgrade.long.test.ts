@@ -152,14 +152,19 @@ describe.skipIf(reason !== undefined)('a stopped machine', () => {
 
 describe.skipIf(reason !== undefined)("three servers on the user's etcd and an agent, from commit 3200725a", () => {
   const hosts: PrivateHost[] = [];
-  let [a, agent]: PrivateHost[] = [];
+  let a: PrivateHost;
+  let agent: PrivateHost;
   const ip = (host: PrivateHost) => `172.30.0.${hosts.indexOf(host) + 1}`;
   const etcd = 'http://172.30.0.1:2379';
   const joinCommand = (role: string) => a.sh(`skiff token create --role ${role} | grep -o 'skiff .*--token.*'`);
 
   beforeAll(async () => {
-    for (let i = 0; i < 4; i++) hosts.push(await PrivateHost.create());
-    [a, , , agent] = hosts;
+    const create = async () => {
+      const host = await PrivateHost.create();
+      hosts.push(host);
+      return host;
+    };
+    [a, , , agent] = [await create(), await create(), await create(), await create()];
     await a.sh('ip link add lan up type bridge');
     for (const [i, host] of hosts.entries()) {
       if (host !== a) {

@@ -5,7 +5,13 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { addressOfPair, findSocketPair, offeredSockets, offerSockets } from '../../dataplane/socket-handover.ts';
+import {
+  addressOfPair,
+  findSocketPair,
+  offeredSockets,
+  offerSockets,
+  supersedeSocket,
+} from '../../dataplane/socket-handover.ts';
 import { silent } from '../../utils/log.ts';
 import { listen } from './server.ts';
 
@@ -48,4 +54,20 @@ test.skipIf(process.platform !== 'linux')('a server hands over its sockets, and 
   const thief = createSocket({ type: 'udp4', reuseAddr: true }).bind(next.port, next.address);
   await expect(once(thief, 'listening')).rejects.toThrow('EADDRINUSE');
   thief.close();
+});
+
+test.skipIf(process.platform !== 'linux')('a superseded socket gets no further query', async () => {
+  const old = await listen({ respond: () => Buffer.from('old') }, '127.0.0.1', 0, silent);
+  onTestFinished(() => old.close());
+  const pair = findSocketPair(process.pid) ?? expect.unreachable();
+  const udp = supersedeSocket(pair.udp);
+  const next = await listen({ respond: () => Buffer.from('new') }, old.address, 0, silent, { ...pair, udp });
+  onTestFinished(() => next.close());
+  udp.stop();
+  for (let i = 0; i < 20; i++) {
+    const client = createSocket('udp4');
+    client.send('query', old.port, old.address);
+    expect(String((await once(client, 'message'))[0])).toBe('new');
+    client.close();
+  }
 });

@@ -1,14 +1,22 @@
 // While a node has no agent, the upgrading command serves its cluster DNS and renews its Lease.
 
 import { resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { nodeParts } from '../../addon-manager/parts.ts';
-import { openContext } from '../../addon-manager/runner.ts';
+import { type AddonPart, openContext } from '../../addon-manager/runner.ts';
 import { addons } from '../../addons/catalog.ts';
+import { UNRECORDED_BUILD } from '../../api/contracts/version-skew.ts';
 import { leases } from '../../api/coordination/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
 import { InformerFactory } from '../../client/informer.ts';
 import { ComponentManager, type Running } from '../../component-base/component.ts';
-import { addressOfPair, findSocketPair, offerSockets, type SocketPair } from '../../dataplane/socket-handover.ts';
+import {
+  addressOfPair,
+  findSocketPair,
+  offerSockets,
+  type SocketPair,
+  supersedeSocket,
+} from '../../dataplane/socket-handover.ts';
 import { loadKubeletConfig } from '../../kubelet/config/load.ts';
 import { lastNetworkConfig } from '../../membership/join/network-config.ts';
 import { formatMicroTime } from '../../schema/scalars/time.ts';
@@ -27,6 +35,8 @@ import type { SkiffProcess } from './processes.ts';
 
 const SYNC_TIMEOUT_MS = 30_000;
 const LEASE_POLL_MS = 2000;
+/** How long the DNS server waits for one upstream. */
+const UPSTREAM_TIMEOUT_MS = 2000;
 
 export interface StandIn extends Running {
   /** When it last renewed the Lease; 0 if it did not have to. */
@@ -52,7 +62,7 @@ export async function startStandIn(cluster: Installation, agent: SkiffProcess, p
   try {
     if (sockets && dns) await serveDns(cluster, agent, sockets, dns);
   } catch (error) {
-    progress.say(`Warning: DNS on node ${agent.nodeName} pauses until its agent is back: ${messageOf(error)}`);
+    progress.say(`Warning: DNS on node ${agent.nodeName} may pause until its agent is back: ${messageOf(error)}`);
   }
   return {
     dns,
@@ -76,38 +86,48 @@ async function renewIfOverdue(client: Client, name: string, onRenew: (time: numb
 
 /** Runs the add-on as an agent does. It finds the offered sockets, and so does the next agent's. */
 async function serveDns(cluster: Installation, agent: SkiffProcess, sockets: SocketPair, manager: ComponentManager) {
-  const { paths, nodeName, launch } = agent;
-  manager.add('sockets', offerSockets(paths.runDir, sockets));
-  const network = lastNetworkConfig(paths);
-  const unsupported = () => {
-    throw new Error('not available outside the agent');
-  };
-  const [part] = nodeParts(
-    addons.filter(({ name }) => name === 'dns'),
-    {
-      nodeName,
-      clusterCidr: flagValue(launch.args, '--cluster-cidr') ?? network['cluster-cidr'],
-      serviceClusterIpRange:
-        flagValue(launch.args, '--service-cluster-ip-range') ?? network['service-cluster-ip-range'],
-      clusterDomain: network['cluster-domain'],
-      resolvConf: resolvConfOf(launch),
-      metrics: new Registry(),
-      runDir: paths.runDir,
-      clusterId: paths.clusterId,
-      logFile: unsupported,
-      reservePorts: unsupported,
-      async setDnsServer(server) {
-        const listening = Promise.resolve(server?.listenOn(addressOfPair(sockets)));
-        await untilAborted(listening, AbortSignal.timeout(SYNC_TIMEOUT_MS));
-      },
-    },
-  );
-  if (!part) throw new Error('this build has no DNS add-on');
+  const { runDir } = agent.paths;
+  manager.add('sockets', offerSockets(runDir, sockets));
+  const address = addressOfPair(sockets);
   const client = connectToCluster(cluster);
   manager.defer('client', () => client.close());
   const informers = new InformerFactory(client, { clock, log });
   const host = { clientFor: (user: string) => connectToCluster(cluster, user), informers, clock, log };
-  manager.add(part.name, await part.start(openContext(host, part, manager)));
+  const context = openContext(host, dnsPart(agent, address), manager);
+  manager.add('server', await dnsPart(agent, address).start(context));
+  if (agent.build !== UNRECORDED_BUILD) return;
+  // Skiff 0.1.0 drops its forwarded queries when it stops, so it must get none before that. The informers have synced,
+  // and the second server therefore answers at once.
+  const udp = manager.add('second socket', supersedeSocket(sockets.udp));
+  manager.add('second offer', offerSockets(runDir, { ...sockets, udp }));
+  manager.add('second server', await dnsPart(agent, address).start(context));
+  await sleep(UPSTREAM_TIMEOUT_MS);
+}
+
+function dnsPart({ paths, nodeName, launch }: SkiffProcess, address: string): AddonPart {
+  const network = lastNetworkConfig(paths);
+  const range = (flag: 'cluster-cidr' | 'service-cluster-ip-range') =>
+    flagValue(launch.args, `--${flag}`) ?? network[flag];
+  const unsupported = () => {
+    throw new Error('not available outside the agent');
+  };
+  const part = nodeParts(addons, {
+    nodeName,
+    clusterCidr: range('cluster-cidr'),
+    serviceClusterIpRange: range('service-cluster-ip-range'),
+    clusterDomain: network['cluster-domain'],
+    resolvConf: resolvConfOf(launch),
+    metrics: new Registry(),
+    runDir: paths.runDir,
+    clusterId: paths.clusterId,
+    logFile: unsupported,
+    reservePorts: unsupported,
+    async setDnsServer(server) {
+      await untilAborted(Promise.resolve(server?.listenOn(address)), AbortSignal.timeout(SYNC_TIMEOUT_MS));
+    },
+  }).find(({ name }) => name === 'dns');
+  if (!part) throw new Error('this build has no DNS add-on');
+  return part;
 }
 
 function resolvConfOf({ args, cwd }: Launch): string | undefined {
