@@ -32,6 +32,8 @@ import { type StartedWorker, startWorkers, waitForWorkers } from './workers.ts';
 
 /** For Service rules and DNS endpoints to appear after the node is Ready. */
 const DATA_PATH_TIMEOUT_SECONDS = 15;
+/** For a list of all nodes, and for servers that do not answer. */
+const BUILD_CHECK_TIMEOUT_MS = 30_000;
 
 /** Starts the stopped components, restarts those of another build, and waits until they are ready. Idempotent; concurrent calls are serialized. */
 export const up = (options: UpOptions): Promise<void> =>
@@ -133,7 +135,8 @@ export async function startComponents(
 async function warnOfOtherBuild(installation: Prepared, progress: Progress): Promise<void> {
   const kubeconfig = localKubeconfig(installation);
   if (!kubeconfig) return;
-  const check = await withClient(kubeconfig, (client) => checkBuild(client, installation)).catch((error: unknown) => {
+  const read = withClient(kubeconfig, (client) => checkBuild(client, installation), BUILD_CHECK_TIMEOUT_MS);
+  const check = await read.catch((error: unknown) => {
     progress.say(`Warning: cannot tell which build is running: ${messageOf(error)}`);
   });
   const remedy = check && (check.healthy ? check.warning : check.remedy);

@@ -83,8 +83,12 @@ describe.skipIf(reason !== undefined)('one machine with two nodes', () => {
 
   it.each(['server', 'agent'] as const)('goes back when the new %s fails, and keeps the writes', async (broken) => {
     install(host, { version: next, broken });
-    const writer = `i=0; echo ready
-      until read -t 0.5; [ $? = 1 ]; do kubectl create configmap ${broken}-$((++i)) -o name >>written 2>/dev/null || true; done; echo {}`;
+    const writer = `cd /var/lib/skiff/pki; echo ready
+      until read -t 0.5; [ $? = 1 ]; do
+        name=${broken}-$((++i))
+        ! curl -fso /dev/null --cacert ca.crt --cert admin.crt --key admin.key --json '{"metadata":{"name":"'$name'"}}' \\
+          https://127.0.0.1:6443/api/v1/namespaces/default/configmaps || echo $name >>"$T/written"
+      done; echo {}`;
     const report = await underTraffic([host], async () => {
       const stopWriter = await startClient(host, writer);
       const output = await failure(host, 'skiff up').finally(stopWriter);
@@ -93,7 +97,8 @@ describe.skipIf(reason !== undefined)('one machine with two nodes', () => {
     });
     expectNoLoss(report);
     expect(await versions()).toEqual(Array(3).fill(skiffVersion));
-    await host.sh('test -s written; kubectl get $(cat written)');
+    const stored = (await host.sh('kubectl get configmaps -o jsonpath={..metadata.name}')).split(' ');
+    expect(stored).toEqual(expect.arrayContaining((await host.sh('cat written')).split('\n')));
   });
 
   it('restarts a crashed process with the build that ran, whatever is installed', async () => {

@@ -24,11 +24,15 @@ export interface ServerBuild extends MachineBuild {
 
 const inTime = <T>(request: Promise<T>) => untilAborted(request, AbortSignal.timeout(TIMEOUT_MS));
 
+const entry = (url: string, build: string | undefined) => (build ? [{ url, name: `server ${url}`, build }] : []);
+
+const readConnected = async (client: Client, { server }: ClientConfig): Promise<ServerBuild[]> =>
+  entry(server, buildOfVersionInfo(await inTime(client.raw('/version'))));
+
 /** The builds of the running servers that answer. Throws if `client` reaches none. `config` has its credentials. */
 export async function readServerBuilds(client: Client, config: ClientConfig): Promise<ServerBuild[]> {
-  const entry = (url: string, build: string | undefined) => (build ? [{ url, name: `server ${url}`, build }] : []);
-  const connected = entry(config.server, buildOfVersionInfo(await inTime(client.raw('/version'))));
-  // A bootstrap token may not list them, and then only the server that it joins is known.
+  const connected = await readConnected(client, config);
+  // A node with a kubeconfig of the user's may lack this right.
   const slices = await inTime(
     client.resource(endpointslices).list('default', { fieldSelector: 'metadata.name=kubernetes' }),
   ).catch(() => undefined);
@@ -50,7 +54,8 @@ export async function readServerBuilds(client: Client, config: ClientConfig): Pr
  * reports that or waits.
  */
 export async function requireSupportedSkew(role: Component, client: Client, config: ClientConfig): Promise<void> {
-  const servers = await readServerBuilds(client, config).catch(() => []);
+  // A server's token may not list the servers.
+  const servers = await (role === 'agent' ? readServerBuilds : readConnected)(client, config).catch(() => []);
   const problem = role === 'agent' ? agentSkewProblem(skiffBuild, servers) : joiningServerProblem(skiffBuild, servers);
   if (problem) throw new ConfigurationError(problem);
 }
