@@ -1,7 +1,7 @@
 // Background processes run from a copy of the build in DATA_DIR/builds. A package manager then replaces no file under
 // them, a crash or reboot changes no version, and the previous build is still there when an upgrade fails.
 
-import { accessSync, constants, existsSync, readdirSync, readFileSync, rmSync, statfsSync } from 'node:fs';
+import { accessSync, constants, existsSync, readdirSync, readFileSync, rmSync, statfsSync, statSync } from 'node:fs';
 import { copyFile, mkdir, open, rename, symlink, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { basename, dirname, join, relative } from 'node:path';
@@ -52,7 +52,8 @@ export async function keepBuild(dataDir: string, script = ownScript()): Promise<
   const name = `${skiffBuild.replace(/[^\w.]/g, '-')}-${checksum.toString(16).padStart(8, '0')}`;
   const dir = join(resolveSymlinks(buildsDir(dataDir)), name);
   const kept = join(dir, 'dist', LAUNCHER);
-  if (!BUNDLES.every((bundle) => existsSync(join(dir, 'dist', bundle)))) {
+  const sizeOf = (file: string) => statSync(file, { throwIfNoEntry: false })?.size;
+  if (BUNDLES.some((bundle) => sizeOf(join(dir, 'dist', bundle)) !== sizeOf(join(dist, bundle)))) {
     const { bavail, bsize } = statfsSync(dataDir);
     if (bavail * bsize < MIN_FREE_BYTES) return script;
     makeDirectorySync(dirname(dir), 0o700);
@@ -74,7 +75,7 @@ async function copyBuild(script: string, target: string): Promise<void> {
   const dirs = [target, ...new Set(copies.map((file) => dirname(file)))];
   for (const dir of dirs) await mkdir(dir, { recursive: true });
   // Not hard links: a rebuild, or cp, overwrites the installed files in place.
-  for (const file of files) await copyFile(join(dist, file), join(target, 'dist', file), constants.COPYFILE_FICLONE);
+  await inBatches(files, (file) => copyFile(join(dist, file), join(target, 'dist', file), constants.COPYFILE_FICLONE));
   await writeFile(join(target, INSTALLED_AT), script);
   for (const name of NATIVE_PACKAGES) {
     const places = createRequire(script).resolve.paths(name) ?? [];
@@ -83,8 +84,13 @@ async function copyBuild(script: string, target: string): Promise<void> {
     await mkdir(join(target, 'node_modules'), { recursive: true });
     await symlink(resolveSymlinks(found), join(target, 'node_modules', name));
   }
-  // A unit starts this copy after a power cut. In batches, which share a journal commit and bound the open files.
-  for (const pending = [...copies, ...dirs]; pending.length > 0; ) await Promise.all(pending.splice(0, 64).map(flush));
+  // A unit starts this copy after a power cut.
+  await inBatches([...copies, ...dirs], flush);
+}
+
+/** A batch shares a journal commit, and bounds the open files. */
+async function inBatches(paths: readonly string[], action: (path: string) => Promise<void>): Promise<void> {
+  for (const pending = [...paths]; pending.length > 0; ) await Promise.all(pending.splice(0, 64).map(action));
 }
 
 async function flush(path: string): Promise<void> {
