@@ -152,6 +152,28 @@ test('a leader that lost the lease leads again once it can renew', async () => {
   await a.stop();
 });
 
+test('slow requests lengthen the lease, so that the leader keeps it, and quick ones shorten it again', async () => {
+  const { clock, client, told, spec } = await setUp();
+  let latencyMs = 0;
+  const slow = new Breakable(client);
+  slow.resource = (type) => {
+    const api = client.resource(type);
+    const get: typeof api.get = (...args) => clock.sleep(latencyMs).then(() => api.get(...args));
+    return { ...api, get, create: api.create.bind(api), update: api.update.bind(api) };
+  };
+  const options = { client: slow, name: 'lock', identity: 'a', clock, log: silent, maxExtensionMs: 20_000 };
+  runWhileLeading(options, () => ({ stop: async () => void told.push('a stops') }));
+  for (const [ms, seconds] of [
+    [2_000, 24],
+    [5_000, 32],
+    [0, 12],
+  ] as const) {
+    latencyMs = ms;
+    await clock.advance(40_000);
+    expect([(await spec()).leaseDurationSeconds, told]).toEqual([seconds, []]);
+  }
+});
+
 test('a candidate that watches the lease takes over at its expiry, although it could not read it meanwhile', async () => {
   const { clock, client, told, candidate } = await setUp();
   const [leader, standby] = [new Breakable(client), new Breakable(client)];

@@ -25,6 +25,8 @@ export interface LeaderElectionOptions {
   readonly leaseDurationMs?: number;
   /** How long the leader keeps working after its last renewal. Must be below the lease duration. Default 9 s. */
   readonly renewDeadlineMs?: number;
+  /** While requests are slow, the leader lengthens both by up to this much. Default 0. */
+  readonly maxExtensionMs?: number;
   /** Interval between renewals, and the longest between attempts to acquire. Default 2 s. */
   readonly retryPeriodMs?: number;
 }
@@ -54,10 +56,9 @@ export function runWhileLeading(options: LeaderElectionOptions, start: () => Run
   /** Returns the delay until the next attempt. */
   async function attempt(): Promise<number> {
     // Counted from before the request: others may see the write long before its response arrives.
-    const deadline = clock.now() + renewDeadlineMs;
-    const heldByOther = await within(clock, renewDeadlineMs, untilAborted(lock.claim(), abort.signal)).catch(
-      logFailure,
-    );
+    const limitMs = renewDeadlineMs + lock.extensionMs;
+    const deadline = clock.now() + limitMs;
+    const heldByOther = await within(clock, limitMs, untilAborted(lock.claim(), abort.signal)).catch(logFailure);
     // A leader retries sooner, so that it outlasts an outage that ends just before its deadline.
     if (heldByOther === undefined) return term.isRunning ? retryPeriodMs / 4 : retryPeriodMs;
     if (heldByOther > 0) {

@@ -12,11 +12,17 @@ export interface LeaseLockOptions {
   readonly name: string;
   readonly identity: string;
   readonly leaseDurationMs: number;
+  /** The limit of `extensionMs`. Default 0. */
+  readonly maxExtensionMs?: number;
   readonly clock: Clock;
 }
 
 /** The wait for a claim that has expired by the wall clock, but not by its timer. */
 const RECHECK_MS = 250;
+
+/** The extension follows the median of this many requests, so one outage does not cause one. */
+const LATENCY_SAMPLES = 5;
+const EXTENSION_PER_LATENCY = 6;
 
 interface ForeignClaim {
   readonly resourceVersion: string;
@@ -33,17 +39,38 @@ interface ForeignClaim {
 export class LeaseLock {
   readonly #options: LeaseLockOptions;
   #foreignClaim: ForeignClaim | undefined;
+  #latencies: number[] = new Array(LATENCY_SAMPLES).fill(0);
 
   constructor(options: LeaseLockOptions) {
     this.#options = options;
   }
 
+  /**
+   * What the next claim adds to the lease duration, in whole seconds. While requests are slow, a holder thereby keeps a
+   * short lease that it would otherwise lose again and again. Others read the duration from the Lease.
+   */
+  get extensionMs(): number {
+    const median = this.#latencies.toSorted((a, b) => a - b)[LATENCY_SAMPLES >> 1] ?? 0;
+    const wanted = Math.floor((EXTENSION_PER_LATENCY * Math.max(median, 0)) / 1000) * 1000;
+    return Math.min(wanted, this.#options.maxExtensionMs ?? 0);
+  }
+
   /** Takes or extends the lock and returns 0, or returns the milliseconds left of another holder's claim. */
   async claim(): Promise<number> {
+    const { clock, leaseDurationMs } = this.#options;
+    const began = clock.now();
+    const result = await this.#claim(leaseDurationMs + this.extensionMs);
+    this.#latencies = [...this.#latencies.slice(1), clock.now() - began];
+    return result;
+  }
+
+  async #claim(durationMs: number): Promise<number> {
     const { client, namespace, name, identity, clock } = this.#options;
     const lease = await this.#read();
     if (!lease) {
-      await client.resource(leases).create(namespace, { metadata: { name }, spec: this.#claimed(undefined) });
+      await client
+        .resource(leases)
+        .create(namespace, { metadata: { name }, spec: this.#claimed(undefined, durationMs) });
       return 0;
     }
     const { spec, metadata } = lease;
@@ -52,7 +79,7 @@ export class LeaseLock {
       const remaining = expires - clock.now();
       if (timer) return remaining > 0 ? remaining : RECHECK_MS;
     }
-    await client.resource(leases).update({ ...lease, spec: this.#claimed(spec) });
+    await client.resource(leases).update({ ...lease, spec: this.#claimed(spec, durationMs) });
     return 0;
   }
 
@@ -101,10 +128,10 @@ export class LeaseLock {
       .catch((error: unknown) => (isNotFound(error) ? undefined : Promise.reject(error)));
   }
 
-  #claimed(before: LeaseSpec | undefined): LeaseSpec {
-    const { identity, leaseDurationMs, clock } = this.#options;
+  #claimed(before: LeaseSpec | undefined, durationMs: number): LeaseSpec {
+    const { identity, clock } = this.#options;
     const renewTime = formatMicroTime(clock.now());
-    const renewed = { ...before, renewTime, leaseDurationSeconds: Math.ceil(leaseDurationMs / 1000) };
+    const renewed = { ...before, renewTime, leaseDurationSeconds: Math.ceil(durationMs / 1000) };
     if (before?.holderIdentity === identity) return renewed;
     const leaseTransitions = before ? (before.leaseTransitions ?? 0) + 1 : 0;
     return { ...renewed, holderIdentity: identity, acquireTime: renewTime, leaseTransitions };

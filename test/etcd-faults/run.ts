@@ -15,7 +15,7 @@ if (!/^\d+$/.test(values.seed) || !/^[1-9]\d*$/.test(values.faults))
 
 const targets = [
   ['requests', 5_000],
-  ['controllers', 20_000],
+  ['controllers', 12_000],
   ['agents', 10_000],
 ] as const;
 const seconds = (ms = 0) => `${(ms / 1000).toFixed(1)} s`;

@@ -119,36 +119,33 @@ export async function startComponents(
 }
 
 /** A new pod should run 15 s after the leader fails. The leader outlasts an etcd outage or a stall of 6.5 s. */
-const LEASE = { leaseDurationMs: 10_000, renewDeadlineMs: 8_500 };
+const LEASE = { leaseDurationMs: 10_000, renewDeadlineMs: 8_500, maxExtensionMs: 20_000 };
 
 /** Runs `start` in one server of the cluster at a time. */
 function singleton(
   context: Context,
   name: string,
   start: () => Running,
-  lease?: Partial<LeaderElectionOptions>,
+  lease: Partial<LeaderElectionOptions> = LEASE,
 ): Running {
   if (!context.shared) return start();
   const { plane, clock, instance, informers } = context;
   const identity = `${context.hostname ?? hostname()}_${instance}`;
   const log = context.log.child({ component: name });
-  return runWhileLeading(
-    { client: plane.client(name), name, identity, clock, log, informers, ...LEASE, ...lease },
-    () => {
-      let running: Running | undefined;
-      let stopped = false;
-      // A standby's caches may lag, after a partition for one, and acting on them would repeat the old leader's work.
-      void informers.relist().then(() => {
-        if (!stopped) running = start();
-      });
-      return {
-        async stop() {
-          stopped = true;
-          await running?.stop();
-        },
-      };
-    },
-  );
+  return runWhileLeading({ client: plane.client(name), name, identity, clock, log, informers, ...lease }, () => {
+    let running: Running | undefined;
+    let stopped = false;
+    // A standby's caches may lag, after a partition for one, and acting on them would repeat the old leader's work.
+    void informers.relist().then(() => {
+      if (!stopped) running = start();
+    });
+    return {
+      async stop() {
+        stopped = true;
+        await running?.stop();
+      },
+    };
+  });
 }
 
 function controllerManager(context: Context): Running {

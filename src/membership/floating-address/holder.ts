@@ -13,8 +13,6 @@ import type { FloatingLink } from './kernel.ts';
 
 const NAMESPACE = 'kube-system';
 const LEASE_MS = 4_000;
-/** The kernel removes an expired address up to a second late. */
-const LIFETIME_SECONDS = 3;
 const RENEW_MS = 750;
 const RETRY_MS = 200;
 /** One ARP request, for a takeover. */
@@ -55,7 +53,13 @@ export class FloatingAddress {
   private constructor(options: FloatingAddressOptions) {
     this.#options = options;
     const name = floatingLeaseName(options.address);
-    this.#lock = new LeaseLock({ ...options, namespace: NAMESPACE, name, leaseDurationMs: LEASE_MS });
+    this.#lock = new LeaseLock({
+      ...options,
+      namespace: NAMESPACE,
+      name,
+      leaseDurationMs: LEASE_MS,
+      maxExtensionMs: 20_000,
+    });
   }
 
   /**
@@ -115,7 +119,8 @@ export class FloatingAddress {
       return RENEW_MS;
     }
     const began = clock.now();
-    const heldByOther = await within(clock, LEASE_MS, untilAborted(this.#lock.claim(), this.#stopped.signal));
+    const leaseMs = LEASE_MS + this.#lock.extensionMs;
+    const heldByOther = await within(clock, leaseMs, untilAborted(this.#lock.claim(), this.#stopped.signal));
     if (heldByOther === undefined) return RETRY_MS;
     this.#hasLease = heldByOther === 0;
     if (!this.#hasLease) {
@@ -131,10 +136,10 @@ export class FloatingAddress {
       // The probe has used up part of the Lease, so it is renewed first.
       if (!conflict) return 0;
       if (++this.#conflicts >= SHORT_PROBES) this.#report(`it ${conflict}`);
-      return RETRY_MS;
+      return 2 * RETRY_MS;
     }
-    // Others count the Lease from the write, which may be long before its response.
-    const seconds = Math.min(LIFETIME_SECONDS, Math.floor((began + LEASE_MS - clock.now()) / 1000));
+    // Others count the Lease from the write, not from its response. The kernel may remove an address a second late.
+    const seconds = Math.min(leaseMs / 1000 - 1, Math.floor((began + leaseMs - clock.now()) / 1000));
     if (seconds < 1) return 0;
     await link.hold(device, seconds);
     this.#device = device;

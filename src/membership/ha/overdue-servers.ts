@@ -4,6 +4,10 @@ import type { Clock, Timer } from '../../utils/async/clock.ts';
 const SERVERS = '/skiff/servers/';
 const MASTER_LEASES = '/registry/masterleases/';
 
+/** A check that takes longer shows that etcd or this host is stalled, which delays the others' renewals too. */
+const STALLED_MS = 300;
+const RECHECK_MS = 1_000;
+
 export interface OverdueOptions {
   readonly store: Store;
   readonly clock: Clock;
@@ -19,6 +23,18 @@ export interface OverdueOptions {
  */
 export function removeOverdueServers({ store, clock, overdueMs, onGone }: OverdueOptions): { stop(): void } {
   const timers = new Map<string, Timer>();
+  const arm = (change: Change, ms: number) => {
+    const due = clock.now() + ms;
+    const expire = async () => {
+      await store.revision();
+      if (timers.get(change.key) !== timer) return;
+      if (clock.now() - due > STALLED_MS) arm(change, RECHECK_MS);
+      else await remove(change);
+    };
+    // If etcd is unavailable, the TTL applies.
+    const timer = clock.after(ms, () => void expire().catch(() => undefined));
+    timers.set(change.key, timer);
+  };
   const remove = async ({ key, revision }: Change) => {
     const address = key.slice(SERVERS.length, key.lastIndexOf(':'));
     // Both keys were written at this revision, unless another server has the same address.
@@ -29,9 +45,7 @@ export function removeOverdueServers({ store, clock, overdueMs, onGone }: Overdu
       for (const change of changes) {
         timers.get(change.key)?.stop();
         timers.delete(change.key);
-        // If etcd is unavailable, the TTL applies.
-        const expire = () => void remove(change).catch(() => undefined);
-        if (change.type === 'put') timers.set(change.key, clock.after(overdueMs, expire));
+        if (change.type === 'put') arm(change, overdueMs);
         else onGone();
       }
     },
@@ -40,6 +54,7 @@ export function removeOverdueServers({ store, clock, overdueMs, onGone }: Overdu
     stop() {
       watch.stop();
       for (const timer of timers.values()) timer.stop();
+      timers.clear();
     },
   };
 }
