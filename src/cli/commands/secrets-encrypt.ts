@@ -53,7 +53,7 @@ async function change(dir: string, action: Action): Promise<void> {
   while (status.reencrypting) {
     await sleep(POLL_MS);
     status = await requestStatus(kubeconfig).catch((error: unknown) => Promise.reject(unfinished(messageOf(error))));
-    if (status.error) throw unfinished(status.error);
+    if (status.reencrypting && status.error) throw unfinished(status.error);
   }
   console.log(`Secrets encryption: ${describeStatus(status)}.`);
 }

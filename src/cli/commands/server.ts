@@ -35,7 +35,7 @@ export function serverCommand(): Command {
     .option('--advertise-address <address>', 'IP address at which nodes and pods reach this server')
     .option(
       '--floating-address <address>',
-      "Virtual IP address of the API, held by one healthy server; must be unused and in the servers' subnet",
+      'Virtual IP address of the API, held by one healthy server: an unused address in their subnet, or "none"',
     )
     .option('--service-cluster-ip-range <cidr>', 'Service CIDR, or one per IP family', '10.96.0.0/16')
     .option('--service-node-port-range <range>', 'Port range for NodePort Services', '30000-32767')

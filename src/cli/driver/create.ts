@@ -87,7 +87,7 @@ async function detectEngine() {
 /** The flags of the native `up` in the container. `path` translates the files that they name. */
 export function nodeUpArgs(settings: RequestedSettings, path: (hostPath: string) => string): string[] {
   const { securePort: _, serverFlags = [], agentFlags = [], ...plain } = settings;
-  if (serverFlags.some((flag) => /^floating-address=./.test(flag)))
+  if (serverFlags.some((flag) => /^floating-address=(?!none$)./.test(flag)))
     throw new UsageError(
       '--floating-address needs --driver native: other machines cannot reach a cluster in a container.',
     );

@@ -1,10 +1,13 @@
 import type { EncryptionFlags } from '../../apiserver/encryption/flags.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
+import { readMember } from '../../etcd/record.ts';
 import type { Membership } from '../../membership/ha/membership.ts';
 import { SecretsEncryption } from '../../membership/secrets-encryption/manager.ts';
 import { serverUrl } from '../../pki/server-url.ts';
 import { purgeHistory } from '../../store/lmdb/purge.ts';
+import { CompactedError, type Store } from '../../store/store.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { ServerIdentity } from './identity.ts';
 import type { OpenedStore } from './open-store.ts';
 import type { Runtime } from './runtime.ts';
@@ -21,19 +24,49 @@ export async function withSecretsEncryption<T extends Pick<OpenedStore, 'store' 
     );
   }
   const context = { clock, log: log.child({ component: 'secrets-encryption' }) };
-  for (let isPurged = false; ; isPurged = true) {
+  let purgeFailure: unknown;
+  const load = async () => {
     const opened = await open();
+    const purge = async () => {
+      if (opened.shared) return purgeEtcd(opened.store, paths, context);
+      if (purgeFailure === undefined) return true;
+      throw new Error(`the store file was not rewritten (${messageOf(purgeFailure)}); the next start tries again`);
+    };
     try {
-      const secrets = await SecretsEncryption.open({ ...opened, ...context, flags, pkiDir: paths.certificates });
-      if (opened.shared || isPurged || !(await secrets.encryptExisting()))
-        return { ...opened, store: secrets.store, secrets };
+      const options = { ...opened, ...context, flags, pkiDir: paths.certificates, purgeHistory: purge };
+      const secrets = await SecretsEncryption.open(options);
+      const mustPurge = !opened.shared && (await secrets.enableEarly());
+      return { mustPurge, storage: { ...opened, store: secrets.store, secrets } };
     } catch (error) {
       await opened.close();
       throw error;
     }
-    await opened.close();
+  };
+  const { mustPurge, storage } = await load();
+  if (!mustPurge) return storage;
+  try {
+    await storage.secrets.rewrite().finally(() => storage.close());
     await purgeHistory({ path: paths.database, ...context });
+  } catch (error) {
+    // A full disk must not keep the cluster down. `skiff status` reports what is left.
+    purgeFailure = error;
   }
+  return (await load()).storage;
+}
+
+/** The other servers' watches get this long to pass the revision that is compacted. */
+const COMPACTION_DELAY_MS = 1_000;
+
+async function purgeEtcd(store: Store, paths: ClusterPaths, { clock, log }: Pick<Runtime, 'clock' | 'log'>) {
+  const pause = () => clock.sleep(COMPACTION_DELAY_MS);
+  if (readMember(paths)) return (await import('../../etcd/purge.ts')).purgeEtcdHistory(paths, pause);
+  const revision = await store.revision();
+  await pause();
+  await store.compact(revision).catch((error: unknown) => {
+    if (!(error instanceof CompactedError)) throw error;
+  });
+  log.warn('the free pages of etcd still have Secrets in clear text: run "etcdctl defrag --cluster"');
+  return true;
 }
 
 export async function startSecretsEncryption(

@@ -1,5 +1,9 @@
+import { once } from 'node:events';
+import { connect } from 'node:tls';
 import { leases } from '../../api/coordination/v1.gen.ts';
+import { endpoints } from '../../api/core/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
+import { API_SERVER_NAME } from '../../client/http/config.ts';
 import { createHttpClient } from '../../client/http/http-client.ts';
 import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
 import { readFloatingServer } from '../../data-dir/floating-server.ts';
@@ -12,6 +16,24 @@ import { messageOf } from '../../utils/errors/message-of.ts';
 import { floatingLeaseName } from './flag.ts';
 
 const TIMEOUT_MS = 5_000;
+
+/** The running servers whose certificate lacks the address, because they were started without the flag. */
+async function serversWithout(address: string, client: Client, ca: string | undefined): Promise<string[]> {
+  const [subset] = (await client.resource(endpoints).get('default', 'kubernetes')).subsets ?? [];
+  const lacksAddress = async ({ ip }: { readonly ip: string }) => {
+    const socket = connect({ host: ip, port: subset?.ports?.[0]?.port, ca, servername: API_SERVER_NAME });
+    try {
+      await once(socket, 'secureConnect', { signal: AbortSignal.timeout(TIMEOUT_MS) });
+      return socket.getPeerX509Certificate()?.checkIP(address) ? [] : [ip];
+    } catch {
+      // Other checks report a server that is down.
+      return [];
+    } finally {
+      socket.on('error', () => {}).destroy();
+    }
+  };
+  return (await Promise.all(subset?.addresses?.map(lacksAddress) ?? [])).flat();
+}
 
 /** For `skiff status`: whether a server of this cluster answers at the floating address. */
 export async function checkFloatingAddress(local: Client, paths: ClusterPaths): Promise<CheckResult[]> {
@@ -30,7 +52,11 @@ export async function checkFloatingAddress(local: Client, paths: ClusterPaths): 
   const client = createHttpClient({ config, userAgent: 'skiff', clock: realClock });
   try {
     await untilAborted(client.raw('/readyz'), AbortSignal.timeout(TIMEOUT_MS));
-    return [{ name, healthy: true, message: `${server}, held by ${holder ?? 'a server'}` }];
+    const message = `${server}, held by ${holder ?? 'a server'}`;
+    const without = await serversWithout(address, local, config.ca);
+    if (without.length === 0) return [{ name, healthy: true, message }];
+    const warning = `Restart each of them with --floating-address ${address}.`;
+    return [{ name, healthy: true, message: `${message}; ${without.join(', ')} cannot take it over`, warning }];
   } catch (error) {
     const remedy = `Check that no other host uses ${address}, and that the servers are in its subnet. The log of ${holder ? `the server ${holder}` : 'each server'} has the cause: ${commandFor(paths, 'logs server')}`;
     return [{ name, healthy: false, message: `${server} is not ready: ${messageOf(error)}`, remedy }];

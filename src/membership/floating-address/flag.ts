@@ -22,7 +22,8 @@ export function readFloatingAddress(
   loadBalancers: LoadBalancerAddresses = 'none',
 ): string | undefined {
   const given = flags.floatingAddress;
-  if (given === undefined) return undefined;
+  // "none" overrides the flag that a joined server has inherited.
+  if (given === undefined || given === 'none') return undefined;
   const family = familyOf(given);
   if (!family) throw floatingAddressError(`"${given}"`, 'is not one IP address, without a prefix length or port');
   const address = canonicalAddress(given);

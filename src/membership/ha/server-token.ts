@@ -4,6 +4,7 @@ import { secrets } from '../../api/core/v1.gen.ts';
 import { rolebindings, roles } from '../../api/rbac/v1.gen.ts';
 import { usesEtcd } from '../../cluster-state/open-etcd.ts';
 import { readStoreRecord } from '../../cluster-state/store-record.ts';
+import { readFloatingServer } from '../../data-dir/floating-server.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
 import { readEtcdCa } from '../../etcd/certificates.ts';
@@ -46,8 +47,9 @@ export async function createServerToken(dataDir: string, options: TokenOptions):
     );
   }
   const bundle = withEtcd(paths, collectBundle(paths.certificates, shared.flags ?? []));
+  const server = readFloatingServer(paths) ?? shared.server;
   return withAdmin(dataDir, async (client, ca) => {
-    await ensureTokenBootstrapping(client, shared.server, ca);
+    await ensureTokenBootstrapping(client, server, ca);
     const { id, token: bootstrapToken, owner } = await createBootstrapToken(client, serverJoinGroup, options);
     const token = { id, bootstrapToken, key: randomBytes(32) };
     const name = bundleName(token);
@@ -63,7 +65,7 @@ export async function createServerToken(dataDir: string, options: TokenOptions):
       roleRef: { apiGroup, kind: 'Role', name },
       subjects: [{ apiGroup, kind: 'User', name: `system:bootstrap:${id}` }],
     });
-    return `skiff ${bundle.etcd ? 'up' : 'server'} --join ${shared.server} --token ${formatServerToken(token)} --ca-cert-hash ${publicKeyPin(ca)}`;
+    return `skiff ${bundle.etcd ? 'up' : 'server'} --join ${server} --token ${formatServerToken(token)} --ca-cert-hash ${publicKeyPin(ca)}`;
   });
 }
 

@@ -28,7 +28,7 @@ export const secretsEncryptionHandler =
   };
 
 export function decodeStatus(body: unknown): SecretsEncryptionStatus {
-  const { mode, activeKey, keyCreatedAt, reencrypting, error } = isJsonObject(body) ? body : {};
+  const { mode, activeKey, keyCreatedAt, reencrypting, clearTextInHistory, error } = isJsonObject(body) ? body : {};
   if (mode !== 'enabled' && mode !== 'disabled' && mode !== 'external')
     throw new Error(`unexpected response from ${SECRETS_ENCRYPTION_PATH}`);
   const text = (value: unknown) => (typeof value === 'string' ? value : undefined);
@@ -37,6 +37,7 @@ export function decodeStatus(body: unknown): SecretsEncryptionStatus {
     activeKey: text(activeKey),
     keyCreatedAt: text(keyCreatedAt),
     reencrypting: reencrypting === true,
+    clearTextInHistory: clearTextInHistory === true,
     error: text(error),
   };
 }
@@ -60,11 +61,13 @@ export async function requestStatus(kubeconfig: string, action?: Action): Promis
   }
 }
 
-export function describeStatus({ mode, activeKey, keyCreatedAt, reencrypting }: SecretsEncryptionStatus): string {
+export function describeStatus(status: SecretsEncryptionStatus): string {
+  const { mode, activeKey, keyCreatedAt, reencrypting, clearTextInHistory } = status;
   if (mode === 'external') return 'configured with --encryption-provider-config';
   if (mode === 'disabled') return reencrypting ? 'disabled; Secrets are being decrypted' : 'disabled';
   const progress = reencrypting ? 'Secrets are being re-encrypted' : 'all Secrets use it';
-  return `enabled with key ${activeKey} of ${keyCreatedAt?.replace(/\.\d+/, '')}; ${progress}`;
+  const history = clearTextInHistory ? "; clear text is still being removed from the store's history" : '';
+  return `enabled with key ${activeKey} of ${keyCreatedAt?.replace(/\.\d+/, '')}; ${progress}${history}`;
 }
 
 /** For `skiff status`. Nothing for a cluster without Skiff's key. */
@@ -76,6 +79,6 @@ export async function checkSecretsEncryption(client: { raw(path: string): Promis
   if (!status || (status.mode !== 'enabled' && !status.reencrypting)) return [];
   const name = 'secrets encryption';
   if (!status.error) return [{ name, healthy: true, message: describeStatus(status) }];
-  const remedy = 'The server retries by itself. Fix the cause, or delete that Secret.';
+  const remedy = `Fix the cause${status.reencrypting ? ', or delete that Secret' : ''}.`;
   return [{ name, healthy: false, message: status.error, remedy }];
 }

@@ -48,7 +48,7 @@ export const withNewKey = (state: KeyState, key: KeyEntry): KeyState => ({
 export const disabled = ({ keys }: KeyState): KeyState => ({ keys, reencrypting: true });
 
 /** The state once every Secret is written with the active key. */
-export function finished({ keys = [], active }: KeyState): KeyState {
+export function finished({ keys = [], active, clearText }: KeyState): KeyState {
   const retired = keys.filter(({ name }) => name !== active).map((key) => ({ ...key, retired: true }));
-  return { keys: [...keys.filter(({ name }) => name === active), ...retired.slice(0, MAX_RETIRED)], active };
+  return { keys: [...keys.filter(({ name }) => name === active), ...retired.slice(0, MAX_RETIRED)], active, clearText };
 }

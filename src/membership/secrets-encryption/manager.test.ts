@@ -49,7 +49,11 @@ async function cluster(secretCount = 3) {
     const pkiDir = join(root, name);
     if (mkdirSync(pkiDir, { recursive: true })) writeFileSync(file(name, 'front-proxy-ca.key'), caKey);
     const link = new Link(raw);
-    const server = await SecretsEncryption.open({ store: link, shared: true, flags, pkiDir, clock, log });
+    const purgeHistory = async () => {
+      if (name === 'a') await raw.compact(await raw.revision());
+      return name === 'a';
+    };
+    const server = await SecretsEncryption.open({ store: link, shared: true, flags, pkiDir, purgeHistory, clock, log });
     onTestFinished(() => server.stop());
     await server.start({ own: name, all: [name, ...peers] });
     return Object.assign(server, { link });
@@ -73,8 +77,8 @@ test('the flag on one server encrypts existing Secrets, compacts them away and r
   const a = await start('a', on, ['b']);
   await put(b.store, 'ns/t', 'new');
   await settle();
-  const { activeKey, reencrypting } = await b.status();
-  expect([await keysUsed(), reencrypting]).toEqual([[activeKey], false]);
+  const { activeKey, reencrypting, clearTextInHistory } = await b.status();
+  expect([await keysUsed(), reencrypting, clearTextInHistory]).toEqual([[activeKey], false, undefined]);
   expect(await texts(a.store)).toEqual([...original, 'new']);
   await expect(raw.get(`${SECRETS}ns/s0`, before)).rejects.toThrow('compacted');
 

@@ -1,6 +1,6 @@
 import { errors } from '../../api/machinery/errors.ts';
 import type { EncryptionFlags } from '../../apiserver/encryption/flags.ts';
-import { CompactedError, prefixEnd, type Store } from '../../store/store.ts';
+import { prefixEnd, type Store } from '../../store/store.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
@@ -13,8 +13,6 @@ import { Keyring, SECRETS, SecretsStore } from './secrets-store.ts';
 /** A key for each server on etcd that follows the key state. Earlier releases write none. */
 const FOLLOWERS = '/skiff/secrets-encryption-servers/';
 const RETRY_MS = 5_000;
-/** The other servers' watches get this long to pass the revision that is compacted. */
-const COMPACTION_DELAY_MS = 1_000;
 const NAMESPACES = '/registry/namespaces/';
 
 export interface SecretsEncryptionOptions {
@@ -23,6 +21,8 @@ export interface SecretsEncryptionOptions {
   readonly shared: boolean;
   readonly flags: EncryptionFlags;
   readonly pkiDir: string;
+  /** Removes replaced values from the store. False if that is another server's task. */
+  readonly purgeHistory: () => Promise<boolean>;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -40,7 +40,9 @@ export interface SecretsEncryptionStatus {
   readonly keyCreatedAt?: string;
   /** Secrets are being rewritten. */
   readonly reencrypting: boolean;
-  /** Why the last attempt to rewrite them failed on this server. */
+  /** The store's history still has Secrets in clear text. */
+  readonly clearTextInHistory?: boolean;
+  /** Why this server's last attempt to change either failed. */
   readonly error?: string;
 }
 
@@ -88,15 +90,16 @@ export class SecretsEncryption {
   }
 
   /**
-   * For the embedded store, before it serves: encrypts the Secrets of an existing cluster. Returns whether its file
-   * still has clear text, which the caller must purge before `start`.
+   * For the embedded store, before it serves: turns encryption on in an existing cluster. Returns whether the file has
+   * clear text. If so, the caller rewrites the Secrets and purges it before `start`.
    */
-  async encryptExisting(): Promise<boolean> {
+  async enableEarly(): Promise<boolean> {
     if (this.#mustEnable && (await this.#hasObjects())) await this.#enable();
-    const version = this.#keyring.current;
-    if (!version.state.clearText) return false;
-    await reencrypt(this.#options.store, version);
-    return true;
+    return this.#keyring.current.state.clearText === true;
+  }
+
+  async rewrite(): Promise<void> {
+    await reencrypt(this.#options.store, this.#keyring.current);
   }
 
   /** Turns encryption on if the flag asks for it, and completes changes. Call it once this server's keys are admitted. */
@@ -121,12 +124,13 @@ export class SecretsEncryption {
 
   async status(): Promise<SecretsEncryptionStatus> {
     if (this.#isExternal) return { mode: 'external', reencrypting: false };
-    const { active, keys, reencrypting = false } = (await this.#keyring.refresh()).state;
+    const { active, keys, reencrypting = false, clearText } = (await this.#keyring.refresh()).state;
     return {
       mode: active ? 'enabled' : 'disabled',
       ...(active && { activeKey: active, keyCreatedAt: keys?.[0]?.createdAt }),
       reencrypting,
-      ...(reencrypting && { error: this.#error }),
+      ...(clearText && { clearTextInHistory: true }),
+      ...((reencrypting || clearText) && { error: this.#error }),
     };
   }
 
@@ -202,32 +206,31 @@ export class SecretsEncryption {
       this.#wake = new AbortController();
       const { signal } = this.#wake;
       try {
-        await this.#complete();
+        const isComplete = await this.#complete();
         this.#error = undefined;
-        if (!signal.aborted) await new Promise((resolve) => signal.addEventListener('abort', resolve));
+        if (!isComplete) await clock.sleep(RETRY_MS, signal);
+        else if (!signal.aborted) await new Promise((resolve) => signal.addEventListener('abort', resolve));
       } catch (error) {
+        const isNew = this.#error !== messageOf(error);
         this.#error = messageOf(error);
-        log.warn({ err: error }, 'failed to re-encrypt Secrets; retrying');
+        if (isNew) log.warn({ err: error }, 'failed to complete a change of Secrets encryption; retrying');
         await clock.sleep(RETRY_MS, signal);
       }
     }
   }
 
-  /** Every server does this, so that the change completes whichever of them fails. */
-  async #complete(): Promise<void> {
-    const { store, shared, clock, log } = this.#options;
-    const { signal } = this.#stopped;
+  /** Every server does this, so that a change completes whichever of them fails. Returns whether nothing is left to do. */
+  async #complete(): Promise<boolean> {
+    const { store, purgeHistory, log } = this.#options;
     const version = await this.#keyring.refresh();
     const { state } = version;
-    if (!state.reencrypting || !(await reencrypt(store, version, signal))) return;
-    if (state.clearText && shared) {
-      const revision = await store.revision();
-      await clock.sleep(COMPACTION_DELAY_MS, signal);
-      if (signal.aborted) return;
-      await store.compact(revision).catch((error: unknown) => {
-        if (!(error instanceof CompactedError)) throw error;
-      });
+    if (state.reencrypting) {
+      const isRewritten = await reencrypt(store, version, this.#stopped.signal);
+      if (isRewritten && (await this.#keyring.write(version, finished(state))))
+        log.info({ key: state.active }, 'rewrote all Secrets');
+    } else if (state.clearText && (await purgeHistory())) {
+      await this.#keyring.write(version, { ...state, clearText: false });
     }
-    if (await this.#keyring.write(version, finished(state))) log.info({ key: state.active }, 'rewrote all Secrets');
+    return !state.reencrypting && !state.clearText;
   }
 }
