@@ -78,7 +78,7 @@ describe('reset', () => {
       await reset(dir);
       expect(listTree(dir)).toEqual(listTree(expected));
     });
-    await fc.assert(property, { seed: 1, numRuns: 12 });
+    await fc.assert(property, { numRuns: 12 });
   });
 
   it('keeps a CA and a volume that were there before', async () => {

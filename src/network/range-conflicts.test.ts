@@ -50,7 +50,7 @@ test('picked ranges overlap neither the host nor each other', () => {
     expect(overlap(clusterCidr, serviceClusterIpRange)).toBe(false);
     for (const cidr of [clusterCidr, serviceClusterIpRange]) expect(findConflict(cidr, used(routes))).toBeUndefined();
   });
-  fc.assert(property, { seed: 1 });
+  fc.assert(property);
 });
 
 test("picks the Service range in the pod range's IP families, avoiding IPv6 routes", () => {

@@ -1,5 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../test/support/controller-cluster.ts';
+import { testSeeds } from '../../test/support/seed.ts';
 import { nodes, type Pod, pods } from '../api/core/v1.gen.ts';
 import { allGates } from '../api/feature-gates.ts';
 import { podgroups } from '../api/scheduling/v1alpha2.gen.ts';
@@ -107,7 +108,7 @@ class Storm {
   }
 }
 
-test.each(Array.from({ length: 40 }, (_, i) => i + 1))('no gang is partly placed (seed %i)', async (seed) => {
+test.each(testSeeds(40, 1))('no gang is partly placed (seed %i)', async (seed) => {
   cluster = await testCluster((context) => startScheduler({ ...context, gates: allGates, random: seededRandom(seed) }));
   const storm = new Storm(seed);
   await storm.begin();

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parse as parseYaml } from 'yaml';
+import { testSeed } from '../../test/support/seed.ts';
 import { jsonParse } from './json-parse.ts';
 
 /** Objects as lists of entries, so that key order and `__proto__` are compared too. */
@@ -54,7 +55,7 @@ describe('jsonParse', () => {
         // Keeps the decoy's hidden classes alive until here.
         expect(decoy).toBeDefined();
       }),
-      { seed: 31, numRuns: 2000 },
+      { seed: testSeed(31), numRuns: 2000 },
     );
   });
 

@@ -1,5 +1,6 @@
 // Random sequences of ordinary operations on a Compose project. A claim's UID stands for its data, and the model says
 // which volumes Docker Compose would delete. COMPOSE_MODEL_RUNS and SEED run other sequences.
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { SERVICE_LABEL } from '../../src/compose/convert/manifest.ts';
@@ -15,6 +16,7 @@ import {
   type TestCluster,
 } from '../../src/testing/index.ts';
 import { composeCommands, IMAGE_VOLUME } from '../support/compose-cluster.ts';
+import { testSeed } from '../support/seed.ts';
 
 const KINDS = {
   default: {},
@@ -308,7 +310,7 @@ test('no sequence of operations loses a volume that Docker Compose would keep', 
   const runs = fc.sample(
     fc.tuple(fc.record({ a: service, b: service }), fc.array(operation, { minLength: 20, maxLength: 20 })),
     {
-      seed: Number(process.env.SEED ?? 1),
+      seed: testSeed(),
       numRuns: Number(process.env.COMPOSE_MODEL_RUNS ?? 6),
     },
   );

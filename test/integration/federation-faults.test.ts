@@ -20,6 +20,7 @@ import {
   workload,
 } from '../support/federation.ts';
 import { FlakyClient } from '../support/flaky-client.ts';
+import { testSeed } from '../support/seed.ts';
 
 const divided = (tolerationSeconds: number) => ({
   replicaScheduling: {},
@@ -131,7 +132,7 @@ describe.concurrent('federation', () => {
     onTestFinished,
   }) => {
     const hub = await startCluster({ nodes: 0 });
-    const random = seededRandom(Number(process.env.SEED ?? 1));
+    const random = seededRandom(testSeed());
     let failures = 0;
     const run = async () => {
       const client = new FlakyClient(hub.client, realClock, () => ({ failures, lag: {} }));

@@ -1,4 +1,5 @@
 /** Responses are spliced from stored bytes. Whatever an object contains, they must parse to exactly that object. */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { KubeObject, ResourceType } from '../../src/api/machinery/resource.ts';
@@ -13,6 +14,7 @@ import { StoreView } from '../../src/store/store-view.ts';
 import { realClock } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 import { generateKey, privateKeyPem } from '../../src/utils/x509/x509.ts';
+import { testSeed } from '../support/seed.ts';
 
 const PROTOBUF = 'application/vnd.kubernetes.protobuf';
 const JSON_TYPE = 'application/json';
@@ -198,7 +200,7 @@ test.each<[string, Store]>([
     });
     await fc.assert(
       property.afterEach(() => resource.deleteCollection('default')),
-      { seed: 20260101, numRuns: 25 },
+      { seed: testSeed(20260101), numRuns: 25 },
     );
   }
 });

@@ -34,6 +34,7 @@ import {
   workload,
 } from '../support/federation.ts';
 import { freePort } from '../support/free-port.ts';
+import { testSeed } from '../support/seed.ts';
 
 const binaries = process.env.KUBERNETES_SERVER;
 if (!binaries)
@@ -144,7 +145,7 @@ test('a hub process that is killed at seeded points leaves no orphan and deletes
     return lists.map(({ items }) => items.map(({ metadata }) => metadata.name).sort());
   };
 
-  const random = seededRandom(Number(process.env.SEED ?? 1));
+  const random = seededRandom(testSeed());
   const alive = new Set<string>();
   const expected = () => members.map(() => [...alive].filter((name) => name !== 'd0').sort());
   for (let round = 0; round < 25; round++) {

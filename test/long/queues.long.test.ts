@@ -18,6 +18,7 @@ import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
 import { SkiffCluster } from '../e2e/skiff-cluster.ts';
 import { freePort } from '../support/free-port.ts';
 import { Team } from '../support/queues.ts';
+import { testSeed } from '../support/seed.ts';
 
 const poll = <T>(read: () => Promise<T>) => expect.poll(read, { timeout: 180_000, interval: 200 });
 
@@ -101,7 +102,7 @@ test('a server that is killed at seeded points starts each Job once, and never b
       active.map(({ metadata }) => api.patch('default', metadata.name, patch, { subresource: 'status' })),
     );
   }
-  const random = seededRandom(Number(process.env.SEED ?? 1));
+  const random = seededRandom(testSeed());
   const [ROUNDS, JOBS] = [15, 5];
   for (let round = 0; round < ROUNDS; round++) {
     await Promise.all(Array.from({ length: JOBS }, (_, i) => team.submit(`job-${round}-${i}`, { cpu: '1' })));

@@ -3,6 +3,7 @@ import { namespaces, pods } from '../../src/api/core/v1.gen.ts';
 import { networkpolicies } from '../../src/api/networking/v1.gen.ts';
 import { CommandError } from '../../src/utils/process/run.ts';
 import { whyNoNamespaces } from '../support/netns.ts';
+import { testSeed } from '../support/seed.ts';
 import { isAllowed } from './plain-model.ts';
 import { NAMESPACES, PODS, PORTS, policyGenerator } from './random-policies.ts';
 import { idOf, Testbed } from './testbed.ts';
@@ -12,7 +13,7 @@ if (reason) console.log(`NetworkPolicy enforcement tests are skipped: ${reason}`
 
 /** `POLICY_ROUNDS=300 SEED=7` runs the all-pairs test for longer. */
 const ROUNDS = Number(process.env.POLICY_ROUNDS ?? 12);
-const SEED = Number(process.env.SEED ?? 1);
+const SEED = testSeed();
 /** A probe that is repeated until it matches need not wait long. */
 const RETRY_MS = 300;
 

@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
 import { type Protocol, parsePolicy } from '../../src/network-policy/policy.ts';
 import { evaluate } from '../../src/network-policy/verdict.ts';
+import { testSeeds } from '../support/seed.ts';
 import { isAllowed } from './plain-model.ts';
 import { NAMESPACES, PODS, policyGenerator } from './random-policies.ts';
 
 test('the model behind "skiff explain traffic" agrees with the plain model', () => {
-  for (let seed = 0; seed < 200; seed++) {
+  for (const seed of testSeeds(200)) {
     const generator = policyGenerator(seed);
     const namespaces = Object.fromEntries(NAMESPACES.map((name) => [name, generator.labels()]));
     const world = { namespaces, policies: Array.from({ length: 5 }, generator.policy) };

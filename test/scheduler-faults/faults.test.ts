@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
+import { testSeed, testSeeds } from '../support/seed.ts';
 import { violations } from './checker.ts';
 import { type Fault, run } from './run.ts';
 
 const count = Number(process.env.SKIFF_FAULT_SEEDS);
-const seeds = count ? Array.from({ length: count }, (_, i) => i + 1) : [13];
+const seeds = count ? testSeeds(count, 1) : [testSeed(13)];
 const all: readonly Fault[] = [
   'node vanishes',
   'refused',

@@ -1,4 +1,10 @@
-// Property tests draw the same cases in every run. SEED=N draws others.
+// Property and fault tests draw the same cases in every run. SEED=N draws others.
 import fc from 'fast-check';
 
-fc.configureGlobal({ seed: Number(process.env.SEED ?? 1) });
+export const testSeed = (fallback = 1): number => Number(process.env.SEED ?? fallback);
+
+/** Consecutive seeds, from SEED or else from `first`. */
+export const testSeeds = (count: number, first = 0): number[] =>
+  Array.from({ length: count }, (_, i) => testSeed(first) + i);
+
+fc.configureGlobal({ seed: testSeed() });

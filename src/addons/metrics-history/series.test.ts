@@ -45,6 +45,6 @@ it('returns exactly the samples of the last hour, across gaps and clocks set bac
       }
       expect(series.read(time, HOUR).points).toEqual(model);
     }),
-    { seed: 1, numRuns: 40 },
+    { numRuns: 40 },
   );
 });

@@ -17,7 +17,7 @@ test('a long selector matches what its requirements do one by one', () => {
       short.exact('a'),
     ]);
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  fc.assert(property, { numRuns: 500 });
 });
 
 test('matching a long selector uses the index instead of scanning its requirements and values', () => {

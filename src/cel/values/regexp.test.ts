@@ -89,13 +89,13 @@ test('matches what JavaScript matches, for nested patterns and Unicode text', ()
       // Left to search by itself, V8 finds \B between the halves of a surrogate pair.
       expect(compiled(pattern).test(text)).toBe(new RegExp(`^[^]*?(?:${pattern})`, 'u').test(text));
     }),
-    { seed: 1, numRuns: 500 },
+    { numRuns: 500 },
   );
 });
 
 test('keeps a bounded number of DFA states between matches', () => {
   const pattern = RE2JS.compile('[ab]*a[ab]{40}c$');
-  const text = fc.sample(fc.constantFrom('a', 'b'), { seed: 1, numRuns: 10_000 }).join('');
+  const text = fc.sample(fc.constantFrom('a', 'b'), { numRuns: 10_000 }).join('');
   expect(new LinearRegExp(pattern).test(`${text}a${'b'.repeat(40)}c`)).toBe(true);
   expect(new LinearRegExp(pattern).test(`${text}b${'b'.repeat(40)}c`)).toBe(false);
   expect(pattern.re2().lazyDFA.stateCount).toBeLessThan(2000);

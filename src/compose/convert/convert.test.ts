@@ -139,7 +139,7 @@ test("escapes commands and variables against the kubelet's $(VAR) expansion", ()
     for (const value of [args[0], env[0].value, readinessProbe.exec.command[0]])
       expect(expand(value, new Map([['A', 'expanded']]))).toBe(text);
   };
-  fc.assert(fc.property(fc.string({ unit: fc.constantFrom(...'$$()A ') }), reaches), { seed: 1, numRuns: 50 });
+  fc.assert(fc.property(fc.string({ unit: fc.constantFrom(...'$$()A ') }), reaches), { numRuns: 50 });
 });
 
 test('a health check gates readiness and never restarts the container', () => {

@@ -45,8 +45,5 @@ test.each(['#{', '#{}', '#{1}', '#{A/b/c}', '#{A:-#{B}', `${'#{A:-'.repeat(200)}
 
 test('text with every "$" escaped as "$$" interpolates to the original', () => {
   const texts = fc.string({ unit: fc.constantFrom(...'{}$A:-? ') });
-  fc.assert(
-    fc.property(texts, (text) => run(text.split('$').join('$$')) === text),
-    { seed: 1 },
-  );
+  fc.assert(fc.property(texts, (text) => run(text.split('$').join('$$')) === text));
 });

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
+import { testSeeds } from '../../../test/support/seed.ts';
 import { endpoints, type PodStatus, pods, services } from '../../api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../api/discovery/v1.gen.ts';
 import type { Draft } from '../../api/machinery/resource.ts';
@@ -101,7 +102,7 @@ test('creates no duplicates while informers lag', async () => {
   expect(await settled()).toEqual({ slices: [100, 20], exact: true, legacy: true });
 });
 
-test.each([1, 2])(
+test.each(testSeeds(2, 1))(
   'live pods are always in exactly one slice, with few writes (seed %i)',
   { timeout: 60_000 },
   async (seed) => {

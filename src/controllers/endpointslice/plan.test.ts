@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { testSeeds } from '../../../test/support/seed.ts';
 import type { Service } from '../../api/core/v1.gen.ts';
 import type { Endpoint, EndpointSlice } from '../../api/discovery/v1.gen.ts';
 import { seededRandom } from '../../utils/seeded-random.ts';
@@ -88,52 +89,49 @@ test('deletes instead of reusing a slice of an earlier Service with the same nam
   expect(plan([old], many(0, 2))).toBe('create 2; remove a');
 });
 
-test.each(Array.from({ length: 8 }, (_, seed) => seed))(
-  'under random churn each endpoint is in one slice, with minimal writes (seed %i)',
-  (seed) => {
-    const random = seededRandom(seed);
-    const below = (limit: number) => Math.floor(random() * limit);
-    let slices: EndpointSlice[] = [];
-    let wanted = new Map<string, Endpoint>();
-    let serial = 0;
-    for (let round = 0; round < 60; round++) {
-      const before = wanted;
-      const leaving = [0, 0.02, 0.3, 1][below(4)] ?? 0;
-      const flipping = [0, 0, 0.01, 0.2][below(4)] ?? 0;
-      wanted = new Map();
-      for (const [name, { conditions }] of before) {
-        if (random() < leaving) continue;
-        wanted.set(name, endpoint(name, (conditions?.ready ?? true) !== random() < flipping));
-      }
-      for (let i = [0, 1, below(30), below(350)][below(4)] ?? 0; i > 0; i--) {
-        wanted.set(`p${serial}`, endpoint(`p${serial++}`));
-      }
-
-      // Expected writes: slices with changed endpoints, new slices, and at most one more with room.
-      const stale = slices.filter((slice) =>
-        (slice.endpoints ?? []).some((one) => {
-          const now = wanted.get(one.targetRef?.name ?? '');
-          return now?.conditions?.ready !== one.conditions?.ready;
-        }),
-      );
-      const fresh = [...wanted.keys()].filter((name) => !before.has(name)).length;
-      const { create, update, remove } = planSlices(service, 'IPv4', slices, [
-        { ports, endpoints: [...wanted.values()].sort(() => random() - 0.5) },
-      ]);
-      expect(create.length + update.length + remove.length).toBeLessThanOrEqual(
-        Math.max(1, stale.length + Math.ceil(fresh / MAX_ENDPOINTS)),
-      );
-
-      const written = new Map(update.map((changed) => [changed.metadata.name, changed]));
-      slices = slices
-        .filter((old) => !remove.includes(old))
-        .map((old) => written.get(old.metadata.name) ?? old)
-        .concat(create.map((made, i) => ({ ...slice(`s${round}-${i}`, made.endpoints), ports: made.ports })));
-      const found = slices.flatMap(({ endpoints = [] }) => endpoints);
-      expect(new Map(found.map((one) => [one.targetRef?.name, one]))).toEqual(wanted);
-      expect(found).toHaveLength(wanted.size);
-      expect(Math.max(...slices.map(({ endpoints = [] }) => endpoints.length))).toBeLessThanOrEqual(MAX_ENDPOINTS);
-      expect(slices.length).toBeGreaterThan(0);
+test.each(testSeeds(8))('under random churn each endpoint is in one slice, with minimal writes (seed %i)', (seed) => {
+  const random = seededRandom(seed);
+  const below = (limit: number) => Math.floor(random() * limit);
+  let slices: EndpointSlice[] = [];
+  let wanted = new Map<string, Endpoint>();
+  let serial = 0;
+  for (let round = 0; round < 60; round++) {
+    const before = wanted;
+    const leaving = [0, 0.02, 0.3, 1][below(4)] ?? 0;
+    const flipping = [0, 0, 0.01, 0.2][below(4)] ?? 0;
+    wanted = new Map();
+    for (const [name, { conditions }] of before) {
+      if (random() < leaving) continue;
+      wanted.set(name, endpoint(name, (conditions?.ready ?? true) !== random() < flipping));
     }
-  },
-);
+    for (let i = [0, 1, below(30), below(350)][below(4)] ?? 0; i > 0; i--) {
+      wanted.set(`p${serial}`, endpoint(`p${serial++}`));
+    }
+
+    // Expected writes: slices with changed endpoints, new slices, and at most one more with room.
+    const stale = slices.filter((slice) =>
+      (slice.endpoints ?? []).some((one) => {
+        const now = wanted.get(one.targetRef?.name ?? '');
+        return now?.conditions?.ready !== one.conditions?.ready;
+      }),
+    );
+    const fresh = [...wanted.keys()].filter((name) => !before.has(name)).length;
+    const { create, update, remove } = planSlices(service, 'IPv4', slices, [
+      { ports, endpoints: [...wanted.values()].sort(() => random() - 0.5) },
+    ]);
+    expect(create.length + update.length + remove.length).toBeLessThanOrEqual(
+      Math.max(1, stale.length + Math.ceil(fresh / MAX_ENDPOINTS)),
+    );
+
+    const written = new Map(update.map((changed) => [changed.metadata.name, changed]));
+    slices = slices
+      .filter((old) => !remove.includes(old))
+      .map((old) => written.get(old.metadata.name) ?? old)
+      .concat(create.map((made, i) => ({ ...slice(`s${round}-${i}`, made.endpoints), ports: made.ports })));
+    const found = slices.flatMap(({ endpoints = [] }) => endpoints);
+    expect(new Map(found.map((one) => [one.targetRef?.name, one]))).toEqual(wanted);
+    expect(found).toHaveLength(wanted.size);
+    expect(Math.max(...slices.map(({ endpoints = [] }) => endpoints.length))).toBeLessThanOrEqual(MAX_ENDPOINTS);
+    expect(slices.length).toBeGreaterThan(0);
+  }
+});

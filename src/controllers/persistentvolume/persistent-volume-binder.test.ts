@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
+import { testSeed } from '../../../test/support/seed.ts';
 import {
   type PersistentVolume,
   type PersistentVolumeClaim,
@@ -242,7 +243,7 @@ test('a claim whose volume is gone becomes Lost and is never rebound', async () 
 });
 
 test('bindings stay one-to-one although a third of the writes fail', async () => {
-  const random = seededRandom(7);
+  const random = seededRandom(testSeed(7));
   const size = () => `${1 + Math.floor(random() * 4)}Gi`;
   cluster.failures = 0.33;
   cluster.lag = { persistentvolumes: 500, persistentvolumeclaims: 200 };

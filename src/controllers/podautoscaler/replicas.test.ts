@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { testSeed } from '../../../test/support/seed.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { makePod } from '../../scheduler/fixtures.testing.ts';
 import { formatTime } from '../../schema/scalars/time.ts';
@@ -170,7 +171,7 @@ function plain(given: readonly Given[], target: number): number {
 }
 
 it('matches the documented algorithm for random samples', () => {
-  const random = seededRandom(7);
+  const random = seededRandom(testSeed(7));
   for (let round = 0; round < 2000; round++) {
     const pods = Array.from({ length: 1 + Math.floor(random() * 12) }, (_, i): Given => {
       const amount = Math.floor(random() * 2000);

@@ -1,5 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
+import { testSeeds } from '../../../test/support/seed.ts';
 import { configmaps, namespaces, nodes, pods, type Service, services } from '../../api/core/v1.gen.ts';
 import type { Draft } from '../../api/machinery/resource.ts';
 import { seededRandom } from '../../utils/seeded-random.ts';
@@ -245,7 +246,7 @@ test('ignores other classes and types, and can be disabled', async () => {
   ]);
 });
 
-test.each([1, 2, 3])('no address is assigned twice or leaked despite failures (seed %i)', async (seed) => {
+test.each(testSeeds(3, 1))('no address is assigned twice or leaked despite failures (seed %i)', async (seed) => {
   const random = seededRandom(seed);
   await start('192.0.2.16/29');
   for (const name of ['a', 'b', 'c']) await node(name, `192.0.2.${name.charCodeAt(0)}`);

@@ -36,5 +36,5 @@ test('no change of either side is lost without a conflict', () => {
       expect(conflicts.some(({ path }) => path === key)).toBe(m !== b && t !== b && m !== t);
     }
   });
-  fc.assert(property, { seed: 1, numRuns: 300 });
+  fc.assert(property, { numRuns: 300 });
 });

@@ -33,7 +33,7 @@ test('sorting change by change equals sorting at once', () => {
       expect(sorter.sort(rows)).toEqual(new RowSorter(column('X'), descending).sort(rows));
     }
   });
-  fc.assert(property, { seed: 1, numRuns: 100 });
+  fc.assert(property, { numRuns: 100 });
 });
 
 test('ages advance after the server has printed them', () => {

@@ -58,7 +58,7 @@ it('follows every line once across rotations', () => {
       expect(first + write(after) === drain(reader)).toBe(true);
     }
   });
-  fc.assert(property, { seed: 1, numRuns: 30 });
+  fc.assert(property, { numRuns: 30 });
 });
 
 it.each([

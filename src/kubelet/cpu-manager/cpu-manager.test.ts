@@ -70,7 +70,7 @@ test('containers that run together share no CPU, and a pod holds exactly what it
     }
     expect(new Set([...result.values()].flat()).size).toBe(podRequests(one).milliCpu / 1000);
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  fc.assert(property, { numRuns: 500 });
 });
 
 describe('the manager', () => {

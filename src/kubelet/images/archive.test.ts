@@ -44,7 +44,7 @@ describe('rewriteArchive', async () => {
     const property = fc.asyncProperty(cuts, async (cut) => {
       await expect(rewrite(bytes.subarray(0, cut))).rejects.toThrow(/unexpected (end|EOF)/i);
     });
-    await fc.assert(property, { seed: 1, numRuns: 8 });
+    await fc.assert(property, { numRuns: 8 });
   });
 
   test.each([

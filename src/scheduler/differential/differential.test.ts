@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { testSeed } from '../../../test/support/seed.ts';
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
 import { labelSet } from '../../api/machinery/labels.ts';
 import { atOnce } from '../../utils/async/turns.ts';
@@ -126,7 +127,7 @@ function compare(seed: number): Judgement[] {
 test.each([0, 1, 2])(
   'feasible nodes, per-plugin scores and the chosen node match the reference implementation (part %i)',
   (part) => {
-    const judgements = Array.from({ length: CLUSTERS / 3 }, (_, i) => compare(3 * i + part)).flat();
+    const judgements = Array.from({ length: CLUSTERS / 3 }, (_, i) => compare(testSeed(0) + 3 * i + part)).flat();
     // The random clusters must exercise all eight filters and seven scorers.
     const opinions = judgements.flatMap((one) =>
       Array.isArray(one) ? one.map((plugin) => `${plugin} refuses`) : Object.keys(one),

@@ -1,5 +1,7 @@
 /** Compares the device search with an exhaustive one, and checks each result against naive rules. */
+
 import { expect, test } from 'vitest';
+import { testSeeds } from '../../../test/support/seed.ts';
 import type {
   AllocationResult,
   Device,
@@ -187,7 +189,7 @@ const othersOf = ({ name, others }: Plain): AllocationResult[] => {
 
 test('finds the first allocation whenever one exists', () => {
   let found = 0;
-  for (let seed = 1; seed <= WORLDS; seed++) {
+  for (const seed of testSeeds(WORLDS, 1)) {
     const { rules, wants } = randomWorld(seed);
     const claims: ResourceClaim[] = wants.map((requests, i) =>
       makeClaim(`c${i}`, requests.map(toRequest), { constraints: toConstraints(rules.constraints[i]) }),

@@ -1,31 +1,29 @@
 import { describe, expect, it } from 'vitest';
+import { testSeeds } from '../../../test/support/seed.ts';
 import { ReferenceAffinity } from '../differential/reference-affinity.testing.ts';
 import { RandomCluster } from '../random-cluster.testing.ts';
 import { interPodAffinity } from './inter-pod-affinity.ts';
 
 describe('InterPodAffinity against the reference implementation', () => {
-  it.each(Array.from({ length: 50 }, (_, seed) => seed))(
-    'gives the same results on random clusters (seed %i)',
-    (seed) => {
-      for (let i = 0; i < 20; i++) {
-        const cluster = new RandomCluster(1000 * seed + i);
-        const hardPodAffinityWeight = cluster.one([0, 1, 1, 50]);
-        const ignorePreferredTermsOfExistingPods = cluster.random() < 0.2;
-        const args = { hardPodAffinityWeight, ignorePreferredTermsOfExistingPods };
-        const plugin = interPodAffinity(cluster.cache, args);
-        const rules = new ReferenceAffinity(cluster, hardPodAffinityWeight, ignorePreferredTermsOfExistingPods);
-        for (let step = 0; step < 10; step++) {
-          const pod = cluster.newPod();
-          expect(cluster.evaluate(plugin, pod)).toEqual(rules.evaluate(pod));
-          cluster.step();
-        }
+  it.each(testSeeds(50))('gives the same results on random clusters (seed %i)', (seed) => {
+    for (let i = 0; i < 20; i++) {
+      const cluster = new RandomCluster(1000 * seed + i);
+      const hardPodAffinityWeight = cluster.one([0, 1, 1, 50]);
+      const ignorePreferredTermsOfExistingPods = cluster.random() < 0.2;
+      const args = { hardPodAffinityWeight, ignorePreferredTermsOfExistingPods };
+      const plugin = interPodAffinity(cluster.cache, args);
+      const rules = new ReferenceAffinity(cluster, hardPodAffinityWeight, ignorePreferredTermsOfExistingPods);
+      for (let step = 0; step < 10; step++) {
+        const pod = cluster.newPod();
+        expect(cluster.evaluate(plugin, pod)).toEqual(rules.evaluate(pod));
+        cluster.step();
       }
-    },
-  );
+    }
+  });
 });
 
 it('many preferred terms score as their sum', () => {
-  for (let seed = 0; seed < 25; seed++) {
+  for (const seed of testSeeds(25)) {
     const cluster = new RandomCluster(seed);
     const plugin = interPodAffinity(cluster.cache, {
       hardPodAffinityWeight: 1,

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { testSeeds } from '../../../test/support/seed.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { labelSet } from '../../api/machinery/labels.ts';
 import { atOnce } from '../../utils/async/turns.ts';
@@ -28,91 +29,85 @@ function bestOf(cache: Cache, pod: Pod, profile: CompiledProfile) {
   return new Set(feasible.filter((_, i) => totals[i] === best).map(({ name }) => name));
 }
 
-it.each(Array.from({ length: 60 }, (_, seed) => seed))(
-  'matches scoring every node on random clusters (seed %i)',
-  (seed) => {
-    const random = seededRandom(seed);
-    const upTo = (n: number) => Math.floor(random() * n);
-    const cache = new Cache();
-    const newNode = (i: number) =>
-      makeNode({
-        name: `n${i}`,
-        cpu: `${1 + upTo(4)}`,
-        memory: `${1 + upTo(4)}Gi`,
-        pods: `${3 + upTo(10)}`,
-        labels: { zone: `z${upTo(3)}` },
-        taints: random() < 0.2 ? [{ key: 'k', effect: random() < 0.5 ? 'NoSchedule' : 'PreferNoSchedule' }] : undefined,
-      });
-    for (let i = 0; i < 12; i++) cache.setNode(newNode(i));
-    const preferred = {
-      weight: 10,
-      preference: { matchExpressions: [{ key: 'zone', operator: 'In' as const, values: ['z1'] }] },
-    };
-    const specs = [
-      {},
-      { nodeSelector: { zone: 'z1' } },
-      { tolerations: [{ key: 'k', operator: 'Exists' as const }] },
-      { affinity: { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [preferred] } } },
-    ];
-    const rankings = new Rankings(profile, cache);
-    const placed: Pod[] = [];
-    for (let i = 0; i < 150; i++) {
-      const roll = random();
-      if (roll < 0.1) cache.setNode(newNode(upTo(14)));
-      else if (roll < 0.13) cache.removeNode(`n${upTo(14)}`);
-      else if (roll < 0.25 && placed.length > 0) {
-        const [gone] = placed.splice(upTo(placed.length), 1);
-        if (gone) cache.removePod(gone);
-      } else {
-        const kind = upTo(specs.length);
-        const pod = makePod({ cpu: `${100 * (1 + kind)}m`, memory: '100Mi', spec: specs[kind] });
-        const expected = bestOf(cache, pod, profile);
-        const chosen = rankings.best(podInfo(pod), random);
-        expect(chosen === undefined).toBe(expected.size === 0);
-        expect(atOnce(schedulePod(profile, podInfo(pod), cache.nodes, { next: 0 }, random)).node === undefined).toBe(
-          !chosen,
-        );
-        if (!chosen) continue;
-        expect(expected).toContain(chosen.name);
-        cache.assume(podInfo(pod), chosen.name);
-        placed.push(pod);
-      }
+it.each(testSeeds(60))('matches scoring every node on random clusters (seed %i)', (seed) => {
+  const random = seededRandom(seed);
+  const upTo = (n: number) => Math.floor(random() * n);
+  const cache = new Cache();
+  const newNode = (i: number) =>
+    makeNode({
+      name: `n${i}`,
+      cpu: `${1 + upTo(4)}`,
+      memory: `${1 + upTo(4)}Gi`,
+      pods: `${3 + upTo(10)}`,
+      labels: { zone: `z${upTo(3)}` },
+      taints: random() < 0.2 ? [{ key: 'k', effect: random() < 0.5 ? 'NoSchedule' : 'PreferNoSchedule' }] : undefined,
+    });
+  for (let i = 0; i < 12; i++) cache.setNode(newNode(i));
+  const preferred = {
+    weight: 10,
+    preference: { matchExpressions: [{ key: 'zone', operator: 'In' as const, values: ['z1'] }] },
+  };
+  const specs = [
+    {},
+    { nodeSelector: { zone: 'z1' } },
+    { tolerations: [{ key: 'k', operator: 'Exists' as const }] },
+    { affinity: { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [preferred] } } },
+  ];
+  const rankings = new Rankings(profile, cache);
+  const placed: Pod[] = [];
+  for (let i = 0; i < 150; i++) {
+    const roll = random();
+    if (roll < 0.1) cache.setNode(newNode(upTo(14)));
+    else if (roll < 0.13) cache.removeNode(`n${upTo(14)}`);
+    else if (roll < 0.25 && placed.length > 0) {
+      const [gone] = placed.splice(upTo(placed.length), 1);
+      if (gone) cache.removePod(gone);
+    } else {
+      const kind = upTo(specs.length);
+      const pod = makePod({ cpu: `${100 * (1 + kind)}m`, memory: '100Mi', spec: specs[kind] });
+      const expected = bestOf(cache, pod, profile);
+      const chosen = rankings.best(podInfo(pod), random);
+      expect(chosen === undefined).toBe(expected.size === 0);
+      expect(atOnce(schedulePod(profile, podInfo(pod), cache.nodes, { next: 0 }, random)).node === undefined).toBe(
+        !chosen,
+      );
+      if (!chosen) continue;
+      expect(expected).toContain(chosen.name);
+      cache.assume(podInfo(pod), chosen.name);
+      placed.push(pod);
     }
-  },
-);
+  }
+});
 
-it.each(Array.from({ length: 50 }, (_, seed) => seed))(
-  'matches scoring every node with inter-pod constraints (seed %i)',
-  (seed) => {
-    let [quick, all] = [0, 0];
-    for (let i = 0; i < 5; i++) {
-      const cluster = new RandomCluster(1000 * seed + i);
-      const { cache, random } = cluster;
-      const selectors = {
-        of: ({ metadata: { labels } }: Pod) => (labels?.app === 'web' ? labelSet(labels) : undefined),
-      };
-      const handle = { counts: cache.counts, selectors };
-      const profile = compileProfile(nodeProfile(podTopologySpread(handle), interPodAffinity(handle)));
-      const rankings = new Rankings(profile, cache);
-      const templates = Array.from({ length: 4 }, () => cluster.newPod());
-      for (let step = 0; step < 40; step++) {
-        const template = cluster.one(templates);
-        const pod = { ...template, metadata: { ...template.metadata, uid: `${step}` } };
-        const expected = bestOf(cache, pod, profile);
-        const chosen = rankings.best(podInfo(pod), random);
-        if (expected.size > 0) all++;
-        if (chosen) {
-          quick++;
-          expect(expected).toContain(chosen.name);
-          cluster.place(pod, chosen.name);
-        }
-        if (random() < 0.3) cluster.step();
+it.each(testSeeds(50))('matches scoring every node with inter-pod constraints (seed %i)', (seed) => {
+  let [quick, all] = [0, 0];
+  for (let i = 0; i < 5; i++) {
+    const cluster = new RandomCluster(1000 * seed + i);
+    const { cache, random } = cluster;
+    const selectors = {
+      of: ({ metadata: { labels } }: Pod) => (labels?.app === 'web' ? labelSet(labels) : undefined),
+    };
+    const handle = { counts: cache.counts, selectors };
+    const profile = compileProfile(nodeProfile(podTopologySpread(handle), interPodAffinity(handle)));
+    const rankings = new Rankings(profile, cache);
+    const templates = Array.from({ length: 4 }, () => cluster.newPod());
+    for (let step = 0; step < 40; step++) {
+      const template = cluster.one(templates);
+      const pod = { ...template, metadata: { ...template.metadata, uid: `${step}` } };
+      const expected = bestOf(cache, pod, profile);
+      const chosen = rankings.best(podInfo(pod), random);
+      if (expected.size > 0) all++;
+      if (chosen) {
+        quick++;
+        expect(expected).toContain(chosen.name);
+        cluster.place(pod, chosen.name);
       }
+      if (random() < 0.3) cluster.step();
     }
-    // The rest fall back to `schedulePod`.
-    expect(quick / all).toBeGreaterThan(0.5);
-  },
-);
+  }
+  // The rest fall back to `schedulePod`.
+  expect(quick / all).toBeGreaterThan(0.5);
+});
 
 /** Nodes a, b, c and d in separate racks, and pods with rack anti-affinity. */
 function racks() {

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { testSeed } from '../../../test/support/seed.ts';
 import { model } from '../../api/model.ts';
 import { decode } from '../decode/decode.ts';
 import { generateObject } from '../fixtures/generate.testing.ts';
@@ -19,7 +20,7 @@ import { deepEqual } from './equal.ts';
 import { commonFit, fieldsOfText, fieldsText, restoredFields, sourceOf, splitFields } from './fields-v1.ts';
 import { isJsonObject } from './json.ts';
 
-const seed = 22;
+const seed = testSeed(22);
 const step = fc.oneof(
   fc.constantFrom('f:a', 'f:a-b', 'f:b', 'f:', 'k:{"name":"a"}', 'k:{"name":"a-b"}', 'v:"}"', 'v:1', 'i:0'),
   fc.string({ unit: 'binary', maxLength: 3 }).map((name) => `f:${name}x`),

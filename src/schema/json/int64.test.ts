@@ -14,7 +14,7 @@ test('every int64 survives JSON and YAML, at any offset', () => {
     expect(parseJson(`${value}`)).toBe(int64(value));
     expect(toBigInt(int64(value))).toBe(value);
   });
-  fc.assert(property, { seed: 1, numRuns: 1000 });
+  fc.assert(property, { numRuns: 1000 });
 });
 
 test('distinguishes adjacent integers that round to the same double', () => {

@@ -40,7 +40,7 @@ test('incremental parsing agrees with parsing at once, for valid and mutated tex
       for (const one of [valid, valid.slice(0, at) + inserted + valid.slice(at + removed)])
         expect(outcome(() => atOnce(parsingJson(one, pieceLength)))).toBe(outcome(() => parseJson(one)));
     }),
-    { seed: 1, numRuns: 3000 },
+    { numRuns: 3000 },
   );
 });
 

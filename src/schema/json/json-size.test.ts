@@ -10,5 +10,5 @@ test('jsonSize approximates the length of the serialized JSON', () => {
 test('jsonGrowth equals the difference of the two sizes', () => {
   const value = fc.object({ key: fc.constantFrom('a', 'b', 'constructor') });
   const property = fc.property(value, value, (a, b) => jsonGrowth(a, b) === jsonSize(b) - jsonSize(a));
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  fc.assert(property, { numRuns: 500 });
 });

@@ -51,5 +51,5 @@ test('the text is canonical and names each field, for any combination of fields'
     expect(parsed?.text).toBe(set.text);
     expect(parsed?.asMember().text).toBe(wholeSet(shape, container).text);
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  fc.assert(property, { numRuns: 500 });
 });

@@ -34,7 +34,7 @@ test('never changes the value of a valid document', () => {
       fc.pre(parseDocument(document).errors.length === 0);
       expect(parseYaml(normalizeSyntax(document))).toEqual(parseYaml(document));
     }),
-    { seed: 1, numRuns: 300 },
+    { numRuns: 300 },
   );
 });
 

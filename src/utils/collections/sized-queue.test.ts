@@ -15,5 +15,5 @@ test('behaves like an array under pushes and shifts', () => {
     expect(queue.bytes).toBe(model.reduce((sum, { bytes }) => sum + bytes, 0));
     expect(queue.tail(({ id }) => id > 290)).toEqual(model.filter(({ id }) => id > 290));
   });
-  fc.assert(property, { seed: 1, numRuns: 20 });
+  fc.assert(property, { numRuns: 20 });
 });

@@ -158,7 +158,7 @@ describe('schedule', () => {
           expect(run(rules, replicas, healthy, decision, { pinned }).shares).toEqual(first.shares);
         },
       ),
-      { seed: 1, numRuns: 1000 },
+      { numRuns: 1000 },
     );
   });
 });
@@ -169,7 +169,7 @@ test('apportion never lowers a share when the total grows', () => {
       const [before, after] = [apportion(count, weights), apportion(count + 1, weights)];
       expect(after.map((share, i) => share - (before[i] ?? 0)).sort()).toEqual([...weights.slice(1).map(() => 0), 1]);
     }),
-    { seed: 1, numRuns: 1000 },
+    { numRuns: 1000 },
   );
 });
 

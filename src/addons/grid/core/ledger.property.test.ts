@@ -1,12 +1,13 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { testSeed } from '../../../../test/support/seed.ts';
 import { Dispatcher } from './dispatcher.ts';
 import { isBatchEvent, type TaskEvent } from './events.ts';
 import { Ledger, type LedgerRules } from './ledger.ts';
 import type { Task } from './quorum.ts';
 
 const DEADLINE_MS = 600_000;
-const options = { seed: 20_260_225, numRuns: 300 };
+const options = { seed: testSeed(20_260_225), numRuns: 300 };
 
 /** A batch with a clock, whose "journal" is a list. An output is its own checksum. */
 class World {

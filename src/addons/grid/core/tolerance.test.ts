@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { testSeed } from '../../../../test/support/seed.ts';
 import { compareWithin } from './tolerance.ts';
 
 function agree(left: string, right: string, relativeTolerance: number, absoluteTolerance = 0): boolean {
@@ -43,6 +44,6 @@ test('accepts rounding differences, and rejects a single number outside the tole
       expect(agree(text, values.map((value) => value.toExponential(8)).join(separator), 1e-6)).toBe(true);
       expect(agree(text, wrong.join(separator), 1e-6)).toBe(false);
     }),
-    { seed: 7 },
+    { seed: testSeed(7) },
   );
 });

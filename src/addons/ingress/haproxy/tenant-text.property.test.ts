@@ -5,6 +5,7 @@ import { afterAll, expect, test } from 'vitest';
 import { freePort } from '../../../../test/support/free-port.ts';
 import { hasHaproxy, send, startEchoBackend, startTestProxy } from '../../../../test/support/haproxy.ts';
 import { ingressOf, serviceOf } from '../../../../test/support/ingress-fixtures.ts';
+import { testSeed } from '../../../../test/support/seed.ts';
 import { atOnce } from '../../../utils/async/turns.ts';
 import type { Filter, HttpRule, VirtualHost } from '../model/model.ts';
 import { normalizePath } from '../model/paths.ts';
@@ -16,7 +17,7 @@ import { actionProblem, matchProblem } from '../model/validate.ts';
 import { translateIngress } from '../v1/translate-ingress.ts';
 
 const withProxy = test.skipIf(!hasHaproxy);
-const SEED = Number(process.env.SEED ?? 19);
+const SEED = testSeed(19);
 const names = ['a', 'b', 'c'];
 const backends = await Promise.all(names.map((name) => startEchoBackend(name)));
 const port = await freePort();

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { cohort, queue, Simulation } from '../../../../test/support/queue-simulation.ts';
+import { testSeeds } from '../../../../test/support/seed.ts';
 import { seededRandom } from '../../../utils/seeded-random.ts';
 import type { NodeConfig, QueueConfig } from './types.ts';
 
@@ -60,7 +61,7 @@ function balance(node: NodeConfig, all: readonly NodeConfig[], cluster: Simulati
 }
 
 const forSeeds = (check: (seed: number) => void) => () => {
-  for (let seed = 1; seed <= SEEDS; seed++) {
+  for (const seed of testSeeds(SEEDS, 1)) {
     try {
       check(seed);
     } catch (cause) {

@@ -36,5 +36,5 @@ test('every line arrives once, wherever the connection breaks', () => {
     });
     expect(seen.map(([, text]) => text)).toEqual(times.map((_, i) => `line ${i}`));
   });
-  fc.assert(property, { seed: 1, numRuns: 300 });
+  fc.assert(property, { numRuns: 300 });
 });

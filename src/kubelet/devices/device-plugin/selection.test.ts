@@ -18,5 +18,5 @@ it('gives concurrent containers distinct devices, and needs no more than the sch
       siblings.push({ ids, finishes });
     }
   });
-  fc.assert(property, { seed: 1 });
+  fc.assert(property);
 });

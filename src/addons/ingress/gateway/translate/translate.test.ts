@@ -251,7 +251,7 @@ describe('invalid routes', () => {
       expect(served.flatMap((one) => matchProblem(one.match) ?? actionProblem(one) ?? [])).toEqual([]);
       expect(run(result.next()).updates.filter(({ kind }) => kind !== 'GatewayClass')).toEqual([]);
     });
-    fc.assert(property, { seed: 1, numRuns: 200 });
+    fc.assert(property, { numRuns: 200 });
   });
 });
 
