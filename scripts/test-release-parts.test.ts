@@ -1,0 +1,41 @@
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { releaseParts } from './test-release-parts.ts';
+import { root } from './test-run.ts';
+
+const partsOf = (...args: string[]) => releaseParts(args, '4711', '/peer');
+const read = (file: string) => readFileSync(join(root, file), 'utf8');
+
+test('every vitest configuration and every harness has a part, and each harness gets the seed', () => {
+  const configs = partsOf().flatMap((part) => ('config' in part ? part.config : []));
+  expect(configs.sort()).toEqual(globSync('vitest*.config.ts', { cwd: root }).sort());
+  const commands = partsOf().flatMap((part) => ('command' in part ? [part.command] : []));
+  const harnesses = read('package.json').match(/test\/[\w-]+\/run\.ts/g) ?? [];
+  expect(commands.flat()).toEqual(expect.arrayContaining([...harnesses, '--soak']));
+  for (const command of commands) expect(command).toContain('4711');
+});
+
+test('each filter has its own run, so that one without a match fails', () => {
+  expect(partsOf('long:compose:grid')).toMatchObject([{ filters: ['compose'] }, { filters: ['grid'] }]);
+});
+
+test.for([
+  ['nothing', 'Unknown part "nothing"'],
+  ['fuzz:pods', 'take a filter, not fuzz'],
+  ['long:', 'Bad filter in "long:"'],
+  ['unit:--passWithNoTests', 'Bad filter'],
+])('the part %s is refused', ([part = '', message]) => {
+  expect(() => partsOf(part)).toThrow(message);
+});
+
+test.for(['', '0', '1e3', '9007199254740993'])('the seed "%s" is refused', (seed) => {
+  expect(() => releaseParts([], seed, '')).toThrow('SEED must be a whole number');
+});
+
+test('no fast-check test has a literal seed, which SEED could not change', () => {
+  const files = globSync('{src,test}/**/*.test.ts', { cwd: root, exclude: ['src/apiserver/**'] });
+  expect(files.length).toBeGreaterThan(100);
+  const isPinned = (text: string) => text.includes("from 'fast-check'") && /\bseed(:| =) \d/.test(text);
+  expect(files.filter((file) => isPinned(read(file)))).toEqual([]);
+});
