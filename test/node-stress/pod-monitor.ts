@@ -8,12 +8,19 @@ import { PODS } from '../node-faults/api.ts';
 import type { TestNode } from '../node-faults/test-node.ts';
 import type { Report } from './report.ts';
 
-export const isReady = (pod: Pod | undefined): boolean =>
-  pod?.status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false;
+const hasCondition =
+  (name: string) =>
+  (pod: Pod | undefined): boolean =>
+    pod?.status.conditions?.some(({ type, status }) => type === name && status === 'True') ?? false;
+export const isReady = hasCondition('Ready');
+const isDisrupted = hasCondition('DisruptionTarget');
 
-/** What has happened to a healthy pod that nobody has deleted, if anything. */
+/** What has happened to a healthy pod that no workload has deleted, if anything. */
 export function harm(before: Pod | undefined, pod: Pod): string | undefined {
-  if (pod.metadata.deletionTimestamp || pod.metadata.labels?.app === 'broken') return undefined;
+  if (pod.metadata.labels?.app === 'broken') return undefined;
+  // The workloads evict nothing, so this marks a deletion that was the cluster's own decision.
+  if (isDisrupted(pod) && !isDisrupted(before)) return 'was evicted';
+  if (pod.metadata.deletionTimestamp) return undefined;
   const restarts = (of: Pod | undefined) =>
     [...(of?.status.initContainerStatuses ?? []), ...(of?.status.containerStatuses ?? [])].reduce(
       (sum, { restartCount }) => sum + restartCount,
