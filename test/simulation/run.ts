@@ -1,22 +1,14 @@
 // Runs seeds of the simulator, or replays one. See docs/internals/simulator.md.
-import { parseArgs } from 'node:util';
 import { explainFailure, report } from '../../src/simulation/explain.ts';
-import { parseReplay } from '../../src/simulation/replay.ts';
+import type { Replay } from '../../src/simulation/replay.ts';
 import { runSeed } from '../../src/simulation/run.ts';
+import { parseOptions } from './options.ts';
 import { skiffScenario } from './scenario.ts';
 
-const { values } = parseArgs({
-  options: {
-    first: { type: 'string', default: '1' },
-    seeds: { type: 'string', default: '100' },
-    replay: { type: 'string' },
-    'keep-going': { type: 'boolean', default: false },
-  },
-});
+const options = parseOptions(process.argv.slice(2));
 const command = (replay: string) => `npm run simulator -- --replay ${replay}`;
 
-async function replay(text: string): Promise<boolean> {
-  const run = parseReplay(text);
+async function replay(run: Replay): Promise<boolean> {
   const result = await runSeed(skiffScenario, { ...run, trace: console.log });
   if (result.violation) console.log(report(run, result, command));
   return !result.violation;
@@ -24,8 +16,6 @@ async function replay(text: string): Promise<boolean> {
 
 /** Stops at the first failure and shrinks it. With --keep-going it prints a line for each instead. */
 async function search(first: number, count: number): Promise<boolean> {
-  if (![first, count].every((value) => Number.isSafeInteger(value) && value > 0))
-    throw new RangeError('--first and --seeds must be positive integers');
   let [failures, writes] = [0, 0];
   for (let seed = first; seed < first + count; seed++) {
     const result = await runSeed(skiffScenario, { seed }).catch((cause: unknown) => {
@@ -35,7 +25,7 @@ async function search(first: number, count: number): Promise<boolean> {
     if (seed % 100 === 0) console.error(`reached seed ${seed}`);
     if (!result.violation) continue;
     failures++;
-    if (!values['keep-going']) {
+    if (!options.keepGoing) {
       console.log(await explainFailure(skiffScenario, seed, result, command));
       return false;
     }
@@ -47,5 +37,5 @@ async function search(first: number, count: number): Promise<boolean> {
   return failures === 0;
 }
 
-const passed = await (values.replay ? replay(values.replay) : search(Number(values.first), Number(values.seeds)));
+const passed = await (options.replay ? replay(options.replay) : search(options.first, options.seeds));
 process.exitCode = passed ? 0 : 1;
