@@ -4,7 +4,12 @@ import type { SimulatedCluster } from '../../src/simulation/cluster.ts';
 import type { Random } from '../../src/simulation/random.ts';
 import type { Step } from '../../src/simulation/scenario.ts';
 
-export type StepGenerator = (random: Random) => Step;
+export interface Action extends Step {
+  /** Aims its fault at this resource, instead of one of the feature's. */
+  readonly resource?: string;
+}
+
+export type StepGenerator = (random: Random) => Action;
 
 /** One area of a seed's workload. Its invariants are observers that it adds to the cluster. */
 export interface Feature {
@@ -25,7 +30,11 @@ export const NAMESPACE = 'shop';
 /** A user's finalizer. */
 export const HOLD = 'example.com/hold';
 
-export const step = (description: string, run: () => unknown): Step => ({ description, run });
+export const step = (description: string, run: () => unknown, resource?: string): Action => ({
+  description,
+  run,
+  resource,
+});
 
 export const isLive = ({ metadata }: KubeObject): boolean => !metadata.deletionTimestamp;
 

@@ -102,11 +102,13 @@ function stepsOf(
   ];
   const steps = actions.flatMap(({ feature, action }, i) => {
     const own = random.fork(i);
-    const fault = own.pick(kinds)(cluster, own.pick(feature.resources), own.fork('fault'));
+    const step = action(own.fork('action'));
+    const [kind, someResource] = [own.pick(kinds), own.pick(feature.resources)];
+    const fault = kind(cluster, step.resource ?? someResource, own.fork('fault'));
     const when = own.pick(['before', 'before', 'during', 'never', 'never', 'never']);
     return [
       ...(when === 'before' ? [fault, ...pause(world, own.pick([0, 0, 0, 0, 0, 0, 15_000, 60_000]))] : []),
-      action(own.fork('action')),
+      step,
       // While the controllers are in the middle of it.
       ...(when === 'during' ? [...pause(world, own.int(5, 60)), fault] : []),
       ...pause(world, own.pick([0, 10, 30, 100, 1000, 3000, 3000, 10_000])),

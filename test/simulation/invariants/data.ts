@@ -21,7 +21,7 @@ export const beginsDeletion = ({ before, after }: Write): boolean =>
 export const isOrphaning = (object: KubeObject | undefined): boolean =>
   !!object?.metadata.finalizers?.includes('orphan');
 
-/** Claims, volumes, ConfigMaps and users' finalizers go only when a user's request covers them. */
+/** Claims, volumes, ConfigMaps, orphaned objects and users' finalizers go only when a user's request covers them. */
 export function dataInvariants({ observers, state, world }: SimulatedCluster): void {
   /** UIDs of objects whose deletion may take their dependents along. */
   const cascading = new Set<string>();
@@ -74,6 +74,17 @@ export function dataInvariants({ observers, state, world }: SimulatedCluster): v
     );
   }
 
+  /** The garbage collector would delete a dependent, of any kind, that still names its owner once that is gone. */
+  function checkOrphans({ before, after, object }: Write): void {
+    const isSpared = (owner: string, dependent: KubeObject) =>
+      orphans.has(`${owner} ${dependent.metadata.uid}`) && !cascading.has(owner) && isLive(dependent);
+    const hasOrphaned = !after && isOrphaning(before);
+    for (const dependent of hasOrphaned ? state.all() : [object])
+      for (const { uid, kind, name } of dependent.metadata.ownerReferences ?? [])
+        if (!state.byUid(uid) && isSpared(uid, dependent))
+          world.fail(NO_DATA_LOSS, `${nameOf(dependent)} still belongs to ${kind} ${name} after its Orphan deletion`);
+  }
+
   observers.push({
     onWrite(write) {
       const { before, after, object, actor } = write;
@@ -92,6 +103,7 @@ export function dataInvariants({ observers, state, world }: SimulatedCluster): v
         noteRetention(set, cascading.has(set?.metadata.uid ?? ''));
       }
       if (beginsDeletion(write)) onDeletion(write);
+      checkOrphans(write);
       if (
         before?.metadata.finalizers?.includes(HOLD) &&
         !after?.metadata.finalizers?.includes(HOLD) &&

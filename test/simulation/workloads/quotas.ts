@@ -2,8 +2,11 @@ import { pods, resourcequotas } from '../../../src/api/core/v1.gen.ts';
 import { isPodTerminal } from '../../../src/api/helpers/pod-status.ts';
 import { priorityclasses } from '../../../src/api/scheduling/v1.gen.ts';
 import { isOfType } from '../../../src/simulation/cluster-state.ts';
-import { isLive, NAMESPACE, podTemplate, type StartFeature, type StepGenerator, step } from '../feature.ts';
+import { isLive, merge, NAMESPACE, podTemplate, type StartFeature, type StepGenerator, step } from '../feature.ts';
 import { applyWeb, deleteSomePod } from './rollouts.ts';
+
+/** The quota in the end state. It is raised, not deleted, so that its usage can be checked. */
+const AMPLE = '100';
 
 /** A quota on pods, and bursts of pods that compete for it and, with preemption, for the nodes. */
 export const quotas: StartFeature = async (cluster, choices) => {
@@ -14,10 +17,11 @@ export const quotas: StartFeature = async (cluster, choices) => {
     .resource(resourcequotas)
     .create(NAMESPACE, { metadata: { name: 'quota' }, spec: { hard: { pods: String(hard) } } });
   await world.time.sleep(100);
+  const quota = () => state.get(resourcequotas, NAMESPACE, 'quota');
   cluster.observers.push({
     onWrite({ before, after }) {
       if (before || !isOfType(pods, after) || after.metadata.namespace !== NAMESPACE) return;
-      if (!state.get(resourcequotas, NAMESPACE, 'quota')) return;
+      if (quota()?.spec.hard?.pods !== String(hard)) return;
       const count = state.list(pods, NAMESPACE).filter((pod) => isLive(pod) && !isPodTerminal(pod)).length;
       if (count > hard) world.fail('quotas hold', `${after.metadata.name} is pod ${count} under a quota of ${hard}`);
     },
@@ -34,8 +38,14 @@ export const quotas: StartFeature = async (cluster, choices) => {
     actions: [burst, burst, applyWeb(cluster), deleteSomePod(cluster)],
     resources: ['pods', 'resourcequotas'],
     async finish() {
-      if (state.get(resourcequotas, NAMESPACE, 'quota'))
-        await client.resource(resourcequotas).delete(NAMESPACE, 'quota');
+      if (quota()?.spec.hard?.pods === String(hard))
+        await merge(client, resourcequotas, NAMESPACE, 'quota', { spec: { hard: { pods: AMPLE } } });
+    },
+    *pending() {
+      const status = quota()?.status;
+      const count = state.list(pods, NAMESPACE).filter((pod) => !isPodTerminal(pod)).length;
+      if (status && (status.hard?.pods !== AMPLE || status.used?.pods !== String(count)))
+        yield `the quota reports ${status.used?.pods} of ${status.hard?.pods} pods as used, and there are ${count}`;
     },
   };
 };

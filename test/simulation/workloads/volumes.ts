@@ -14,6 +14,7 @@ import {
   scaleStep,
   step,
 } from '../feature.ts';
+import { externalVolumes } from './external-volumes.ts';
 import { deleteSomePod } from './rollouts.ts';
 
 /** StatefulSet "db" has claims and "cache" has none, so its pods can move. Pod "scratch" has an ephemeral volume. */
@@ -49,9 +50,10 @@ export const volumes: StartFeature = (cluster, choices) => {
     step('create Pod scratch with an ephemeral volume', () =>
       client.resource(pods).create(NAMESPACE, { ...scratch, metadata: { name: 'scratch' } }),
     );
+  const external = externalVolumes(cluster);
   const someSet = ['db', 'db', 'cache'] as const;
   return {
-    first: [applySet('db'), choices.pick([createScratch, applySet('cache')])],
+    first: [applySet('db'), choices.pick([createScratch, applySet('cache')]), external.provision],
     actions: [
       (random) => applySet(random.pick(someSet))(random),
       (random) => scaleStep(client, statefulsets, random.pick(someSet), random.int(0, 3)),
@@ -60,6 +62,7 @@ export const volumes: StartFeature = (cluster, choices) => {
       (random) => deleteStep(client, persistentvolumeclaims, `data-db-${random.int(0, 1)}`, random),
       (random) => (random.chance(0.3) ? createScratch() : deleteStep(client, pods, 'scratch', random)),
       deleteSomePod(cluster),
+      (random) => random.pick([external.provision, external.provision, external.remove])(random),
     ],
     resources: ['pods', 'statefulsets', 'persistentvolumeclaims', 'persistentvolumes'],
     /** A deleted claim stays until its pod goes. */
@@ -71,6 +74,7 @@ export const volumes: StartFeature = (cluster, choices) => {
       }
     },
     *pending() {
+      yield* external.pending();
       for (const { metadata, spec } of state.list(statefulsets, NAMESPACE).filter(isLive)) {
         const own = state.list(pods, NAMESPACE).filter((pod) => controllerOf(pod)?.uid === metadata.uid);
         const image = spec.template.spec.containers[0]?.image;

@@ -1,0 +1,67 @@
+// Each test breaks an invariant that no planted bug and no regression test breaks, to show that its check can fail.
+import { expect, test } from 'vitest';
+import { deployments } from '../../src/api/apps/v1.gen.ts';
+import { namespaces, pods, resourcequotas } from '../../src/api/core/v1.gen.ts';
+import { SimulatedCluster } from '../../src/simulation/cluster.ts';
+import { runSeed } from '../../src/simulation/run.ts';
+import { merge, NAMESPACE, podTemplate } from './feature.ts';
+import { addInvariants } from './invariants/all.ts';
+import { quotas } from './workloads/quotas.ts';
+import { applyWeb } from './workloads/rollouts.ts';
+
+/** `script` may return what is not in its end state. */
+async function violationOf(script: (cluster: SimulatedCluster) => Promise<Iterable<string> | undefined>) {
+  const { violation } = await runSeed(
+    async (world) => {
+      const simulation = { nodeGroups: [{ name: 'node', count: 1, capacity: { cpu: '4' } }] };
+      const cluster = await SimulatedCluster.start(world, { name: 'main', simulation });
+      addInvariants(cluster);
+      await cluster.client.resource(namespaces).create('', { metadata: { name: NAMESPACE } });
+      await world.time.sleep(100);
+      for (const message of (await script(cluster)) ?? []) world.fail('pending', message);
+      return { steps: [], pending: () => undefined };
+    },
+    { seed: 1 },
+  );
+  return violation?.message;
+}
+
+function stopControllers({ controllers }: SimulatedCluster): void {
+  for (const process of controllers) process.kill();
+}
+
+test('an Orphan deletion that leaves a ReplicaSet to the garbage collector is a violation', async () => {
+  const message = await violationOf(async (cluster) => {
+    const { client, world } = cluster;
+    await applyWeb(cluster)(world.random).run();
+    await world.time.sleep(1000);
+    stopControllers(cluster);
+    await client.resource(deployments).delete(NAMESPACE, 'web', { propagationPolicy: 'Orphan' });
+    await merge(client.as('collector'), deployments, NAMESPACE, 'web', { metadata: { finalizers: null } });
+    return [];
+  });
+  expect(message).toMatch(/^ReplicaSet shop\/web-\w+ still belongs to Deployment web after its Orphan deletion$/);
+});
+
+test("a quota's usage that is never released has not converged", async () => {
+  const message = await violationOf(async (cluster) => {
+    const { client, world } = cluster;
+    const feature = await quotas(cluster, world.random);
+    await feature.finish?.();
+    await world.time.sleep(1000);
+    stopControllers(cluster);
+    const body = { status: { used: { pods: '2' } } };
+    await client.resource(resourcequotas).patch(NAMESPACE, 'quota', { type: 'merge', body }, { subresource: 'status' });
+    return feature.pending?.();
+  });
+  expect(message).toBe('the quota reports 2 of 100 pods as used, and there are 0');
+});
+
+test('more pods than fit on a node are a violation', async () => {
+  const message = await violationOf(async (cluster) => {
+    const { spec } = podTemplate('web', 'v1', { nodeName: cluster.nodeNames[0] });
+    for (const name of 'abcde') await cluster.client.resource(pods).create(NAMESPACE, { metadata: { name }, spec });
+    return [];
+  });
+  expect(message).toMatch(/has 4 CPUs, and its pods request 5$/);
+});
