@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { milliseconds } from './config/setting.ts';
 import type { KubeletCore } from './core.ts';
+import { flushImages } from './images/flush.ts';
 import { ImageVolumes } from './images/image-volumes.ts';
 import { ImageManager } from './images/manager.ts';
 import { pullSecrets } from './images/pull-secrets.ts';
@@ -93,6 +94,7 @@ function createImageManager(
       const { transferProgress } = await import('./containerd/transfer-progress.ts');
       return await transferProgress(runtime.socket, runtime.snapshotter);
     },
+    onPulled: () => 'dataDir' in options.runtime && flushImages(options.runtime.dataDir),
     parallel: options.config.serializeImagePulls ? 1 : options.config.maxParallelImagePulls,
     pullSecrets: (pod) => pullSecrets(options.client, recorder, pod),
   });

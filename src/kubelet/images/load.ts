@@ -11,6 +11,7 @@ import { hostMachine } from '../pause/image.ts';
 import { rewriteArchive } from './archive.ts';
 import { type StagedIndex, stageIndex } from './archive-index.ts';
 import { ctrImport, type ImportTarget } from './ctr-import.ts';
+import { flushImages } from './flush.ts';
 import { LOADED_LABEL, STAGING_REPOSITORY } from './loaded.ts';
 
 export interface LoadResult {
@@ -49,6 +50,7 @@ export async function importArchive(target: ImportTarget, open: () => Readable, 
   };
   try {
     await ctrImport(target, () => rewriteArchive(open(), stage));
+    flushImages(target.dataDir);
     const idOf = async (image: string) => (await cri.imageStatus(image))?.id;
     const records = await stagedRecords();
     for (const [final, temporary] of staged.names) {

@@ -51,6 +51,7 @@ export interface ImageManagerOptions {
   readonly providers?: { credentialsFor(pod: Pod, image: string): Promise<readonly Credential[]> };
   /** See WatchdogOptions. Absent: stalled pulls are not detected. */
   readonly progress?: () => Promise<string>;
+  readonly onPulled?: () => void;
   /** Maximum concurrent pulls. */
   readonly parallel?: number;
 }
@@ -178,6 +179,7 @@ export class ImageManager {
         await (progress ? withWatchdog({ clock, progress, onStall }, start) : start()),
       );
       if (!found) throw new Error(`image ${JSON.stringify(image)} disappeared after it was pulled`);
+      this.#options.onPulled?.();
       return found;
     };
     if (this.#free > 0) this.#free--;
