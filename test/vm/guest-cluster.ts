@@ -73,9 +73,9 @@ export class GuestCluster {
     return this.#kubectl(args);
   }
 
-  async apply(...objects: object[]): Promise<void> {
+  apply(...objects: object[]): Promise<string> {
     // Validation would download the OpenAPI documents, which is slow to emulate.
-    await this.#kubectl(['apply', '--validate=false', '--server-side', '-f', '-'], JSON.stringify(list(...objects)));
+    return this.#kubectl(['apply', '--validate=false', '--server-side', '-f', '-'], JSON.stringify(list(...objects)));
   }
 
   /** Creates the pods and waits until they are Ready. */

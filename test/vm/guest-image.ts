@@ -19,10 +19,12 @@ const PACKAGES = [
   'linux-image-cloud-amd64 systemd-sysv udev dbus libpam-systemd kmod procps openssh-server',
   'containerd runc crun containernetworking-plugins nftables iptables iproute2 conntrack haproxy busybox-static',
   'apparmor nfs-kernel-server docker.io docker-cli socat curl',
+  'wireguard-tools tcpdump etcd-server',
   'podman uidmap passt netavark aardvark-dns dbus-user-session tini',
 ].flatMap((line) => line.split(' '));
 /** Started by the tests that need them. */
-const DISABLED_UNITS = 'containerd docker docker.socket haproxy nfs-server nfs-blkmap apt-daily.timer fstrim.timer';
+const DISABLED_UNITS =
+  'containerd docker docker.socket etcd haproxy nfs-server nfs-blkmap apt-daily.timer fstrim.timer';
 
 /** containerd 2 and the runc that goes with it, from Debian testing. */
 export const NEWER_RUNTIME = '/opt/containerd-2';
