@@ -21,6 +21,8 @@ need /usr/lib/cni/ptp containernetworking-plugins
 need iptables iptables
 need conntrack conntrack
 need haproxy haproxy
+need wg wireguard-tools
+need wireguard-go wireguard-go
 need buildah buildah
 need /bin/busybox busybox-static
 if [ "$purpose" = vm ]; then
@@ -38,6 +40,7 @@ if [ "$purpose" = test ]; then
   need crun crun
   need zstd zstd
   need curl curl
+  need tcpdump tcpdump
   need chromium chromium
   need systemd-analyze systemd
   need pgrep procps

@@ -1,3 +1,5 @@
+import { IPV6_MIN_MTU } from '../network/mtu.ts';
+import type { PodRouting } from '../network/pod-network.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 
 /** The parts of a node's network that `--disable` turns off. It also takes add-ons, such as DNS. */
@@ -12,44 +14,88 @@ export const isNetworkComponent = (name: string): name is NetworkComponent =>
 export interface NetworkSettings {
   readonly disabled: readonly NetworkComponent[];
   /** "auto": direct routes to nodes on the same link, VXLAN to the others. */
-  readonly podRouting: 'auto' | 'vxlan';
+  readonly podRouting: PodRouting;
   readonly vxlanPort: number;
+  readonly wireguardPort: number;
+  /** Undefined: from the uplink and the routing. */
+  readonly podMtu: number | undefined;
 }
 
-/** As the server publishes them, by the names of its flags. 4789 is IANA's port for VXLAN. */
-export const defaultNetworkFlags = { disable: '', 'pod-routing': 'auto', 'vxlan-port': '4789' };
+/**
+ * As the server publishes them, by the names of its flags. 4789 is IANA's port for VXLAN. WireGuard's usual port, 51820,
+ * is left to the host's own VPN.
+ */
+export const defaultNetworkFlags = {
+  disable: '',
+  'pod-routing': 'auto',
+  'vxlan-port': '4789',
+  'wireguard-port': '51871',
+  'pod-mtu': 'auto',
+};
 
 type NetworkFlags = Readonly<typeof defaultNetworkFlags>;
 
-export const formatNetworkSettings = ({ disabled, podRouting, vxlanPort }: NetworkSettings): NetworkFlags => ({
-  disable: disabled.join(),
-  'pod-routing': podRouting,
-  'vxlan-port': `${vxlanPort}`,
+export const formatNetworkSettings = (settings: NetworkSettings): NetworkFlags => ({
+  disable: settings.disabled.join(),
+  'pod-routing': settings.podRouting,
+  'vxlan-port': `${settings.vxlanPort}`,
+  'wireguard-port': `${settings.wireguardPort}`,
+  'pod-mtu': `${settings.podMtu ?? 'auto'}`,
 });
 
+const routingModes: readonly PodRouting[] = ['auto', 'vxlan', 'wireguard'];
+const IPV4_MIN_MTU = 576;
+/** The largest IP packet, less a tunnel's headers. */
+const MAX_MTU = 65_000;
+
+function parseNumber(flag: string, text: string, what: string, min: number, max: number): number {
+  if (/^[1-9]\d*$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text);
+  throw new ConfigurationError(`--${flag} "${text}" must be ${what} from ${min} to ${max}`);
+}
+
 /** Add-ons among the names of `disable` are left out. Throws a ConfigurationError. */
-export function parseNetworkSettings(flags: Partial<NetworkFlags>): NetworkSettings {
-  const {
-    disable = defaultNetworkFlags.disable,
-    'pod-routing': podRouting = defaultNetworkFlags['pod-routing'],
-    'vxlan-port': port = defaultNetworkFlags['vxlan-port'],
-  } = flags;
-  const disabled = networkComponents.filter((name) => disable.split(',').includes(name));
+export function parseNetworkSettings(flags: Partial<NetworkFlags & { 'cluster-cidr': string }>): NetworkSettings {
+  const text = (flag: keyof NetworkFlags) => flags[flag] ?? defaultNetworkFlags[flag];
+  const disabled = networkComponents.filter((name) => text('disable').split(',').includes(name));
   if (disabled.includes('pod-network') && !disabled.includes('network-policy')) {
     throw new ConfigurationError(
       "--disable pod-network: Skiff enforces NetworkPolicy only on its own pod network. Use --disable pod-network,network-policy, and the new plugin's enforcement",
     );
   }
-  if (podRouting !== 'auto' && podRouting !== 'vxlan') {
-    throw new ConfigurationError(`--pod-routing "${podRouting}" must be "auto" or "vxlan"`);
+  const podRouting = routingModes.find((mode) => mode === text('pod-routing'));
+  if (!podRouting) {
+    throw new ConfigurationError(`--pod-routing "${text('pod-routing')}" must be "auto", "vxlan" or "wireguard"`);
   }
-  if (!/^[1-9]\d{0,4}$/.test(port) || Number(port) > 65_535) {
-    throw new ConfigurationError(`--vxlan-port "${port}" must be a port from 1 to 65535`);
-  }
-  if (disabled.includes('pod-network') && (podRouting !== 'auto' || port !== defaultNetworkFlags['vxlan-port'])) {
+  const port = (flag: keyof NetworkFlags) => parseNumber(flag, text(flag), 'a port', 1, 65_535);
+  const minMtu = flags['cluster-cidr']?.includes(':') ? IPV6_MIN_MTU : IPV4_MIN_MTU;
+  const podMtu =
+    text('pod-mtu') === 'auto'
+      ? undefined
+      : parseNumber('pod-mtu', text('pod-mtu'), '"auto" or a number of bytes', minMtu, MAX_MTU);
+  const settings = {
+    disabled,
+    podRouting,
+    vxlanPort: port('vxlan-port'),
+    wireguardPort: port('wireguard-port'),
+    podMtu,
+  };
+
+  const isEncrypted = podRouting === 'wireguard';
+  if (isEncrypted && disabled.includes('pod-network')) {
     throw new ConfigurationError(
-      '--pod-routing and --vxlan-port have no effect with --disable pod-network: remove them',
+      "--pod-routing wireguard encrypts only Skiff's own pod network. With --disable pod-network, use --pod-routing auto and the CNI plugin's encryption",
     );
   }
-  return { disabled, podRouting, vxlanPort: Number(port) };
+  const refuseUnused = (flag: keyof NetworkFlags, mode: string) => {
+    if (text(flag) === defaultNetworkFlags[flag]) return;
+    throw new ConfigurationError(
+      `--${flag} would have no effect ${mode}: remove it (with "skiff up", give --${flag}=)`,
+    );
+  };
+  if (disabled.includes('pod-network'))
+    for (const flag of ['pod-routing', 'vxlan-port', 'pod-mtu'] as const)
+      refuseUnused(flag, 'with --disable pod-network');
+  if (isEncrypted) refuseUnused('vxlan-port', 'with --pod-routing wireguard');
+  else refuseUnused('wireguard-port', 'without --pod-routing wireguard');
+  return settings;
 }

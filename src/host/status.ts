@@ -37,6 +37,7 @@ import { checkNodeStatus, checkProcess, failed, passed, summarizeNodes } from '.
 import { checkDisks } from './checks/disk-checks.ts';
 import { checkMountPropagation } from './checks/mount-checks.ts';
 import { checkNetwork } from './checks/network-checks.ts';
+import { checkEncryption } from './checks/wireguard-checks.ts';
 import { checkWorkers } from './checks/worker-checks.ts';
 import { failureMessage, recentLines } from './logs/log-reader.ts';
 import { workersOf } from './nodes/topology.ts';
@@ -130,6 +131,7 @@ async function checkApi(installation: Installation): Promise<readonly CheckResul
     return [
       await checkBuild(client, installation),
       ...summarizeNodes([...own, ...checks]),
+      ...(await checkEncryption(client)),
       await countPods(client, isServer ? undefined : node?.name),
       ...addonChecks,
       ...(isServer ? [...(await checkSecretsEncryption(client)), ...(await checkFloatingAddress(client, paths))] : []),

@@ -46,6 +46,10 @@ export interface LocalNode {
   readonly alwaysEncapsulate?: boolean;
 }
 
+/** A Node may claim any range. A route to one outside the cluster's would divert the host's own traffic. */
+export const isInCluster = (clusterCIDRs: readonly string[], cidr: string): boolean =>
+  clusterCIDRs.some((range) => rangeContains(range, baseAddress(cidr)) && prefixLength(cidr) >= prefixLength(range));
+
 /** Direct routes to peers on a shared link, VXLAN to the others. A CIDR that two peers claim goes to the first. */
 export function choosePaths(host: HostState, local: LocalNode, peers: readonly Peer[]): Map<string, PeerPath> {
   const underlay = host.routes
@@ -67,15 +71,10 @@ export function choosePaths(host: HostState, local: LocalNode, peers: readonly P
     const isRouted = remote && underlay.some((route) => rangeContains(route.cidr, remote));
     return isRouted ? { type: 'vxlan', remote } : { type: 'unreachable' };
   };
-  // A Node may claim any range. A route to one outside the cluster's would divert the host's own traffic.
-  const isInCluster = (cidr: string) =>
-    local.clusterCIDRs.some(
-      (range) => rangeContains(range, baseAddress(cidr)) && prefixLength(cidr) >= prefixLength(range),
-    );
   const paths = new Map<string, PeerPath>();
   for (const peer of peers.filter(({ addresses }) => addresses.length > 0)) {
     for (const cidr of peer.podCIDRs) {
-      if (isInCluster(cidr) && !paths.has(cidr)) paths.set(cidr, pathTo(peer, cidr));
+      if (isInCluster(local.clusterCIDRs, cidr) && !paths.has(cidr)) paths.set(cidr, pathTo(peer, cidr));
     }
   }
   return paths;

@@ -6,21 +6,14 @@ import type { Run } from '../utils/process/run.ts';
 import { runBatch } from './batch.ts';
 import { removeCniConfig, writeCniConfig } from './cni.ts';
 import { enableForwarding, requireIPv6 } from './forwarding.ts';
-import {
-  gatewayOf,
-  type HostState,
-  hasAddress,
-  isDefaultRoute,
-  isPodLinkName,
-  podLinks,
-  readHostState,
-} from './host-state.ts';
+import { gatewayOf, type HostState, isPodLinkName, podLinks, readHostState } from './host-state.ts';
+import { tunnelMtu, uplinkMtu, WIREGUARD_OVERHEAD } from './mtu.ts';
 import { choosePaths, type Peer, type PeerPath } from './peers.ts';
 import { probePodLink } from './pod-link-probe.ts';
 import { leasesDir, type NetworkPaths, readNetworkRecord, writeNetworkRecord } from './record.ts';
 import { planRouting, type Routing, routingConflict } from './routing.ts';
 import { Sysctls } from './sysctl.ts';
-import { planTunnel, readTunnelState, tunnelMtu } from './vxlan.ts';
+import { planTunnel, readTunnelState, vxlanOverhead } from './vxlan.ts';
 
 export interface PodNetworkOptions {
   readonly paths: NetworkPaths;
@@ -29,7 +22,6 @@ export interface PodNetworkOptions {
   /** The ranges of the default ServiceCIDR, in the same IP family order. */
   readonly serviceCIDRs: readonly string[];
   readonly vxlan: VxlanIdentity;
-  readonly alwaysEncapsulate?: boolean;
   /** Another CNI plugin connects pods. Only the Service routes are kept then. */
   readonly externalPodNetwork?: boolean;
   /** Only stored in the network record. */
@@ -41,7 +33,13 @@ export interface PodNetworkOptions {
   readonly sysctlRoot?: string;
 }
 
+export type PodRouting = 'auto' | 'vxlan' | 'wireguard';
+
 export interface PodNetworkState {
+  /** Default: "auto". With "wireguard", the routes to other nodes are left to wireguard/. */
+  readonly podRouting?: PodRouting;
+  /** Default: from the uplink and the routing. */
+  readonly podMtu?: number;
   /** The primary IP family's address comes first. */
   readonly nodeIPs: readonly string[];
   readonly serviceCIDRs: readonly string[];
@@ -74,6 +72,11 @@ export class PodNetwork {
   /** The node's addresses in its pod CIDRs: the pods' gateways. */
   get gateways(): readonly string[] {
     return this.#podCIDRs.map(gatewayOf);
+  }
+
+  /** Of new pods and of the tunnel, as of the last sync. */
+  get mtu(): number {
+    return this.#mtu;
   }
 
   /**
@@ -125,11 +128,13 @@ export class PodNetwork {
     this.#trackPods(host);
     await enableForwarding(this.sysctls, host, this.#families);
     await this.setPodLinkSysctl('forwarding', '1');
-    const peers = externalPodNetwork ? [] : wanted.peers;
-    const peerPaths = peers && choosePaths(host, { ...this.#options, nodeIPs: wanted.nodeIPs }, peers);
+    const { nodeIPs, podRouting } = wanted;
+    const peers = externalPodNetwork || (wanted.peers && podRouting === 'wireguard') ? [] : wanted.peers;
+    const peerPaths =
+      peers && choosePaths(host, { clusterCIDRs, nodeIPs, alwaysEncapsulate: podRouting === 'vxlan' }, peers);
     let tunnelChanged = true;
     try {
-      tunnelChanged = await this.#syncTunnel(host, wanted.nodeIPs, peerPaths);
+      tunnelChanged = await this.#syncTunnel(host, wanted, peerPaths);
     } finally {
       // A tunnel failure must not block the other routes. A recreated tunnel has lost its routes, so read them again.
       const current = tunnelChanged ? await readHostState(run) : host;
@@ -143,19 +148,28 @@ export class PodNetwork {
     }
   }
 
-  #routing({ nodeIPs, serviceCIDRs }: PodNetworkState): Routing {
+  #routing({ nodeIPs, serviceCIDRs, podMtu }: PodNetworkState): Routing {
     const { clusterCIDRs, externalPodNetwork } = this.#options;
     const gateways = externalPodNetwork || this.#podCIDRs.length > 0 ? this.gateways : undefined;
-    return { ...this.#names, clusterCIDRs, serviceCIDRs, nodeIPs, gateways, pods: this.#pods, externalPodNetwork };
+    return {
+      ...this.#names,
+      clusterCIDRs,
+      serviceCIDRs,
+      nodeIPs,
+      gateways,
+      pods: this.#pods,
+      externalPodNetwork,
+      podMtu,
+    };
   }
 
   /** Also sets the MTU of new pods. Returns whether it changed the interface. */
   async #syncTunnel(
     host: HostState,
-    nodeIPs: readonly string[],
+    { nodeIPs, podRouting = 'auto', podMtu }: PodNetworkState,
     paths: ReadonlyMap<string, PeerPath> | undefined,
   ): Promise<boolean> {
-    const { clusterCIDRs, vxlan, alwaysEncapsulate, run } = this.#options;
+    const { clusterCIDRs, vxlan, run } = this.#options;
     const { tunnel: name } = this.#names;
     const [localIP = ''] = nodeIPs;
     const link = host.links.find((one) => one.name === name);
@@ -163,10 +177,11 @@ export class PodNetwork {
       [...(paths ?? [])].flatMap(([cidr, path]) => (path.type === 'vxlan' ? [[cidr, path.remote]] : [])),
     );
     const underlayMtu = uplinkMtu(host, nodeIPs);
-    const mtu = tunnelMtu(underlayMtu, localIP, clusterCIDRs);
+    const overhead = podRouting === 'wireguard' ? WIREGUARD_OVERHEAD : vxlanOverhead(localIP);
+    const mtu = podMtu ?? tunnelMtu(underlayMtu, overhead, clusterCIDRs);
     // While a link is down it is unknown whether the tunnel will be needed.
     const unknown = !paths || (remotes.size === 0 && [...paths.values()].some(({ type }) => type === 'unreachable'));
-    this.#mtu = alwaysEncapsulate || remotes.size > 0 || (unknown && link) ? mtu : underlayMtu;
+    this.#mtu = podRouting !== 'auto' || remotes.size > 0 || (unknown && link) ? mtu : (podMtu ?? underlayMtu);
     if (unknown) return false;
     const tunnel = { ...vxlan, name, localIP, mtu, gateways: this.gateways, remotes };
     const plan = planTunnel(await readTunnelState(run, link), tunnel);
@@ -213,19 +228,4 @@ export class PodNetwork {
         await this.sysctls.write(name, value).catch(ignoreErrno('ENOENT'));
     }
   }
-}
-
-/** The smallest MTU among the default routes, a VPN's included, and the interfaces with `nodeIPs`; 0 without any. */
-export function uplinkMtu({ links, routes }: HostState, nodeIPs: readonly string[]): number {
-  const families = nodeIPs.map(familyOf);
-  const ofRoutes = routes
-    .filter((route) => isDefaultRoute(route) && route.type === 'unicast' && route.device !== 'lo')
-    .filter(({ cidr }) => families.includes(familyOfRange(cidr)))
-    .flatMap(({ mtu, device }) => mtu ?? links.find(({ name }) => name === device)?.mtu ?? []);
-  const ofAddresses = links
-    .filter(({ name }) => !/^(lo$|skiff0$|skiff-|skiffvx)/.test(name) && !isPodLinkName(name))
-    .filter((link) => nodeIPs.some((ip) => hasAddress(link, ip)))
-    .map(({ mtu }) => mtu);
-  const mtus = [...ofRoutes, ...ofAddresses];
-  return mtus.length > 0 ? Math.min(...mtus) : 0;
 }

@@ -27,8 +27,8 @@ export function overlap(a: string, b: string): boolean {
 export function usedRanges({ links, routes }: HostState, device: string): UsedRange[] {
   // A running cluster owns pod links and marked routes. Other clusters still show through their own interface.
   const running = links.some(({ name }) => name === device);
-  const tunnel = device.replace('skiff', 'skiffvx');
-  const isOwnLink = (name?: string) => name === device || name === tunnel || (running && isPodLinkName(name));
+  const own = [device, device.replace('skiff', 'skiffvx'), device.replace('skiff', 'skiffwg')];
+  const isOwnLink = (name = '') => own.includes(name) || (running && isPodLinkName(name));
   const used: UsedRange[] = [];
   for (const route of routes) {
     if (route.table === 'local' || route.type === 'throw' || isOwnLink(route.device)) continue;

@@ -27,6 +27,8 @@ export interface Routing {
   readonly paths?: ReadonlyMap<string, PeerPath>;
   /** Local pod address to host veth. */
   readonly pods?: ReadonlyMap<string, string>;
+  /** Limits direct routes too, so that running pods with a larger MTU keep working on a narrow path. */
+  readonly podMtu?: number;
   /** Another CNI plugin routes the pod CIDRs. */
   readonly externalPodNetwork?: boolean;
 }
@@ -77,9 +79,12 @@ export function planRouting(host: HostState, wanted: Routing): string[] {
   for (const [cidr, path] of paths) {
     if (path.type === 'unreachable') continue;
     const via = path.type === 'direct' ? path.via : gatewayOf(cidr);
-    if (has(cidr, (route) => !route.skiff || route.gateway === via)) continue;
+    const mtu = path.type === 'direct' ? wanted.podMtu : undefined;
+    if (has(cidr, (route) => !route.skiff || (route.gateway === via && route.mtu === mtu))) continue;
+    // IPv6 forwarding heeds only a locked MTU. In IPv4 the lock would turn path MTU discovery off.
+    const limit = mtu ? ` mtu ${familyOfRange(cidr) === 'IPv6' ? 'lock ' : ''}${mtu}` : '';
     commands.push(
-      `route replace ${cidr} via ${via}${path.type === 'vxlan' ? ` dev ${wanted.tunnel} onlink` : ''} ${MARKED}`,
+      `route replace ${cidr} via ${via}${path.type === 'vxlan' ? ` dev ${wanted.tunnel} onlink` : limit} ${MARKED}`,
     );
   }
   return commands;

@@ -20,10 +20,12 @@ export function startRuleRepair(options: {
   readonly table: string;
   readonly families: readonly IPFamily[];
   readonly proxy: { readonly rewroteRecently: boolean; resync(): void; verify(): Promise<void> };
+  /** The owner of another table, which shares the monitor. */
+  readonly wireguard?: { observeRules(line: string): void; rewriteGuard(): void };
   readonly clock: Clock;
   readonly log: Logger;
 }): { readonly synced: Promise<void>; stop(): Promise<void> } {
-  const { table, families, proxy, clock, log } = options;
+  const { table, families, proxy, wireguard, clock, log } = options;
   let nftablesChanged = true;
   const firewall = new SyncLoop('the host firewall', options, async () => {
     const read = nftablesChanged ? readFirewall : readLegacyFirewall;
@@ -48,14 +50,19 @@ export function startRuleRepair(options: {
   let lastLoss = Number.NEGATIVE_INFINITY;
   const recover = (byOwnRewrite: boolean) => {
     onFirewallChange();
+    wireguard?.rewriteGuard();
     if (!byOwnRewrite && clock.now() - lastLoss > REWRITE_PAUSE_MS) proxy.resync();
     else verification.syncSoon();
     lastLoss = clock.now();
   };
   const onEventsLost = () => recover(proxy.rewroteRecently);
+  const readEvent = nftEventReader(table, { onTampered: () => rules.syncSoon(), onFirewallChange, onEventsLost });
   const monitor = startMonitor({
     command: ['nft', 'monitor'],
-    onLine: nftEventReader(table, { onTampered: () => rules.syncSoon(), onFirewallChange, onEventsLost }),
+    onLine(line) {
+      readEvent(line);
+      wireguard?.observeRules(line);
+    },
     onRestart: () => recover(false),
     clock,
     log,

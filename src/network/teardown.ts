@@ -90,7 +90,9 @@ interface Ownership extends KernelNames {
 export function planTeardown(host: HostState, { clusterCIDRs, isLeased, ...names }: Ownership): string[][] {
   const { device, tunnel } = names;
   const own = host.links.find(({ name }) => name === device);
-  const routes = host.routes.filter(({ skiff, type, gateway }) => skiff && (type === 'unreachable' || gateway));
+  const routes = host.routes.filter(
+    ({ skiff, table, type, gateway }) => skiff && table === 'main' && (type === 'unreachable' || gateway),
+  );
   const hasGateway = (link: Link, cidr: string) => link.addresses.some(({ address }) => rangeContains(cidr, address));
   const ranges = (
     clusterCIDRs ??

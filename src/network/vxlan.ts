@@ -1,11 +1,9 @@
 import { createHash } from 'node:crypto';
 import type { VxlanIdentity } from '../dataplane/names.ts';
 import { jsonParse } from '../utils/json-parse.ts';
-import { familyOf, familyOfRange } from '../utils/net/ip.ts';
+import { familyOf } from '../utils/net/ip.ts';
 import type { Run } from '../utils/process/run.ts';
 import { addressCommand, gatewayOf, type Link } from './host-state.ts';
-
-const IPV6_MIN_MTU = 1280;
 
 const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
 
@@ -18,11 +16,8 @@ export const vxlanIdentity = (clusterCIDR: string, port: number): VxlanIdentity 
 /** Derived from the node's address, so that nodes need to publish nothing. */
 const macOf = (nodeIP: string): string => `02${digest(nodeIP).toString('hex', 0, 5).replace(/../g, ':$&')}`;
 
-/** The underlay's MTU less the IP, UDP, VXLAN and Ethernet headers. IPv6 needs 1280, if need be by fragmenting. */
-export function tunnelMtu(underlayMtu: number, localIP: string, clusterCIDRs: readonly string[]): number {
-  const mtu = (underlayMtu || 1500) - (familyOf(localIP) === 'IPv6' ? 70 : 50);
-  return clusterCIDRs.some((cidr) => familyOfRange(cidr) === 'IPv6') ? Math.max(mtu, IPV6_MIN_MTU) : mtu;
-}
+/** The IP, UDP, VXLAN and Ethernet headers. */
+export const vxlanOverhead = (localIP: string): number => (familyOf(localIP) === 'IPv6' ? 70 : 50);
 
 export interface Tunnel extends VxlanIdentity {
   readonly name: string;

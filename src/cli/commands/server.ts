@@ -56,9 +56,11 @@ export function serverCommand(): Command {
     )
     .option(
       '--pod-routing <mode>',
-      'Pod routing: "auto" (direct routes on a shared link, VXLAN otherwise) or "vxlan" (default: auto)',
+      'Pod traffic between nodes: "auto" (direct routes on a shared link, VXLAN otherwise), "vxlan", or "wireguard", which encrypts it and crosses NAT (default: auto, unless the cluster is encrypted)',
     )
     .option('--vxlan-port <port>', 'UDP port of VXLAN between nodes (default: 4789)')
+    .option('--wireguard-port <port>', 'UDP port of WireGuard between nodes (default: 51871)')
+    .option('--pod-mtu <bytes>', 'MTU of pods and of the tunnel (default: "auto", from the uplink and --pod-routing)')
     .option('--registry-port <port>', 'Run a local image registry on this port', parsePort)
     .addOption(
       new Option(

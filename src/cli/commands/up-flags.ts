@@ -19,6 +19,8 @@ export const forwardedFlags: Readonly<Record<Component, readonly string[]>> = {
     'disable',
     'pod-routing',
     'vxlan-port',
+    'wireguard-port',
+    'pod-mtu',
     'cluster-domain',
     'tls-san',
     'floating-address',
@@ -74,6 +76,8 @@ const helpGroups: Readonly<Record<string, readonly string[]>> = {
     'resolv-conf',
     'pod-routing',
     'vxlan-port',
+    'wireguard-port',
+    'pod-mtu',
   ],
   'Backups:': ['backup-interval', 'backup-retention', 'backup-dir', 'backup-recipient', 'backup-recipients-file'],
 };

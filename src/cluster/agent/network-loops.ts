@@ -1,3 +1,4 @@
+import type { NetworkSettings } from '../../addressing/network-settings.ts';
 import type { createEventRecorder } from '../../client/recorder.ts';
 import { SyncLoop } from '../../client/sync-loop.ts';
 import type { NodeDnsServer } from '../../component-base/addon.ts';
@@ -5,6 +6,7 @@ import { NODE_DNS_PORT } from '../../component-base/service-addresses.ts';
 import { CLUSTER_TRAFFIC_MARK } from '../../dataplane/names.ts';
 import type { watchClusterView } from '../../network/cluster-view.ts';
 import type { PodNetwork } from '../../network/pod-network.ts';
+import type { WireGuard } from '../../network/wireguard/wireguard.ts';
 import { deleteFlows } from '../../proxy/conntrack.ts';
 import type { startProxy } from '../../proxy/proxy.ts';
 import type { Clock } from '../../utils/async/clock.ts';
@@ -23,6 +25,9 @@ export interface NetworkLoopsOptions {
   readonly externalPodNetwork: boolean;
   readonly addresses: ReturnType<typeof followNodeIPs>;
   readonly podNetwork: PodNetwork;
+  readonly wireguard: WireGuard;
+  /** At the start. */
+  readonly settings: NetworkSettings;
   readonly view: ReturnType<typeof watchClusterView>;
   readonly recorder: ReturnType<typeof createEventRecorder>;
   /** The proxy starts after the loops are created. */
@@ -38,6 +43,9 @@ export class NetworkLoops {
   readonly #options: NetworkLoopsOptions;
   readonly #addressListeners: ((nodeIPs: readonly string[]) => void)[] = [];
   #nodeIPs: readonly string[];
+  /** As of the last routing sync, which has put them on an interface. */
+  #gateways: readonly string[] = [];
+  #settings: NetworkSettings;
   #dns: NodeDnsServer | undefined;
   #listed = false;
   #rulesApplied = false;
@@ -46,6 +54,7 @@ export class NetworkLoops {
   constructor(options: NetworkLoopsOptions) {
     this.#options = options;
     this.#nodeIPs = options.firstNodeIPs;
+    this.#settings = options.settings;
     this.routing = new SyncLoop('links and routes', options, () => this.#syncRouting());
     this.podServices = new SyncLoop('the DNS server and CNI configuration', options, () => this.#syncPodServices());
   }
@@ -61,6 +70,13 @@ export class NetworkLoops {
     return this.routing.sync();
   }
 
+  setSettings(settings: NetworkSettings): void {
+    const { podRouting, podMtu } = settings;
+    this.#options.log.info({ podRouting, podMtu }, 'the network settings changed');
+    this.#settings = settings;
+    this.routing.trigger();
+  }
+
   async setDnsServer(server: NodeDnsServer | undefined): Promise<void> {
     this.#dns = server;
     if (this.#listed) await this.routing.sync();
@@ -73,6 +89,11 @@ export class NetworkLoops {
 
   async #syncRouting(): Promise<void> {
     const { nodeName, families, defaultServiceCIDRs, addresses, podNetwork, view, recorder, proxy } = this.#options;
+    const { wireguard, externalPodNetwork } = this.#options;
+    const { podRouting, wireguardPort, podMtu } = this.#settings;
+    // The first rules wait for a server to confirm the settings.
+    const isConfirmed = this.#rulesApplied;
+    const isEncrypted = podRouting === 'wireguard' && !externalPodNetwork;
     const { podCIDRs, zone, peers, serviceCIDRs: further = [] } = view.current() ?? {};
     const isUsable = (cidr: string) => families.some((family) => family === familyOfRange(cidr));
     const serviceCIDRs = [...new Set([...defaultServiceCIDRs, ...further.filter(isUsable)])];
@@ -82,13 +103,18 @@ export class NetworkLoops {
     proxy().setPeers(peers?.flatMap((peer) => peer.addresses) ?? []);
     try {
       const dnsDisabled = this.#listed && !this.#dns;
+      if (isEncrypted) await wireguard.guard(wireguardPort);
+      else if (isConfirmed) await wireguard.remove();
       // A tunnel must not open before the rules that guard it.
       await podNetwork.sync({
         nodeIPs: wantedIPs,
         serviceCIDRs,
         dnsDisabled,
-        peers: this.#rulesApplied ? peers : undefined,
+        podRouting,
+        podMtu,
+        peers: isConfirmed ? peers : undefined,
       });
+      if (isEncrypted) await wireguard.route(podNetwork);
       this.#routingFailed = false;
     } catch (error) {
       const node = { apiVersion: 'v1', kind: 'Node', name: nodeName, uid: nodeName };
@@ -98,6 +124,7 @@ export class NetworkLoops {
       this.#routingFailed = true;
       throw error;
     } finally {
+      this.#gateways = podNetwork.gateways;
       // One unreachable node must not hold up the rest.
       await this.podServices.sync();
       if (wantedIPs.join() !== this.#nodeIPs.join()) await this.#moveTo(wantedIPs);
@@ -106,7 +133,7 @@ export class NetworkLoops {
 
   async #syncPodServices(): Promise<void> {
     const { externalProxy, externalPodNetwork, addresses, podNetwork, proxy } = this.#options;
-    const [dnsAddress] = externalPodNetwork ? addresses.current([]) : podNetwork.gateways;
+    const [dnsAddress] = externalPodNetwork ? addresses.current([]) : this.#gateways;
     if (!this.#listed || !dnsAddress) return;
     const server = await this.#dns?.listenOn(dnsAddress);
     proxy().setNode({ dns: server });

@@ -9,18 +9,21 @@ import { createEventRecorder } from '../../client/recorder.ts';
 import { SyncLoop } from '../../client/sync-loop.ts';
 import type { NodeDnsServer, NodeServices } from '../../component-base/addon.ts';
 import { NODE_DNS_PORT } from '../../component-base/service-addresses.ts';
+import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { startMonitor } from '../../dataplane/monitor.ts';
 import { FLOATING_ADDRESS_METRIC, kernelNames } from '../../dataplane/names.ts';
 import { canRewritePackets, supportsNumgenKeys } from '../../dataplane/nft.ts';
+import { followNetworkConfig } from '../../membership/join/network-config.ts';
 import { startBandwidthLimits } from '../../network/bandwidth.ts';
 import { watchClusterView } from '../../network/cluster-view.ts';
 import { startLoadBalancerIPs } from '../../network/load-balancer-ips.ts';
 import { watchHostPorts } from '../../network/pod-host-ports.ts';
 import { PodNetwork } from '../../network/pod-network.ts';
 import { removePortmapLeftovers } from '../../network/portmap-leftovers.ts';
-import { type NetworkPaths, predatesRecord } from '../../network/record.ts';
+import { predatesRecord } from '../../network/record.ts';
 import { startRuleRepair } from '../../network/rule-repair.ts';
 import { vxlanIdentity } from '../../network/vxlan.ts';
+import { WireGuard } from '../../network/wireguard/wireguard.ts';
 import { portKey } from '../../proxy/listeners.ts';
 import { startProxy } from '../../proxy/proxy.ts';
 import { startStatusServers } from '../../proxy/status-servers.ts';
@@ -33,9 +36,11 @@ import { NetworkLoops } from './network-loops.ts';
 import { followNodeIPs } from './node-addresses.ts';
 import { watchPortGrants } from './port-grants.ts';
 import { type ProxyFlags, readProxyFlags } from './proxy-flags.ts';
+import { followServerAddresses } from './server-addresses.ts';
 
 export interface NodeNetworkOptions extends ProxyFlags {
-  readonly paths: NetworkPaths;
+  readonly paths: ClusterPaths;
+  readonly credentials: { readonly node: { readonly server: string } };
   readonly nodeName: string;
   /** In the cluster's primary IP family. */
   readonly address: HostAddress;
@@ -90,11 +95,11 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     paths,
     serviceCIDRs: defaultServiceCIDRs,
     vxlan,
-    alwaysEncapsulate: settings.podRouting === 'vxlan',
     onPodLinkLost(podIP) {
       for (const listener of linkListeners) listener(podIP);
     },
   });
+  let routing: SyncLoop | undefined;
   const addresses = followNodeIPs(options);
   const [rewrites, useEndpointMaps, firstNodeIPs] = await Promise.all([
     canRewritePackets(run),
@@ -102,6 +107,14 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     podNetwork.claim(addresses.current),
   ]);
   if (!rewrites) log.warn('the kernel refuses packet rewriting (user namespace?): no ports are published on localhost');
+  const wireguard = new WireGuard({
+    ...common,
+    client,
+    sysctls: podNetwork.sysctls,
+    serverAddresses: followServerAddresses(options.credentials.node.server, clock),
+    requestSync: () => routing?.syncSoon(),
+  });
+  if (settings.podRouting === 'wireguard') await wireguard.open(settings.wireguardPort);
 
   const recorder = createEventRecorder({ client, component: 'kube-proxy', host: nodeName, clock, log });
   const view = watchClusterView(informers, nodeName, () => void loops.routing.sync());
@@ -113,10 +126,14 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     firstNodeIPs,
     addresses,
     podNetwork,
+    wireguard,
+    settings,
     view,
     recorder,
     proxy: () => proxy,
   });
+  routing = loops.routing;
+  const config = followNetworkConfig(settings, { client, paths, clock, log }, (next) => loops.setSettings(next));
 
   const portmap = new SyncLoop('portmap leftovers', common, async () => {
     await removePortmapLeftovers(run, names.table, true);
@@ -133,15 +150,20 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     hostPortsOnNodeIPs: options.hostPortAddresses === 'node',
     localhostPriority: options.localhostPriority,
     useEndpointMaps,
-    reservedPorts: ownPorts(options.kubeletPort, externalProxy ? undefined : bindAddresses.healthz?.port),
+    reservedPorts: ownPorts(settings, options.kubeletPort, externalProxy ? undefined : bindAddresses.healthz?.port),
     recorder,
-    inputsReady: Promise.all([options.addonsReady, view.synced, ...lists.map((informer) => informer.hasSynced)]).then(
-      () => loops.onListed(),
-    ),
+    inputsReady: Promise.all([
+      options.addonsReady,
+      config.confirmed,
+      view.synced,
+      ...lists.map((informer) => informer.hasSynced),
+    ]).then(() => loops.onListed()),
     log: proxyLog,
   });
-  const repair = startRuleRepair({ table: names.table, families, proxy, clock, log });
+  const repair = startRuleRepair({ table: names.table, families, proxy, wireguard, clock, log });
   void Promise.all([proxy.synced, repair.synced]).then(async () => {
+    // It was written before the monitor had subscribed.
+    wireguard.rewriteGuard();
     await loops.onRulesApplied();
     if (usedPortmap) await portmap.sync();
   });
@@ -180,7 +202,7 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     reservePorts: (requests) => proxy.reservePorts(requests),
     async stop() {
       const watchers = [addresses, view, pods, grants, cniConfig, monitor, status];
-      const parts = [repair, loadBalancers, bandwidth, loops.routing, loops.podServices, portmap];
+      const parts = [config, wireguard, repair, loadBalancers, bandwidth, loops.routing, loops.podServices, portmap];
       await Promise.all([...watchers, ...parts].map((part) => part?.stop()));
       await proxy.stop();
       await recorder.stop();
@@ -189,17 +211,22 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
 }
 
 /** The ports that pods and Services may not take, with their users. */
-function ownPorts(kubeletPort: number, healthzPort: number | undefined): Map<string, string> {
+function ownPorts(
+  settings: NetworkSettings,
+  kubeletPort: number,
+  healthzPort: number | undefined,
+): Map<string, string> {
   const ports = new Map([
     [portKey('tcp', kubeletPort), 'the kubelet'],
     [portKey('tcp', NODE_DNS_PORT), 'cluster DNS'],
     [portKey('udp', NODE_DNS_PORT), 'cluster DNS'],
   ]);
   if (healthzPort !== undefined) ports.set(portKey('tcp', healthzPort), "the proxy's health check");
+  if (settings.podRouting === 'wireguard') ports.set(portKey('udp', settings.wireguardPort), 'WireGuard');
   return ports;
 }
 
 function monitorCommand(families: readonly IPFamily[]): string[] {
   const onlyIPv4 = families.includes('IPv6') ? [] : ['-4'];
-  return ['ip', ...onlyIPv4, '-oneline', 'monitor', 'link', 'address', 'route', 'netconf'];
+  return ['ip', ...onlyIPv4, '-oneline', 'monitor', 'link', 'address', 'route', 'rule', 'netconf'];
 }

@@ -62,6 +62,8 @@ export interface ServerOptions
   readonly registryBindAddress?: string;
   readonly podRouting?: string;
   readonly vxlanPort?: string;
+  readonly wireguardPort?: string;
+  readonly podMtu?: string;
   /** Names of add-ons and network components that stay off. */
   readonly disable?: readonly string[];
   /** Issue credentials for a node of this name on this machine. */
@@ -109,6 +111,9 @@ export function readServerConfig(flags: ServerOptions, log: Logger) {
       disable: flags.disable?.join(),
       'pod-routing': flags.podRouting,
       'vxlan-port': flags.vxlanPort,
+      'wireguard-port': flags.wireguardPort,
+      'pod-mtu': flags.podMtu,
+      'cluster-cidr': clusterCidr,
     }),
     nodePorts: parsePortRange(flags.serviceNodePortRange),
     authentication: readAuthenticationFlags(flags),

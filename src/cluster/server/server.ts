@@ -91,7 +91,7 @@ async function startOnce(config: ServerConfig, runtime: Runtime, ownsProcess: bo
   const client = api.plane.client('kube-apiserver');
   await Promise.all([
     ensureKubernetesService(client, kubernetesService),
-    publishNetworkConfig(client, networkConfig(config)),
+    publishNetworkConfig(client, networkConfig(config), { hasRoutingFlag: flags.podRouting !== undefined }),
     announceRegistry(
       client,
       { port: flags.registryPort, server: hostname(), isOnlyServer: !storage.shared },

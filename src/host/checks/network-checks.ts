@@ -15,6 +15,7 @@ import type { CheckResult } from '../../utils/check-result.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { familyOfRange, joinHostPort } from '../../utils/net/ip.ts';
 import { run } from '../../utils/process/run.ts';
+import { checkWireGuard } from './wireguard-checks.ts';
 
 /** Checks the data path of this host's node with real packets. Needs root and no API client; never rejects. */
 export async function checkNetwork(paths: ClusterPaths): Promise<CheckResult[]> {
@@ -32,7 +33,7 @@ export async function checkNetwork(paths: ClusterPaths): Promise<CheckResult[]> 
     }
     const host = await readHostState(run);
     const traffic = await Promise.all(record.podCIDRs.map((podCIDR) => checkTraffic(paths, record, podCIDR, host)));
-    return [checkRanges(paths, record, host), ...traffic.flat()];
+    return [checkRanges(paths, record, host), ...traffic.flat(), ...(await checkWireGuard(paths, host))];
   } catch (error) {
     return failed(
       `cannot probe the pod network: ${messageOf(error)}`,

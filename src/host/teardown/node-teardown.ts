@@ -19,6 +19,9 @@ import { hasCniConfig, removeCniConfig } from '../../network/cni.ts';
 import { areKernelNamesLocked } from '../../network/name-lock.ts';
 import { hasExternalPodNetwork } from '../../network/record.ts';
 import { removeNetworkFiles, tearDownNetwork } from '../../network/teardown.ts';
+import { stopUserspace } from '../../network/wireguard/device.ts';
+import { wireguardNames } from '../../network/wireguard/names.ts';
+import { removeWireGuard } from '../../network/wireguard/remove.ts';
 import { removePolicyTable } from '../../network-policy/table-writer.ts';
 import { realClock } from '../../utils/async/clock.ts';
 import { untilAborted } from '../../utils/async/until-aborted.ts';
@@ -61,12 +64,16 @@ export async function tearDownNode(
   if (ownership) await unmountPodVolumes(ownership);
   await unmountBelow(paths.runDir, { keepSelf: true });
   releaseMountPoints(paths);
+  const wireguard = wireguardNames(kernelNames(paths.clusterId));
   if (network === 'worker') {
+    // It would keep the namespace alive.
+    await stopUserspace(wireguard.link);
     await removeCniConfig(paths.cniConfDir);
     await removeTree(paths.cniStateDir);
   } else if (network === 'foreign') await removeNetworkFiles(paths);
   else {
     await removePolicyTable(kernelNames(paths.clusterId), run);
+    await removeWireGuard(run, wireguard);
     await tearDownNetwork(paths);
   }
   removeCniCacheEntries(paths.instance);

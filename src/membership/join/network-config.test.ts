@@ -3,11 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
-import { namespaces } from '../../api/core/v1.gen.ts';
+import { parseNetworkSettings } from '../../addressing/network-settings.ts';
+import { configmaps, namespaces } from '../../api/core/v1.gen.ts';
 import { createHttpClient } from '../../client/http/http-client.ts';
 import { realClock } from '../../utils/async/clock.ts';
 import { createLogger } from '../../utils/log.ts';
-import { loadNetworkConfig, publishNetworkConfig } from './network-config.ts';
+import { followNetworkConfig, lastNetworkConfig, loadNetworkConfig, publishNetworkConfig } from './network-config.ts';
 
 const published = {
   'cluster-cidr': '10.245.0.0/16',
@@ -16,7 +17,11 @@ const published = {
   disable: 'proxy',
   'pod-routing': 'vxlan',
   'vxlan-port': '8472',
+  'wireguard-port': '51871',
+  'pod-mtu': 'auto',
 };
+const encrypted = { ...published, 'pod-routing': 'wireguard', 'vxlan-port': '4789', 'wireguard-port': '51900' };
+const unset = { ...encrypted, 'pod-routing': 'auto', 'wireguard-port': '51871' };
 let cluster: TestCluster;
 let agentDir: string;
 
@@ -62,4 +67,41 @@ it('starts with the last known ranges while the server is down', async () => {
   const down = createHttpClient({ config: { server: 'https://127.0.0.1:1' }, userAgent: 'test', clock: realClock });
   expect(await load({}, down)).toMatchObject(published);
   await down.close();
+});
+
+it('keeps encryption on when a server starts without --pod-routing', async () => {
+  await publishNetworkConfig(cluster.client, encrypted);
+  await publishNetworkConfig(cluster.client, unset, { hasRoutingFlag: false });
+  expect(await load()).toEqual(encrypted);
+  await expect(
+    publishNetworkConfig(
+      cluster.client,
+      { ...unset, disable: 'pod-network,network-policy' },
+      { hasRoutingFlag: false },
+    ),
+  ).rejects.toThrow('use --pod-routing auto');
+  await publishNetworkConfig(cluster.client, unset);
+  expect(await load()).toEqual(unset);
+});
+
+it('keeps encryption on under a server of an earlier release', async () => {
+  await publishNetworkConfig(cluster.client, encrypted);
+  await load();
+  const body = { data: { 'pod-routing': 'auto', 'wireguard-port': null, 'pod-mtu': null } };
+  await cluster.client.resource(configmaps).patch('kube-system', 'skiff-network', { type: 'merge', body });
+  expect(await load()).toEqual(encrypted);
+});
+
+it('a running agent follows the routing, and remembers it for a start without a server', async () => {
+  await publishNetworkConfig(cluster.client, unset);
+  const modes: string[] = [];
+  const context = { client: cluster.client, paths: { agentDir }, clock: realClock, log };
+  const following = followNetworkConfig(parseNetworkSettings(await load()), context, (next) =>
+    modes.push(next.podRouting),
+  );
+  await following.confirmed;
+  await publishNetworkConfig(cluster.client, encrypted);
+  await expect.poll(() => modes, { interval: 5 }).toEqual(['wireguard']);
+  await following.stop();
+  expect(lastNetworkConfig({ agentDir })).toEqual(encrypted);
 });

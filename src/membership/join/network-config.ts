@@ -1,12 +1,19 @@
-// The network settings that all nodes must share. Servers publish them, and agents take them over at every start.
+// The network settings that all nodes must share. Servers publish them, and agents take them over.
 
 import { join } from 'node:path';
-import { defaultNetworkFlags } from '../../addressing/network-settings.ts';
+import {
+  defaultNetworkFlags,
+  formatNetworkSettings,
+  type NetworkSettings,
+  parseNetworkSettings,
+} from '../../addressing/network-settings.ts';
 import { PORT_GRANTS } from '../../api/contracts/port-grants.ts';
 import { configmaps } from '../../api/core/v1.gen.ts';
 import { isConflict, isNotFound, isReason } from '../../api/machinery/errors.ts';
 import { type PolicyRule, rolebindings, roles } from '../../api/rbac/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
+import { Informer } from '../../client/informer.ts';
+import { SyncLoop } from '../../client/sync-loop.ts';
 import { DEFAULT_CLUSTER_DOMAIN, parseClusterDomain } from '../../component-base/cluster-domain.ts';
 import { readStateFile, stateFileText, unlessErrno } from '../../data-dir/files.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
@@ -36,24 +43,43 @@ const networkFlags = {
   disable: { fallback: defaultNetworkFlags.disable, normalize: String },
   'pod-routing': { fallback: defaultNetworkFlags['pod-routing'], normalize: String },
   'vxlan-port': { fallback: defaultNetworkFlags['vxlan-port'], normalize: String },
+  'wireguard-port': { fallback: defaultNetworkFlags['wireguard-port'], normalize: String },
+  'pod-mtu': { fallback: defaultNetworkFlags['pod-mtu'], normalize: String },
 };
 
 export type NetworkConfig = Readonly<Record<keyof typeof networkFlags, string>>;
 
 type Data = Readonly<Record<string, string | undefined>>;
 
-/** Creates or updates the ConfigMap, and lets nodes read it and the port grants. */
-export async function publishNetworkConfig(client: Client, config: NetworkConfig): Promise<void> {
+/** `config` with the WireGuard settings of `previous`, if that has encryption on. */
+function keepEncryption<T extends Data>(config: T, previous: Data | undefined): T {
+  if (previous?.['pod-routing'] !== 'wireguard') return config;
+  const port = previous['wireguard-port'] ?? defaultNetworkFlags['wireguard-port'];
+  return { ...config, 'pod-routing': 'wireguard', 'wireguard-port': port };
+}
+
+/**
+ * Creates or updates the ConfigMap, and lets nodes read it and the port grants. Only an explicit --pod-routing turns
+ * encryption off: a forgotten flag must not.
+ */
+export async function publishNetworkConfig(
+  client: Client,
+  config: NetworkConfig,
+  { hasRoutingFlag }: { readonly hasRoutingFlag: boolean } = { hasRoutingFlag: true },
+): Promise<void> {
   await Promise.all([
     allowNodes(client, 'skiff:network-config', { resourceNames: [name], verbs: ['get'] }),
+    allowNodes(client, 'skiff:network-config-watch', { resourceNames: [name], verbs: ['list', 'watch'] }),
     allowNodes(client, 'skiff:port-grants', { resourceNames: [PORT_GRANTS.name], verbs: ['list', 'watch'] }),
     ensure(client, configmaps, namespace, { metadata: { name }, data: config }),
   ]);
   const live = await client.resource(configmaps).get(namespace, name);
-  if (deepEqual(live.data, config)) return;
+  const data = hasRoutingFlag ? config : keepEncryption(config, live.data);
+  parseNetworkSettings(data);
+  if (deepEqual(live.data, data)) return;
   await client
     .resource(configmaps)
-    .update({ ...live, data: config })
+    .update({ ...live, data })
     .catch((error: unknown) => {
       // Another server of the cluster has just done the same.
       if (!isConflict(error)) throw error;
@@ -77,15 +103,20 @@ async function allowNodes(
   ]);
 }
 
-/** The network components that the servers have turned off; none if the client may not read the ConfigMap. */
-export async function readDisabledComponents(client: Client): Promise<readonly string[]> {
-  try {
-    return (await client.resource(configmaps).get(namespace, name)).data?.disable?.split(',') ?? [];
-  } catch (error) {
-    if (isNotFound(error) || isReason(error, 'Forbidden')) return [];
-    throw error;
-  }
+/** What the servers publish; the defaults if the client may not read the ConfigMap. */
+export async function readNetworkConfig(client: Client): Promise<NetworkConfig> {
+  const live = await client
+    .resource(configmaps)
+    .get(namespace, name)
+    .catch((error: unknown) => {
+      if (!isFinal(error)) throw error;
+    });
+  return mergeNetworkConfig({}, live?.data ?? {});
 }
+
+/** The network components that the servers have turned off. */
+export const readDisabledComponents = async (client: Client): Promise<readonly string[]> =>
+  (await readNetworkConfig(client)).disable.split(',').filter(Boolean);
 
 /** The server's values, else the agent's flags, else the defaults. Throws if a flag contradicts the server. */
 export function mergeNetworkConfig(flags: Partial<NetworkConfig>, published: Data): NetworkConfig {
@@ -105,6 +136,8 @@ export function mergeNetworkConfig(flags: Partial<NetworkConfig>, published: Dat
     disable: valueFor('disable'),
     'pod-routing': valueFor('pod-routing'),
     'vxlan-port': valueFor('vxlan-port'),
+    'wireguard-port': valueFor('wireguard-port'),
+    'pod-mtu': valueFor('pod-mtu'),
   };
 }
 
@@ -123,7 +156,17 @@ function readSaved(paths: Pick<ClusterPaths, 'agentDir'>): Data | undefined {
   );
 }
 
-/** The settings of the agent's last start. */
+/** A server of an earlier release publishes no WireGuard port, and does not decide about encryption. */
+const fromServer = (published: Data, known: () => Data | undefined): Data =>
+  published['wireguard-port'] === undefined ? keepEncryption(published, known()) : published;
+
+const save = (paths: Pick<ClusterPaths, 'agentDir'>, config: NetworkConfig) =>
+  unlessErrno(['ENOSPC', 'EROFS'], () => replaceFile(savedFile(paths), stateFileText(config)));
+
+/** An older server, or an authorizer other than RBAC. */
+const isFinal = (error: unknown) => isNotFound(error) || isReason(error, 'Forbidden');
+
+/** The settings that the agent last ran with. */
 export const lastNetworkConfig = (paths: Pick<ClusterPaths, 'agentDir'>): NetworkConfig =>
   mergeNetworkConfig({}, readSaved(paths) ?? {});
 
@@ -148,18 +191,66 @@ export async function loadNetworkConfig(
       AbortSignal.timeout(FETCH_TIMEOUT_MS),
     ).catch((error: unknown) => ({ error }));
     if (!('error' in result)) {
-      const config = mergeNetworkConfig(flags, result.data ?? {});
-      unlessErrno(['ENOSPC', 'EROFS'], () => replaceFile(savedFile(paths), stateFileText(config)));
+      const config = mergeNetworkConfig(
+        flags,
+        fromServer(result.data ?? {}, () => readSaved(paths)),
+      );
+      save(paths, config);
       return config;
     }
     const known = { ...readSaved(paths), ...given };
-    // An older server, or an authorizer other than RBAC.
-    const isFinal = isNotFound(result.error) || isReason(result.error, 'Forbidden');
-    const canStart = isFinal || known['cluster-cidr'] !== undefined;
+    const canStart = isFinal(result.error) || known['cluster-cidr'] !== undefined;
     const next = canStart ? 'using the flags, the last known values or the defaults' : 'retrying';
     if (attempt === 0 || canStart)
       log.warn(`cannot read ConfigMap ${namespace}/${name}, ${next}: ${messageOf(result.error)}`);
     if (canStart) return mergeNetworkConfig({}, known);
     await clock.sleep(RETRY_MS);
   }
+}
+
+/**
+ * Follows the settings that a running agent applies: the routing, WireGuard's port and the MTU. `confirmed` resolves once
+ * a server has answered, since the agent may have started with outdated ones.
+ */
+export function followNetworkConfig(
+  initial: NetworkSettings,
+  context: Parameters<typeof loadNetworkConfig>[1],
+  onChange: (settings: NetworkSettings) => void,
+): { readonly confirmed: Promise<void>; stop(): Promise<void> } {
+  const { client, paths, clock, log } = context;
+  const api = client.resource(configmaps);
+  const confirmed = Promise.withResolvers<void>();
+  const followed = ({ podRouting, wireguardPort, podMtu }: NetworkSettings) =>
+    [podRouting, wireguardPort, podMtu].join();
+  let current = initial;
+  const loop = new SyncLoop('the network settings', context, async () => {
+    const live = await api.get(namespace, name).catch((error: unknown) => {
+      if (!isFinal(error)) throw error;
+    });
+    const config =
+      live &&
+      mergeNetworkConfig(
+        {},
+        fromServer(live.data ?? {}, () => formatNetworkSettings(current)),
+      );
+    const next = config && parseNetworkSettings(config);
+    if (config && next && followed(next) !== followed(current)) {
+      onChange(next);
+      // For a start without a server.
+      save(paths, config);
+      current = next;
+    }
+    confirmed.resolve();
+  });
+  const informer = new Informer(api, { namespace, fieldSelector: `metadata.name=${name}` }, { clock, log });
+  informer.addHandler({ onAdd: () => loop.trigger(), onUpdate: () => loop.trigger() });
+  informer.start();
+  loop.trigger();
+  return {
+    confirmed: confirmed.promise,
+    stop() {
+      informer.stop();
+      return loop.stop();
+    },
+  };
 }

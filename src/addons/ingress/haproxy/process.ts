@@ -13,6 +13,7 @@ import {
 } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
+import { ingressUser } from '../../../dataplane/ingress-user.ts';
 import type { Clock } from '../../../utils/async/clock.ts';
 import { findProgram } from '../../../utils/process/find-program.ts';
 import { runProgram, systemEnv } from '../../../utils/process/run.ts';
@@ -34,7 +35,6 @@ const MAX_FILE_BLOCKS = 128 << 11;
 /** HAProxy sizes its tables by the hard limit, which can be a billion. */
 const MAX_OPEN_FILES = 65_536;
 const LAUNCHER = `trap '' XFSZ; ulimit -f ${MAX_FILE_BLOCKS}; [ "$(ulimit -Hn)" -le ${MAX_OPEN_FILES} ] || ulimit -n ${MAX_OPEN_FILES}; exec "$@"`;
-const NOBODY = { uid: 65534, gid: 65534 };
 const LOG_FLAGS = constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | constants.O_NOFOLLOW;
 
 export interface ProcessOptions {
@@ -44,12 +44,6 @@ export interface ProcessOptions {
   readonly clock: Clock;
   /** Called when the current process exits unexpectedly. */
   onExit(): void;
-}
-
-function unprivilegedUser(): ProcessSettings['user'] {
-  if (process.getuid?.() !== 0) return undefined;
-  const [, uid, gid] = /^haproxy:[^:]*:([1-9]\d*):(\d+):/m.exec(readFileSync('/etc/passwd', 'utf8')) ?? [];
-  return uid && gid ? { uid: Number(uid), gid: Number(gid) } : NOBODY;
 }
 
 function program(): string {
@@ -76,7 +70,7 @@ export class HaproxyProcess {
     mkdirSync(options.dir, { recursive: true, mode: 0o700 });
     mkdirSync(join(options.dir, 'jail'), { recursive: true });
     chmodSync(join(options.dir, 'jail'), 0o711);
-    const user = unprivilegedUser();
+    const user = ingressUser();
     this.settings = { user, threads: Math.min(availableParallelism(), MAX_THREADS), jail: user ? '' : '../jail' };
     this.#pids = proxyProcesses(options.dir);
   }
