@@ -25,6 +25,11 @@ export function secretsEncryptCommand(): Command {
       if (status.error) console.log(`The last attempt failed: ${status.error}`);
     });
   command
+    .command('enable')
+    .description('Encrypt all Secrets of a running cluster on etcd; needs no restart')
+    .option(...dataDir)
+    .action((options: { readonly dataDir: string }) => change(options.dataDir, 'enable'));
+  command
     .command('rotate-keys')
     .alias('rotate')
     .description('Change to a new key on all servers, and re-encrypt all Secrets; needs no restart')

@@ -75,9 +75,10 @@ export async function startSecretsEncryption(
   cluster: { readonly membership: Membership | undefined; readonly port: number },
   { manager, log }: Runtime,
 ): Promise<void> {
-  const all = (await cluster.membership?.list())?.map(serverUrl);
+  const { membership, port } = cluster;
+  const own = serverUrl({ address: advertise.current, port });
   manager.add('secrets-encryption', secrets);
-  await secrets.start(all && { all, own: serverUrl({ address: advertise.current, port: cluster.port }) });
+  await secrets.start(membership && { own, all: async () => (await membership.list()).map(serverUrl) });
   keeper.onChange(() => {
     secrets.reseal().catch((error: unknown) => log.warn({ err: error }, 'failed to reseal the Secrets encryption key'));
   });

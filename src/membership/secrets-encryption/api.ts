@@ -12,15 +12,16 @@ import type { SecretsEncryption, SecretsEncryptionStatus } from './manager.ts';
 /** A non-resource URL, which by default only cluster-admin may use. */
 export const SECRETS_ENCRYPTION_PATH = '/skiff/secrets-encryption';
 
-export type Action = 'rotate' | 'disable';
+const actions = ['enable', 'rotate', 'disable'] as const;
+export type Action = (typeof actions)[number];
 
 /** GET returns the status. POST with ?action= starts a change, and returns the status too. */
 export const secretsEncryptionHandler =
   (encryption: SecretsEncryption): PathHandler =>
   async ({ exchange, query }) => {
     if (exchange.method === 'POST') {
-      const action = query?.get('action');
-      if (action !== 'rotate' && action !== 'disable') throw errors.badRequest('action must be "rotate" or "disable"');
+      const action = actions.find((name) => name === query?.get('action'));
+      if (!action) throw errors.badRequest(`action must be one of ${actions.join(', ')}`);
       await encryption[action]();
     } else if (exchange.method !== 'GET') throw errors.methodNotAllowed();
     const body = Buffer.from(JSON.stringify(await encryption.status()));

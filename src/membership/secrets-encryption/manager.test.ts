@@ -55,7 +55,7 @@ async function cluster(secretCount = 3) {
     };
     const server = await SecretsEncryption.open({ store: link, shared: true, flags, pkiDir, purgeHistory, clock, log });
     onTestFinished(() => server.stop());
-    await server.start({ own: name, all: [name, ...peers] });
+    await server.start({ own: name, all: async () => [name, ...peers] });
     return Object.assign(server, { link });
   };
   return {
@@ -150,7 +150,7 @@ test('either copy of the key is enough, and the loss of both names the files', a
 });
 
 test("disabling decrypts all Secrets, and only then allows the user's own configuration", async () => {
-  const { raw, start, settle, texts } = await cluster();
+  const { raw, start, settle, texts, keysUsed } = await cluster();
   const own = { encryptionProviderConfig: 'file' };
   const a = await start('a', on);
   await expect(start('b', own)).rejects.toThrow('skiff secrets-encrypt disable');
@@ -160,6 +160,9 @@ test("disabling decrypts all Secrets, and only then allows the user's own config
   expect(await texts(raw)).toEqual(original);
   await expect(a.rotate()).rejects.toThrow('--secrets-encryption');
   await expect((await start('b', own)).rotate()).rejects.toThrow('change the keys in that file');
+  await a.enable();
+  await settle();
+  expect([await keysUsed(), await texts(a.store)]).toEqual([[(await a.status()).activeKey], original]);
 });
 
 test('the flag is refused while a server or a Secret could not follow', async () => {

@@ -30,7 +30,7 @@ export interface SecretsEncryptionOptions {
 /** The URLs of this server and of all running ones. */
 export interface Servers {
   readonly own: string;
-  readonly all: readonly string[];
+  all(): Promise<readonly string[]>;
 }
 
 export interface SecretsEncryptionStatus {
@@ -56,7 +56,7 @@ export class SecretsEncryption {
   readonly #stopped = new AbortController();
   #wake = new AbortController();
   #running: Promise<void> | undefined;
-  #followerKey: string | undefined;
+  #servers: Servers | undefined;
   #error: string | undefined;
 
   private constructor(options: SecretsEncryptionOptions, material: KeyMaterial, keyring: Keyring) {
@@ -106,12 +106,10 @@ export class SecretsEncryption {
   async start(servers?: Servers): Promise<void> {
     const { store } = this.#options;
     if (this.store === store) return;
-    if (servers) {
-      this.#followerKey = FOLLOWERS + servers.own;
-      await store.txn([{ type: 'put', key: this.#followerKey, value: Buffer.from('v1') }]);
-    }
+    this.#servers = servers;
+    if (servers) await store.txn([{ type: 'put', key: FOLLOWERS + servers.own, value: Buffer.from('v1') }]);
     await this.#keyring.refresh();
-    if (this.#mustEnable) await this.#enable(servers?.all);
+    if (this.#mustEnable) await this.#enable();
     await this.reseal();
     const watch = store.watch(STATE_KEY, `${STATE_KEY}\0`, 0, { changes: () => this.#wake.abort() });
     this.#running = this.#run().finally(() => watch.stop());
@@ -132,6 +130,20 @@ export class SecretsEncryption {
       ...(clearText && { clearTextInHistory: true }),
       ...((reencrypting || clearText) && { error: this.#error }),
     };
+  }
+
+  /** As the flag, for a running cluster on etcd. */
+  async enable(): Promise<void> {
+    this.#refuseIfExternal();
+    if ((await this.#keyring.refresh()).state.active) return;
+    if (!this.#options.shared) {
+      throw errors.badRequest(
+        'the embedded store is encrypted while the server starts: run "skiff down", then "skiff up --secrets-encryption"',
+      );
+    }
+    await this.#enable().catch((error: unknown) => {
+      throw error instanceof ConfigurationError ? errors.badRequest(error.message) : error;
+    });
   }
 
   /** Makes a new key the active one. Secrets are rewritten in the background. */
@@ -155,8 +167,8 @@ export class SecretsEncryption {
     this.#stopped.abort();
     this.#wake.abort();
     await this.#running;
-    if (!this.#followerKey) return;
-    await this.#options.store.txn([{ type: 'delete', key: this.#followerKey }]).catch(() => undefined);
+    if (!this.#servers) return;
+    await this.#options.store.txn([{ type: 'delete', key: FOLLOWERS + this.#servers.own }]).catch(() => undefined);
   }
 
   get #isExternal(): boolean {
@@ -176,19 +188,19 @@ export class SecretsEncryption {
     return (await this.#options.store.range(NAMESPACES, prefixEnd(NAMESPACES), { countOnly: true })).count > 0;
   }
 
-  async #enable(servers: readonly string[] = []): Promise<void> {
+  async #enable(): Promise<void> {
     const { store, clock, log } = this.#options;
-    for (const server of servers) {
+    for (const server of (await this.#servers?.all()) ?? []) {
       if (await store.get(FOLLOWERS + server)) continue;
       throw new ConfigurationError(
-        `--secrets-encryption: the server ${server} could not read encrypted Secrets. Restart it with this version of Skiff and without --encryption-provider-config, or stop it.`,
+        `cannot encrypt Secrets: the server ${server} could not read encrypted Secrets. Restart it with this version of Skiff and without --encryption-provider-config, or stop it.`,
       );
     }
     const foreign = await findForeignSecret(store, this.#keyring.current.names);
     // Another server may have turned it on during the search.
     if (foreign && !(await this.#keyring.refresh()).state.active) {
       throw new ConfigurationError(
-        `--secrets-encryption: the Secret ${foreign.slice(SECRETS.length)} is encrypted with a key of an --encryption-provider-config. ` +
+        `cannot encrypt Secrets: the Secret ${foreign.slice(SECRETS.length)} is encrypted with a key of an --encryption-provider-config. ` +
           'Start with that file instead, with "identity" as its first provider, and decrypt all Secrets: kubectl get secrets -A -o json | kubectl replace -f -',
       );
     }
