@@ -106,6 +106,11 @@ export class WorkQueue {
     if (!this.#timer || at < this.#timer.at) this.#arm(at);
   }
 
+  /** Adds all delayed keys now, as after a clock jump, which makes delays that were computed from dates wrong. */
+  addDelayed(): void {
+    for (let next = this.#delayed.pop(); next; next = this.#delayed.pop()) this.add(next.key);
+  }
+
   /**
    * Sets a minimum interval between reconciles; call it while processing the key. Adds during the next `ms` milliseconds
    * are coalesced. Unlike delaying every add, this leaves an isolated change undelayed.

@@ -1,5 +1,6 @@
 import { pods } from '../api/core/v1.gen.ts';
 import { ComponentManager } from '../component-base/component.ts';
+import { watchClockJumps } from '../utils/async/clock-jumps.ts';
 import type { KubeletBackend } from './backend/types.ts';
 import type { Containerd } from './containerd/containerd.ts';
 import { createCore, type KubeletCore } from './core.ts';
@@ -15,7 +16,6 @@ import type { KubeletOptions } from './options.ts';
 import type { WorkerContext } from './pods/worker-context.ts';
 import { startResolvConfSync } from './runtime/resolv-conf-sync.ts';
 import { startStaticPods } from './start-static-pods.ts';
-import { watchClockJumps } from './util/clock-jumps.ts';
 import { systemMounter } from './volumes/util/mounter.ts';
 import { watchContainerd } from './watch-containerd.ts';
 

@@ -1,4 +1,5 @@
 import { timeToMs } from '../../schema/scalars/time.ts';
+import { remainingSince } from '../../utils/wall-clock.ts';
 import type { Pod, PodCondition } from '../core/v1.gen.ts';
 
 export function isPodTerminal(pod: Pod): boolean {
@@ -33,15 +34,15 @@ export function readySince(pod: Pod): number | undefined {
 }
 
 /** When a ready pod becomes available; undefined if it is not ready. */
-function availableAt(pod: Pod, minReadySeconds: number): number | undefined {
+function availableAt(pod: Pod, minReadySeconds: number, now: number): number | undefined {
   if (!isPodReady(pod)) return undefined;
   if (minReadySeconds === 0) return Number.NEGATIVE_INFINITY;
   const since = readySince(pod);
-  return since === undefined ? undefined : since + minReadySeconds * 1000;
+  return since === undefined ? undefined : now + remainingSince(since, minReadySeconds * 1000, now);
 }
 
 export function isPodAvailable(pod: Pod, minReadySeconds: number, now: number): boolean {
-  const at = availableAt(pod, minReadySeconds);
+  const at = availableAt(pod, minReadySeconds, now);
   return at !== undefined && at <= now;
 }
 
@@ -50,7 +51,7 @@ export function untilNextAvailable(pods: Iterable<Pod>, minReadySeconds: number,
   if (minReadySeconds === 0) return undefined;
   let next: number | undefined;
   for (const pod of pods) {
-    const at = availableAt(pod, minReadySeconds);
+    const at = availableAt(pod, minReadySeconds, now);
     if (at !== undefined && at > now && (next === undefined || at < next)) next = at;
   }
   return next === undefined ? undefined : next - now;

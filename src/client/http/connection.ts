@@ -63,6 +63,8 @@ export class Connection {
     const stream = this.#session.request({ ...headers, ':path': this.#pathPrefix + headers[':path'] }, { endStream });
     this.#streams++;
     this.#session.ref();
+    // The server judged the certificate at the handshake, perhaps by a clock that has been corrected since.
+    if (this.config.cert) stream.once('response', (response) => response[':status'] === 401 && this.drain());
     return stream.once('close', () => {
       // Node never releases its count of a body that the server cut short, as it does with a 413.
       if (!endStream && !stream.writableFinished) this.#draining = true;

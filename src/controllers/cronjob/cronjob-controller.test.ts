@@ -146,3 +146,14 @@ test('skips runs from before a schedule change, and runs past startingDeadlineSe
   await use({ suspend: false, startingDeadlineSeconds: 60 });
   expect(await names()).toEqual([at(40)]);
 });
+
+test('continues from now if a clock that was ahead left lastScheduleTime in the future', async () => {
+  await cluster.create(cronjobs, hello());
+  const future = '2026-01-03T00:00:00Z';
+  const body = { status: { lastScheduleTime: future, lastSuccessfulTime: future } };
+  await cluster.client.resource(cronjobs).patch(NAMESPACE, 'hello', { type: 'merge', body }, { subresource: 'status' });
+  await cluster.advance(MINUTE);
+  expect(await status()).toEqual({ lastScheduleTime: '2026-01-01T00:00:00Z' });
+  await cluster.advance(9 * MINUTE + 100);
+  expect(await names()).toEqual([at(10)]);
+});

@@ -13,6 +13,7 @@ import { formatTime, timeToMs } from '../../schema/scalars/time.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { LocalTime } from '../../utils/local-time.ts';
 import { type Distribution, exponential } from '../../utils/metrics.ts';
+import { isFutureStamp } from '../../utils/wall-clock.ts';
 import { finishedCondition } from '../job/conditions.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
@@ -98,8 +99,9 @@ class CronJobController {
     let failure: unknown;
     let wait: number | undefined;
     try {
+      this.#correctFutureTimes(cronJob, status);
       await this.#account(cronJob, owned, status);
-      wait = await this.#start(cronJob, status);
+      wait = await this.#start({ ...cronJob, status: { ...status } }, status);
     } catch (error) {
       failure = error;
     }
@@ -109,6 +111,17 @@ class CronJobController {
     }
     if (failure !== undefined) throw failure;
     if (wait !== undefined) queue.addAfter(key, wait);
+  }
+
+  /** A clock that was ahead left times that would stop the CronJob until they have passed. */
+  #correctFutureTimes(cronJob: CronJob, status: Progress): void {
+    const now = this.#context.clock.now();
+    const { lastSuccessfulTime, lastScheduleTime = cronJob.metadata.creationTimestamp } = status;
+    if (lastSuccessfulTime && isFutureStamp(timeToMs(lastSuccessfulTime), now)) delete status.lastSuccessfulTime;
+    if (!isFutureStamp(timeToMs(lastScheduleTime), now)) return;
+    status.lastScheduleTime = formatTime(now);
+    const message = `The clock was set back from ${lastScheduleTime} or later; scheduling continues from now`;
+    this.#recorder.event(cronJob, 'Warning', 'ClockSetBack', message);
   }
 
   /** Removes finished and deleted Jobs from `status.active`. */
@@ -128,6 +141,7 @@ class CronJobController {
       }
       const { completionTime } = job.status;
       if (finished.type !== 'Complete' || !completionTime) continue;
+      if (isFutureStamp(timeToMs(completionTime), this.#context.clock.now())) continue;
       const last = status.lastSuccessfulTime;
       if (!last || timeToMs(completionTime) > timeToMs(last)) status.lastSuccessfulTime = completionTime;
     }
@@ -257,9 +271,14 @@ class CronJobController {
   /** Deletes the oldest finished Jobs beyond the history limits. */
   async #clearHistory(cronJob: CronJob, owned: readonly Job[], status: Progress): Promise<void> {
     const limits = { Complete: cronJob.spec.successfulJobsHistoryLimit, Failed: cronJob.spec.failedJobsHistoryLimit };
+    // Jobs that a wrong clock dated in the future would otherwise displace every new one.
+    const isMisdated = ({ metadata }: Job) =>
+      Number(isFutureStamp(timeToMs(metadata.creationTimestamp), this.#context.clock.now()));
     for (const [type, limit] of Object.entries(limits)) {
       if (limit === undefined) continue;
-      const ended = owned.filter((job) => finishedCondition(job)?.type === type).sort(byStart);
+      const ended = owned
+        .filter((job) => finishedCondition(job)?.type === type)
+        .sort((a, b) => isMisdated(b) - isMisdated(a) || byStart(a, b));
       for (const job of ended.slice(0, Math.max(0, ended.length - limit))) {
         if (job.metadata.deletionTimestamp === undefined) await this.#delete(cronJob, job, status).catch(() => {});
       }

@@ -34,11 +34,13 @@ export class NodeLiveness {
    */
   stateOf(name: string, node: Node | undefined, requestedAt: number, now: number): NameState {
     const last = node && this.#heartbeats.get(name);
-    if (last && now - last.at < SILENCE_MS) {
+    if (last && Math.abs(now - last.at) < SILENCE_MS) {
       if (last.isRenewal && last.at > requestedAt + SLACK_MS) return 'in use';
       const isDown = node.status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'Unknown');
       if (last.isRenewal || !isDown) return 'undecided';
     }
-    return now - (this.#approvals.get(name) ?? Number.NEGATIVE_INFINITY) < REGISTRATION_MS ? 'undecided' : 'free';
+    return Math.abs(now - (this.#approvals.get(name) ?? Number.NEGATIVE_INFINITY)) < REGISTRATION_MS
+      ? 'undecided'
+      : 'free';
   }
 }

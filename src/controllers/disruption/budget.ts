@@ -4,6 +4,7 @@ import { setCondition } from '../../api/machinery/conditions.ts';
 import type { PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../api/policy/v1.gen.ts';
 import { deepEqual } from '../../schema/json/equal.ts';
 import { timeToMs } from '../../schema/scalars/time.ts';
+import { remainingSince } from '../../utils/wall-clock.ts';
 
 /** An eviction is considered failed if the pod is not terminating after this long. */
 const DELETION_TIMEOUT_MS = 2 * 60_000;
@@ -26,7 +27,7 @@ export function disruptedPods(budget: PodDisruptionBudget, pods: readonly Pod[],
   for (const pod of pods) {
     const evicted = Object.hasOwn(known, pod.metadata.name) ? known[pod.metadata.name] : undefined;
     if (evicted === undefined || pod.metadata.deletionTimestamp) continue;
-    const wait = timeToMs(evicted) + DELETION_TIMEOUT_MS - now;
+    const wait = remainingSince(timeToMs(evicted), DELETION_TIMEOUT_MS, now);
     if (wait < 0) {
       notDeleted.push(pod);
       continue;

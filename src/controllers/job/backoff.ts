@@ -2,6 +2,7 @@ import type { ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
 import { isSidecar } from '../../api/helpers/pod-containers.ts';
 import { podCondition } from '../../api/helpers/pod-status.ts';
 import { timeToMs } from '../../schema/scalars/time.ts';
+import { remainingSince } from '../../utils/wall-clock.ts';
 
 const INITIAL_BACKOFF_MS = 10_000;
 const MAX_BACKOFF_MS = 10 * 60_000;
@@ -28,7 +29,7 @@ const latest = (times: readonly number[]): number => times.reduce((a, b) => Math
 export function remainingBackoff({ failures, lastFailure }: BackoffRecord, now: number): number {
   if (failures === 0) return 0;
   const backoff = Math.min(INITIAL_BACKOFF_MS * 2 ** Math.min(failures - 1, 30), MAX_BACKOFF_MS);
-  return Math.max(0, lastFailure + backoff - now);
+  return Math.max(0, remainingSince(lastFailure, backoff, now));
 }
 
 /** The best available estimate of when a pod terminated, in milliseconds since the epoch. */

@@ -299,7 +299,10 @@ export class JobSync {
     if (failure === undefined && !more && final && this.#mayFinish()) {
       this.#setStatus(withCondition(this.#job.status, final, 'True', now));
       if (final.type === 'Complete') {
-        const completionTime = findCondition(this.#job.status.conditions, 'Complete')?.lastTransitionTime;
+        const { conditions, startTime = '' } = this.#job.status;
+        const ended = findCondition(conditions, 'Complete')?.lastTransitionTime;
+        // The API refuses an end before the start, which a clock that was set back would give.
+        const completionTime = ended && ended < startTime ? startTime : ended;
         this.#setStatus({ ...this.#job.status, completionTime });
       }
       await this.#flush();

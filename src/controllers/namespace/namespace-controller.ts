@@ -4,6 +4,7 @@ import { retryOnConflict } from '../../client/retry.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { ResourceCatalog } from '../../component-base/resource-catalog.ts';
 import { timeToMs } from '../../schema/scalars/time.ts';
+import { remainingSince } from '../../utils/wall-clock.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { deletionConditions, discoveryProblem } from './conditions.ts';
@@ -29,8 +30,9 @@ export function startNamespaceController(context: ControllerContext): Controller
     if (!namespace?.metadata.deletionTimestamp || !namespace.spec.finalizers?.includes(FINALIZER)) return;
     const deletedAt = timeToMs(namespace.metadata.deletionTimestamp);
     const now = clock.now();
-    if (now < deletedAt + namespaceGraceMs) {
-      queue.addAfter(name, deletedAt + namespaceGraceMs - now);
+    const grace = remainingSince(deletedAt, namespaceGraceMs, now);
+    if (grace > 0) {
+      queue.addAfter(name, grace);
       return;
     }
     const resources = catalog.list();

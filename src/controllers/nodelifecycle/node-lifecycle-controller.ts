@@ -74,7 +74,12 @@ class NodeLifecycleController {
       const node = this.nodes.store.get('', pod.spec.nodeName);
       if (node && readyCondition(node)?.status === 'Unknown') queue.add(node.metadata.name);
     };
+    // The times of earlier heartbeats cannot be compared with the new clock.
+    const jumps = clock.onJump?.(() => {
+      for (const name of this.#heartbeats.keys()) this.#heartbeats.set(name, clock.now());
+    });
     return [
+      () => jumps?.stop(),
       this.nodes.addHandler({
         onAdd: (node) => {
           const { name } = node.metadata;

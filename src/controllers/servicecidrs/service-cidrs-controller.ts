@@ -4,6 +4,7 @@ import type { Condition } from '../../api/meta/v1.gen.ts';
 import { ipaddresses, type ServiceCIDR, servicecidrs } from '../../api/networking/v1.gen.ts';
 import { formatTime, timeToMs } from '../../schema/scalars/time.ts';
 import { rangeContains } from '../../utils/net/ip.ts';
+import { remainingSince } from '../../utils/wall-clock.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { withoutFinalizer } from '../storageprotection/finalizers.ts';
@@ -112,7 +113,7 @@ export function startServiceCidrsController(context: ControllerContext): Control
       }
       if (!finalizers.includes(FINALIZER)) return;
       if (!mayGo(cidr)) return setReady(cidr, IN_USE);
-      const left = DELETION_GRACE_MS - (clock.now() - timeToMs(deletionTimestamp));
+      const left = remainingSince(timeToMs(deletionTimestamp), DELETION_GRACE_MS, clock.now());
       if (left > 0) queue.addAfter(name, left);
       else await withoutFinalizer(client, servicecidrs, cidr, FINALIZER);
     },

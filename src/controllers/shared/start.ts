@@ -31,6 +31,7 @@ export function startReconciler(context: ControllerContext, options: ReconcilerO
   const queue = new WorkQueue({ name, clock: context.clock, metrics: context.queueMetrics });
   const { log } = context;
   const remove = options.observe(queue);
+  const jumps = context.clock.onJump?.(() => queue.addDelayed());
   const skips = options.includeTemplates ? undefined : templateFilter(options.waitFor[0]);
   let stopped = false;
   let controller: RunningController | undefined;
@@ -52,6 +53,7 @@ export function startReconciler(context: ControllerContext, options: ReconcilerO
     async stop() {
       stopped = true;
       for (const off of remove) off();
+      jumps?.stop();
       queue.shutDown();
       await controller?.stop();
     },

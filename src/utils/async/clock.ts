@@ -1,3 +1,4 @@
+import { watchClockJumps } from './clock-jumps.ts';
 import { turns } from './turns.ts';
 
 /** Stopping a timer that has fired does nothing. */
@@ -16,6 +17,8 @@ export interface Clock {
   after(ms: number, run: () => void): Timer;
   /** Resolves `ms` milliseconds from now, or at once (without error) when the signal aborts. */
   sleep(ms: number, signal?: AbortSignal): Promise<void>;
+  /** Calls `listener` within seconds of each step of `now` that timers did not follow: a corrected clock, or a resume. */
+  onJump?(listener: () => void): Timer;
 }
 
 export abstract class BaseClock implements Clock {
@@ -40,6 +43,24 @@ export abstract class BaseClock implements Clock {
 const MAX_TIMEOUT = 2 ** 31 - 1;
 
 class RealClock extends BaseClock {
+  readonly #jumpListeners = new Set<() => void>();
+  #jumps: Timer | undefined;
+
+  onJump(listener: () => void): Timer {
+    this.#jumpListeners.add(listener);
+    this.#jumps ??= watchClockJumps(this, () => {
+      for (const each of this.#jumpListeners) each();
+    });
+    return {
+      stop: () => {
+        this.#jumpListeners.delete(listener);
+        if (this.#jumpListeners.size > 0) return;
+        this.#jumps?.stop();
+        this.#jumps = undefined;
+      },
+    };
+  }
+
   now(): number {
     return Date.now();
   }

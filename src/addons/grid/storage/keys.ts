@@ -1,6 +1,7 @@
 import { generateKeyPair, randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { RELEASE_TIME } from '../../../utils/wall-clock.ts';
 import { createCertificate, generateKey, privateKeyPem } from '../../../utils/x509/x509.ts';
 import { readState, writeState } from './state-file.ts';
 
@@ -36,8 +37,8 @@ export async function loadKeys(dir: string, now: number): Promise<Keys> {
       subject: { commonName: `skiff-grid-ca-${randomBytes(4).toString('hex')}`, organizations: [] },
       publicKey: ca.publicKey,
       signingKey: ca.privateKey,
-      notBefore: now - DAY_MS,
-      notAfter: now + 20 * 365 * DAY_MS,
+      notBefore: 0,
+      notAfter: Math.max(now, RELEASE_TIME) + 20 * 365 * DAY_MS,
       isCa: true,
       usages: ['cert sign'],
     }),

@@ -4,6 +4,7 @@ import type { Client } from '../../../client/client.ts';
 import { timeToMs } from '../../../schema/scalars/time.ts';
 import type { Clock } from '../../../utils/async/clock.ts';
 import { messageOf } from '../../../utils/errors/message-of.ts';
+import { isFutureStamp } from '../../../utils/wall-clock.ts';
 
 const MAX_TOKEN_AGE_MS = 24 * 3600 * 1000;
 const JITTER = 10_000;
@@ -11,6 +12,7 @@ const JITTER = 10_000;
 const USED = 0.8;
 const INITIAL_RETRY_MS = 10_000;
 const MAX_RETRY_MS = 60_000;
+const SKEWED_REFRESH_MS = 60_000;
 
 interface Issued {
   readonly token: string;
@@ -84,7 +86,10 @@ export class ServiceAccountTokens {
     const now = this.#clock.now();
     const expires = expirationTimestamp ? timeToMs(expirationTimestamp) : now + life;
     const jitter = this.#random() * JITTER;
-    const due = expires - life + Math.min(life * USED, MAX_TOKEN_AGE_MS) - jitter;
+    // A token from a server whose clock is ahead stops working when that clock is corrected.
+    const due = isFutureStamp(expires - life, now)
+      ? now + SKEWED_REFRESH_MS
+      : expires - life + Math.min(life * USED, MAX_TOKEN_AGE_MS) - jitter;
     // The minimum delay prevents a hot loop if the API server's clock is skewed.
     return { token, expires, fetchedAt: now, refreshAt: Math.max(due, now + INITIAL_RETRY_MS) };
   }

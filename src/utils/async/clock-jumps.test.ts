@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest';
-import { FakeClock } from '../../utils/async/clock.ts';
+import { FakeClock } from './clock.ts';
 import { watchClockJumps } from './clock-jumps.ts';
 
 it.each([3_600_000, -3_600_000])('detects a jump of %i ms once', async (jump) => {

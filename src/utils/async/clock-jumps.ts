@@ -1,4 +1,11 @@
-import type { Clock, Timer } from '../../utils/async/clock.ts';
+interface Timer {
+  stop(): void;
+}
+
+interface TimeSource {
+  now(): number;
+  after(ms: number, run: () => void): Timer;
+}
 
 const INTERVAL = 2_000;
 const TOLERANCE = 5_000;
@@ -7,7 +14,7 @@ const TOLERANCE = 5_000;
  * Calls `onJump` when the wall clock diverges from timers: after a suspend, a pause or a clock step. Timers set for a
  * wall-clock time (token refresh, pod deadlines) are then wrong.
  */
-export function watchClockJumps(clock: Pick<Clock, 'now' | 'after'>, onJump: () => void): Timer {
+export function watchClockJumps(clock: TimeSource, onJump: () => void): Timer {
   const arm = (): Timer => {
     const expected = clock.now() + INTERVAL;
     return clock.after(INTERVAL, () => {
