@@ -23,11 +23,10 @@ export interface Environment {
   readonly times: Table<number>;
 }
 
-/** Maps the store file. An existing file must have passed verify.ts. */
-export function openEnvironment(directory: string, mode: Mode): Environment {
+/** Maps the store file. An existing file must have passed verify.ts. `file` is its name once it has been moved into place. */
+export function openEnvironment(directory: string, mode: Mode, file = dataFile(directory)): Environment {
   requireAccess(directory, mode);
   const root = openRoot(directory, mode);
-  const file = dataFile(directory);
   const raw = <K extends Key>(name: (typeof TABLE_NAMES)[number], keyEncoder: KeyEncoder<K>) => {
     const table = root.openDB<Buffer, K>(Object.assign({ name, keyEncoder }, { encoding: 'binary' as const }));
     if (!table) throw new StoreDamagedError(file, `the table "${name}" is missing`);

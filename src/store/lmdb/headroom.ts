@@ -1,4 +1,4 @@
-import { closeSync, fstatSync, ftruncateSync, openSync, writeSync } from 'node:fs';
+import { closeSync, fstatSync, ftruncateSync, lstatSync, openSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { isErrno } from '../../utils/errors/errno.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
@@ -20,15 +20,15 @@ export class Headroom {
   /** At least this much is allocated. */
   #allocated = 0;
 
-  constructor(env: Environment) {
+  constructor(env: Environment, path = env.file) {
     this.#env = env;
-    this.#fd = openSync(env.file, 'r+');
+    this.#fd = openSync(path, 'r+');
     this.#pageSize = env.root.env.stat().pageSize;
   }
 
   /** Throws StoreUnavailableError, and leaves the file as it was, if it cannot grow. */
   reserve(bytes: number): void {
-    const needed = this.#usedBytes() + bytes;
+    const needed = this.usedBytes() + bytes;
     if (needed <= this.#allocated) return;
     try {
       this.#allocated = extend(this.#fd, Math.ceil(needed / STEP_BYTES) * STEP_BYTES);
@@ -40,7 +40,7 @@ export class Headroom {
   /** Gives the unused space back, if the file system allows it. */
   close(): void {
     try {
-      if (this.#allocated > this.#usedBytes()) ftruncateSync(this.#fd, this.#usedBytes());
+      if (this.#allocated > this.usedBytes()) ftruncateSync(this.#fd, this.usedBytes());
     } catch (error) {
       if (!isErrno(error, 'ENOSPC', 'EROFS', 'EIO')) throw error;
     } finally {
@@ -48,8 +48,14 @@ export class Headroom {
     }
   }
 
+  /** Whether `path` is this file itself, not a link to it. */
+  isFileAt(path: string): boolean {
+    const [own, named] = [fstatSync(this.#fd), lstatSync(path, { throwIfNoEntry: false })];
+    return own.dev === named?.dev && own.ino === named.ino;
+  }
+
   /** LMDB's last page never moves back. */
-  #usedBytes(): number {
+  usedBytes(): number {
     return (this.#env.root.env.info().lastPageNumber + 1) * this.#pageSize;
   }
 }

@@ -45,7 +45,7 @@ export class History {
     const removals = this.#passed.map((time) => [time, undefined] as const);
     const now = this.#clock.now();
     // Do not sample a compaction-only commit, or an idle store would keep waking up.
-    if (revision <= this.#lastRevision || now - this.#lastSample < this.#historyMs / 20) return removals;
+    if (revision <= this.#lastRevision || Math.abs(now - this.#lastSample) < this.#historyMs / 20) return removals;
     return [...removals, [now, revision]];
   }
 
@@ -74,7 +74,7 @@ export class History {
     const passed = new Set(this.#passed);
     for (const { time } of this.#tables.timesUntil(Number.MAX_SAFE_INTEGER - 1)) {
       if (passed.has(time)) continue;
-      this.#timer = this.#clock.after(Math.max(time + this.#historyMs - this.#clock.now(), soonestMs), () => {
+      this.#timer = this.#clock.after(Math.max(this.#untilAged(time), soonestMs), () => {
         this.#timer = undefined;
         this.#onDue();
       });
@@ -85,7 +85,8 @@ export class History {
   /** Advances the compacted revision past the samples older than `historyMs`. */
   expire(state: StateDraft): void {
     this.#passed = [];
-    for (const { time, revision } of this.#tables.timesUntil(this.#clock.now() - this.#historyMs)) {
+    for (const { time, revision } of this.#tables.timesUntil(Number.MAX_SAFE_INTEGER - 1)) {
+      if (this.#untilAged(time) > 0) continue;
       this.#passed.push(time);
       state.compacted = Math.max(state.compacted, Math.min(revision, state.revision));
     }
@@ -134,6 +135,12 @@ export class History {
   close(): void {
     this.#closed = true;
     this.#timer?.stop();
+  }
+
+  /** A sample from the future, left by a clock that was set back, counts as aged. */
+  #untilAged(time: number): number {
+    const age = this.#clock.now() - time;
+    return age < -this.#historyMs ? 0 : this.#historyMs - age;
   }
 
   /** The last durable position to compact. */

@@ -34,6 +34,7 @@ import {
   revisionOf,
   type State,
 } from './records.ts';
+import { MIN_GAIN_BYTES } from './shrink.ts';
 import { Tables } from './tables.ts';
 
 const EMPTY = Buffer.alloc(0);
@@ -93,7 +94,7 @@ export class LmdbStore implements Store {
 
   /** Throws StoreDamagedError for a damaged file, and StoreUnavailableError where another process has it open. */
   static async open(options: LmdbOptions): Promise<LmdbStore> {
-    const tables = new Tables(await openFile(options.path, options.beforeMigration));
+    const tables = new Tables(await openFile(options.path, options.beforeMigration), options);
     try {
       return new LmdbStore(tables, tables.loadState(), options);
     } catch (error) {
@@ -127,6 +128,8 @@ export class LmdbStore implements Store {
       onDue: () => this.#expireHistory(),
     });
     this.#expiry = new Expiry(tables, options.clock, (operations) => this.txn(operations));
+    // After a restart clients list anew, so the history of a large deletion need not keep the file large.
+    if (state.historyBytes > Math.max(MIN_GAIN_BYTES, 4 * state.liveBytes)) this.#next.compacted = state.revision;
     if (this.#history.due(this.#next, state.revision)) this.#schedule();
   }
 
@@ -410,7 +413,7 @@ export class LmdbStore implements Store {
     this.#durable = state;
     this.#committing = undefined;
     this.#history.sampled(times);
-    for (const [[time], target] of batch.expiry) if (target !== undefined) this.#expiry.arm(time);
+    for (const [[time], target] of batch.expiry) if (target !== undefined) this.#expiry.written(time);
     return state;
   }
 

@@ -1,5 +1,7 @@
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isErrno } from '../../utils/errors/errno.ts';
 import { StoreUnavailableError } from '../store.ts';
 import { type Environment, openEnvironment } from './environment.ts';
 import type { ReadOptions } from './table.ts';
@@ -10,6 +12,11 @@ import type { ReadOptions } from './table.ts';
  * file so that a server can start while it runs.
  */
 const readerMarker = (directory: string, pid: number): string => join(directory, `reader-${pid}`);
+
+/** In a build directory while its files replace the store's. A backup that opened one of each would read garbage. */
+const SWITCH_MARKER = 'switching';
+/** A marker that stays this long is that of a killed server. */
+const SWITCH_WAIT = { polls: 100, ms: 50 };
 
 /** LMDB may not be opened twice in one process. */
 const opened = new Set<string>();
@@ -27,7 +34,8 @@ export interface OwnedFile {
   readonly read: ReadOptions;
   /** For a reader: the process ID of the server, if one has the store open. */
   readonly writer?: number;
-  close(): Promise<void>;
+  /** `current` is the environment that has replaced `env`, if one has. */
+  close(current?: Environment): Promise<void>;
 }
 
 /** Opens a verified file as its only writer, or as a reader beside the writer. `directory` is a real path. */
@@ -36,13 +44,14 @@ export async function acquire(directory: string, mode: 'read' | 'write'): Promis
   const marker = readerMarker(directory, process.pid);
   if (mode === 'read') writeFileSync(marker, '', { mode: 0o600 });
   else rmSync(marker, { force: true });
+  for (let i = 0; mode === 'read' && i < SWITCH_WAIT.polls && isSwitching(directory); i++) await sleep(SWITCH_WAIT.ms);
   const env = openEnvironment(directory, mode);
   opened.add(directory);
   const read = { transaction: env.root.useReadTransaction() };
   // The transaction begins with its first read.
   env.meta.getUnverified('format', read);
-  const close = async () => {
-    await env.root.close();
+  const close = async (current = env) => {
+    await current.root.close();
     rmSync(marker, { force: true });
     opened.delete(directory);
   };
@@ -57,6 +66,31 @@ export async function acquire(directory: string, mode: 'read' | 'write'): Promis
   }
   removeLeftovers(directory, others);
   return { directory, env, read, close };
+}
+
+const isSwitching = (directory: string): boolean =>
+  readdirSync(directory).some((name) => name.startsWith('.build-') && existsSync(join(directory, name, SWITCH_MARKER)));
+
+/**
+ * Makes backups wait until the result is disposed of. Undefined if one is running. Each side writes its marker before it
+ * looks for the other's, so they cannot both go ahead.
+ */
+export function excludeReaders(directory: string, buildDirectory: string): Disposable | undefined {
+  const marker = join(buildDirectory, SWITCH_MARKER);
+  writeFileSync(marker, '');
+  const release = () => rmSync(marker, { force: true });
+  const readers = readdirSync(directory).map((name) => Number(/^reader-(\d+)$/.exec(name)?.[1]));
+  if (!readers.some((pid) => pid > 0 && isAlive(pid))) return { [Symbol.dispose]: release };
+  release();
+  return undefined;
+}
+
+function isAlive(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch (error) {
+    return isErrno(error, 'EPERM');
+  }
 }
 
 const otherProcesses = (env: Environment): number[] =>

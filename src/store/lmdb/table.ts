@@ -22,6 +22,7 @@ interface RawTable<K> {
   getRange(options: Scan<K>): Iterable<{ key: K; value: Buffer }>;
   getKeys(options: Scan<K>): Iterable<K>;
   getKeysCount(options: Scan<K>): number;
+  getStats(): object;
   put(key: K, value: Buffer): Promise<boolean>;
   remove(key: K): Promise<boolean>;
 }
@@ -66,6 +67,17 @@ export class Table<K> {
 
   count(scan: Scan<K>): number {
     return this.#raw.getKeysCount(scan);
+  }
+
+  /** The size of its pages. */
+  bytes(): number {
+    const stats = new Map<string, unknown>(Object.entries(this.#raw.getStats()));
+    const stat = (name: string) => {
+      const value = stats.get(name);
+      if (typeof value !== 'number') throw new TypeError(`lmdb's statistics have no ${name}`);
+      return value;
+    };
+    return stat('pageSize') * (stat('treeBranchPageCount') + stat('treeLeafPageCount') + stat('overflowPages'));
   }
 
   put(key: K, value: Buffer): void {

@@ -1,7 +1,8 @@
+import type { Clock } from '../../utils/async/clock.ts';
+import type { Logger } from '../../utils/log.ts';
 import { tooLong } from '../operations.ts';
 import type { Snapshot } from '../snapshot.ts';
 import type { Environment } from './environment.ts';
-import { Headroom } from './headroom.ts';
 import { MappedPages } from './mapped-pages.ts';
 import type { OwnedFile } from './ownership.ts';
 import {
@@ -10,47 +11,52 @@ import {
   decodeState,
   decodeValue,
   type ExpiryKey,
-  encodeFormat,
-  encodeIndex,
-  encodeState,
   type IndexRecord,
   type LogHeader,
   type LogRecord,
   type State,
 } from './records.ts';
+import { Shrinker, type ShrinkTarget } from './shrink.ts';
 import { snapshotOf } from './snapshot.ts';
-import { cannotWrite, commitFailureReason, commitSize, requireSpace } from './space.ts';
 import type { ReadOptions, Scan } from './table.ts';
+import { bytesOf, Writer, type Writes } from './writer.ts';
 
 /** A killed backup leaves its snapshot in LMDB's reader table, where it keeps freed pages from being reused. */
 const COMMITS_PER_READER_CHECK = 32;
 
-/** The writes of one commit. They succeed or fail together. */
-export interface Writes {
-  readonly index: ReadonlyMap<string, IndexRecord | undefined>;
-  readonly log: readonly (readonly [position: number, record: Buffer])[];
-  readonly logRemovals: readonly number[];
-  readonly expiry: readonly (readonly [key: ExpiryKey, target: string | undefined])[];
-  readonly times: readonly (readonly [time: number, revision: number | undefined])[];
-  readonly state: State;
-}
-
 /** The tables, and the one snapshot that all reads see: the newest durable state. */
 export class Tables {
   readonly #owned: OwnedFile;
-  readonly #env: Environment;
   readonly #pages: MappedPages;
-  readonly #headroom: Headroom;
+  readonly #shrinker: Shrinker;
+  #env: Environment;
+  #writer: Writer;
   #read: ReadOptions;
   #commits = 0;
+  #pins = 0;
+  /** The commit in progress, or the last one. */
+  #committing: Promise<unknown> | undefined;
+  /** Commits wait for this. */
+  #pause: Promise<void> | undefined;
+  /** What remains of a switch to another file. */
+  #finishSwitch: (() => void) | undefined;
   #closed = false;
 
-  constructor(owned: OwnedFile) {
+  constructor(owned: OwnedFile, { clock, log }: { readonly clock: Clock; readonly log: Logger }) {
     this.#owned = owned;
     this.#env = owned.env;
     this.#pages = new MappedPages(owned.env.file);
-    this.#headroom = new Headroom(owned.env);
+    this.#writer = new Writer(owned.env, owned.directory);
     this.#read = owned.read;
+    const target: ShrinkTarget = {
+      directory: owned.directory,
+      writer: () => this.#writer,
+      pin: () => this.pin(),
+      isPinned: () => this.#pins > 0,
+      betweenCommits: (work) => this.#betweenCommits(work),
+      switchTo: (next, finish) => this.#switchTo(next, finish),
+    };
+    this.#shrinker = new Shrinker(target, clock, log);
   }
 
   get file(): string {
@@ -62,54 +68,71 @@ export class Tables {
     return decodeState(this.#env.meta.get('state', this.#read));
   }
 
-  /**
-   * Atomic. Resolves when the data and meta pages are durable (LMDB without overlapping sync: fdatasync, then the meta
-   * page through an O_DSYNC descriptor).
-   */
+  /** Atomic, and durable when it resolves. One at a time. */
   async commit(writes: Writes): Promise<void> {
-    const { directory } = this.#owned;
-    const bytes = writes.log.reduce((sum, [, record]) => sum + record.length, 0);
-    const changes = writes.log.length + writes.logRemovals.length;
-    const size = commitSize(writes.log.length, writes.logRemovals.length, bytes);
-    requireSpace(directory, size);
-    this.#headroom.reserve(size);
+    while (this.#pause) await this.#pause;
+    const committing = this.#commit(writes);
+    this.#committing = committing;
+    await committing;
+  }
+
+  async #commit(writes: Writes): Promise<void> {
+    this.#completeSwitch();
     if (++this.#commits % COMMITS_PER_READER_CHECK === 0) this.#env.root.readerCheck();
-    try {
-      const committed = this.#env.root.batch(() => {
-        for (const [key, record] of writes.index) {
-          if (record) this.#env.index.put(key, encodeIndex(record));
-          else this.#env.index.remove(key);
-        }
-        for (const [position, record] of writes.log) this.#env.log.putRow(position, record);
-        for (const position of writes.logRemovals) this.#env.log.remove(position);
-        for (const [key, target] of writes.expiry) {
-          if (target === undefined) this.#env.expiry.remove(key);
-          else this.#env.expiry.put(key, Buffer.from(target));
-        }
-        for (const [time, revision] of writes.times) {
-          if (revision === undefined) this.#env.times.remove(time);
-          else this.#env.times.put(time, Buffer.from(String(revision)));
-        }
-        this.#env.meta.put('state', encodeState(writes.state));
-      });
-      // Joins the same transaction. Without this extra write, lmdb would start only after this event loop iteration.
-      this.#env.meta.put('format', encodeFormat());
-      await committed;
-    } catch (error) {
-      throw cannotWrite(directory, await commitFailureReason(error, directory));
-    }
+    await this.#writer.apply([writes]);
+    this.#readLatest();
+    this.#pages.committed(writes.log.length + writes.logRemovals.length, bytesOf(writes));
+    this.#shrinker.committed(writes);
+  }
+
+  #readLatest(): void {
     const last = this.#read.transaction;
     this.#env.root.resetReadTxn();
     this.#read = { transaction: this.#env.root.useReadTransaction() };
     last.done();
-    this.#pages.committed(changes, bytes);
+  }
+
+  async #betweenCommits(work: () => Promise<void>): Promise<void> {
+    const resume = Promise.withResolvers<void>();
+    this.#pause = resume.promise;
+    try {
+      await Promise.allSettled([this.#committing]);
+      await work();
+    } finally {
+      this.#pause = undefined;
+      resume.resolve();
+    }
+  }
+
+  async #switchTo(next: Writer, finish: () => void): Promise<void> {
+    const old = this.#writer;
+    [this.#writer, this.#env, this.#finishSwitch] = [next, next.env, finish];
+    this.#readLatest();
+    // The transaction begins with its first read, and marks this process as the file's writer.
+    this.loadState();
+    try {
+      this.#completeSwitch();
+    } finally {
+      old.headroom.close();
+      await old.env.root.close();
+    }
+  }
+
+  #completeSwitch(): void {
+    this.#finishSwitch?.();
+    this.#finishSwitch = undefined;
   }
 
   /** Pins the current snapshot for a read that yields. Dispose of it afterwards. */
   pin(): ReadOptions & Disposable {
     const { transaction } = this.#read;
     transaction.use();
-    return { transaction, [Symbol.dispose]: () => transaction.done() };
+    this.#pins++;
+    const release = () => {
+      this.#pins--;
+      transaction.done();
+    };
+    return { transaction, [Symbol.dispose]: release };
   }
 
   snapshot(): Snapshot {
@@ -153,9 +176,9 @@ export class Tables {
     }
   }
 
-  /** Keys that expire at or before `time`, earliest first. */
-  *expiring(time: number, limit: number): Iterable<{ time: number; position: number; key: string }> {
-    const scan: Scan<ExpiryKey> = { start: [0, 0], end: [time + 1, 0], limit, transaction: this.#read.transaction };
+  /** Keys that expire from `start` to `time`, earliest first. */
+  *expiring(time: number, limit: number, start = 0): Iterable<{ time: number; position: number; key: string }> {
+    const scan: Scan<ExpiryKey> = { start: [start, 0], end: [time + 1, 0], limit, transaction: this.#read.transaction };
     for (const { key, value } of this.#env.expiry.range(scan)) {
       yield { time: key[0], position: key[1], key: value.toString() };
     }
@@ -173,10 +196,11 @@ export class Tables {
   }
 
   async close(): Promise<void> {
+    await this.#shrinker.close();
     this.#closed = true;
     // While the read transaction still keeps other writers out.
-    this.#headroom.close();
+    this.#writer.headroom.close();
     this.#read.transaction.done();
-    await this.#owned.close();
+    await this.#owned.close(this.#env);
   }
 }

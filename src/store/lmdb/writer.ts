@@ -1,0 +1,79 @@
+import type { Environment } from './environment.ts';
+import { Headroom } from './headroom.ts';
+import { type ExpiryKey, encodeFormat, encodeIndex, encodeState, type IndexRecord, type State } from './records.ts';
+import { cannotWrite, commitFailureReason, commitSize, requireSpace } from './space.ts';
+
+/** The writes of one commit. They succeed or fail together. */
+export interface Writes {
+  readonly index: ReadonlyMap<string, IndexRecord | undefined>;
+  readonly log: readonly (readonly [position: number, record: Buffer])[];
+  readonly logRemovals: readonly number[];
+  readonly expiry: readonly (readonly [key: ExpiryKey, target: string | undefined])[];
+  readonly times: readonly (readonly [time: number, revision: number | undefined])[];
+  readonly state: State;
+}
+
+export const bytesOf = ({ log }: Writes): number => log.reduce((sum, [, record]) => sum + record.length, 0);
+
+/**
+ * Commits to one file, on another thread. A commit is atomic, and resolves when the data and meta pages are durable (LMDB
+ * without overlapping sync: fdatasync, then the meta page through an O_DSYNC descriptor).
+ */
+export class Writer {
+  readonly env: Environment;
+  readonly headroom: Headroom;
+  readonly #directory: string;
+
+  /** `location` is where the file is now, if it is yet to be moved into `directory`. */
+  constructor(env: Environment, directory: string, location = env.file) {
+    this.env = env;
+    this.headroom = new Headroom(env, location);
+    this.#directory = directory;
+  }
+
+  /** One commit of all the writes, in order. */
+  apply(all: readonly Writes[]): Promise<void> {
+    let [changes, removals, bytes] = [0, 0, 0];
+    for (const writes of all) {
+      changes += writes.log.length;
+      removals += writes.logRemovals.length;
+      bytes += bytesOf(writes);
+    }
+    return this.commit(commitSize(changes, removals, bytes), () => {
+      for (const writes of all) this.#put(writes);
+    });
+  }
+
+  /** `size` is from `commitSize`. */
+  async commit(size: number, write: () => void): Promise<void> {
+    requireSpace(this.#directory, size);
+    this.headroom.reserve(size);
+    try {
+      const committed = this.env.root.batch(write);
+      // Joins the same transaction. Without this extra write, lmdb would start only after this event loop iteration.
+      this.env.meta.put('format', encodeFormat());
+      await committed;
+    } catch (error) {
+      throw cannotWrite(this.#directory, await commitFailureReason(error, this.#directory));
+    }
+  }
+
+  #put(writes: Writes): void {
+    const { index, log, expiry, times, meta } = this.env;
+    for (const [key, record] of writes.index) {
+      if (record) index.put(key, encodeIndex(record));
+      else index.remove(key);
+    }
+    for (const [position, record] of writes.log) log.putRow(position, record);
+    for (const position of writes.logRemovals) log.remove(position);
+    for (const [key, target] of writes.expiry) {
+      if (target === undefined) expiry.remove(key);
+      else expiry.put(key, Buffer.from(target));
+    }
+    for (const [time, revision] of writes.times) {
+      if (revision === undefined) times.remove(time);
+      else times.put(time, Buffer.from(String(revision)));
+    }
+    meta.put('state', encodeState(writes.state));
+  }
+}
