@@ -1,5 +1,4 @@
 // Start-up checks that the store, the keys and the flags of a data directory belong to the same cluster.
-import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { commandFor } from '../data-dir/invocation.ts';
@@ -10,6 +9,7 @@ import { StoreDamagedError } from '../store/lmdb/checksum.ts';
 import { dataFile } from '../store/lmdb/environment.ts';
 import type { Store } from '../store/store.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
+import { shareKey } from '../utils/x509/bundle.ts';
 import { hasObjects, RESTORE_MARKER } from './keys.ts';
 import { type EtcdFlags, usesEtcd } from './open-etcd.ts';
 import { etcdLocationFlags, isInitialized, readStoreRecord } from './store-record.ts';
@@ -77,15 +77,9 @@ function requireSigningFiles(dir: string): void {
 function checkSameAuthority({ adminKubeconfig, certificates }: ClusterPaths): void {
   const encoded = /certificate-authority-data: ([\w+/=]+)\n/.exec(read(adminKubeconfig) ?? '')?.[1];
   if (encoded === undefined) return;
-  const lastTrusted = Buffer.from(encoded, 'base64').toString().replace(/\s/g, '');
+  const lastTrusted = Buffer.from(encoded, 'base64').toString();
   const readPki = pkiReader(certificates);
-  const wasTrusted = (name: string): boolean => {
-    try {
-      return lastTrusted.includes(new X509Certificate(readPki(name) ?? '').raw.toString('base64'));
-    } catch {
-      return false;
-    }
-  };
+  const wasTrusted = (name: string): boolean => shareKey(readPki(name) ?? '', lastTrusted);
   if (wasTrusted('ca.crt') || wasTrusted('ca-previous.crt')) return;
   checkPki(certificates, readPki);
   throw new PkiDamagedError(

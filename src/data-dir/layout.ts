@@ -70,8 +70,8 @@ const coreLayout: readonly LayoutEntry[] = [
   directory(
     'agent',
     'agent',
-    file(/kubelet\.kubeconfig|external-runtime|(api-servers|network-config)\.json/, 'agent'),
-    directory('pki', 'agent', file(/kubelet-(client|server)-current\.pem/, 'agent')),
+    file(/kubelet\.kubeconfig|external-runtime|ca-hashes|(api-servers|network-config)\.json/, 'agent'),
+    directory('pki', 'agent', file(/kubelet-(client|server)(-(current|recorded)\.pem|\.rotate)/, 'agent')),
     directory(
       'kubelet',
       'agent',

@@ -7,6 +7,7 @@ import { commandFor } from '../data-dir/invocation.ts';
 import { findOwnership } from '../data-dir/ownership.ts';
 import { clusterPaths, systemDataDir } from '../data-dir/paths.ts';
 import { failed, passed } from '../host/checks/checks.ts';
+import { checkUserKubeconfigs } from '../host/kubeconfig/kubeconfig-expiry.ts';
 import { removeUserContexts } from '../host/kubeconfig/user-kubeconfig.ts';
 import type { ClusterSummary } from '../host/list.ts';
 import type { StatusReport } from '../host/status.ts';
@@ -107,6 +108,7 @@ export async function status(cluster: DriverCluster): Promise<StatusReport> {
   return report(inner.string('state') === 'running' ? 'running' : 'stopped', [
     passed('container', title),
     ...inner.objects('checks').map(decodeCheck),
+    ...checkUserKubeconfigs(clusterPaths(dataDir), Date.now()),
     forwarder
       ? {
           ...passed('localhost', listening),

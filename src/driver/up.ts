@@ -4,6 +4,7 @@ import { resolveSymlinks } from '../data-dir/files.ts';
 import { commandFor, shellQuote } from '../data-dir/invocation.ts';
 import { findOwnership } from '../data-dir/ownership.ts';
 import { clusterPaths, defaultDataDir } from '../data-dir/paths.ts';
+import { trackRenewals } from '../host/kubeconfig/kubeconfig-expiry.ts';
 import { addUserContext } from '../host/kubeconfig/user-kubeconfig.ts';
 import { nextSteps } from '../host/next-steps.ts';
 import { withClient } from '../pki/connect.ts';
@@ -74,7 +75,9 @@ export async function up(
   const isFresh = started || !existsSync(paths.adminKubeconfig);
   const [container] = await Promise.all([findContainer(cluster), copyKubeconfig(cluster, target)]);
   await requireReachable(cluster, paths.adminKubeconfig);
+  const renewals = trackRenewals(paths);
   progress.say(`API server: https://${LOOPBACK}:${cluster.record.securePort}, ${configureKubectl(cluster, isFresh)}.`);
+  for (const text of renewals()) progress.say(text);
   if (!(await forwarderStatus(dataDir))) await startForwarder(dataDir);
   for (const line of describe(cluster, container)) progress.say(line);
   for (const problem of (await forwarderStatus(dataDir))?.problems ?? []) progress.say(`Warning: ${problem}`);

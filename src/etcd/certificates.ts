@@ -1,13 +1,14 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import type { ClusterPaths } from '../data-dir/paths.ts';
+import type { OtherCertificate } from '../pki/certs.ts';
 import { matches, read } from '../pki/key-pairs.ts';
+import { DAY_MS, validity } from '../pki/validity.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { replaceFile } from '../utils/fs/replace-file.ts';
 import { createCertificate, generateKey, type KeyPair, loadCa, privateKeyPem } from '../utils/x509/x509.ts';
-import { memberFiles } from './record.ts';
+import { memberFiles, readMember } from './record.ts';
 
-const DAY_MS = 86_400_000;
 const LIFETIME_MS = 365 * DAY_MS;
 const RENEW_BEFORE_MS = 90 * DAY_MS;
 /** RFC 5280, 4.1.2.5. etcd reads its CA only at start, and every member has the CA's key anyway. */
@@ -59,27 +60,40 @@ function isCurrent(pem: string, ca: KeyPair, address: string, now: number): bool
   const left = certificate.validToDate.getTime() - now;
   const isOwn =
     certificate.verify(new X509Certificate(ca.cert).publicKey) && certificate.checkIP(address) !== undefined;
-  // More than a lifetime: it was issued while the clock was ahead.
-  return isOwn && left > RENEW_BEFORE_MS && left < LIFETIME_MS + DAY_MS;
+  // One that seems to last too long stays: this clock may be behind, and its peers would reject what it issues.
+  return isOwn && left > RENEW_BEFORE_MS;
 }
 
 /** Issues the certificate with which the member serves and dials, if it is due. etcd reads it for each connection. */
 export function ensureMemberCertificate(paths: DataDir, address: string, now: number): void {
-  const ca = readEtcdCa(paths);
-  const { keyPair } = memberFiles(paths);
-  if (isCurrent(read(keyPair) ?? '', ca, address, now)) return;
-  const issuer = loadCa(ca);
+  if (!isCurrent(read(memberFiles(paths).keyPair) ?? '', readEtcdCa(paths), address, now))
+    issueMemberCertificate(paths, address, now);
+}
+
+export function issueMemberCertificate(paths: DataDir, address: string, now: number): void {
+  const issuer = loadCa(readEtcdCa(paths));
   const { publicKey, privateKey } = generateKey();
   const cert = createCertificate({
     subject: { commonName: 'etcd-member', organizations: [] },
     publicKey,
     issuer,
     signingKey: issuer.key,
-    notBefore: ALWAYS,
-    notAfter: now + LIFETIME_MS,
+    ...validity(now, LIFETIME_MS),
     usages: ['digital signature'],
     extendedUsages: ['server auth', 'client auth'],
     names: { ips: [address] },
   });
-  replaceFile(keyPair, `${cert}${privateKeyPem(privateKey)}`);
+  replaceFile(memberFiles(paths).keyPair, `${cert}${privateKeyPem(privateKey)}`);
+}
+
+/** For `skiff certs`. Empty unless the data directory is a member. */
+export function listEtcdCertificates(paths: DataDir): OtherCertificate[] {
+  const member = readMember(paths);
+  const { ca, keyPair } = memberFiles(paths);
+  if (!member || !existsSync(keyPair)) return [];
+  return [
+    // It never expires, so there is only its key to check.
+    { name: 'etcd-ca', path: ca, renew: () => void readEtcdCa(paths) },
+    { name: 'etcd-member', path: keyPair, renew: () => issueMemberCertificate(paths, member.address, Date.now()) },
+  ];
 }

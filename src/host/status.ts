@@ -33,12 +33,15 @@ import type { CheckResult } from '../utils/check-result.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
 import { skiffCommit, skiffVersion } from '../utils/version.ts';
 import { checkBuild } from './checks/build-check.ts';
+import { checkCertificates } from './checks/certificate-checks.ts';
 import { checkNodeStatus, checkProcess, failed, passed, summarizeNodes } from './checks/checks.ts';
+import { checkClock } from './checks/clock-checks.ts';
 import { checkDisks } from './checks/disk-checks.ts';
 import { checkMountPropagation } from './checks/mount-checks.ts';
 import { checkNetwork } from './checks/network-checks.ts';
 import { checkEncryption } from './checks/wireguard-checks.ts';
 import { checkWorkers } from './checks/worker-checks.ts';
+import { checkUserKubeconfigs } from './kubeconfig/kubeconfig-expiry.ts';
 import { failureMessage, recentLines } from './logs/log-reader.ts';
 import { workersOf } from './nodes/topology.ts';
 import { checkRegistry } from './registry/check.ts';
@@ -98,6 +101,9 @@ export async function status(dataDir: string): Promise<StatusReport> {
     states.server.pid === undefined ? [] : checkQuarantine(paths.quarantine),
     checkRegistry(installation.settings, commandFor(paths, 'logs server')),
     checkDisks(paths),
+    checkClock(installation),
+    checkCertificates(paths, Date.now()),
+    checkUserKubeconfigs(paths, Date.now()),
   ]);
   return report('running', checks.flat());
 }
@@ -146,7 +152,9 @@ async function checkApi(installation: Installation): Promise<readonly CheckResul
   } catch (error) {
     const remedy = isServer
       ? `See its log: ${commandFor(paths, 'logs server')}`
-      : 'Run "skiff status" on the server, and check the network between the two.';
+      : /self-signed|unable to verify|signature failure/.test(messageOf(error))
+        ? 'The server has another CA. If it was rebuilt, run the join command that "skiff token create" prints there.'
+        : 'Run "skiff status" on the server, and check the network between the two.';
     const failedChecks = messageOf(error)
       .match(/\[-\][^\n\\]*/g)
       ?.join(', ');

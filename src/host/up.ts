@@ -19,6 +19,7 @@ import { checkBuild } from './checks/build-check.ts';
 import { checkDisks } from './checks/disk-checks.ts';
 import { checkNetwork } from './checks/network-checks.ts';
 import { stopInstallation } from './down.ts';
+import { trackRenewals } from './kubeconfig/kubeconfig-expiry.ts';
 import { addUserContext } from './kubeconfig/user-kubeconfig.ts';
 import { fileSize } from './logs/log-reader.ts';
 import { nextSteps } from './next-steps.ts';
@@ -57,6 +58,7 @@ export async function startInstallation(
   });
   // The container driver sets up kubectl on the user's machine.
   const isForUser = !driverHost();
+  const renewals = trackRenewals(paths);
   const access =
     settings &&
     isForUser &&
@@ -64,9 +66,11 @@ export async function startInstallation(
   if (started && components.includes('agent')) await progress.step('Pod network and DNS', () => waitForDataPath(paths));
   const failure = !started && components.includes('agent') && (await dataPathFailure(paths));
   if (failure) progress.say(`Warning: ${failure}`);
+  const renewed = renewals();
+  for (const text of renewed) progress.say(text);
   const subject = settings ? 'cluster' : components.includes('server') ? 'control plane' : 'node';
   progress.say(
-    `The ${subject} ${started || restarted ? 'is ready' : 'runs already, nothing was changed'}${access ? `: ${access}` : ''}.`,
+    `The ${subject} ${started || restarted || renewed.length > 0 ? 'is ready' : 'runs already, nothing was changed'}${access ? `: ${access}` : ''}.`,
   );
   await warnOfOtherBuild(installation, progress);
   if (await hasExternalPodNetwork(paths.cniStateDir)) {

@@ -1,7 +1,9 @@
 import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { replaceFile } from '../utils/fs/replace-file.ts';
+import { renewCa } from '../utils/x509/renew-ca.ts';
 import {
   type CertificateAuthority,
   createCertificate,
@@ -10,10 +12,12 @@ import {
   loadCa,
   privateKeyPem,
 } from '../utils/x509/x509.ts';
-import { BACKDATE_MS, pkiReader, read, write } from './key-pairs.ts';
+import { pkiReader, read, write } from './key-pairs.ts';
 import { checkCa, parsePrivateKey } from './pki-check.ts';
+import { CA_LIFETIME_MS, DAY_MS, validity } from './validity.ts';
 
-const CA_LIFETIME_MS = 3650 * 86_400_000;
+/** Longer than a leaf lasts, so that the CA in a kubeconfig outlasts the client certificate in it. */
+const RENEW_BEFORE_MS = 730 * DAY_MS;
 
 /** A signing CA, with the certificates needed to verify it. */
 export interface Signer {
@@ -77,7 +81,7 @@ export function finishRotation(dir: string, file: string): void {
   rmSync(previous, { force: true });
 }
 
-/** Reads the CA named `file` and carries out a requested rotation. Throws where it is missing, damaged or expired. */
+/** Reads the CA named `file`, renews it if due, and carries out a requested rotation. Throws where it is missing or damaged. */
 export function loadSigner(dir: string, file: string, commonName: string, now: number): Signer {
   const { asked, previous, cross, nextCert } = names(dir, file);
   if (existsSync(nextCert)) replace(dir, file, now);
@@ -111,7 +115,7 @@ function replace(dir: string, file: string, now: number): void {
     const current = readCa(dir, file, now);
     const next = readCa(dir, `${file}-next`, now);
     replaceFile(previous, current.cert);
-    replaceFile(cross, crossSigned(next, current, now));
+    replaceFile(cross, crossSigned(next, current));
     renameSync(nextKey, key);
   } else {
     // The key must have been moved already; otherwise a good certificate would be overwritten.
@@ -130,12 +134,38 @@ function chainFor(cert: string, cross: string | undefined, now: number): string 
 const hasExpired = (cert: string, now: number) => new X509Certificate(cert).validToDate.getTime() <= now;
 
 function readCa(dir: string, file: string, now: number): KeyPair {
+  const pair = readCaFiles(dir, file);
+  const { validFromDate: start, validToDate: end } = new X509Certificate(pair.cert);
+  const isDue = start.getTime() > now || end.getTime() - now < RENEW_BEFORE_MS;
+  const renewed = isDue ? extend(dir, file, pair, now) : undefined;
+  if (renewed || end.getTime() > now) return renewed ?? pair;
+  throw new Error(
+    `the CA certificate ${names(dir, file).cert} expired at ${end.toISOString()}: check the clock, or have its issuer renew it`,
+  );
+}
+
+function readCaFiles(dir: string, file: string): KeyPair {
   const { cert, key } = names(dir, file);
   checkCa(dir, file, pkiReader(dir));
-  const pair = { cert: readFileSync(cert, 'utf8'), key: readFileSync(key, 'utf8') };
-  const end = new X509Certificate(pair.cert).validToDate;
-  if (end.getTime() <= now) throw new Error(`the CA certificate ${cert} expired at ${end.toISOString()}`);
-  return pair;
+  return { cert: readFileSync(cert, 'utf8'), key: readFileSync(key, 'utf8') };
+}
+
+/** Renews a CA with its key, so that pinned hashes and everything it signed stay valid. */
+export function renewCaNow(dir: string, file: string, now: number): void {
+  if (extend(dir, file, readCaFiles(dir, file), now)) return;
+  throw new ConfigurationError(`${names(dir, file).cert} is not self-signed: have its issuer renew it`);
+}
+
+/** Never shortens the CA's life, because the clock may be behind. Undefined for an intermediate CA. */
+function extend(dir: string, file: string, pair: KeyPair, now: number): KeyPair | undefined {
+  const { notBefore, notAfter } = validity(now, CA_LIFETIME_MS);
+  const end = Math.max(notAfter, new X509Certificate(pair.cert).validToDate.getTime());
+  const renewed = renewCa(pair, { notBefore, notAfter: end });
+  if (renewed === undefined) return undefined;
+  // Further certificates in the file stay.
+  const cert = pair.cert.replace(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----\s*/, renewed);
+  replaceFile(names(dir, file).cert, cert);
+  return { cert, key: pair.key };
 }
 
 const caUsages = ['digital signature', 'key encipherment', 'cert sign'] as const;
@@ -151,8 +181,7 @@ export function createCa(dir: string, file: string, commonName: string, now: num
     subject: { commonName, organizations: [] },
     publicKey,
     signingKey: privateKey,
-    notBefore: now - BACKDATE_MS,
-    notAfter: now + CA_LIFETIME_MS,
+    ...validity(now, CA_LIFETIME_MS),
     isCa: true,
     usages: caUsages,
     names: { dns: [commonName.replace(/@.*/, '')] },
@@ -160,7 +189,7 @@ export function createCa(dir: string, file: string, commonName: string, now: num
   replaceFile(paths.cert, cert);
 }
 
-function crossSigned(next: KeyPair, by: KeyPair, now: number): string {
+function crossSigned(next: KeyPair, by: KeyPair): string {
   const authority = loadCa(by);
   const [, commonName = ''] = /^CN=(.*)$/m.exec(new X509Certificate(next.cert).subject) ?? [];
   return createCertificate({
@@ -168,8 +197,8 @@ function crossSigned(next: KeyPair, by: KeyPair, now: number): string {
     publicKey: createPublicKey(createPrivateKey(next.key)),
     issuer: authority,
     signingKey: authority.key,
-    notBefore: now - BACKDATE_MS,
-    notAfter: Math.min(now + CA_LIFETIME_MS, authority.notAfter),
+    notBefore: 0,
+    notAfter: authority.notAfter,
     isCa: true,
     usages: caUsages,
   });

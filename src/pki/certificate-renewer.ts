@@ -17,8 +17,8 @@ export interface CertificateRenewerOptions {
 }
 
 /**
- * Renews the cluster's certificates well before they expire, and notifies listeners. Checks hourly and whenever their
- * directory changes (`skiff certs rotate`).
+ * Renews the cluster's certificates well before they expire, and notifies listeners. Checks hourly, when the clock jumps,
+ * and whenever their directory changes (`skiff certs rotate`).
  */
 export class CertificateRenewer {
   #options: CertificateRenewerOptions;
@@ -27,13 +27,18 @@ export class CertificateRenewer {
   #watcher: FSWatcher | undefined;
   #timer: Timer;
   #soon: Timer | undefined;
+  readonly #jumps: Timer | undefined;
 
-  /** Throws if a CA is corrupt or expired. */
+  /** Throws if a CA is corrupt, or expired and not self-signed. */
   constructor(options: CertificateRenewerOptions) {
     this.#options = options;
     const { clock, dir, names } = options;
     this.#current = ensureCertificates(dir, names, clock, { log: options.log });
     this.#timer = clock.after(INTERVAL, () => this.#scheduleCheck());
+    this.#jumps = clock.onJump?.(() => {
+      options.log.warn({ now: new Date(clock.now()).toISOString() }, 'the system clock jumped');
+      this.check();
+    });
     try {
       this.#watcher = watch(dir, { persistent: false }, () => {
         this.#soon ??= clock.after(PAUSE, () => {
@@ -68,7 +73,7 @@ export class CertificateRenewer {
     try {
       const found = ensureCertificates(dir, names, clock, { existing: true, log });
       if (deepEqual(found, this.#current)) return;
-      const authority = found.ca.cert !== this.#current.ca.cert;
+      const authority = found.ca.key !== this.#current.ca.key;
       this.#current = found;
       log.info(authority ? 'rotated the cluster CA' : 'certificates were renewed');
       for (const listener of this.#listeners) listener(found);
@@ -81,6 +86,7 @@ export class CertificateRenewer {
     this.#watcher?.close();
     this.#timer.stop();
     this.#soon?.stop();
+    this.#jumps?.stop();
   }
 
   #scheduleCheck(): void {

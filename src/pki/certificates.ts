@@ -11,15 +11,15 @@ import type { Logger } from '../utils/log.ts';
 import { createCertificate, generateKey, type KeyPair, privateKeyPem, type Subject } from '../utils/x509/x509.ts';
 import type { ExtendedKeyUsage } from '../utils/x509/x509-usages.ts';
 import { createCa, loadSigner, type Signer } from './ca.ts';
-import { BACKDATE_MS, pkiReader, readPair, writePair } from './key-pairs.ts';
+import { pkiReader, readPair, writePair } from './key-pairs.ts';
 import { checkServiceAccountKey, PkiDamagedError, parsePrivateKey } from './pki-check.ts';
+import { DAY_MS, isInDate, validity } from './validity.ts';
 
 export const API_SERVER_COMMON_NAME = 'kube-apiserver';
 
-const day = 86_400_000;
-const leafLifetime = 365 * day;
+const leafLifetime = 365 * DAY_MS;
 /** A leaf certificate is renewed this long before it expires. */
-const renewBefore = 90 * day;
+const renewBefore = 90 * DAY_MS;
 
 export interface CertificateNames {
   /** Besides "kubernetes", its service names and "localhost". */
@@ -65,7 +65,7 @@ export interface EnsureOptions {
 }
 
 /**
- * Reads the cluster's certificates from `dir` and reissues leaves that are missing, damaged, about to expire, for other
+ * Reads the cluster's certificates from `dir` and reissues leaves that are missing, damaged, about to expire, not yet valid, for other
  * names or from another CA. CAs and the service account key are created only for a new cluster; afterwards a problem
  * with them throws PkiDamagedError before any leaf is written. Files have mode 0600, the directory 0700.
  */
@@ -149,13 +149,14 @@ function ensureLeaf(
   if (existing && isCurrent(existing, wanted, signer, now)) return withChain(existing, signer);
   const authority = signer.authority();
   const { publicKey, privateKey } = generateKey();
+  const { notBefore, notAfter } = validity(now, leafLifetime);
   const cert = createCertificate({
     subject: wanted.subject,
     publicKey,
     issuer: authority,
     signingKey: authority.key,
-    notBefore: now - BACKDATE_MS,
-    notAfter: Math.min(now + leafLifetime, authority.notAfter),
+    notBefore,
+    notAfter: Math.min(notAfter, authority.notAfter),
     usages: ['digital signature', 'key encipherment'],
     extendedUsages: [wanted.usage],
     names: { dns: unique(wanted.dns ?? []), ips: unique(wanted.ips ?? []) },
@@ -184,7 +185,11 @@ function isCurrent(pair: KeyPair, wanted: Leaf, signer: Signer, now: number): bo
   const end = certificate.validToDate.getTime();
   // Renewal cannot extend a certificate beyond its CA's expiry.
   if (end - now < renewBefore && end < signer.certificate.validToDate.getTime()) return false;
-  if (end <= now || !certificate.checkIssued(signer.certificate) || !certificate.verify(signer.certificate.publicKey))
+  if (
+    !isInDate(pair.cert, now) ||
+    !certificate.checkIssued(signer.certificate) ||
+    !certificate.verify(signer.certificate.publicKey)
+  )
     return false;
   const { commonName, organizations } = wanted.subject;
   const subject = [...organizations.map((o) => `O=${o}`), `CN=${commonName}`].join('\n');

@@ -2,7 +2,6 @@
 import { API_SERVER_NAME, type ClientConfig } from '../client/http/config.ts';
 import { createCertificate, generateKey, loadCa, privateKeyPem } from '../utils/x509/x509.ts';
 import type { ClusterCertificates } from './certificates.ts';
-import { BACKDATE_MS } from './key-pairs.ts';
 import { serverUrl } from './server-url.ts';
 
 export interface Listener {
@@ -40,7 +39,7 @@ export function issueLocalConfig(
     publicKey,
     issuer: authority,
     signingKey: authority.key,
-    notBefore: now - BACKDATE_MS,
+    notBefore: 0,
     notAfter: now + lifetimeMs,
     usages: ['digital signature'],
     extendedUsages: ['client auth'],

@@ -1,4 +1,5 @@
 import type { Secret } from '../../api/core/v1.gen.ts';
+import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { RemoteWebhook } from '../../component-base/webhook/remote-webhook.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
@@ -16,6 +17,8 @@ export interface TokenAuthenticatorsOptions {
   readonly serviceAccounts: ServiceAccountTokens;
   /** Reads a Secret in kube-system. */
   readonly bootstrapSecret: (name: string) => Secret | undefined;
+  /** Authenticates a node by its out-of-date certificate. Enabled with bootstrap tokens. */
+  readonly recoveringNode?: (token: string) => UserInfo | undefined;
   readonly clock: Clock;
   readonly random: () => number;
   readonly log: Logger;
@@ -42,6 +45,9 @@ export function createTokenAuthenticators(options: TokenAuthenticatorsOptions): 
     serviceAccounts,
     settings.bootstrapTokens
       ? audienceAgnostic(audiences, bootstrapTokens({ secret: options.bootstrapSecret, clock }))
+      : undefined,
+    settings.bootstrapTokens && options.recoveringNode
+      ? audienceAgnostic(audiences, options.recoveringNode)
       : undefined,
     issuers,
     webhook &&

@@ -1,5 +1,6 @@
 import type { KubeObject } from '../../api/machinery/resource.ts';
 import { ClientCertificates } from '../../component-base/authentication/client-certificates.ts';
+import { nodeRecoveryTokens } from '../../component-base/authentication/node-recovery-token.ts';
 import type { AdmissionReaders } from '../admission/readers.ts';
 import { type Authenticate, createAuthenticator } from '../authentication/authenticator.ts';
 import { logAuthenticationFailures } from '../authentication/failure-log.ts';
@@ -29,6 +30,7 @@ export function setUpAuthentication(
     settings,
     serviceAccounts: serviceAccountTokens,
     bootstrapSecret: (name) => readers.secret('kube-system', name),
+    recoveringNode: options.trust?.clients && nodeRecoveryTokens(options.trust.clients, (name) => readers.node(name)),
     clock,
     random,
     log,

@@ -9,15 +9,23 @@ interface RotateOptions {
   readonly finish?: boolean;
 }
 
+const PENDING =
+  'The new certificates will be issued when the server starts; on a joined node, when its agent reaches it.';
+
+const etcdCertificates = async (dataDir: string) =>
+  (await import('../../etcd/certificates.ts')).listEtcdCertificates({ dataDir });
+
 export function certsCommand(): Command {
-  const certs = new Command('certs').description('Inspect and rotate certificates');
+  const certs = new Command('certs').description('Inspect, renew and rotate certificates');
   certs
     .command('status')
     .description('List certificates with subject and expiry')
     .option('--data-dir <dir>', 'Data directory', defaultDataDir)
     .action(async ({ dataDir }: { readonly dataDir: string }) => {
       const { certificateStatus, isCaRotating } = await import('../../pki/certs.ts');
-      const rows = certificateStatus(dataDir, Date.now()).map(({ name, subject, expires, daysLeft, signedBy }) => [
+      const now = Date.now();
+      const certificates = certificateStatus(dataDir, now, await etcdCertificates(dataDir));
+      const rows = certificates.map(({ name, subject, expires, daysLeft, signedBy }) => [
         name,
         subject,
         new Date(expires).toISOString().slice(0, 10),
@@ -25,11 +33,27 @@ export function certsCommand(): Command {
         signedBy,
       ]);
       console.log(table([['NAME', 'SUBJECT', 'EXPIRES', 'DAYS', 'SIGNED BY'], ...rows]));
+      const outOfDate = certificates.filter(({ validFrom, expires }) => now < validFrom || now >= expires);
+      if (outOfDate.length > 0) {
+        console.log(`\nExpired or not yet valid at ${new Date(now).toISOString()}: ${outOfDate.map(({ name }) => name).join(', ')}.
+If that time is wrong, set the clock. Otherwise Skiff renews them when it runs.`);
+      }
       if (isCaRotating(dataDir)) {
         console.log(
           '\nCA rotation is in progress. Once all clients trust the new CA, run: skiff certs rotate --ca --finish',
         );
       }
+    });
+  certs
+    .command('renew')
+    .description('Renew certificates and CAs, also expired ones; a CA keeps its key, so clients and nodes keep working')
+    .argument('[name...]', 'Certificates to renew, as listed by "skiff certs status" (default: all)')
+    .option('--data-dir <dir>', 'Data directory', defaultDataDir)
+    .action(async (names: readonly string[], { dataDir }: { readonly dataDir: string }) => {
+      const { renewCertificates } = await import('../../pki/certs.ts');
+      const outcome = await renewCertificates(dataDir, names, await etcdCertificates(dataDir));
+      console.log(outcome === 'done' ? 'The certificates are renewed.' : PENDING);
+      console.log('Copies in kubeconfigs keep their dates: update them with "skiff up" or "skiff kubeconfig".');
     });
   certs
     .command('rotate')
@@ -48,9 +72,11 @@ export function certsCommand(): Command {
         console.log('CA rotation finished: the previous CA is no longer trusted.');
         return;
       }
+      if (names.some((name) => name.startsWith('etcd-')))
+        throw new UsageError(`for etcd, run: skiff certs renew ${names.join(' ')}`);
       const outcome = await (ca ? rotateCa(dataDir) : rotateCertificates(dataDir, names));
-      const what = ca ? 'The new CA' : 'The new certificates';
-      console.log(outcome === 'done' ? `${what} took effect.` : `${what} will be issued when the server starts.`);
+      if (outcome === 'done') console.log(`${ca ? 'The new CA' : 'The new certificates'} took effect.`);
+      else console.log(ca ? 'The new CA will be issued when the server starts.' : PENDING);
       if (!ca) return;
       console.log(`Clients that trust only the previous CA keep working. Update kubeconfigs with "skiff up" or "skiff kubeconfig" and
 restart pods; joined nodes update automatically. Then run: skiff certs rotate --ca --finish`);

@@ -32,15 +32,18 @@ const ownActions: Readonly<Record<string, Action>> = {
   'image load': loadImages,
   'image build': buildImage,
   'compose up': composeUp,
-  async 'certs rotate'(cluster, command) {
-    const target = await volumeTarget(cluster, consoleProgress());
-    const { code } = await execInNode(cluster, target, inNode(cluster, command));
-    await copyKubeconfig(cluster, target);
-    if (await forwarderStatus(cluster.dataDir))
-      await stopForwarder(cluster.dataDir).then(() => startForwarder(cluster.dataDir));
-    return code;
-  },
+  'certs rotate': replaceCertificates,
+  'certs renew': replaceCertificates,
 };
+
+async function replaceCertificates(cluster: DriverCluster, command: Command): Promise<number> {
+  const target = await volumeTarget(cluster, consoleProgress());
+  const { code } = await execInNode(cluster, target, inNode(cluster, command));
+  await copyKubeconfig(cluster, target);
+  if (await forwarderStatus(cluster.dataDir))
+    await stopForwarder(cluster.dataDir).then(() => startForwarder(cluster.dataDir));
+  return code;
+}
 
 /**
  * `compose up` builds images and fills volumes, so it runs on the node, unless --kubeconfig selects another cluster.

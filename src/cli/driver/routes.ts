@@ -20,6 +20,7 @@ const routes: Readonly<Record<string, Route>> = {
   'image build': 'own',
   'compose up': 'own',
   'certs rotate': 'own',
+  'certs renew': 'own',
   image: 'node',
   node: 'node',
   token: 'node',

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { isMap, isSeq, parseDocument } from 'yaml';
+import { shareKey } from '../../utils/x509/bundle.ts';
 
 export const hashCa = (pem: string): string => createHash('sha256').update(pem).digest('hex');
 
@@ -20,7 +21,7 @@ export function nameOwner(text: string, name: string, identity: ClusterIdentity)
   if (context && context.getIn(['context', 'cluster']) !== name) return 'other';
   const ca = Buffer.from(String(cluster?.getIn(['cluster', 'certificate-authority-data']) ?? ''), 'base64').toString();
   const sharesCa = ca.match(/-----BEGIN [^-]+-----[^-]+/g)?.some((certificate) => identity.ca.includes(certificate));
-  return sharesCa || identity.caHashes.includes(hashCa(ca)) ? 'this-cluster' : 'other';
+  return sharesCa || shareKey(ca, identity.ca) || identity.caHashes.includes(hashCa(ca)) ? 'this-cluster' : 'other';
 }
 
 /** `preferred`, or the first of `preferred`-2, -3, ... that no other cluster uses in any of the kubeconfigs. */

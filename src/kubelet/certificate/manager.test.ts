@@ -50,7 +50,7 @@ const rest = async () => {
 };
 
 /** Signs, denies or ignores the pending CSRs, and returns the number of all CSRs. */
-async function answer(how: 'sign' | 'deny' | 'look'): Promise<number> {
+async function answer(how: 'sign' | 'deny' | 'look', signedAt = clock.now()): Promise<number> {
   await rest();
   const resource = server.client.resource(certificatesigningrequests);
   const { items } = await resource.list('');
@@ -64,8 +64,8 @@ async function answer(how: 'sign' | 'deny' | 'look'): Promise<number> {
       names,
       publicKey,
       signingKey: signingKey.privateKey,
-      notBefore: clock.now(),
-      notAfter: clock.now() + 100 * day,
+      notBefore: signedAt,
+      notAfter: signedAt + 100 * day,
       usages: ['digital signature'],
       extendedUsages: ['server auth'],
     });
@@ -168,4 +168,18 @@ test('offers an expired certificate for the request that replaces it, and for no
   manager.renew();
   expect(await answer('look')).toBe(3);
   expect((await annotations()).filter(Boolean)).toEqual([{ cert }]);
+});
+
+test('replaces a certificate that is not yet valid, and backs off while the new ones are not either', async () => {
+  manager.start();
+  await answer('sign', clock.now() + day);
+  expect(await answer('look')).toBe(1);
+  await clock.advance(15_000);
+  expect(await answer('sign', clock.now() + day)).toBe(2);
+  await clock.advance(29_000);
+  expect(await answer('look')).toBe(2);
+  await clock.advance(1000);
+  expect(await answer('sign')).toBe(3);
+  await clock.advance(day);
+  expect(await answer('look')).toBe(3);
 });

@@ -1,11 +1,12 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { chmodSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, type FSWatcher, readFileSync, rmSync, watch } from 'node:fs';
 import { join } from 'node:path';
 import { type CertificateSigningRequest, certificatesigningrequests } from '../../api/certificates/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
 import { Informer } from '../../client/informer.ts';
-import type { Clock } from '../../utils/async/clock.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
 import { makeDirectorySync } from '../../utils/fs/make-directory.ts';
+import { replaceFile } from '../../utils/fs/replace-file.ts';
 import type { Logger } from '../../utils/log.ts';
 import {
   createCertificateRequest,
@@ -30,9 +31,11 @@ export interface CertificateManagerOptions {
   readonly signerName: string;
   readonly usages: readonly Usage[];
   readonly template: CertificateTemplate;
-  /** Uses bootstrap credentials until there is a certificate. */
-  readonly client: () => Client;
-  /** Annotations for a request that replaces a stored certificate which had expired at the start. */
+  /** Called for each request. Uses other credentials while the certificate is missing or out of date. */
+  readonly client: () => Client | Promise<Client>;
+  /** False for a stored certificate that must not be used, such as one of another cluster. */
+  readonly accepts?: (stored: KeyPair) => boolean;
+  /** Annotations for a request that replaces a stored certificate which is out of date. */
   readonly annotateAfterExpiry?: (expired: KeyPair, request: string) => Record<string, string>;
   /** Called for each denied request. The manager retries unless it is stopped. */
   readonly onDenied?: (reason: string, message: string) => void;
@@ -48,16 +51,21 @@ const INITIAL_BACKOFF_MS = 2_000;
 const MAX_BACKOFF_MS = 60_000;
 /** Timers stand still while the machine is suspended, so the date is checked again after this long. */
 const MAX_SLEEP_MS = 10 * 60_000;
+/** The first wait after a new certificate that is due at once, which means that this clock and the signer's differ. */
+const INITIAL_SKEW_WAIT_MS = 15_000;
 
 /**
  * Obtains a node certificate through a CertificateSigningRequest, stores it with its key in one file, and rotates it at
- * 70 to 90 % of its lifetime.
+ * 70 to 90 % of its lifetime, or at once if it is not yet valid or the file NAME.rotate exists.
  * https://kubernetes.io/docs/tasks/tls/certificate-rotation/
  */
 export class CertificateManager {
   readonly #options: CertificateManagerOptions;
   readonly #log: Logger;
   readonly #path: string;
+  readonly #requestFile: string;
+  #watcher: FSWatcher | undefined;
+  #jumps: Timer | undefined;
   readonly #stopped = new AbortController();
   readonly #listeners: ((pair: KeyPair) => void)[] = [];
   #current: KeyPair | undefined;
@@ -75,6 +83,7 @@ export class CertificateManager {
     this.#template = options.template;
     this.#log = options.log.child({ component: 'certificate-manager', certificate: options.name });
     this.#path = join(options.dir, `${options.name}-current.pem`);
+    this.#requestFile = join(options.dir, `${options.name}.rotate`);
     makeDirectorySync(options.dir, 0o700);
     chmodSync(options.dir, 0o700);
     const stored = this.#read();
@@ -84,6 +93,11 @@ export class CertificateManager {
 
   get current(): KeyPair | undefined {
     return this.#current;
+  }
+
+  /** The latest certificate, even if it has expired. */
+  get stored(): KeyPair | undefined {
+    return this.#current ?? this.#expired;
   }
 
   /** Where certificate and key are stored, in PEM. */
@@ -96,6 +110,14 @@ export class CertificateManager {
   }
 
   start(): void {
+    const check = () => existsSync(this.#requestFile) && !this.#asked && this.renew();
+    check();
+    try {
+      this.#watcher = watch(this.#options.dir, { persistent: false }, check).on('error', () => this.#watcher?.close());
+    } catch {
+      // Without inotify watches, the next start sees the request.
+    }
+    this.#jumps = this.#options.clock.onJump?.(() => this.#wake.abort());
     this.#running = this.#run();
   }
 
@@ -125,6 +147,8 @@ export class CertificateManager {
 
   async stop(): Promise<void> {
     this.#stopped.abort();
+    this.#watcher?.close();
+    this.#jumps?.stop();
     this.#wake.abort();
     await this.#running;
   }
@@ -133,11 +157,14 @@ export class CertificateManager {
     const { clock, random } = this.#options;
     let pause = INITIAL_BACKOFF_MS;
     let fraction = 0.7 + 0.2 * random();
+    let skewWait = INITIAL_SKEW_WAIT_MS;
     while (!this.#stopped.signal.aborted) {
-      const wait = this.#current && !this.#asked ? rotationTime(this.#current, fraction) - clock.now() : 0;
+      // It only seemed expired to a clock that was ahead.
+      if (!this.#current && this.#expired && untilDue(this.#expired, 1, clock.now()) > 0) this.#use(this.#expired);
+      const wait = this.#current && !this.#asked ? untilDue(this.#current, fraction, clock.now()) : 0;
       if (wait > 0) {
-        this.#wake = new AbortController();
-        await clock.sleep(Math.min(wait, MAX_SLEEP_MS), AbortSignal.any([this.#wake.signal, this.#stopped.signal]));
+        skewWait = INITIAL_SKEW_WAIT_MS;
+        await this.#sleep(Math.min(wait, MAX_SLEEP_MS));
         continue;
       }
       this.#renamed = new AbortController();
@@ -149,13 +176,22 @@ export class CertificateManager {
         this.#asked = false;
         pause = INITIAL_BACKOFF_MS;
         fraction = 0.7 + 0.2 * random();
+        if (untilDue(pair, fraction, clock.now()) > 0) continue;
+        this.#log.warn("the new certificate is out of date here: this machine's clock differs from the server's");
+        await this.#sleep(skewWait);
+        skewWait = Math.min(skewWait * 2, MAX_SLEEP_MS);
       } catch (error) {
         if (this.#stopped.signal.aborted) return;
         this.#log.warn({ err: error }, 'certificate request failed, retrying');
-        await clock.sleep(pause, signal);
+        if (!signal.aborted) await this.#sleep(pause);
         pause = Math.min(pause * 2, MAX_BACKOFF_MS);
       }
     }
+  }
+
+  #sleep(ms: number): Promise<void> {
+    this.#wake = new AbortController();
+    return this.#stopped.signal.aborted ? Promise.resolve() : this.#options.clock.sleep(ms, this.#wake.signal);
   }
 
   /** Undefined if the signal aborts. Throws if the request is denied or times out. */
@@ -164,8 +200,9 @@ export class CertificateManager {
     const { publicKey, privateKey } = generateKey();
     const pem = createCertificateRequest({ ...this.#template, publicKey, privateKey });
     const request = Buffer.from(pem).toString('base64');
-    const expired = this.#current ? undefined : this.#expired;
-    const resource = client().resource(certificatesigningrequests);
+    const { stored } = this;
+    const expired = stored && untilDue(stored, 1, clock.now()) <= 0 ? stored : undefined;
+    const resource = (await client()).resource(certificatesigningrequests);
     const { metadata } = await resource.create('', {
       metadata: { generateName: 'csr-', annotations: expired && this.#options.annotateAfterExpiry?.(expired, request) },
       spec: { request, signerName, usages },
@@ -203,11 +240,14 @@ export class CertificateManager {
   #store(pair: KeyPair): void {
     if (!new X509Certificate(pair.cert).checkPrivateKey(createPrivateKey(pair.key)))
       throw new Error('the issued certificate does not match the private key');
-    const temporary = `${this.#path}.new`;
-    writeFileSync(temporary, `${pair.cert.trimEnd()}\n${pair.key}`, { mode: 0o600 });
-    renameSync(temporary, this.#path);
-    this.#current = pair;
+    replaceFile(this.#path, `${pair.cert.trimEnd()}\n${pair.key}`);
+    rmSync(this.#requestFile, { force: true });
     this.#log.info({ until: new X509Certificate(pair.cert).validToDate.toISOString() }, 'received a new certificate');
+    this.#use(pair);
+  }
+
+  #use(pair: KeyPair): void {
+    this.#current = pair;
     for (const listener of this.#listeners) listener(pair);
   }
 
@@ -224,12 +264,16 @@ export class CertificateManager {
         (certificate.subject ?? '').split('\n').includes(`CN=${template.subject.commonName}`) &&
         template.names.dns.every((name) => certificate.checkHost(name) !== undefined) &&
         template.names.ips.every((ip) => certificate.checkIP(ip) !== undefined);
-      return isGood ? pair : undefined;
+      return isGood && this.#options.accepts?.(pair) !== false ? pair : undefined;
     } catch {
       return undefined;
     }
   }
 }
+
+/** Milliseconds until the rotation; 0 for a certificate that is not yet valid. */
+const untilDue = (pair: KeyPair, fraction: number, now: number): number =>
+  now < rotationTime(pair, 0) ? 0 : rotationTime(pair, fraction) - now;
 
 /** The time at `fraction` of the certificate's lifetime, in milliseconds since the epoch. */
 export function rotationTime({ cert }: KeyPair, fraction: number): number {

@@ -6,9 +6,9 @@ import type { CertificateRenewer } from '../../pki/certificate-renewer.ts';
 import { read } from '../../pki/key-pairs.ts';
 import type { Store } from '../../store/store.ts';
 import { replaceFile } from '../../utils/fs/replace-file.ts';
+import { originalFingerprint } from '../../utils/x509/renew-ca.ts';
 import type { KeyPair } from '../../utils/x509/x509.ts';
 import { recordFormat } from '../join/record-format.ts';
-import { certificateFingerprint } from './shared-authority.ts';
 
 /** Exists only after a rotation. */
 export const ROTATION_KEY = '/skiff/ca-rotation';
@@ -29,16 +29,18 @@ const format = recordFormat<Rotation>('CaRotation', {
   CaRotation: { cert: text, key: text, previous: text, cross: text, retired: { list: 'string' } },
 });
 
+const isSameCa = (one: string, other: string) => originalFingerprint(one) === originalFingerprint(other);
+
 /** Which side is ahead. Undefined: they agree, or belong to different clusters. */
 function newerSide(local: Authority, shared: Rotation | undefined): 'local' | 'shared' | undefined {
   if (!shared) return local.previous ? 'local' : undefined;
-  if (local.cert === shared.cert) {
+  if (isSameCa(local.cert, shared.cert)) {
     if (!local.previous === !shared.previous) return undefined;
     return local.previous ? 'shared' : 'local';
   }
-  if (local.previous === shared.cert) return 'local';
+  if (local.previous && isSameCa(local.previous, shared.cert)) return 'local';
   // Of two concurrent rotations, the one published first wins.
-  const isRetired = (pem: string | undefined) => pem && shared.retired.includes(certificateFingerprint(pem));
+  const isRetired = (pem: string | undefined) => pem && shared.retired.includes(originalFingerprint(pem));
   return isRetired(local.cert) || isRetired(local.previous) ? 'shared' : undefined;
 }
 
@@ -70,14 +72,14 @@ export async function syncCaRotation(
     const newer = newerSide(local, shared);
     if (shared && newer === 'shared') adopt(shared, keeper, dir);
     if (newer !== 'local' || !publish) return;
-    const retired = [...(shared?.retired ?? []), ...(local.previous ? [certificateFingerprint(local.previous)] : [])];
+    const retired = [...(shared?.retired ?? []), ...(local.previous ? [originalFingerprint(local.previous)] : [])];
     const value = cipher.encrypt(format.encode({ ...local, retired }), ROTATION_KEY);
     if ((await store.txn([{ type: 'put', key: ROTATION_KEY, value, expect: found?.modRevision ?? 0 }])).ok) return;
   }
 }
 
 function adopt({ cert, key, previous, cross }: Authority, keeper: CertificateRenewer, dir: string): void {
-  if (cert !== keeper.current.ca.cert) {
+  if (!isSameCa(cert, keeper.current.ca.cert)) {
     // The keeper swaps in a waiting successor in crash-safe steps.
     replaceFile(join(dir, 'ca-next.key'), key);
     replaceFile(join(dir, 'ca-next.crt'), cert);

@@ -1,18 +1,16 @@
-import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { pemBlocks } from '../../apiserver/authentication/service-account-tokens.ts';
 import type { ClusterCertificates } from '../../pki/certificates.ts';
 import type { Store } from '../../store/store.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { originalFingerprint } from '../../utils/x509/renew-ca.ts';
 
 /** The fingerprint of the cluster's CA. */
 export const AUTHORITY_KEY = '/skiff/authority';
 
 export const JOIN_HINT =
   'Join with the command that "skiff token create --role server" prints on a running server, or copy the directory "pki" from one';
-
-export const certificateFingerprint = (pem: string): string => new X509Certificate(pem).fingerprint256;
 
 /** Refuses a server that would generate a new CA for a cluster that has one. */
 export async function requireClusterPki(store: Store, dir: string): Promise<void> {
@@ -24,11 +22,11 @@ export async function requireClusterPki(store: Store, dir: string): Promise<void
 
 /** Records this server's CA as the cluster's. False, with nothing written, if it does not trust the recorded one. */
 export async function claimAuthority(store: Store, { ca, caBundle }: ClusterCertificates): Promise<boolean> {
-  const value = Buffer.from(certificateFingerprint(ca.cert));
+  const value = Buffer.from(originalFingerprint(ca.cert));
   for (;;) {
     const found = await store.get(AUTHORITY_KEY);
     if (found?.value.equals(value)) return true;
-    if (found && !pemBlocks(caBundle).map(certificateFingerprint).includes(found.value.toString())) return false;
+    if (found && !pemBlocks(caBundle).map(originalFingerprint).includes(found.value.toString())) return false;
     if ((await store.txn([{ type: 'put', key: AUTHORITY_KEY, value, expect: found?.modRevision ?? 0 }])).ok)
       return true;
   }

@@ -1,19 +1,15 @@
-import { createHash, X509Certificate } from 'node:crypto';
 import { configmaps } from '../../api/core/v1.gen.ts';
 import { ApiError } from '../../api/machinery/errors.ts';
 import { pemBlocks } from '../../apiserver/authentication/service-account-tokens.ts';
 import { API_SERVER_NAME, type ClientConfig } from '../../client/http/config.ts';
 import { createHttpClient } from '../../client/http/http-client.ts';
+import { publicKeyPin } from '../../component-base/authentication/node-recovery-token.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { clusterInfo } from './cluster-info.ts';
 
-/** The value of --ca-cert-hash, in kubeadm's form: the SHA-256 of the CA's public key. */
-export function publicKeyPin(certificateAuthority: string): string {
-  const key = new X509Certificate(certificateAuthority).publicKey.export({ type: 'spki', format: 'der' });
-  return `sha256:${createHash('sha256').update(key).digest('hex')}`;
-}
+export { publicKeyPin };
 
 /** The CA bundle in the kubeconfig of cluster-info. */
 export function caBundleIn(kubeconfig: string): string | undefined {

@@ -5,6 +5,7 @@ import type { Draft, KubeObject, ResourceType } from '../../api/machinery/resour
 import { clusterrolebindings, rolebindings, roles } from '../../api/rbac/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
 import { retryOnConflict } from '../../client/retry.ts';
+import { RECOVERING_NODES_GROUP } from '../../component-base/authentication/node-recovery-token.ts';
 import { joinHostPort } from '../../utils/net/ip.ts';
 
 /** The ConfigMap from which joining nodes discover the API server and its CA. */
@@ -115,7 +116,7 @@ export async function ensure<T extends KubeObject>(
   }
 }
 
-/** Updates the cluster-info ConfigMap if it exists. */
+/** If nodes can join, updates the cluster-info ConfigMap and lets nodes replace out-of-date certificates. */
 export async function refreshClusterInfo(client: Client, server: string, certificateAuthority: string): Promise<void> {
   const { namespace, name } = clusterInfo;
   const resource = client.resource(configmaps);
@@ -124,5 +125,7 @@ export async function refreshClusterInfo(client: Client, server: string, certifi
   await retryOnConflict(async () => {
     const live: ConfigMap = await resource.get(namespace, name);
     if (live.data?.kubeconfig !== kubeconfig) await resource.update({ ...live, data: { ...live.data, kubeconfig } });
+    await binding(client, 'skiff:node-recovery', 'system:node-bootstrapper', RECOVERING_NODES_GROUP);
+    await binding(client, 'skiff:node-autoapprove-recovery', `${csr}:selfnodeclient`, RECOVERING_NODES_GROUP);
   }).catch(unlessNotFound);
 }

@@ -1,41 +1,40 @@
-import { createHash, timingSafeEqual, X509Certificate } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { createHash, timingSafeEqual } from 'node:crypto';
+import { existsSync, rmSync } from 'node:fs';
+import { join as joinPath } from 'node:path';
 import { NODE_NAME_IN_USE } from '../../api/contracts/node-name-in-use.ts';
 import { type ConfigMap, configmaps } from '../../api/core/v1.gen.ts';
+import { ApiError } from '../../api/machinery/errors.ts';
+import { pemBlocks } from '../../apiserver/authentication/service-account-tokens.ts';
 import type { Client } from '../../client/client.ts';
 import type { ClientConfig } from '../../client/http/config.ts';
 import { createHttpClient } from '../../client/http/http-client.ts';
-import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
 import { Informer } from '../../client/informer.ts';
+import { nodeRecoveryToken, publicKeyPin } from '../../component-base/authentication/node-recovery-token.ts';
 import { detachedSignature } from '../../controllers/bootstrapsigner/bootstrap-signer-controller.ts';
 import { rejoinProof } from '../../controllers/csrapproving/rejoin-proof.ts';
 import { nodesGroup, nodeUserPrefix, signers } from '../../controllers/csrsigning/requests.ts';
+import { unlessErrno } from '../../data-dir/files.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { CertificateManager } from '../../kubelet/certificate/manager.ts';
 import { buildKubeconfig } from '../../pki/kubeconfig.ts';
-import type { Clock } from '../../utils/async/clock.ts';
+import { isInDate } from '../../pki/validity.ts';
+import type { Timer } from '../../utils/async/clock.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { replaceFile } from '../../utils/fs/replace-file.ts';
-import type { Logger } from '../../utils/log.ts';
+import { isSignedBy } from '../../utils/x509/bundle.ts';
 import type { KeyPair } from '../../utils/x509/x509.ts';
-import { caBundleIn, fetchPinnedClusterInfo } from './ca-pinning.ts';
+import { caBundleIn } from './ca-pinning.ts';
+import { type ChosenCluster, type ClusterFlags, chooseCluster, freshCa, recordPins } from './choose-cluster.ts';
+import { readRecordedKey, recordClientKey, recordedKeyFile, saveRecordedKey } from './client-key-record.ts';
 import { clusterInfo } from './cluster-info.ts';
+import { KnownServers } from './known-servers.ts';
 
 export const bootstrapTokenPattern = /^[a-z0-9]{6}\.[a-z0-9]{16}$/;
 
-export interface JoinOptions {
-  readonly paths: ClusterPaths;
+export interface JoinOptions extends ClusterFlags {
   readonly nodeName: string;
   readonly nodeIPs: readonly string[];
-  /** Not needed once the node has joined. */
-  readonly server?: string;
   readonly token?: string;
-  /** PEM, from --certificate-authority. */
-  readonly certificateAuthority?: string;
-  /** "sha256:HEX" of the CA's public key. */
-  readonly caCertHash?: string;
-  readonly clock: Clock;
-  readonly log: Logger;
 }
 
 /** The credentials of a joined node. */
@@ -71,62 +70,89 @@ export const hasJoined = ({ kubeletKubeconfig }: ClusterPaths): boolean => exist
 export async function join(options: JoinOptions): Promise<JoinedNode> {
   const { paths, nodeName, nodeIPs, clock, log, token } = options;
   const subject = { commonName: `${nodeUserPrefix}${nodeName}`, organizations: [nodesGroup] };
-  const known = hasJoined(paths) ? clusterOf(paths.kubeletKubeconfig) : undefined;
+  const cluster = await chooseCluster(options);
+  let ca = cluster.ca;
   const common = { dir: paths.kubeletCertificates, clock, log, random: Math.random };
-  let bootstrap: Client | undefined;
   let asNode: Client | undefined;
+  const ownClient = () => {
+    if (!asNode) throw new Error('the API client has not started yet');
+    return asNode;
+  };
   let refusal: ConfigurationError | undefined;
+  const refuse = (message: string) => {
+    refusal = new ConfigurationError(message);
+    void client.stop();
+    return refusal;
+  };
+  let tokenClient: Client | undefined;
+  /** Undefined if the server rejects the token. */
+  const authenticate = async (bearer: string) => {
+    await tokenClient?.close();
+    const fallbackServers = cluster.isKnown ? new KnownServers(paths.agentDir, log).urls : undefined;
+    const config = { server: cluster.server, ca, token: bearer };
+    tokenClient = createHttpClient({ config, userAgent: 'kubelet-bootstrap', clock, fallbackServers });
+    return (await isRejected(tokenClient)) ? undefined : tokenClient;
+  };
+  /** The node's certificate if it is in date; else its key; else the bootstrap token. */
+  const requester = async (): Promise<Client> => {
+    const { stored } = client;
+    if (stored && isInDate(stored.cert, clock.now())) return ownClient();
+    ca = await freshCa(cluster.server, ca, clock);
+    // The server's clock may accept what this machine's does not.
+    if (asNode && !(await isRejected(asNode))) return asNode;
+    for (const pair of stored ? [stored, readRecordedKey(paths) ?? stored] : []) {
+      const recovering = await authenticate(nodeRecoveryToken(pair));
+      if (!recovering) continue;
+      saveRecordedKey(paths, pair);
+      return recovering;
+    }
+    const bootstrap = token && (await authenticate(token));
+    if (bootstrap) {
+      log.info('requesting a client certificate with the bootstrap token; a rejoin can take 40 s');
+      return bootstrap;
+    }
+    const message = token ? invalidToken(cluster.server) : NO_CERTIFICATE;
+    if (!client.current) throw refuse(message);
+    log.warn(`the client certificate is out of date. Check the clock. ${message}`);
+    return ownClient();
+  };
   const client: CertificateManager = new CertificateManager({
     ...common,
     name: 'kubelet-client',
     signerName: signers.kubeletClient,
     usages: ['digital signature', 'client auth'],
     template: { subject, names: { dns: [], ips: [] } },
-    client: () => {
-      const who = asNode ?? bootstrap;
-      if (!who) throw new Error('no credentials with which to request a certificate');
-      return who;
-    },
+    client: requester,
+    accepts: ({ cert }) => cluster.isKnown || isSignedBy(cert, ca),
     annotateAfterExpiry: rejoinProof,
     onDenied(reason, message) {
-      if (reason !== NODE_NAME_IN_USE || asNode) return;
-      refusal = new ConfigurationError(message);
-      void client.stop();
+      if (reason === NODE_NAME_IN_USE && !client.current) refuse(message);
     },
   });
-  if (!client.current && (token === undefined || options.server === undefined)) {
-    throw new ConfigurationError(
-      'This node\'s client certificate is missing or expired. Join with a new token from "skiff token create" on the server.',
-    );
-  }
-  const cluster =
-    known && (options.server === undefined || options.server === known.server)
-      ? known
-      : await discover(options, token ?? '');
-  let ca = cluster.ca;
-  if (!client.current) {
-    bootstrap = createHttpClient({ config: { ...cluster, token }, userAgent: 'kubelet-bootstrap', clock });
-    log.info('requesting a client certificate with the bootstrap token; a rejoin can take 40 s');
-  }
+  const isNewCluster = !cluster.isKnown && !client.stored;
+  if (!client.stored) checkToken(cluster, token);
+  const saveKubeconfig = () => {
+    const credentials = { certificateFile: client.path };
+    const entry = { name: subject.commonName, server: cluster.server, certificateAuthority: ca, credentials };
+    replaceFile(paths.kubeletKubeconfig, buildKubeconfig(entry));
+  };
+  client.onChange(() => void tokenClient?.close());
   client.start();
+  // Between two attempts nothing else keeps the process alive.
+  const alive = setInterval(() => {}, 2 ** 30);
   try {
     await client.first();
   } catch (error) {
+    await tokenClient?.close();
     throw refusal ?? error;
   } finally {
-    await bootstrap?.close();
+    clearInterval(alive);
   }
-  const saveKubeconfig = () =>
-    replaceFile(
-      paths.kubeletKubeconfig,
-      buildKubeconfig({
-        name: subject.commonName,
-        server: cluster.server,
-        certificateAuthority: ca,
-        credentials: { certificateFile: client.path },
-      }),
-    );
+  if (isNewCluster) forgetCluster(options);
+  // Commands such as "skiff status" need the CA that a recovery fetched.
+  client.onChange(() => unlessErrno(['ENOSPC', 'EROFS'], saveKubeconfig));
   saveKubeconfig();
+  if (!cluster.isUnconfirmed) recordPins(paths, ca, { isNewCluster });
   const config: ClientConfig = {
     server: cluster.server,
     get ca() {
@@ -146,10 +172,8 @@ export async function join(options: JoinOptions): Promise<JoinedNode> {
     signerName: signers.kubeletServing,
     usages: ['digital signature', 'server auth'],
     template: { subject, names: { dns: [nodeName], ips: nodeIPs } },
-    client: () => {
-      if (!asNode) throw new Error('the API client has not started yet');
-      return asNode;
-    },
+    accepts: ({ cert }) => isSignedBy(cert, ca),
+    client: ownClient,
   });
   const listeners: ((tls: KubeletTls) => void)[] = [];
   const current = () => serving.current && { ...serving.current, clientCa: ca };
@@ -158,14 +182,32 @@ export async function join(options: JoinOptions): Promise<JoinedNode> {
     if (tls) for (const listener of listeners) listener(tls);
   };
   serving.onChange(notify);
+  client.onChange(() => {
+    notify();
+    // Ends the backoff of requests that failed for lack of a valid client certificate.
+    if (!serving.current || !isInDate(serving.current.cert, clock.now())) serving.renew();
+  });
+  let keyRecord: Timer | undefined;
   let informer: Informer<ConfigMap> | undefined;
   return {
     config,
-    serving: { current, onChange: (listener) => listeners.push(listener) },
+    serving: {
+      current,
+      onChange(listener) {
+        listeners.push(listener);
+        // The kubelet reads `current` well before it subscribes, and a certificate may arrive in between.
+        notify();
+      },
+    },
     setNodeIPs: (ips) => serving.setNames({ dns: [nodeName], ips }),
     start(nodeClient) {
       asNode = nodeClient;
       serving.start();
+      // The join command revealed a CA rotation that began while the node was stopped.
+      const newestCa = cluster.clusterInfo && pemBlocks(ca)[0];
+      for (const one of [client, serving])
+        if (newestCa && one.current && !isSignedBy(one.current.cert, newestCa)) one.renew();
+      keyRecord = recordClientKey(nodeClient, client, options);
       informer = new Informer(
         nodeClient.resource(configmaps),
         { namespace: clusterInfo.namespace, fieldSelector: `metadata.name=${clusterInfo.name}` },
@@ -176,9 +218,10 @@ export async function join(options: JoinOptions): Promise<JoinedNode> {
         if (found === undefined || found === ca) return;
         log.info('the cluster CA bundle changed');
         // The CA that signed this node's certificates may be retired soon.
-        const isNew = new X509Certificate(found).fingerprint256 !== new X509Certificate(ca).fingerprint256;
+        const isNew = publicKeyPin(found) !== publicKeyPin(ca);
         ca = found;
         saveKubeconfig();
+        recordPins(paths, ca, { isNewCluster: false });
         notify();
         if (!isNew) return;
         client.renew();
@@ -189,41 +232,46 @@ export async function join(options: JoinOptions): Promise<JoinedNode> {
     },
     async stop() {
       informer?.stop();
-      await Promise.all([client.stop(), serving.stop()]);
+      keyRecord?.stop();
+      await Promise.all([client.stop(), serving.stop(), tokenClient?.close()]);
     },
   };
 }
 
-interface Cluster {
-  readonly server: string;
-  readonly ca: string;
-}
-
-function clusterOf(file: string): Cluster {
-  const { server, ca = '' } = loadKubeconfig(file);
-  return { server, ca };
-}
-
-/**
- * Token-based discovery of the CA over an unverified connection: cluster-info must be signed with the token, and one of
- * its CAs must match --ca-cert-hash.
- */
-async function discover(options: JoinOptions, token: string): Promise<Cluster> {
-  const { server = '', certificateAuthority, caCertHash, clock } = options;
-  if (certificateAuthority !== undefined) return { server, ca: certificateAuthority };
-  if (caCertHash === undefined) {
-    throw new ConfigurationError(
-      'Cannot verify the server: pass --ca-cert-hash from "skiff token create", or --certificate-authority.',
-    );
+/** Whether the server refuses the client's credentials. Throws if it does not answer. */
+async function isRejected(client: Client): Promise<boolean> {
+  try {
+    await client.raw('/api');
+    return false;
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    return error.reason === 'Unauthorized';
   }
-  const { ca, data } = await fetchPinnedClusterInfo(server, caCertHash, clock);
+}
+
+const NO_CERTIFICATE =
+  'This node\'s client certificate is missing or expired. Join with a new token from "skiff token create" on the server.';
+const invalidToken = (server: string) =>
+  `the token is invalid or expired for the cluster at ${server}: create a new one with "skiff token create"`;
+
+/** A discovered cluster-info must be signed with the token, before the token is sent anywhere. */
+function checkToken({ server, clusterInfo: data }: ChosenCluster, token: string | undefined): void {
+  if (token === undefined) throw new ConfigurationError(NO_CERTIFICATE);
+  if (!data) return;
   const [id = '', secret = ''] = token.split('.');
   const { kubeconfig = '', [`jws-kubeconfig-${id}`]: signature = '' } = data;
-  if (!isSame(signature, detachedSignature(kubeconfig, { id, secret })))
-    throw new Error(
-      `the token is invalid or expired for the cluster at ${server}: create a new one with "skiff token create"`,
+  if (!isSame(signature, detachedSignature(kubeconfig, { id, secret }))) throw new Error(invalidToken(server));
+}
+
+/** Deletes what the node knew about an earlier cluster. */
+function forgetCluster({ paths, log }: JoinOptions): void {
+  if (hasJoined(paths))
+    log.warn(
+      `joined anew: pods that this cluster does not know are stopped, and volumes stay in ${paths.localVolumes}`,
     );
-  return { server, ca };
+  rmSync(recordedKeyFile(paths), { force: true });
+  for (const name of ['api-servers.json', 'network-config.json'])
+    rmSync(joinPath(paths.agentDir, name), { force: true });
 }
 
 const digest = (text: string) => createHash('sha256').update(text).digest();

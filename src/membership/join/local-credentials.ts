@@ -80,7 +80,11 @@ export function watchServing(
   const watched: WatchedFile[] = [cert, ca].map((path) => watchFile(path, { clock, onError, onChange: reload }));
   return {
     current: () => current,
-    onChange: (listener) => listeners.push(listener),
+    onChange(listener) {
+      listeners.push(listener);
+      // The caller may have read `current` before a renewal.
+      listener(current);
+    },
     stop: () => {
       for (const one of watched) one.stop();
     },

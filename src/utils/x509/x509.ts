@@ -161,7 +161,7 @@ function decodeAltNames(bytes: Buffer): SubjectAltNames {
 const hasNames = (names: Partial<SubjectAltNames> | undefined): names is Partial<SubjectAltNames> =>
   names !== undefined && Object.values(names).some((list) => list.length > 0);
 
-function extension(type: string, value: Buffer, critical = false): Buffer {
+export function extension(type: string, value: Buffer, critical = false): Buffer {
   return der.sequence(der.oid(type), ...(critical ? [der.boolean(true)] : []), der.octetString(value));
 }
 
@@ -176,7 +176,7 @@ function keyIdOf(spki: Buffer): Buffer {
   return createHash('sha1').update(bits.body.subarray(1)).digest();
 }
 
-function signatureAlgorithm(key: KeyObject): Buffer {
+export function signatureAlgorithm(key: KeyObject): Buffer {
   switch (key.asymmetricKeyType) {
     case 'ec':
       return der.sequence(der.oid('1.2.840.10045.4.3.2'));
@@ -189,12 +189,12 @@ function signatureAlgorithm(key: KeyObject): Buffer {
   }
 }
 
-function signed(content: Buffer, key: KeyObject): Buffer {
+export function signed(content: Buffer, key: KeyObject): Buffer {
   const signature = sign(key.asymmetricKeyType === 'ed25519' ? null : 'sha256', content, key);
   return der.sequence(content, signatureAlgorithm(key), der.bitString(signature));
 }
 
-function pem(label: string, bytes: Buffer): string {
+export function pem(label: string, bytes: Buffer): string {
   const lines = bytes.toString('base64').match(/.{1,64}/g) ?? [];
   return `-----BEGIN ${label}-----\n${lines.join('\n')}\n-----END ${label}-----\n`;
 }
