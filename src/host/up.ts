@@ -28,7 +28,7 @@ import { StartError, waitUntilReady } from './readiness.ts';
 import { type Prepared, type UpOptions, withPrepared } from './setup/prepare.ts';
 import { StartDeadline } from './start-deadline.ts';
 import type { UpgradeFlags } from './upgrade/flags.ts';
-import { startOwnBuild } from './upgrade/upgrade.ts';
+import { startOwnBuild } from './upgrade.ts';
 import { type StartedWorker, startWorkers, waitForWorkers } from './workers.ts';
 
 /** For Service rules and DNS endpoints to appear after the node is Ready. */

@@ -15,8 +15,7 @@ import { recordOf } from '../../supervisor/process.ts';
 import { type ComponentState, componentState } from '../../supervisor/supervision.ts';
 import { commandLineOf, workingDirectoryOf } from '../../utils/process/process-view.ts';
 import { skiffBuild } from '../../utils/version.ts';
-import { type WorkerNode, workersOf } from '../nodes/topology.ts';
-import { workerLaunch } from '../workers.ts';
+import type { WorkerNode } from '../nodes/topology.ts';
 
 /** USER_HZ, the unit of a start time in /proc. */
 const TICKS_PER_SECOND = 100;
@@ -73,8 +72,12 @@ export interface SkiffProcess extends Verdict, ComponentState {
 }
 
 /** In start order. `script` is this command's build. */
-export function findProcesses(installation: Installation, script: string): Promise<SkiffProcess[]> {
-  const { paths, settings, components } = installation;
+export function findProcesses(
+  installation: Installation,
+  workers: readonly { readonly node: WorkerNode; readonly launch: Launch }[],
+  script: string,
+): Promise<SkiffProcess[]> {
+  const { paths, components } = installation;
   const isKept = (one: string) => isKeptScript(paths.dataDir, one);
   const own = { build: skiffBuild, scripts: [script, ownScript()], isKept };
   const inspect = async (component: Component, launch: Launch, worker?: WorkerNode): Promise<SkiffProcess> => {
@@ -96,9 +99,7 @@ export function findProcesses(installation: Installation, script: string): Promi
   };
   return Promise.all([
     ...components.map((component) => inspect(component, launchOf(installation, component))),
-    ...workersOf(paths, settings).flatMap((node) =>
-      settings ? inspect('agent', workerLaunch(paths, settings, node), node) : [],
-    ),
+    ...workers.map(({ node, launch }) => inspect('agent', launch, node)),
   ]);
 }
 

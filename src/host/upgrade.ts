@@ -1,21 +1,23 @@
-import { driverHost } from '../../data-dir/driver-host.ts';
-import { clusterSelector, commandFor, shellQuote } from '../../data-dir/invocation.ts';
-import type { Component } from '../../data-dir/layout.ts';
-import { isSystemdRunning } from '../../dataplane/systemd.ts';
-import { keepBuild, pruneBuilds, selectScript } from '../../supervisor/builds.ts';
-import type { Installation } from '../../supervisor/installation.ts';
-import { writeLaunch } from '../../supervisor/launch-record.ts';
-import { hasUnit } from '../../supervisor/systemd.ts';
-import { messageOf } from '../../utils/errors/message-of.ts';
-import { type Progress, silentProgress } from '../../utils/progress.ts';
-import { skiffBuild } from '../../utils/version.ts';
-import { refuseDowngrade } from './downgrade.ts';
-import type { UpgradeFlags } from './flags.ts';
-import { refuseBrokenBuild, refuseForeignUnit, refuseUnsafeSkew } from './preflight.ts';
-import { findProcesses, type SkiffProcess } from './processes.ts';
+import { driverHost } from '../data-dir/driver-host.ts';
+import { clusterSelector, commandFor, shellQuote } from '../data-dir/invocation.ts';
+import type { Component } from '../data-dir/layout.ts';
+import { isSystemdRunning } from '../dataplane/systemd.ts';
+import { keepBuild, pruneBuilds, selectScript } from '../supervisor/builds.ts';
+import type { Installation } from '../supervisor/installation.ts';
+import { writeLaunch } from '../supervisor/launch-record.ts';
+import { hasUnit } from '../supervisor/systemd.ts';
+import { messageOf } from '../utils/errors/message-of.ts';
+import { type Progress, silentProgress } from '../utils/progress.ts';
+import { skiffBuild } from '../utils/version.ts';
+import { workersOf } from './nodes/topology.ts';
 import { Restarts } from './restarts.ts';
-import { uninterrupted } from './uninterrupted.ts';
-import { backUpBeforeUpgrade, storeMigratedSince } from './upgrade-backup.ts';
+import { refuseDowngrade } from './upgrade/downgrade.ts';
+import type { UpgradeFlags } from './upgrade/flags.ts';
+import { refuseBrokenBuild, refuseForeignUnit, refuseUnsafeSkew } from './upgrade/preflight.ts';
+import { findProcesses, type SkiffProcess } from './upgrade/processes.ts';
+import { uninterrupted } from './upgrade/uninterrupted.ts';
+import { backUpBeforeUpgrade, storeMigratedSince } from './upgrade/upgrade-backup.ts';
+import { workerLaunch } from './workers.ts';
 
 export interface UpgradeOptions extends UpgradeFlags {
   readonly progress: Progress;
@@ -31,11 +33,14 @@ export async function startOwnBuild(
   installation: Installation,
   options: UpgradeOptions,
 ): Promise<{ readonly started: boolean; readonly restarted: boolean }> {
-  const { paths } = installation;
+  const { paths, settings } = installation;
   const { progress } = options;
   if (installation.components.includes('server') && !options.allowDowngrade) refuseDowngrade(paths);
   const script = await keepBuild(paths.dataDir);
-  const processes = await findProcesses(installation, script);
+  const workers = settings
+    ? workersOf(paths, settings).map((node) => ({ node, launch: workerLaunch(paths, settings, node) }))
+    : [];
+  const processes = await findProcesses(installation, workers, script);
   const outdated = processes.filter(({ isOutdated }) => isOutdated);
   const moves = (one: SkiffProcess) =>
     options.moveToSystemd && one.mode !== 'systemd' && isSystemdRunning() && hasUnit(one.paths, one.component);
