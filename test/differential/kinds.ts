@@ -105,6 +105,8 @@ export async function removeObject(connection: Connection, kind: Kind): Promise<
   if (!verbs.includes('delete')) return;
   const session = new Session(connection);
   const contentType = 'application/merge-patch+json';
+  // A status update can store a generateName that other updates refuse.
+  const unblock = { metadata: { finalizers: null, generateName: null } };
   let refusal: unknown;
   for (let tries = 0; tries < (condition ? 500 : 5); tries++) {
     const { code, body } = await session.send({
@@ -113,7 +115,7 @@ export async function removeObject(connection: Connection, kind: Kind): Promise<
     });
     if (code === 404 || (code === 200 && valueAt(body, ['kind']) === 'Status')) return;
     if (condition) await sleep(20);
-    else refusal = await session.send({ method: 'PATCH', path, contentType, body: { metadata: { finalizers: null } } });
+    else refusal = await session.send({ method: 'PATCH', path, contentType, body: unblock });
     if (template.kind !== 'Namespace') continue;
     const current = (await session.send({ method: 'GET', path })).body;
     await session.send({ method: 'PUT', path: `${path}/finalize`, body: withValue(current, ['spec'], {}) });

@@ -7,6 +7,8 @@ interface Known {
   readonly reason: string;
   /** Matched against four lines: the request's method, path and body, the signature, the peer's facts and Skiff's. */
   readonly pattern: RegExp;
+  /** A further condition on all of Skiff's facts. */
+  readonly when?: (skiff: Facts) => boolean;
   /** Only these facts are explained, and the others are still compared. Default: all. */
   readonly facts?: RegExp;
 }
@@ -78,7 +80,7 @@ const known: readonly Known[] = [
   },
   {
     reason: "An apply in JSON may have keys of over 1,024 characters, which Kubernetes' YAML parser refuses.",
-    pattern: /a{1025}":.*\ncode: peer 400.*error decoding YAML/,
+    pattern: /a{1025}":.*\ncode: peer 400.*\n.*error decoding YAML/,
   },
   {
     reason: 'A PodGroup has no disruptionMode, since its feature gate is off. Kubernetes defaults it all the same.',
@@ -101,13 +103,13 @@ const known: readonly Known[] = [
     pattern: /^DELETE \S*differential\S*dryRun.*\nobject apiVersion.*\n.*"object metadata":null.*\n.*Success/,
   },
   {
-    reason: "Kubernetes takes an empty map in a LimitRange's limits for a change.",
-    pattern: /\/limitranges.*":\{\}.*\nmanagedFields Update \.spec\.limits: peer has it/,
-    facts: /^managedFields .*\.spec\.limits$/,
+    reason: "Kubernetes takes an empty map in a LimitRange's limits or a ResourceSlice's devices for a change.",
+    pattern: /\/(limitranges|resourceslices).*":\{\}.*\nmanagedFields Update \.spec\.(limits|devices): peer has it/,
+    facts: /^managedFields .*\.spec\.(limits|devices)$/,
   },
   {
-    reason: "Kubernetes takes a repeated apply of a non-UTC time in an embedded resource's metadata for a change.",
-    pattern: /apply-patch.*"embedded".*\+02:00.*\nobject metadata\.generation/,
+    reason: 'Kubernetes takes a repeated apply of null or a non-UTC time in embedded metadata for a change.',
+    pattern: /apply-patch.*"embedded".*(\+02:00|"metadata":null).*\nobject metadata\.generation/,
     facts: /^object metadata\.(generation|resourceVersion)$/,
   },
   {
@@ -115,6 +117,41 @@ const known: readonly Known[] = [
     pattern:
       /\nerror (allowedTopologies\S*: peer Duplicate, Skiff none|\S*inlineVolumeSpec.nodeAffinity: peer Forbidden,Required)/,
     facts: /^(error|message) .*(matchLabelExpressions|nodeAffinity)$/,
+  },
+  {
+    reason: 'A delete that drops the last finalizer checks its precondition once. Kubernetes fails on its own write.',
+    pattern: /^DELETE .*"resourceVersion":"9+".*\ncode: peer 409, Skiff 200.*\n.*StorageError.*Precondition failed/,
+  },
+  {
+    reason: 'An ExternalName Service has no internalTrafficPolicy. Kubernetes stores one, and hides it on most reads.',
+    pattern: /\/services.*\n.*spec\.internalTrafficPolicy/,
+    when: (skiff) => skiff.get('object spec.type') === '"ExternalName"',
+    facts: /spec\.internalTrafficPolicy$/,
+  },
+  {
+    reason: 'An invalid swap capacity or node name that a subresource has stored does not block later updates.',
+    pattern:
+      /^(PUT|PATCH) \S*\/(nodes|pods)\/.*\n.*error (metadata\.nodeSwapStatus\.capacity|spec\.nodeName)(: peer Invalid, Skiff none)?\n.*"Invalid"/,
+  },
+  {
+    reason: 'A manager that applied ownerReferences: null keeps the field when another removes the last reference.',
+    pattern: /apply-patch.*\nmanagedFields Apply \.metadata\.ownerReferences: peer none, Skiff has it/,
+    facts: /^managedFields \S*Apply \.metadata\.ownerReferences$/,
+  },
+  {
+    reason: 'A create that ignores a mistyped status records managedFields. Kubernetes records none.',
+    pattern: /^POST \S*\/widgets.*"status":[^{].*\nmanagedFields Update .*: peer none, Skiff has it/,
+    facts: /^managedFields /,
+  },
+  {
+    reason: 'A DaemonSet status patch with a template generation that is no number is invalid. Kubernetes answers 500.',
+    pattern: /\/daemonsets.*\ncode: peer 500, Skiff 422.*\n.*strconv\.ParseInt/,
+  },
+  {
+    reason: 'The first status apply after a write of currentCPUUtilizationPercentage gets a new resourceVersion.',
+    pattern: /autoscaling\/v1\S*\/status.*apply-patch.*\nobject metadata\.resourceVersion/,
+    when: (skiff) => skiff.has('object status.currentCPUUtilizationPercentage'),
+    facts: /^object metadata\.resourceVersion$/,
   },
 ];
 
@@ -131,7 +168,7 @@ export function judge(request: Request, peer: Facts, skiff: Facts, candidates = 
   const text = [sent, difference.signature, JSON.stringify(difference.peer), JSON.stringify(difference.skiff)].join(
     '\n',
   );
-  const match = candidates.find(({ pattern }) => pattern.test(text));
+  const match = candidates.find(({ pattern, when }) => pattern.test(text) && when?.(skiff) !== false);
   if (!match) return { reasons: [], difference };
   const rest = (facts: Facts) => new Map([...facts].filter(([key]) => match.facts?.test(key) === false));
   const further = judge(

@@ -67,7 +67,11 @@ export class Connection {
           resolve({ code: answer.statusCode ?? 0, text: Buffer.concat(chunks).toString(), warnings });
         });
       });
-      sent.on('error', reject);
+      sent.on('error', (error) => {
+        // A server that drops the connection, as after a panic, differs from one that answers.
+        if (error.message === 'socket hang up') resolve({ code: 599, text: '{"message":"no response"}', warnings: [] });
+        else reject(error);
+      });
       sent.end(text);
     });
   }

@@ -74,6 +74,7 @@ export class CrdVersionSchema implements VersionSchema {
       return this.#put(this.compiled.read(own, { stored: false, applied, ...(unknown && { unknown }) }));
     } catch (error) {
       if (error instanceof ExcessError) throw errors.entityTooLarge(`${error.message}; split it into several objects`);
+      if (applied && error instanceof CoerceError) throw errors.invalid(this.#kind, nameOf(value), [error.problem]);
       if (error instanceof DepthError || error instanceof CoerceError) throw new DecodeError(error.message);
       throw error;
     }
@@ -116,5 +117,8 @@ export class CrdVersionSchema implements VersionSchema {
     return out as unknown as Mutable<KubeObject>; // it has apiVersion, kind and metadata
   }
 }
+
+const nameOf = ({ metadata }: JsonObject): string =>
+  isJsonObject(metadata) && typeof metadata.name === 'string' ? metadata.name : '';
 
 export const fieldsOf = (object: KubeObject | Mutable<KubeObject>): JsonObject => object as unknown as JsonObject;

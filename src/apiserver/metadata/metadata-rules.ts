@@ -40,7 +40,6 @@ const rules: Readonly<Record<string, Rules>> = {
   'validatingadmissionpolicybindings.admissionregistration.k8s.io': plainAsNew,
   'validatingwebhookconfigurations.admissionregistration.k8s.io': plainAsNew,
   limitranges: asNew,
-  'events.events.k8s.io': asNew,
   'endpointslices.discovery.k8s.io': asNew,
   'flowschemas.flowcontrol.apiserver.k8s.io': asNew,
   'prioritylevelconfigurations.flowcontrol.apiserver.k8s.io': asNew,

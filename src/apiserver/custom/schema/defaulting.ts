@@ -25,7 +25,7 @@ export function dropNulls(value: unknown, node: Structural | undefined, keepType
     if (typeof member !== 'object') return member;
     const schema = memberOf(node, name);
     if (!isWrongNull(member, schema)) return dropNulls(member, schema, keepTyped);
-    return schema.default !== undefined || (keepTyped && schema.type) ? member : undefined;
+    return schema.default !== undefined || (keepTyped && (schema.type || schema.intOrString)) ? member : undefined;
   });
 }
 

@@ -1,5 +1,6 @@
 import type { Namespace, Node, NodeSpec, NodeStatus, Taint } from '../../../api/core/v1.gen.ts';
 import {
+  atLeast,
   duplicate,
   forbiddenIf,
   invalidIf,
@@ -165,7 +166,15 @@ const nodeUpdate = define<Node, Update<Node>>(() => [
   { status: { declaredFeatures } },
 ]);
 
-export const validateNode = validator<Node>(() => node);
+/** Only on create: a status update may store such a value, and must not block later updates. */
+const swapCapacity = define<Node>(() =>
+  at(
+    'metadata.nodeSwapStatus.capacity',
+    derived(({ status }) => status.nodeInfo?.swap?.capacity, atLeast(1, 'must be greater than zero')),
+  ),
+);
+
+export const validateNode = validator<Node>(() => [node, swapCapacity]);
 // Kubernetes reports errors in taints, resources and features twice.
 export const validateNodeUpdate = updateValidator<Node>(() => [node, nodeUpdate]);
 export const validateNodeStatusUpdate = updateValidator<Node>(() => nodeUpdate);

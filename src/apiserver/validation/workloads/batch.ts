@@ -73,7 +73,7 @@ const ownSpec = define<JobSpec>(() => [jobSpec, { selector: required(labelSelect
 
 /** The host name of an indexed Job's last pod. */
 const longestHostname = ({ metadata, spec: { completionMode, completions = 0 } }: Job) =>
-  completionMode === 'Indexed' && completions > 0 ? `${metadata.name}-${completions - 1}` : undefined;
+  completionMode === 'Indexed' && completions > 0 ? `${metadata.name || ''}-${completions - 1}` : undefined;
 
 const job = define<Job, Write<Job>>(() => [
   { spec: [generatedSelector, ownSpec] },
@@ -84,7 +84,7 @@ const job = define<Job, Write<Job>>(() => [
       invalidIf(
         (hostname) => dns1123LabelProblems(hostname).length > 0,
         (hostname) => `will not able to create pod with invalid DNS label: ${hostname}`,
-        (_, { metadata }) => metadata.name,
+        (_, { metadata }) => metadata.name || '',
       ),
     ),
   ),
