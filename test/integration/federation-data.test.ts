@@ -285,6 +285,24 @@ describe('absence is not a request', () => {
 });
 
 describe('existing copies', () => {
+  test('a restored hub waits for an unreachable member before it places a manifest that is applied again', async () => {
+    const ns = 'reapply';
+    const { has, editPolicy, status } = await scenario(ns);
+    const backup = await hub.backUp();
+    await hub.client.resource(statefulsets).create(ns, database('db', 1));
+    await has(a, pods, ['db-0']);
+    await cutOff(a);
+    await hub.restore(backup);
+    await editPolicy({ spec: { placement: { clusterAffinity: { clusterNames: ['a', 'b'] } } } });
+    // Creation times have whole seconds, and this one must be after the start.
+    await realClock.sleep(1100);
+    await hub.client.resource(statefulsets).create(ns, database('db', 1));
+    await expect.poll(() => status(statefulsets, 'db')).toContain('it may already run in a');
+    a.reachable = true;
+    await expect.poll(() => status(statefulsets, 'db')).toContain('"readyReplicas":1');
+    expect(await b.names(statefulsets, ns)).toEqual([]);
+  });
+
   test('a restored hub follows a workload that was created again in another member', async () => {
     const ns = 'recreated';
     const { has, editPolicy, status, unmanaged } = await scenario(ns);

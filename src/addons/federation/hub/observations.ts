@@ -4,13 +4,17 @@ import { numberAt } from '../templates/json-path.ts';
 import { readyReplicas } from '../templates/status.ts';
 
 /**
- * Members that might have a copy which the hub has not seen. The hub waits for one that it cannot list only if the
- * template `predatesStart`, and so may come from a backup.
+ * Members that might have a copy which the hub has not seen. The hub waits for one that it cannot list only if it
+ * `mayHaveForgotten` the copy, as after a restore.
  */
-export const unlistedMembers = (members: Iterable<Member>, kind: string, predatesStart: boolean): readonly Member[] =>
+export const unlistedMembers = (
+  members: Iterable<Member>,
+  kind: string,
+  mayHaveForgotten: boolean,
+): readonly Member[] =>
   [...members].filter(({ copies, reachable }) => {
     const { type, problem, absent } = copies.state(kind);
-    return !type && !absent && (predatesStart || (reachable && !problem));
+    return !type && !absent && (mayHaveForgotten || (reachable && !problem));
   });
 
 /** The Ready replicas of a copy as far as its status can be trusted, and when that changes without an event. */

@@ -41,6 +41,8 @@ export interface PlannerOptions extends AddonContext, PlacementWriterOptions {
 
 /** How often a workload that waits for the members' copies is planned again. */
 const UNLISTED_RECHECK_MS = 200;
+/** For this long after a start, a new template may be a manifest that is applied again after a restore. */
+const REAPPLY_WINDOW_MS = 300_000;
 
 /** Turns one template at a time into a stored Placement, and then into targets for the members. */
 export class Planner {
@@ -247,11 +249,16 @@ export class Planner {
     );
     for (const changed of this.#preserving.set(key, claim?.preserve ? dependencies : [], [''])) requeue(changed);
     if (decided.waits && unlisted.some(({ reachable }) => reachable)) requeue(key, UNLISTED_RECHECK_MS);
+    else if (decided.waits && this.#reapplyWindowLeft() > 0) requeue(key, this.#reapplyWindowLeft());
     if (decided.recheckAt) requeue(key, decided.recheckAt - clock.now());
 
     if (runnableKinds.has(kind) && !isFederationTemplate(template)) return;
     const status = aggregateStatus(kind, template, reports, strategy === 'duplicated');
     if (status && !(await this.#options.status.write(key, type, template, status, !runningOnHub))) requeue(key, 20);
+  }
+
+  #reapplyWindowLeft(): number {
+    return this.#startedAt + REAPPLY_WINDOW_MS - this.#options.clock.now();
   }
 
   /** Chooses the clusters. `unlisted` are the members whose copies are not known yet. */
@@ -264,7 +271,7 @@ export class Planner {
       : (this.#withdrawals.get(key) ?? new Map<string, 'Withdraw'>());
     this.#withdrawals.delete(key);
     const predatesStart = Date.parse(template.metadata.creationTimestamp) <= this.#startedAt;
-    const unlisted = unlistedMembers(fleet.members.values(), kind, predatesStart);
+    const unlisted = unlistedMembers(fleet.members.values(), kind, predatesStart || this.#reapplyWindowLeft() > 0);
     const decided = plan({
       key,
       kind,
