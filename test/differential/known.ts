@@ -139,6 +139,14 @@ const known: readonly Known[] = [
     facts: /^managedFields \S*Apply \.metadata\.ownerReferences$/,
   },
   {
+    reason: 'An invalid request on which kube-apiserver panics, and drops the connection, is refused.',
+    pattern: /\ncode: peer 599, Skiff 4/,
+  },
+  {
+    reason: "A CRD's default for a string must be a string. Kubernetes accepts a list if the format is unknown.",
+    pattern: /customresourcedefinitions.*\n.*\.default.*\n.*\n.*must be of type string: \\"array/,
+  },
+  {
     reason: 'A create that ignores a mistyped status records managedFields. Kubernetes records none.',
     pattern: /^POST \S*\/widgets.*"status":[^{].*\nmanagedFields Update .*: peer none, Skiff has it/,
     facts: /^managedFields /,
