@@ -194,3 +194,22 @@ test('a preempted Job keeps its quota while it has a pod that the cache does not
     },
     { addons: () => [queuesAddon] },
   ));
+
+test('a foreground deletion of a StatefulSet finishes during a scale-down that deletes claims', () =>
+  simulate(async (cluster) => {
+    const { client, state } = cluster;
+    const persistentVolumeClaimRetentionPolicy = { whenDeleted: 'Delete', whenScaled: 'Delete' };
+    await applyDatabase(cluster, { replicas: 3, persistentVolumeClaimRetentionPolicy });
+    await wait(cluster, 30);
+    // The finalizer holds up the scale-down, after each surplus pod has become its claim's owner.
+    const hold = (finalizers: string[] | null) =>
+      client.resource(pods).patch(NAMESPACE, 'db-2', { type: 'merge', body: { metadata: { finalizers } } });
+    await hold(['example.com/hold']);
+    await applyDatabase(cluster, { replicas: 1, persistentVolumeClaimRetentionPolicy });
+    await wait(cluster, 1);
+    await client.resource(statefulsets).delete(NAMESPACE, 'db', { propagationPolicy: 'Foreground' });
+    await wait(cluster, 1);
+    await hold(null);
+    await wait(cluster, 120);
+    expect([statefulsets, pods, persistentvolumeclaims].flatMap((type) => state.list(type))).toEqual([]);
+  }));

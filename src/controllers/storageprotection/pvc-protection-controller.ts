@@ -52,7 +52,7 @@ export function startPvcProtectionController(context: ControllerContext): Contro
         await withFinalizer(client, persistentvolumeclaims, claim, FINALIZER);
         return;
       }
-      const uses = (pod: Pod) => usesClaim(pod, name);
+      const uses = (pod: Pod) => usesClaim(pod, claim);
       if (allPods.store.list(namespace).some(uses)) return;
       // A pod may have been bound that the informer does not show yet.
       const { items } = await client.resource(pods).list(namespace);
@@ -65,9 +65,11 @@ export function startPvcProtectionController(context: ControllerContext): Contro
 const isShutDown = ({ metadata }: Pod): boolean =>
   metadata.deletionTimestamp !== undefined && metadata.deletionGracePeriodSeconds === 0;
 
-/** In a foreground deletion a pod waits for its ephemeral claims, so they must not wait for the pod. */
-function usesClaim(pod: Pod, name: string): boolean {
+/** In a foreground deletion a pod waits for the claims that it owns, so they must not wait for the pod. */
+function usesClaim(pod: Pod, { metadata: { name, ownerReferences = [] } }: PersistentVolumeClaim): boolean {
   const { nodeName, volumes = [] } = pod.spec;
+  // A StatefulSet gives a claim to its pod when it scales down.
+  if (isShutDown(pod) && ownerReferences.some(({ uid }) => uid === pod.metadata.uid)) return false;
   return (
     !!nodeName && volumes.some((volume) => claimNameOf(pod, volume) === name && !(volume.ephemeral && isShutDown(pod)))
   );

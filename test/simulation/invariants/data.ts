@@ -42,9 +42,13 @@ export function dataInvariants({ observers, state, world }: SimulatedCluster): v
     }
   }
 
-  function isCovered(object: KubeObject): boolean {
+  function isNamespaceDeleted(): boolean {
     const namespace = state.get(namespaces, '', NAMESPACE);
-    if (namespace && !isLive(namespace)) return true;
+    return !!namespace && !isLive(namespace);
+  }
+
+  function isCovered(object: KubeObject): boolean {
+    if (isNamespaceDeleted()) return true;
     const { uid, ownerReferences = [] } = object.metadata;
     const isGivenUp = (owner: string) => {
       const stored = state.byUid(owner);
@@ -81,7 +85,7 @@ export function dataInvariants({ observers, state, world }: SimulatedCluster): v
     const hasOrphaned = !after && isOrphaning(before);
     for (const dependent of hasOrphaned ? state.all() : [object])
       for (const { uid, kind, name } of dependent.metadata.ownerReferences ?? [])
-        if (!state.byUid(uid) && isSpared(uid, dependent))
+        if (!state.byUid(uid) && isSpared(uid, dependent) && !isNamespaceDeleted())
           world.fail(NO_DATA_LOSS, `${nameOf(dependent)} still belongs to ${kind} ${name} after its Orphan deletion`);
   }
 

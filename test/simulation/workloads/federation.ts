@@ -209,9 +209,9 @@ export async function federation(hub: SimulatedCluster, sites: readonly Site[], 
       if (wasDisabled) await command(enable());
       wasDisabled = false;
       // A deleted claim stays until its pods go.
-      for (const { cluster } of sites)
-        if (cluster.state.get(persistentvolumeclaims, FLEET, 'files')?.metadata.deletionTimestamp)
-          await cluster.client.resource(pods).deleteCollection(FLEET, { labelSelector: 'app=app' });
+      for (const one of [hub, ...sites.map(({ cluster }) => cluster)])
+        if (one.state.get(persistentvolumeclaims, FLEET, 'files')?.metadata.deletionTimestamp)
+          await one.client.resource(pods).deleteCollection(FLEET, { labelSelector: 'app=app' });
       for (const site of sites)
         if (!state.get(clusterprofiles, HUB_NAMESPACE, site.cluster.name)) await command(join(site));
     },
