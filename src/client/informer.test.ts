@@ -177,13 +177,16 @@ test('relist replaces a silent watch with the latest state', async () => {
   expect(script.watches).toHaveLength(2);
 });
 
-test('relist skips a backoff, and resolves after a failed attempt', async () => {
-  const { script, informer } = await start();
+test.each([
+  ['a failure', 1000, 1],
+  ['three failures', 60_000, 0],
+])('relist resolves after %s', async (_, downMs, size) => {
+  const { clock, script, informer } = await start();
   script.listError = errors.internal('down');
-  await informer.relist();
-  await settle();
-  script.listError = undefined;
   script.items = [map('a', 11)];
-  await informer.relist();
-  expect(informer.store.size).toBe(1);
+  const sizeThen = informer.relist().then(() => informer.store.size);
+  await clock.advance(downMs);
+  script.listError = undefined;
+  await clock.advance(5000);
+  expect(await sizeThen).toBe(size);
 });

@@ -39,6 +39,8 @@ export interface InformerDependencies {
   readonly shared?: <T extends KubeObject>(type: ResourceType<T>, options: InformerOptions) => Informer<T> | undefined;
 }
 
+const MAX_RELIST_ATTEMPTS = 3;
+
 type ListWatcher<T extends KubeObject> = Pick<ResourceClient<T>, 'type' | 'list' | 'watch'>;
 
 interface Listener<T> {
@@ -158,7 +160,7 @@ export class Informer<T extends KubeObject> {
     this.#rejectSynced(new Error(`the informer for ${this.type.resource} was stopped`));
   }
 
-  /** Replaces the cache with the latest state. Resolves after one attempt, also a failed one; at once before the first sync. */
+  /** Replaces the cache with the latest state. Also resolves after three failures, so that one broken resource blocks nothing. */
   relist(): Promise<void> {
     if (!this.#synced || this.#abort.signal.aborted) return Promise.resolve();
     this.#interrupt.abort();
@@ -168,18 +170,20 @@ export class Informer<T extends KubeObject> {
   async #run(): Promise<void> {
     let listFrom = '0';
     let relist = true;
+    let failedRelists = 0;
     while (!this.#abort.signal.aborted) {
       this.#interrupt = new AbortController();
       const { signal } = this.#interrupt;
-      const waiting = this.#awaitingRelist.splice(0);
-      if (waiting.length > 0) [relist, listFrom] = [true, ''];
+      const waiting = this.#awaitingRelist.length;
+      if (waiting > 0) [relist, listFrom] = [true, ''];
+      const release = () => {
+        failedRelists = 0;
+        for (const resolve of this.#awaitingRelist.splice(0, waiting)) resolve();
+      };
       try {
         if (relist) {
-          try {
-            await this.#list(listFrom);
-          } finally {
-            for (const resolve of waiting) resolve();
-          }
+          await this.#list(listFrom);
+          release();
           if (signal.aborted) continue;
           relist = false;
         }
@@ -188,6 +192,7 @@ export class Informer<T extends KubeObject> {
         // Avoids a hot loop when the server closes every watch immediately.
         if (events === 0 && this.#clock.now() - started < 1000) await this.#clock.sleep(this.#backoff.next(), signal);
       } catch (error) {
+        if (waiting > 0 && relist && ++failedRelists >= MAX_RELIST_ATTEMPTS) release();
         if (signal.aborted) continue;
         const delay = this.#backoff.next();
         if (isReason(error, 'Expired', 'Gone', 'Timeout')) {
