@@ -17,6 +17,7 @@ const known: readonly Known[] = [
   {
     reason: 'kube-apiserver echoes a given selfLink or resourceVersion when it stores nothing.',
     pattern: /(dryRun=All|"selfLink").*\n.*\n.*\n.*"object metadata\.(selfLink|resourceVersion)":null/,
+    when: (skiff) => skiff.get('code') === '201' || skiff.has('object metadata.resourceVersion'),
     facts: /^object metadata\.(selfLink|resourceVersion)$/,
   },
   {
@@ -35,7 +36,8 @@ const known: readonly Known[] = [
   },
   {
     reason: 'The time 0001-01-01T00:00:00Z counts as unset everywhere. In Go, that depends on the field.',
-    pattern: /^.*"0001-01-01T00:00:00/,
+    pattern:
+      /^.*"0001-01-01T00:00:00.*\n.*([tT]ime|At\b|since|Since|metadata\.(generation|resourceVersion)|managedFields)/,
   },
   {
     reason: 'Applying or merging an int32 that overflows is an error. Kubernetes keeps its lowest 32 bits.',

@@ -12,6 +12,8 @@ import { type Recording, readRecordings } from './recording.ts';
 import { startPeer, startSkiff } from './servers.ts';
 
 const CONCURRENT_KINDS = 6;
+/** Below this share, requests stop at errors that both servers share, and the run shows little. */
+const MIN_ACCEPTED = 0.3;
 
 function count(text: string): number {
   if (!/^\d+$/.test(text)) throw new InvalidArgumentError('Give a whole number.');
@@ -151,7 +153,9 @@ function summarize({ kinds, groups, known }: Results, seed: number): boolean {
   console.log(
     `differences: ${sum([...known.values()])} known; wording: ${tally(wording)}; unexplained: ${tally(unexplained)}`,
   );
-  return unexplained.length === 0;
+  const isMeaningful = accepted >= sent * MIN_ACCEPTED;
+  if (!isMeaningful) console.log('the peer accepted too few requests: check the templates and its flags');
+  return unexplained.length === 0 && isMeaningful;
 }
 
 process.exitCode = (await (options.replay ? replay(options.replay) : run())) ? 0 : 1;

@@ -18,10 +18,10 @@ export async function hostState(node: TestNode) {
     const { code, stdout, stderr } = await cluster.namespace.run(command, args);
     if (code !== 0) throw new Error(`${command}: ${stderr}`);
     // nft prints several elements of a set on one line.
-    return stdout
-      .replace(SELECTOR_CHAINS, '')
-      .split(/elements = |[{},\n]/)
-      .map((line) => `${kind} ${line.trim()}`);
+    const lines = stdout.replace(SELECTOR_CHAINS, '').split(/elements = |[{},\n]/);
+    // Numbered, so that a rule that is added a second time shows.
+    const copies = Map.groupBy(lines.map((line) => line.trim()).filter(Boolean), (line) => line);
+    return [...copies.values()].flatMap((same) => same.map((line, i) => `${kind} ${line} (${i + 1})`));
   };
   const directories = [paths.agentDir, paths.localVolumes, paths.cniStateDir, paths.runDir, paths.containerd.dir];
   // Names with a pod's UID, a container's ID or a churned pod's name.
