@@ -34,7 +34,7 @@ test.for(['', '0', '1e3', '9007199254740993'])('the seed "%s" is refused', (seed
 });
 
 test('no fast-check test has a literal seed, which SEED could not change', () => {
-  const files = globSync('{src,test}/**/*.test.ts', { cwd: root, exclude: ['src/apiserver/**'] });
+  const files = globSync('{src,test}/**/*.test.ts', { cwd: root });
   expect(files.length).toBeGreaterThan(100);
   const isPinned = (text: string) => text.includes("from 'fast-check'") && /\bseed(:| =) \d/.test(text);
   expect(files.filter((file) => isPinned(read(file)))).toEqual([]);

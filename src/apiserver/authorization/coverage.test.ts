@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { testSeed } from '../../../test/support/seed.ts';
 import type { PolicyRule } from '../../api/rbac/v1.gen.ts';
 import { atOnce } from '../../utils/async/turns.ts';
 import { findUncovered, TooComplexError, uncovered } from './coverage.ts';
@@ -44,7 +45,7 @@ test('the missing permissions are those of the full product that no owned rule a
     });
     expect(found).toEqual(allowed);
   });
-  fc.assert(property, { seed: 1, numRuns: 100 });
+  fc.assert(property, { seed: testSeed(1), numRuns: 100 });
 });
 
 const names = (count: number) => Array.from({ length: count }, (_, i) => `n${i}`);

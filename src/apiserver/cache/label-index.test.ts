@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { testSeed } from '../../../test/support/seed.ts';
 import { WatchCache } from './watch-cache.ts';
 
 const prefix = '/registry/things/';
@@ -17,10 +18,10 @@ test('the index agrees with a scan after writes and evictions', async () => {
     const current = labels && { key, value, createRevision: 1, modRevision: ++revision, version: 1 };
     cache.apply({ type: current ? 'put' : 'delete', key, revision: current ? revision : ++revision, current });
   };
-  for (const one of fc.sample(write, { seed: 22, numRuns: 1500 })) apply(one);
+  for (const one of fc.sample(write, { seed: testSeed(22), numRuns: 1500 })) apply(one);
   const round = fc.tuple(label, value, fc.constantFrom('', 'x'), fc.array(write));
   let narrowed = 0;
-  for (const [label, value, namespace, writes] of fc.sample(round, { seed: 22, numRuns: 100 })) {
+  for (const [label, value, namespace, writes] of fc.sample(round, { seed: testSeed(22), numRuns: 100 })) {
     const [start, end] = cache.bounds(namespace);
     const building = cache.indexLabels(start, end, [{ label, value }]);
     for (const one of writes) apply(one);

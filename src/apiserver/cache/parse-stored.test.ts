@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { testSeed } from '../../../test/support/seed.ts';
 import { FieldSet } from '../../schema/managed-fields/field-set.ts';
 import { parseStored, parseWritten } from './parse-stored.ts';
 
@@ -24,6 +25,6 @@ test('both parsers agree with JSON.parse', () => {
       expect(JSON.stringify(parseStored(Buffer.from(json)))).toBe(json);
       expect(JSON.stringify(parseWritten(Buffer.from(json), managedFields.length, {}))).toBe(json);
     }),
-    { seed: 22 },
+    { seed: testSeed(22) },
   );
 });

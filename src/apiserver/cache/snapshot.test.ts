@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { testSeed } from '../../../test/support/seed.ts';
 import { snapshotAt } from './snapshot.ts';
 import { WatchCache } from './watch-cache.ts';
 
@@ -32,5 +33,5 @@ test('a snapshot reads as the cache did at its revision', () => {
     expect(read(then)).toEqual(expected);
     expect(snapshotAt(cache, 0)).toBeUndefined();
   });
-  fc.assert(property, { seed: 20, numRuns: 300 });
+  fc.assert(property, { seed: testSeed(20), numRuns: 300 });
 });

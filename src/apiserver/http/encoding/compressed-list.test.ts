@@ -1,6 +1,7 @@
 import { constants, inflateRawSync } from 'node:zlib';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { testSeed } from '../../../../test/support/seed.ts';
 import { Entry } from '../../cache/entry.ts';
 import type { StoredList } from '../../interfaces/core.ts';
 import { table } from '../../strategies/strategies.testing.ts';
@@ -46,7 +47,7 @@ async function inflated(segments: AsyncIterable<Segment> | undefined): Promise<s
 
 test('a compressed list equals the plain one after any changes', async () => {
   let items = Array.from({ length: 500 }, (_, i) => configMap(`c-${i}`));
-  const changes = fc.sample(fc.tuple(fc.nat(480), fc.nat(2), fc.nat(2)), { seed: 22, numRuns: 8 });
+  const changes = fc.sample(fc.tuple(fc.nat(480), fc.nat(2), fc.nat(2)), { seed: testSeed(22), numRuns: 8 });
   let round = 0;
   for (const [at, removed, added] of changes) {
     items = items.toSpliced(at, removed, ...Array.from({ length: added }, (_, i) => configMap(`c-${at + i}`)));

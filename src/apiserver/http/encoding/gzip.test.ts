@@ -1,6 +1,7 @@
 import { gunzipSync } from 'node:zlib';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { testSeed } from '../../../../test/support/seed.ts';
 import { compressSegment, gzipStream, literalSegment } from './gzip.ts';
 
 test('any sequence of segments is one valid gzip stream', async () => {
@@ -15,6 +16,6 @@ test('any sequence of segments is one valid gzip stream', async () => {
       for await (const bytes of gzipStream(segments)) sent.push(bytes);
       expect(gunzipSync(Buffer.concat(sent)).equals(Buffer.concat(contents))).toBe(true);
     }),
-    { seed: 22, numRuns: 40 },
+    { seed: testSeed(22), numRuns: 40 },
   );
 });

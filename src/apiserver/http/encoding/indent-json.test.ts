@@ -1,12 +1,13 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { testSeed } from '../../../../test/support/seed.ts';
 import { indentJson } from './indent-json.ts';
 
 test('indents as JSON.stringify does', () => {
   const property = fc.property(fc.jsonValue(), (value) => {
     expect([...indentJson(JSON.stringify(value))].join('')).toBe(JSON.stringify(value, null, 2));
   });
-  fc.assert(property, { seed: 1 });
+  fc.assert(property, { seed: testSeed(1) });
 });
 
 test('yields long text in parts, with the margin on each line', () => {

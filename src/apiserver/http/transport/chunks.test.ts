@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { testSeed } from '../../../../test/support/seed.ts';
 import { Chunker, joinParts } from './chunks.ts';
 
 test('chunks hold the same bytes as the parts, also in recycled buffers', () => {
@@ -17,6 +18,6 @@ test('chunks hold the same bytes as the parts, also in recycled buffers', () => 
       expect(Buffer.concat(sent)).toEqual(joinParts(parts));
       expect(joinParts(parts)).toEqual(Buffer.concat(parts.map((one) => Buffer.from(one))));
     }),
-    { seed: 22 },
+    { seed: testSeed(22) },
   );
 });
