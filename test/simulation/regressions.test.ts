@@ -211,5 +211,5 @@ test('a foreground deletion of a StatefulSet finishes during a scale-down that d
     await wait(cluster, 1);
     await hold(null);
     await wait(cluster, 120);
-    expect([statefulsets, pods, persistentvolumeclaims].flatMap((type) => state.list(type))).toEqual([]);
+    expect([...state.list(statefulsets), ...state.list(pods), ...state.list(persistentvolumeclaims)]).toEqual([]);
   }));
