@@ -7,6 +7,7 @@ import { logFile } from '../data-dir/log-files.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { claimRunDir } from '../data-dir/run-dir.ts';
 import { componentArgs, firstNodeIp, flagName, registryPort, storeSettings } from '../data-dir/settings.ts';
+import { floatingAddressWarning } from '../membership/floating-address/check.ts';
 import { standardCniDirs } from '../network/cni.ts';
 import { hasExternalPodNetwork } from '../network/record.ts';
 import { withClient } from '../pki/connect.ts';
@@ -73,6 +74,8 @@ export async function startInstallation(
     `The ${subject} ${started || restarted || renewed.length > 0 ? 'is ready' : 'runs already, nothing was changed'}${access ? `: ${access}` : ''}.`,
   );
   await warnOfOtherBuild(installation, progress);
+  const unreachable = await floatingAddressWarning(paths);
+  if (unreachable) progress.say(unreachable);
   if (await hasExternalPodNetwork(paths.cniStateDir)) {
     const { cniConfDir, cniBinDir } = standardCniDirs;
     progress.say(`The pod network is disabled: nodes need a CNI plugin in ${cniBinDir} and ${cniConfDir} to be Ready.`);

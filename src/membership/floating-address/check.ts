@@ -9,6 +9,7 @@ import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
 import { readFloatingServer } from '../../data-dir/floating-server.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
+import { withClient } from '../../pki/connect.ts';
 import { realClock } from '../../utils/async/clock.ts';
 import { untilAborted } from '../../utils/async/until-aborted.ts';
 import type { CheckResult } from '../../utils/check-result.ts';
@@ -63,4 +64,12 @@ export async function checkFloatingAddress(local: Client, paths: ClusterPaths): 
   } finally {
     await client.close();
   }
+}
+
+/** For `skiff up`, whose kubeconfig is useless while the address does not answer. */
+export async function floatingAddressWarning(paths: ClusterPaths): Promise<string | undefined> {
+  if (!readFloatingServer(paths)) return undefined;
+  const check = (client: Client) => checkFloatingAddress(client, paths);
+  const [result] = await withClient(paths.adminKubeconfig, check, 3 * TIMEOUT_MS).catch(() => []);
+  return result && !result.healthy ? `Warning: ${result.message}. ${result.remedy}` : undefined;
 }
