@@ -9,6 +9,7 @@ const programs = [
   'driver',
   'federation',
   'grid',
+  'ha',
   'ingress',
   'network-policy',
   'overload',

@@ -5,6 +5,7 @@ import { etcdLocationFlags, writeStoreRecord } from '../cluster-state/store-reco
 import { commandFor } from '../data-dir/invocation.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { componentArgs, readSettings, storeSettings } from '../data-dir/settings.ts';
+import { memberFiles } from '../etcd/record.ts';
 import { flagValue } from '../supervisor/component-processes.ts';
 import { type Launch, readLaunch, writeLaunch } from '../supervisor/launch-record.ts';
 import { hasUnit } from '../supervisor/systemd.ts';
@@ -32,7 +33,10 @@ export function stageFiles(
     launch = { ...launch, args: restoredArgs(launch.args, location) };
     writeLaunch(top, 'server', launch);
   }
-  const settings = readSettings(top) ?? readSettings(paths.dataDir);
+  // One of several servers must not take the node name and address of the one that wrote the backup.
+  const isOneOfSeveral = existsSync(join(paths.dataDir, 'join')) || existsSync(memberFiles(paths).dir);
+  const [first, second] = isOneOfSeveral ? [paths.dataDir, top] : [top, paths.dataDir];
+  const settings = readSettings(first) ?? readSettings(second);
   if (settings) {
     const args = restoredArgs(
       (settings.serverFlags ?? []).map((flag) => `--${flag}`),

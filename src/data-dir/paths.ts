@@ -8,6 +8,8 @@ import { legacySpelling } from './legacy-data-dir.ts';
 import { readOwnership } from './ownership-record.ts';
 
 export const systemDataDir = '/var/lib/skiff';
+/** In the data directory of a server for which Skiff runs an etcd member. */
+export const MEMBER_RECORD = 'etcd-member.json';
 
 /** https://specifications.freedesktop.org/basedir-spec/latest/ */
 export function userDataDir(env: NodeJS.ProcessEnv, home: string): string {

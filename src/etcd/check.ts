@@ -10,10 +10,10 @@ const name = 'etcd';
 const failed = (message: string, remedy: string): CheckResult => ({ name, healthy: false, message, remedy });
 
 /** The verdicts of `skiff status`. */
-export function judge(paths: ClusterPaths, member: MemberRecord, { members, via }: Survey): CheckResult[] {
+export function judge(paths: ClusterPaths, state: MemberRecord['state'], { members, via }: Survey): CheckResult[] {
   const command = (text: string) => commandFor(paths, text);
-  if (member.state === 'removed') return [failed('this server is no longer a member', REJOIN_HINT)];
-  if (member.state === 'joining') return [failed('this server has not finished joining', `Finish: ${command('up')}`)];
+  if (state === 'removed') return [failed('this server is no longer a member', REJOIN_HINT)];
+  if (state === 'joining') return [failed('this server has not finished joining', `Finish: ${command('up')}`)];
   const down = votersOf(members).filter((one) => !isHealthy(one));
   if (via === undefined) return [failed('no quorum', noQuorumRemedy(paths))];
   const alarms = alarmsOf(members).map(({ memberId, alarm }) => {
@@ -44,7 +44,7 @@ export function judge(paths: ClusterPaths, member: MemberRecord, { members, via 
 export async function checkEtcd(paths: ClusterPaths): Promise<CheckResult[]> {
   try {
     using session = openSession(paths);
-    return judge(paths, session.member, await survey(session));
+    return judge(paths, session.member.state, await survey(session));
   } catch (error) {
     return [failed('cannot be checked', messageOf(error))];
   }

@@ -46,9 +46,8 @@ export async function retireData(paths: ClusterPaths): Promise<void> {
   if (existsSync(data)) renameSync(data, join(keptDirectory(paths), 'data'));
 }
 
-/** Starts an empty etcd with one member. The server uses it only once the caller has stored the returned record. */
+/** After `retireData`, starts an empty etcd with one member. The server uses it only once the caller has stored the returned record. */
 export async function createCluster(paths: ClusterPaths, settings: MemberSettings): Promise<MemberRecord> {
-  await retireData(paths);
   createEtcdCa(paths);
   using session = openSession(paths, { ...settings, state: 'member', id: '', clusterId: '', peers: [] });
   await startEtcd(paths, settings, { kind: 'create', token: randomUUID() });

@@ -49,8 +49,8 @@ export function etcdArgs(
     'pre-vote=true',
     // Skiff checks the quorum itself. etcd's check refuses every change for 5 s after a member has connected.
     'strict-reconfig-check=false',
-    // Whatever the embedded store holds must fit.
-    `max-request-bytes=${4 << 20}`,
+    // The API server stores objects of up to 8 MiB.
+    `max-request-bytes=${9 << 20}`,
     // etcd keeps this many entries in memory, 100,000 by default.
     'snapshot-count=10000',
     // A host with several addresses may dial from one that is not in its certificate. The CA authenticates it.

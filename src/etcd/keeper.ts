@@ -11,7 +11,7 @@ import { type AddressFlags, memberAddress } from './address.ts';
 import { defragment } from './defragment.ts';
 import { acceptInvitation, promote } from './join.ts';
 import { findEtcd } from './process.ts';
-import { alarmsOf, isFragmented, isHealthy, isLeader, type MemberView, nameOf } from './quorum.ts';
+import { isFragmented, isFull, isHealthy, isLeader, type MemberView, nameOf } from './quorum.ts';
 import { clientUrl, DEFAULT_ETCD_PORT, isInvited, peerUrl, storeFlags, updateMember } from './record.ts';
 import { RemovedError, startMember } from './start.ts';
 import { openSession, type Session, survey } from './survey.ts';
@@ -48,6 +48,9 @@ export class EtcdKeeper {
     const session = openSession(paths);
     keepRotating(logFile(paths, 'etcd'), clock, (error) => log.warn(`cannot rotate etcd's log: ${messageOf(error)}`));
     await startMember(session, flags);
+    // The server cannot start while writes are refused.
+    const status = await session.admin.status(clientUrl(session.member)).catch(() => undefined);
+    if (isFull([{ status }])) await defragment(session, (_, work) => work());
     return new EtcdKeeper(session, flags, log);
   }
 
@@ -97,8 +100,7 @@ export class EtcdKeeper {
   }
 
   async #defragmentIfDue(members: readonly MemberView[]): Promise<void> {
-    const isFull = alarmsOf(members).some(({ alarm }) => alarm === 'NOSPACE');
-    if (!isFull && !(members.some(isFragmented) && members.every(isHealthy))) return;
+    if (!isFull(members) && !(members.some(isFragmented) && members.every(isHealthy))) return;
     if (performance.now() - this.#defragmented < DEFRAGMENT_INTERVAL_MS) return;
     this.#defragmented = performance.now();
     await defragment(this.#session, (member, work) => {

@@ -1,12 +1,15 @@
 // What commands for any cluster do about a supervised etcd. gRPC is loaded only if the data directory has one.
+
 import { existsSync } from 'node:fs';
+import { removeIfEmpty } from '../data-dir/files.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
+import { componentState } from '../supervisor/supervision.ts';
 import type { CheckResult } from '../utils/check-result.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
 import type { Progress } from '../utils/progress.ts';
-import { etcdState, stopEtcd } from './process.ts';
+import { etcdState, startEtcd, stopEtcd } from './process.ts';
 import { namesOf, spareVoters, votersOf } from './quorum.ts';
-import { memberFiles, readMember } from './record.ts';
+import { hasMemberData, memberFiles, readMember } from './record.ts';
 
 const isMember = (paths: ClusterPaths) => existsSync(memberFiles(paths).record);
 
@@ -46,4 +49,22 @@ export async function leaveCluster(paths: ClusterPaths, force: boolean, progress
     progress.say('Warning: other servers may still count this one as a member. Run "skiff etcd members" there.');
     return '';
   }
+}
+
+/** For `skiff backup`: runs a stopped server's etcd member until the result is disposed. Throws without a quorum. */
+export async function borrowMember(paths: ClusterPaths): Promise<AsyncDisposable | undefined> {
+  const member = readMember(paths);
+  if (!member) return undefined;
+  const { isSuperseded, openSession, requireQuorum } = await import('./survey.ts');
+  using session = openSession(paths, member);
+  const mayStart = !etcdState(paths).supervised && member.state === 'member' && hasMemberData(paths);
+  const starts = mayStart && !(await isSuperseded(session));
+  const giveBack = async () => {
+    if (!starts || (await componentState(paths, 'server')).mode !== 'stopped') return;
+    await stopEtcd(paths);
+    removeIfEmpty(paths.runDir);
+  };
+  if (starts) await startEtcd(paths, member, { kind: 'restart' });
+  await requireQuorum(session).catch((error: unknown) => giveBack().then(() => Promise.reject(error)));
+  return { [Symbol.asyncDispose]: giveBack };
 }

@@ -37,13 +37,16 @@ export function whyNotRemovable(members: readonly MemberView[], target: MemberVi
   return `without ${nameOf(target)} etcd would lose its quorum: first start or remove ${down}`;
 }
 
-export function alarmsOf(members: readonly MemberView[]): EtcdAlarm[] {
+export function alarmsOf(members: readonly Pick<MemberView, 'status'>[]): EtcdAlarm[] {
   const texts = new Set(members.flatMap(({ status }) => status?.errors ?? []));
   return [...texts].flatMap((text) => {
     const alarm = (['NOSPACE', 'CORRUPT'] as const).find((name) => text.includes(`alarm:${name}`));
     return alarm ? { memberId: /memberID:(\d+)/.exec(text)?.[1] ?? '0', alarm } : [];
   });
 }
+
+export const isFull = (members: readonly Pick<MemberView, 'status'>[]): boolean =>
+  alarmsOf(members).some(({ alarm }) => alarm === 'NOSPACE');
 
 export function isFragmented({ status }: MemberView): boolean {
   const [size, used] = [Number(status?.dbSize ?? 0), Number(status?.dbSizeInUse ?? 0)];

@@ -3,13 +3,12 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { EtcdFlags } from '../cluster-state/open-etcd.ts';
 import { type Fields, readStateFile, stateFileText } from '../data-dir/files.ts';
-import type { ClusterPaths } from '../data-dir/paths.ts';
+import { type ClusterPaths, MEMBER_RECORD } from '../data-dir/paths.ts';
 import { replaceFile } from '../utils/fs/replace-file.ts';
 import { joinHostPort } from '../utils/net/ip.ts';
 
 /** Not etcd's own 2379: Debian's package starts an etcd there. */
 export const DEFAULT_ETCD_PORT = 2479;
-export const MEMBER_RECORD = 'etcd-member.json';
 
 /** Where and how the member runs. */
 export interface MemberSettings {
@@ -86,6 +85,16 @@ export function updateMember(paths: DataDir, changes: Partial<MemberRecord>): Me
   return writeMember(paths, { ...member, ...changes });
 }
 
+/** The member's TCP ports, if there is one. A damaged record stops the server, and must not stop the agent too. */
+export function memberPorts(paths: DataDir): number[] {
+  try {
+    const port = readMember(paths)?.port;
+    return port === undefined ? [] : [port, port + 1];
+  } catch {
+    return [];
+  }
+}
+
 export const hasMemberData = (paths: DataDir): boolean => existsSync(join(memberFiles(paths).data, 'member', 'wal'));
 
 export const isInvited = (paths: DataDir): boolean => existsSync(memberFiles(paths).invitation);
@@ -103,9 +112,9 @@ export function memberTls(paths: DataDir) {
   return { caFile: ca, certFile: keyPair, keyFile: keyPair };
 }
 
-/** The server's flags for this etcd. The local member comes first. */
+/** The flags for the local member. A server adds the others as they come and go. */
 export function storeFlags(paths: DataDir, member: MemberRecord): EtcdFlags {
   const { caFile, certFile, keyFile } = memberTls(paths);
-  const etcdServers = [clientUrl(member), ...member.peers];
+  const etcdServers = [clientUrl(member)];
   return { etcdServers, etcdCafile: caFile, etcdCertfile: certFile, etcdKeyfile: keyFile };
 }

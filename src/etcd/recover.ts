@@ -69,7 +69,7 @@ export async function forceNewCluster(session: Session): Promise<string> {
       );
     }
     // Clients may have seen revisions that this member never received. They now relist.
-    const flags = storeFlags(paths, { ...member, peers: [] });
+    const flags = storeFlags(paths, member);
     await raiseEtcdRevision(etcdOptions(flags, { clock: realClock, log: silent }), 0, { by: RESTORE_MARGIN });
   } finally {
     done.abort();

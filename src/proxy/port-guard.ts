@@ -26,7 +26,8 @@ export interface NodePorts {
 }
 
 export const API_SERVER = 'the API server';
-const ETCD = new Map([2379, 2380].map((port) => [portKey('tcp', port), 'etcd']));
+/** etcd's own ports, and the default ones of an etcd that Skiff runs. */
+const ETCD = new Map([2379, 2380, 2479, 2480].map((port) => [portKey('tcp', port), 'etcd']));
 
 interface Claim {
   readonly namespace: string;

@@ -1,8 +1,8 @@
-import { chmodSync, lstatSync, rmSync } from 'node:fs';
+import { chmodSync, existsSync, lstatSync, rmSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { readIfPresent } from '../data-dir/files.ts';
 import { type Component, components } from '../data-dir/layout.ts';
-import type { ClusterPaths } from '../data-dir/paths.ts';
+import { type ClusterPaths, MEMBER_RECORD } from '../data-dir/paths.ts';
 import { isSystemdRunning } from '../dataplane/systemd.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { replaceFile } from '../utils/fs/replace-file.ts';
@@ -40,7 +40,8 @@ export function unitText(paths: ClusterPaths, component: Component, launch: Laun
     startPre: skiffCommandLine(launch.worker.provisionArgs, launch.script),
     after: launch.worker.after,
   };
-  return renderUnit({ instance, dataDir, component, command, cwd: launch.cwd, searchPath, ...worker });
+  const startsEtcd = component === 'server' && existsSync(join(dataDir, MEMBER_RECORD));
+  return renderUnit({ instance, dataDir, component, command, cwd: launch.cwd, searchPath, startsEtcd, ...worker });
 }
 
 export async function writeUnit(paths: ClusterPaths, component: Component, launch: Launch): Promise<void> {

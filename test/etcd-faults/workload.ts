@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type ConfigMap, configmaps, namespaces } from '../../src/api/core/v1.gen.ts';
@@ -20,6 +20,14 @@ const versionOf = ({ metadata, data }: ConfigMap): Version => ({
   revision: Number(metadata.resourceVersion),
   value: data?.value ?? '',
 });
+
+/** Starts etcdctl with these arguments, on the cluster's etcd. */
+export type Etcdctl = (args: readonly string[]) => ChildProcessWithoutNullStreams;
+
+const etcdctlAt =
+  (url: string): Etcdctl =>
+  (args) =>
+    spawn('etcdctl', ['--endpoints', url, ...args], { timeout: 60_000 });
 
 export interface WorkloadOptions {
   readonly namespace: string;
@@ -64,11 +72,11 @@ export class Workload {
   }
 
   /** Ends with a write that every watcher must see. The cluster must be healthy. */
-  async finish(etcdUrl: string): Promise<History> {
+  async finish(etcd: string | Etcdctl): Promise<History> {
     this.#phase = 'draining';
     while (this.#workers.length > 0) await Promise.all(this.#workers.splice(0));
     await this.#overwrite(this.#anyServer(), FINAL_VALUE);
-    const log = await this.#committed(etcdUrl);
+    const log = await this.#committed(typeof etcd === 'string' ? etcdctlAt(etcd) : etcd);
     const caughtUp = () => this.#watches.every((events) => events.at(-1)?.value === FINAL_VALUE);
     // The checker reports a watcher that stays behind.
     await retry('the watchers', caughtUp).catch(() => {});
@@ -158,11 +166,9 @@ export class Workload {
   }
 
   /** Read with etcdctl, so that the reference does not depend on the driver under test. */
-  async #committed(etcdUrl: string): Promise<Version[]> {
+  async #committed(start: Etcdctl): Promise<Version[]> {
     const prefix = `/registry/configmaps/${this.#options.namespace}/register-`;
-    const etcdctl = spawn('etcdctl', ['--endpoints', etcdUrl, 'watch', '--prefix', prefix, '--rev=1', '-w=json'], {
-      timeout: 60_000,
-    });
+    const etcdctl = start(['watch', '--prefix', prefix, '--rev=1', '-w=json']);
     const log: Version[] = [];
     for await (const line of createInterface(etcdctl.stdout)) {
       const response: { Events: { kv: { value: string; mod_revision: number } }[] } = JSON.parse(line);

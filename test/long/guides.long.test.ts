@@ -1,4 +1,5 @@
 // Runs the task guides' commands as written, with the installed package, and compares their output.
+
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,6 +10,7 @@ import { installTarball, packTarball } from '../e2e/package.ts';
 import { PrivateHost } from '../e2e/private-host.ts';
 import { whyNoContainers, whyNoKubectl, whyNoProgram } from '../e2e/requirements.ts';
 import { eventually } from '../e2e/skiff-cluster.ts';
+import { Lan } from '../support/machines.ts';
 import { type CommandStep, outputMatches, stepsOf } from './guide-steps.ts';
 
 const root = join(import.meta.dirname, '../..');
@@ -117,6 +119,16 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('guides', () => {
         ip link set lan up; ip route add default via 192.168.1.1`);
     }
     await follow('second-machine.md', hosts, dir);
+  });
+
+  test.skipIf(whyNoProgram('etcd'))('high availability', async () => {
+    await using lan = await Lan.create();
+    const hosts: Record<string, PrivateHost> = {};
+    for (const name of ['server1', 'server2', 'server3', 'agent1']) {
+      hosts[name] = (await lan.add(name)).host;
+      await hosts[name].sh(`ln -sf ${skiff} bin/skiff`);
+    }
+    await follow('high-availability.md', hosts, dir);
   });
 
   test.skipIf(whyNoProgram('buildah'))('CI', async () => {

@@ -13,6 +13,7 @@ import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { startMonitor } from '../../dataplane/monitor.ts';
 import { FLOATING_ADDRESS_METRIC, kernelNames } from '../../dataplane/names.ts';
 import { canRewritePackets, supportsNumgenKeys } from '../../dataplane/nft.ts';
+import { memberPorts } from '../../etcd/record.ts';
 import { followNetworkConfig } from '../../membership/join/network-config.ts';
 import { startBandwidthLimits } from '../../network/bandwidth.ts';
 import { watchClusterView } from '../../network/cluster-view.ts';
@@ -150,7 +151,7 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     hostPortsOnNodeIPs: options.hostPortAddresses === 'node',
     localhostPriority: options.localhostPriority,
     useEndpointMaps,
-    reservedPorts: ownPorts(settings, options.kubeletPort, externalProxy ? undefined : bindAddresses.healthz?.port),
+    reservedPorts: ownPorts(settings, options, externalProxy ? undefined : bindAddresses.healthz?.port),
     recorder,
     inputsReady: Promise.all([
       options.addonsReady,
@@ -213,7 +214,7 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
 /** The ports that pods and Services may not take, with their users. */
 function ownPorts(
   settings: NetworkSettings,
-  kubeletPort: number,
+  { kubeletPort, paths }: { readonly kubeletPort: number; readonly paths: ClusterPaths },
   healthzPort: number | undefined,
 ): Map<string, string> {
   const ports = new Map([
@@ -221,6 +222,7 @@ function ownPorts(
     [portKey('tcp', NODE_DNS_PORT), 'cluster DNS'],
     [portKey('udp', NODE_DNS_PORT), 'cluster DNS'],
   ]);
+  for (const port of memberPorts(paths)) ports.set(portKey('tcp', port), 'etcd');
   if (healthzPort !== undefined) ports.set(portKey('tcp', healthzPort), "the proxy's health check");
   if (settings.podRouting === 'wireguard') ports.set(portKey('udp', settings.wireguardPort), 'WireGuard');
   return ports;

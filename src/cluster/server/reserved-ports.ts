@@ -1,5 +1,6 @@
 import type { NetworkSettings } from '../../addressing/network-settings.ts';
 import { NODE_DNS_PORT, PROXY_HEALTH_PORT } from '../../component-base/service-addresses.ts';
+import { DEFAULT_ETCD_PORT } from '../../etcd/record.ts';
 
 /** The ports that Skiff uses on the nodes, as far as the server knows. Each node also guards what its host listens on. */
 export function reservedPorts(settings: NetworkSettings, usesEtcd: boolean): Map<string, string> {
@@ -8,6 +9,7 @@ export function reservedPorts(settings: NetworkSettings, usesEtcd: boolean): Map
   if (!disabled.includes('proxy')) ports.set(`TCP ${PROXY_HEALTH_PORT}`, "the proxy's health check");
   if (!disabled.includes('pod-network')) ports.set(`UDP ${vxlanPort}`, 'VXLAN');
   if (podRouting === 'wireguard') ports.set(`UDP ${wireguardPort}`, 'WireGuard');
-  if (usesEtcd) for (const port of [2379, 2380]) ports.set(`TCP ${port}`, 'etcd');
+  if (usesEtcd)
+    for (const port of [2379, 2380, DEFAULT_ETCD_PORT, DEFAULT_ETCD_PORT + 1]) ports.set(`TCP ${port}`, 'etcd');
   return ports;
 }

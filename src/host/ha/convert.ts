@@ -9,7 +9,7 @@ import { finishInterruptedRestore } from '../../backup/staging.ts';
 import { checkDriver } from '../../cluster-state/state-check.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
-import { createCluster } from '../../etcd/create.ts';
+import { createCluster, retireData } from '../../etcd/create.ts';
 import { stopEtcd } from '../../etcd/process.ts';
 import { type MemberSettings, memberFiles, readMember, writeMember } from '../../etcd/record.ts';
 import { withClient } from '../../pki/connect.ts';
@@ -26,6 +26,7 @@ export async function createStore(prepared: Prepared, settings: MemberSettings, 
   checkDriver({}, paths);
   const wasRunning = (await componentState(paths, 'server')).mode !== 'stopped';
   if (wasRunning) await refuseSingleServerAddons(paths);
+  await retireData(paths);
   try {
     const member = await progress.step('Create etcd', () => createCluster(paths, settings));
     if (!hasEmbeddedStore(paths)) return void writeMember(paths, member);

@@ -1,4 +1,5 @@
 // The subcommands of `skiff etcd`.
+
 import { table } from '../../component-base/cli/table.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { withLock } from '../../data-dir/lock.ts';
@@ -13,6 +14,7 @@ import { stopComponent } from '../../supervisor/supervision.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import type { Progress } from '../../utils/progress.ts';
 import { startComponents } from '../up.ts';
+import { uninterrupted } from '../upgrade/uninterrupted.ts';
 
 /** One entry of `skiff etcd members -o json`. */
 export interface MemberReport {
@@ -90,7 +92,7 @@ export async function recover(dataDir: string, confirmed: boolean, progress: Pro
       );
     }
     await stopComponent(paths, 'server');
-    const kept = await progress.step('Recover etcd', () => forceNewCluster(session));
+    const kept = await progress.step('Recover etcd', () => uninterrupted(progress, () => forceNewCluster(session)));
     const installation = findInstallation(paths);
     if (installation)
       await startComponents({ ...installation, previous: installation.settings, wasDown: false }, progress);

@@ -5,6 +5,7 @@ import { commandFor } from '../../data-dir/invocation.ts';
 import { withLock } from '../../data-dir/lock.ts';
 import { claimDataDir, findOwnership } from '../../data-dir/ownership.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
+import { isInvited } from '../../etcd/record.ts';
 import { parseServerToken } from '../../membership/ha/join-bundle.ts';
 import { bootstrapTokenPattern, join } from '../../membership/join/join.ts';
 import { requireKernelNamesFree } from '../../network/name-lock.ts';
@@ -25,6 +26,7 @@ import { up } from '../up.ts';
 import type { JoinRequest } from './request.ts';
 
 const JOIN_TIMEOUT_SECONDS = 90;
+const EXIT_DELAY_MS = 3_000;
 
 /** `skiff up --server`. The command itself obtains the node's certificate, so the token reaches no file or process. */
 export async function joinAsAgent(options: UpOptions, request: JoinRequest): Promise<void> {
@@ -39,9 +41,9 @@ export async function joinAsAgent(options: UpOptions, request: JoinRequest): Pro
   checkNode();
   const paths = clusterPaths(dataDir);
   const found = findInstallation(paths);
-  if (found?.components.includes('server')) {
+  if (found?.components.includes('server') || isInvited(paths)) {
     throw new ConfigurationError(
-      `${paths.dataDir} holds a cluster of its own. To join another, first delete it: ${commandFor(paths, 'reset')}`,
+      `${paths.dataDir} holds a server. To join as an agent, first delete it: ${commandFor(paths, 'reset')}`,
     );
   }
   const previous = found?.launches.agent ?? { args: ['--node-name', hostname().toLowerCase()], cwd: '/' };
@@ -74,6 +76,8 @@ async function obtainCertificate(paths: ClusterPaths, args: readonly string[], r
   const joining = join({ paths, nodeName, nodeIPs, server, token, caCertHash, clock, log: silent });
   const joined = await untilAborted(joining, timeout).catch((error: unknown) => {
     if (!timeout.aborted) throw error;
+    // The pending request would keep this process alive.
+    clock.after(EXIT_DELAY_MS, () => process.exit(1));
     throw new Error(`${server} issued no certificate in ${seconds} s. On a server, see: kubectl get csr`);
   });
   await joined.stop();

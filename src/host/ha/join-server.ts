@@ -1,10 +1,11 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { hasEmbeddedStore } from '../../backup/move-into-etcd.ts';
 import { isInitialized } from '../../cluster-state/store-record.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
 import { defaultSettings, type RequestedSettings, rangeSettings } from '../../data-dir/settings.ts';
-import { hasMemberData, isInvited, readMember } from '../../etcd/record.ts';
+import { hasMemberData, isInvited, memberFiles, readMember } from '../../etcd/record.ts';
 import { isSuperseded, openSession } from '../../etcd/survey.ts';
 import { joinCluster } from '../../membership/ha/join-server.ts';
 import { fetchPinnedClusterInfo } from '../../membership/join/ca-pinning.ts';
@@ -46,12 +47,12 @@ async function isStillJoined(paths: ClusterPaths): Promise<boolean> {
   const member = readMember(paths);
   if (isInvited(paths)) return false;
   if (!member) {
-    if (existsSync(paths.database) && !existsSync(join(paths.dataDir, 'join'))) {
+    if (hasEmbeddedStore(paths)) {
       throw new ConfigurationError(
         `${paths.dataDir} holds its own copy of the cluster. Run this on another machine, or first: ${commandFor(paths, 'reset')}`,
       );
     }
-    return true;
+    return !existsSync(memberFiles(paths).ca);
   }
   if (member.state !== 'member' || !hasMemberData(paths)) return false;
   using session = openSession(paths);

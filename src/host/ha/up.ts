@@ -1,6 +1,8 @@
 // `skiff up` for a machine of a larger cluster: the first server, a further server, or an agent.
+
 import { existsSync } from 'node:fs';
 import { clusterPaths } from '../../data-dir/paths.ts';
+import { stopEtcd } from '../../etcd/process.ts';
 import { isInvited, memberFiles } from '../../etcd/record.ts';
 import { installService, requireSystemd } from '../service.ts';
 import type { UpOptions } from '../setup/prepare.ts';
@@ -21,7 +23,8 @@ async function start(options: UpOptions, request: MachineRequest): Promise<void>
   const { record, replaces } = memberFiles(paths);
   const hasEtcd = existsSync(record) || existsSync(replaces) || isInvited(paths);
   if (!hasEtcd && !request.ha && !join && request.etcdPort === undefined && request.etcdFlags.length === 0)
-    return up(options);
+    // A conversion that was killed left its etcd running.
+    return up({ ...options, around: (_, work) => (existsSync(record) ? work() : stopEtcd(paths).then(work)) });
   const { withEtcd } = await import('./with-etcd.ts');
   const { joinAsServer } = await import('./join-server.ts');
   return up(await withEtcd(join ? await joinAsServer(options, join) : options, request));

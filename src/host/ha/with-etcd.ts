@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { hasEmbeddedStore } from '../../backup/move-into-etcd.ts';
 import { usesEtcd } from '../../cluster-state/open-etcd.ts';
 import { readStoreRecord } from '../../cluster-state/store-record.ts';
 import { DEFAULT_CLUSTER } from '../../data-dir/cluster-name.ts';
@@ -22,6 +23,7 @@ import { messageOf } from '../../utils/errors/message-of.ts';
 import { type Progress, silentProgress } from '../../utils/progress.ts';
 import { stopInstallation } from '../down.ts';
 import type { Prepared, UpOptions } from '../setup/prepare.ts';
+import { uninterrupted } from '../upgrade/uninterrupted.ts';
 import { createStore } from './convert.ts';
 import { addressFlags, memberSettings } from './member-settings.ts';
 import type { MachineRequest } from './request.ts';
@@ -48,16 +50,21 @@ export async function withEtcd(options: UpOptions, request: MachineRequest): Pro
   return {
     ...options,
     settings: { ...options.settings, ...(nodeIp !== undefined && { nodeIp }) },
-    around: (prepared, start) => runMember(prepared, request, options.progress, start),
+    around(prepared, start) {
+      const run = () => runMember(prepared, request, options.progress, start);
+      // A conversion stops the server, and must also start it again.
+      return hasEmbeddedStore(paths) ? uninterrupted(options.progress, run) : run();
+    },
   };
 }
 
 function refuseOwnEtcd(paths: ClusterPaths, { settings }: UpOptions, isMember: boolean): void {
   const isAsked = settings.serverFlags?.some((flag) => flagName(flag) === 'etcd-servers' && !flag.endsWith('='));
   if (isAsked) throw new ConfigurationError('With --ha Skiff runs etcd itself: remove the flag etcd-servers.');
-  if (isMember || !(usesEtcd(readStoreRecord(paths.dataDir) ?? {}) || existsSync(join(paths.dataDir, 'join')))) return;
+  if (isMember || hasEmbeddedStore(paths)) return;
+  if (!usesEtcd(readStoreRecord(paths.dataDir) ?? {}) && !existsSync(join(paths.dataDir, 'join'))) return;
   throw new ConfigurationError(
-    `This cluster is in an etcd that you run, so more servers can join without --ha. To let Skiff run etcd: back up, stop all servers, "${commandFor(paths, 'restore FILE --embedded')}", and then add --ha.`,
+    `This cluster is in an etcd that you run, so more servers can join without --ha. To let Skiff run etcd: back up, stop all servers, and on the first run "${commandFor(paths, 'restore FILE --embedded')}" before this command.`,
   );
 }
 
@@ -72,7 +79,8 @@ async function runMember(
     throw new ConfigurationError(`${paths.dataDir} holds an agent. Run "skiff up --ha" on the cluster's server.`);
   const settings = await memberSettings(prepared, request);
   if (isInvited(paths)) {
-    await stopComponent(paths, 'server');
+    // The agent too: it registers its Node again, if that was deleted.
+    for (const component of components.toReversed()) await stopComponent(paths, component);
     await acceptInvitation(paths, settings);
   } else if (!readMember(paths)) await createStore(prepared, settings, progress);
   using session = openSession(paths);

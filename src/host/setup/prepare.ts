@@ -21,7 +21,8 @@ import {
   storeSettings,
 } from '../../data-dir/settings.ts';
 import { isWorkerDir } from '../../data-dir/worker-dirs.ts';
-import { readFlagsFile, sharedFlagsFile } from '../../membership/join/shared-flags.ts';
+import { readMember } from '../../etcd/record.ts';
+import { inheritedFlagsFile, readFlagsFile, sharedFlagsFile } from '../../membership/join/shared-flags.ts';
 import { requireKernelNamesFree } from '../../network/name-lock.ts';
 import { findConflict, type UsedRange } from '../../network/range-conflicts.ts';
 import { withClient } from '../../pki/connect.ts';
@@ -172,7 +173,7 @@ async function prepareCluster(
   if (states[components.indexOf('agent')]?.mode === 'stopped') await requireKernelNamesFree(paths.clusterId);
   const stored = found?.settings;
   const running = states.some(({ mode }) => mode !== 'stopped');
-  if (running && stored) await refuseToStrandJoinedNodes(paths, stored, options.settings);
+  if (running && stored && !readMember(paths)) await refuseToStrandJoinedNodes(paths, stored, options.settings);
   // Other `up`s wait until this one has stored its choice and claimed its run directory.
   const locked = await withLock('/run', silentProgress, async () => {
     const settings = await chooseSettings(paths, found, options, running);
@@ -240,14 +241,18 @@ async function chooseSettings(
   checkNodeCidr(settings, takenRanges(host));
   // With its own node address, a named cluster's NodePorts, host ports and load balancers cannot conflict with others.
   if (settings.nodeCidr || !(settings.workers || (named && isNew && !settings.nodeIp))) return settings;
-  return { ...settings, nodeCidr: pickNodeCidr(settings, reservedRanges(host, named)) };
+  // The other servers must go on reaching this one.
+  const nodeIp = settings.nodeIp ?? readMember(paths)?.address;
+  return { ...settings, ...(nodeIp && { nodeIp }), nodeCidr: pickNodeCidr(settings, reservedRanges(host, named)) };
 }
 
 /** What `skiff server` last ran with in this directory. */
 function recordedSettings({ paths, launches }: Installation, { resolvePaths }: UpOptions): RequestedSettings {
   const { args = [], cwd = '/' } = launches.server ?? {};
   const own = namedFlags(args).map((flag) => resolvePaths?.(flag, cwd) ?? flag);
-  const inherited = readFlagsFile(sharedFlagsFile(paths))?.flags?.map(({ name, value }) => `${name}=${value}`);
+  const inherited = (readFlagsFile(inheritedFlagsFile(paths)) ?? readFlagsFile(sharedFlagsFile(paths)))?.flags?.map(
+    ({ name, value }) => `${name}=${value}`,
+  );
   const addresses = localAddresses().filter((address) => !isHostLocal(address));
   return serverSettings(own, inherited ?? [], addresses);
 }

@@ -13,7 +13,13 @@ import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { replaceFile } from '../../utils/fs/replace-file.ts';
 import { fetchPinnedClusterInfo } from '../join/ca-pinning.ts';
 import { requireSupportedSkew } from '../join/server-builds.ts';
-import { type Flag, readFlagsFile, type SharedFlags, writeFlagsFile } from '../join/shared-flags.ts';
+import {
+  type Flag,
+  inheritedFlagsFile,
+  readFlagsFile,
+  type SharedFlags,
+  writeFlagsFile,
+} from '../join/shared-flags.ts';
 import {
   bundleName,
   type JoinBundle,
@@ -41,7 +47,7 @@ const NEW_TOKEN = 'Run "skiff token create --role server" on a running server an
 export async function inheritFlags(options: JoinFlags): Promise<readonly Flag[]> {
   const paths = clusterPaths(options.dataDir);
   const dir = join(paths.dataDir, 'join');
-  const inherited = readFlagsFile(join(dir, 'flags.json')) ?? (await joinCluster(options));
+  const inherited = readFlagsFile(inheritedFlagsFile(paths)) ?? (await joinCluster(options));
   if (options.join !== undefined && options.join !== inherited?.server) {
     throw new ConfigurationError(
       `${paths.dataDir} has already joined through ${inherited?.server}. Start it without --join, or choose an empty --data-dir.`,
@@ -88,7 +94,7 @@ export async function joinCluster(options: JoinFlags): Promise<SharedFlags | und
       return { ...flag, value };
     });
   // Last, so that an interrupted join is repeated.
-  writeFlagsFile(join(dir, 'flags.json'), { server, flags });
+  writeFlagsFile(inheritedFlagsFile(paths), { server, flags });
   return { server, flags };
 }
 

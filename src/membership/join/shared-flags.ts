@@ -36,6 +36,9 @@ const format = recordFormat<SharedFlags>('SharedFlags', {
 /** What a server on etcd runs with; `skiff token create --role server` passes it on. */
 export const sharedFlagsFile = ({ dataDir }: ClusterPaths): string => join(dataDir, 'shared-flags.json');
 
+/** What a server received when it joined. */
+export const inheritedFlagsFile = ({ dataDir }: ClusterPaths): string => join(dataDir, 'join', 'flags.json');
+
 export function writeFlagsFile(file: string, flags: SharedFlags): void {
   replaceFile(file, `${format.encode(flags)}\n`);
 }

@@ -3,15 +3,18 @@ import { type Secret, secrets } from '../../api/core/v1.gen.ts';
 import type { OwnerReference } from '../../api/meta/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
 import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
+import { usesEtcd } from '../../cluster-state/open-etcd.ts';
+import { readStoreRecord } from '../../cluster-state/store-record.ts';
 import { readFloatingServer } from '../../data-dir/floating-server.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
-import { clusterPaths } from '../../data-dir/paths.ts';
+import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
 import { connect } from '../../pki/connect.ts';
 import { formatTime } from '../../schema/scalars/time.ts';
 import { findInstallation } from '../../supervisor/installation.ts';
 import { publicKeyPin } from './ca-pinning.ts';
 import { advertisedServer, ensureTokenBootstrapping, joinGroup } from './cluster-info.ts';
 import { joinRangeFlags } from './join-ranges.ts';
+import { readFlagsFile, sharedFlagsFile } from './shared-flags.ts';
 
 const namespace = 'kube-system';
 const type = 'bootstrap.kubernetes.io/token';
@@ -42,18 +45,23 @@ export function joinWarning(dataDir: string): string | undefined {
   return `Warning: only this host reaches the API server's address. For other machines, first run "${commandFor(paths, 'down')}" and "${commandFor(paths, 'up --node-ip ADDRESS')}".`;
 }
 
+/** Of several servers, only this one is known to be alive. */
+const ownUrlOnEtcd = (paths: ClusterPaths) =>
+  usesEtcd(readStoreRecord(paths.dataDir) ?? {}) ? readFlagsFile(sharedFlagsFile(paths))?.server : undefined;
+
 /** Creates a token for nodes, and the command that joins one. */
 export async function createToken(
   dataDir: string,
   options: TokenOptions,
 ): Promise<{ readonly token: string; readonly command: string }> {
   return withAdmin(dataDir, async (client, certificateAuthority) => {
-    const server = readFloatingServer(clusterPaths(dataDir)) ?? (await advertisedServer(client));
+    const paths = clusterPaths(dataDir);
+    const server = readFloatingServer(paths) ?? ownUrlOnEtcd(paths) ?? (await advertisedServer(client));
     await ensureTokenBootstrapping(client, server, certificateAuthority);
     const { token } = await createBootstrapToken(client, joinGroup, options);
     const hash = publicKeyPin(certificateAuthority);
     const command = `skiff agent --server ${server} --token ${token} --ca-cert-hash ${hash}`;
-    return { token, command: [command, ...joinRangeFlags(clusterPaths(dataDir))].join(' ') };
+    return { token, command: [command, ...joinRangeFlags(paths)].join(' ') };
   });
 }
 

@@ -1,3 +1,6 @@
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { connect } from 'node:tls';
 import type { Client } from '@grpc/grpc-js';
 import { createClient, type EtcdTls } from './member.ts';
 import { type Header, type Method, method, revisionRequest, rpc } from './proto.ts';
@@ -55,10 +58,10 @@ const adminRpc = {
 
 /** Membership and maintenance calls. Each goes to the member at `url`, once: the caller decides what to repeat. */
 export class EtcdAdmin implements Disposable {
-  readonly #tls: EtcdTls;
+  readonly #tls: Required<EtcdTls>;
   readonly #clients = new Map<string, Client>();
 
-  constructor(tls: EtcdTls) {
+  constructor(tls: Required<EtcdTls>) {
     this.#tls = tls;
   }
 
@@ -128,12 +131,13 @@ export class EtcdAdmin implements Disposable {
     this.#clients.clear();
   }
 
-  #call<In, Out>(url: string, called: Method<In, Out>, request: In, timeoutMs = CHANGE_TIMEOUT_MS): Promise<Out> {
+  async #call<In, Out>(url: string, called: Method<In, Out>, request: In, timeoutMs = CHANGE_TIMEOUT_MS): Promise<Out> {
+    if (!this.#clients.has(url)) await handshake(new URL(url), this.#tls);
+    const client = this.#clients.get(url) ?? createClient(new URL(url), this.#tls);
+    this.#clients.set(url, client);
+    const { path, requestSerialize, responseDeserialize } = called;
+    const options = { deadline: Date.now() + timeoutMs };
     return new Promise((resolve, reject) => {
-      const client = this.#clients.get(url) ?? createClient(new URL(url), this.#tls);
-      this.#clients.set(url, client);
-      const { path, requestSerialize, responseDeserialize } = called;
-      const options = { deadline: Date.now() + timeoutMs };
       client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, options, (error, response) => {
         if (response) return resolve(response);
         // A new channel reads renewed certificates, and has no reconnection backoff.
@@ -142,5 +146,19 @@ export class EtcdAdmin implements Disposable {
         reject(new Error(error?.details));
       });
     });
+  }
+}
+
+/**
+ * Rejects unless the member completes a TLS handshake in time. grpc-js cannot abort a connection attempt, whose socket
+ * would keep a command from exiting for minutes if the member is dead, and for ever if it is frozen.
+ */
+async function handshake({ hostname, port }: URL, { caFile, certFile, keyFile }: Required<EtcdTls>): Promise<void> {
+  const [ca, cert, key] = [caFile, certFile, keyFile].map((file) => readFileSync(file));
+  const socket = connect({ host: hostname.replace(/^\[|\]$/g, ''), port: Number(port), ca, cert, key });
+  try {
+    await once(socket, 'secureConnect', { signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) });
+  } finally {
+    socket.on('error', () => {}).destroy();
   }
 }

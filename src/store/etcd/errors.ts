@@ -29,7 +29,9 @@ export function toStoreError({ code, details }: Pick<ServiceError, 'code' | 'det
     );
   }
   if (details.includes('database space exceeded')) {
-    return new StoreUnavailableError(`${details}: compact and defragment etcd, then run "etcdctl alarm disarm"`);
+    return new StoreUnavailableError(
+      `${details}: run "skiff etcd defragment", or for your own etcd compact and defragment it and run "etcdctl alarm disarm"`,
+    );
   }
   if (code === status.INVALID_ARGUMENT) return new RangeError(details);
   // The `hasleader` check runs before the request is proposed.

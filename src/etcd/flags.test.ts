@@ -1,0 +1,38 @@
+import { expect, test } from 'vitest';
+import { type Bootstrap, etcdArgs, mergeEtcdFlags, parseEtcdFlag } from './flags.ts';
+import { memberFiles } from './record.ts';
+
+const member = { name: 'a', address: 'fd00::1', port: 2479, program: '/usr/bin/etcd', flags: ['snapshot-count=5'] };
+const args = (bootstrap: Bootstrap = { kind: 'restart' }) =>
+  etcdArgs(member, memberFiles({ dataDir: '/d' }), bootstrap, 'etcd Version: 3.4.23');
+
+test('only the first start can create a cluster, and only a recovery drops members', () => {
+  const risky = (bootstrap: Bootstrap) => args(bootstrap).filter((arg) => /state=new|force-new-cluster/.test(arg));
+  expect(risky({ kind: 'create', token: 't' })).toEqual(['--initial-cluster-state=new']);
+  expect(risky({ kind: 'join', initialCluster: 'a=b' })).toEqual([]);
+  expect(risky({ kind: 'restart' })).toEqual([]);
+  expect(risky({ kind: 'recover' })).toEqual(['--force-new-cluster=true']);
+});
+
+test("listens at the member's address only, and lets the user override a default", () => {
+  expect(args().filter((arg) => /^--(listen|snapshot)/.test(arg))).toEqual([
+    '--listen-client-urls=https://[fd00::1]:2479',
+    '--listen-peer-urls=https://[fd00::1]:2480',
+    '--snapshot-count=5',
+  ]);
+  expect(mergeEtcdFlags(['a=1', 'b=2'], ['a=', 'c=3'])).toEqual(['b=2', 'c=3']);
+});
+
+test.each([
+  'client-cert-auth=false',
+  '--peer-client-cert-auth=false',
+  'peer-trusted-ca-file=/x',
+  'listen-client-urls=http://0.0.0.0:1',
+  'initial-advertise-peer-urls=http://a',
+  'initial-cluster-state=new',
+  'force-new-cluster=true',
+  'config-file=/x',
+  'data-dir=/x',
+])('refuses --etcd-flag %s', (flag) => expect(() => parseEtcdFlag(flag)).toThrow('Skiff sets it itself'));
+
+test('refuses a flag without a value', () => expect(() => parseEtcdFlag('pre-vote')).toThrow('NAME=VALUE'));

@@ -1,0 +1,36 @@
+import { expect, test } from 'vitest';
+import { agentArgs, namedFlags, serverSettings } from './recorded-flags.ts';
+
+test("up continues a server with its own flags and its cluster's ranges", () => {
+  const own = namedFlags([
+    '--etcd-servers',
+    'http://a:1',
+    '--profiling',
+    '--advertise-address=10.0.0.2',
+    '--tls-san',
+    'x',
+  ]);
+  expect(serverSettings(own, ['cluster-cidr=10.50.0.0/16', 'secure-port=7443', 'disable=dns'], ['10.0.0.2'])).toEqual({
+    clusterCidr: '10.50.0.0/16',
+    securePort: 7443,
+    nodeIp: '10.0.0.2',
+    serverFlags: ['etcd-servers=http://a:1', 'profiling=true', 'tls-san=x'],
+  });
+  expect(serverSettings(own, [], []).nodeIp).toBeUndefined();
+});
+
+test("an agent's flags are added, replaced and removed", () => {
+  const previous = ['--node-name', 'pi', '--node-ip', '10.0.0.2', '--max-pods=10'];
+  expect(agentArgs(previous, { nodeName: 'pi', agentFlags: ['max-pods=10'] })).toBe(previous);
+  expect(agentArgs(previous, { nodeIp: 'auto', agentFlags: ['max-pods=20', 'node-labels=a=b'] })).toEqual([
+    '--node-name=pi',
+    '--max-pods=20',
+    '--node-labels=a=b',
+  ]);
+});
+
+test.each([
+  [{ serverFlags: ['tls-san=x'] }, '--tls-san is a flag of a server'],
+  [{ nodes: 2 }, '--nodes is a flag of a server'],
+  [{ nodeName: 'My_PC' }, '--node-name'],
+])('an agent refuses %j', (asked, message) => expect(() => agentArgs([], asked)).toThrow(message));

@@ -1,0 +1,252 @@
+// A cluster with a supervised etcd, on machines in namespaces. SKIFF_TEST_ETCD selects the etcd program.
+import { readFileSync, rmSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { configmaps } from '../../src/api/core/v1.gen.ts';
+import type { Client } from '../../src/client/client.ts';
+import type { MemberReport } from '../../src/host/ha/etcd-commands.ts';
+import { busyboxImage } from '../e2e/busybox-image.ts';
+import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
+import { eventually } from '../e2e/skiff-cluster.ts';
+import { check } from '../etcd-faults/checker.ts';
+import { Workload } from '../etcd-faults/workload.ts';
+import { Lan, type Machine } from '../support/machines.ts';
+import { etcdMissing } from '../support/test-etcd.ts';
+
+const skip = whyNoContainers() ?? whyNoKubectl() ?? etcdMissing;
+const patience = { withinMs: 90_000 };
+const MEMBER = '/var/lib/skiff/etcd-member';
+
+const etcdctl = (
+  { address }: Pick<Machine, 'address'>,
+  keyPair = `--cert ${MEMBER}/member.pem --key ${MEMBER}/member.pem`,
+) => `etcdctl --endpoints https://${address}:2479 --cacert ${MEMBER}/ca.crt ${keyPair}`;
+
+async function members(machine: Machine): Promise<string[]> {
+  const list: MemberReport[] = JSON.parse(await machine.sh('skiff etcd members -o json'));
+  return list.map(({ name, role, status }) => `${name} ${role === 'learner' ? role : status}`);
+}
+
+const healthy = (...machines: Machine[]) => machines.map(({ name }) => `${name} healthy`);
+
+/** Creates ConfigMaps one after the other. Unlike a Workload, it goes on across a change of the store. */
+function startWriter(client: Client, prefix: string) {
+  const api = client.resource(configmaps);
+  const acknowledged: { name: string; uid: string; revision: number }[] = [];
+  let isRunning = true;
+  const running = (async () => {
+    for (let n = 0; isRunning; n++) {
+      const created = await api.create('default', { metadata: { name: `${prefix}-${n}` } }).catch(() => undefined);
+      const { name = '', uid = '', resourceVersion } = created?.metadata ?? {};
+      if (created) acknowledged.push({ name, uid, revision: Number(resourceVersion) });
+      await sleep(100);
+    }
+  })();
+  const progress = () => {
+    const before = acknowledged.length;
+    return eventually(async () => expect(acknowledged.length).toBeGreaterThan(before + 2), patience);
+  };
+  return {
+    progress,
+    async verify() {
+      await progress();
+      isRunning = false;
+      await running;
+      const { items } = await api.list('default');
+      const stored = new Map(items.map(({ metadata }) => [metadata.name, metadata.uid]));
+      expect(acknowledged.filter(({ name, uid }) => stored.get(name) !== uid)).toEqual([]);
+      expect(acknowledged.filter(({ revision }, i) => revision <= (acknowledged[i - 1]?.revision ?? 0))).toEqual([]);
+    },
+  };
+}
+
+/** The tests of one scenario share its machines, and each continues where the one before it ended. */
+function scenario(): (name: string) => Promise<Machine> {
+  let lan: Lan;
+  beforeAll(async () => {
+    lan = await Lan.create();
+  });
+  afterEach(({ task }) => {
+    if (task.result?.state === 'fail') for (const machine of lan.machines) console.log(machine.logs());
+  });
+  afterAll(() => lan[Symbol.asyncDispose]());
+  return (name) => lan.add(name);
+}
+
+describe.skipIf(skip)('conversion', () => {
+  const add = scenario();
+  let one: Machine;
+
+  test('a failed or killed conversion leaves the cluster as it was, and a repeated one keeps everything', async () => {
+    one = await add('one');
+    const image = await busyboxImage();
+    await one.sh(`skiff up; skiff image load ${image}; kubectl run web --image=busybox:1.36 -- sleep 9999
+      kubectl wait --for=condition=Ready pod/web --timeout=90s`);
+    rmSync(dirname(image), { recursive: true });
+    const state = () =>
+      one.sh(
+        `kubectl get pod,node,namespace,service,clusterrole -A -o jsonpath='{..uid} {..containerID} {..restartCount}'`,
+      );
+    const before = await state();
+    const writer = startWriter(await one.client(), 'convert');
+    await writer.progress();
+
+    expect(await one.refusal('skiff token create --role server')).toContain('up --ha');
+    expect(await one.refusal('skiff up --ha --etcd-flag no-such-flag=1')).toContain('no-such-flag');
+    await one.sh(
+      `skiff up --ha & until ls /var/lib/skiff/backups 2>/dev/null; do kill -0 $!; sleep 0.01; done; kill -9 $!; skiff up`,
+    );
+    expect(await one.sh('pgrep -c -x etcd || true')).toBe('0');
+    await writer.progress();
+
+    expect(await one.sh('skiff up --ha')).toMatch(/backed up in .*pre-ha-/);
+    await writer.verify();
+    expect(await state()).toBe(before);
+    await one.sh('skiff status; skiff restore --verify-only $(ls -t /var/lib/skiff/backups/* | head -1)');
+  });
+
+  test("the cluster's certificates do not open etcd, and etcd outlives the server", async () => {
+    const pki = '/var/lib/skiff/pki';
+    await one.sh(`${etcdctl(one)} get /`);
+    for (const keyPair of ['', `--cert ${pki}/admin.crt --key ${pki}/admin.key`])
+      expect(await one.refusal(`${etcdctl(one, keyPair)} --command-timeout 2s get /`)).toContain('deadline exceeded');
+    const pid = await one.sh('pgrep -x etcd');
+    await one.sh(
+      'read -r pid _ </run/skiff/server.pid; kill $pid; while kill -0 $pid 2>/dev/null; do sleep 0.1; done; skiff up',
+    );
+    expect(await one.sh('pgrep -x etcd')).toBe(pid);
+    await one.sh(`read -r pid _ </run/skiff/etcd.pid; kill -9 $pid ${pid}; rm ${MEMBER}/member.pem`);
+    await eventually(() => one.sh('skiff status'), patience);
+  });
+});
+
+describe.skipIf(skip)('maintenance', () => {
+  const add = scenario();
+
+  test('a stopped cluster is backed up and changes its address, and a NOSPACE alarm is reported and cleared', async () => {
+    const one = await add('one');
+    await one.sh('skiff up --ha; skiff down; skiff backup stopped.tar.gz');
+    expect(await one.host.kernelState()).not.toMatch(/skiff/);
+    // With the new address, as after a DHCP lease has changed.
+    await one.sh(
+      'ip address flush dev lan; ip address add 192.168.1.99/24 dev lan; ip route add default via 192.168.1.1',
+    );
+    await one.sh(`skiff up --etcd-flag quota-backend-bytes=${8 << 20}`);
+    // The server would clear the alarm by itself.
+    const server = 'read -r pid _ </run/skiff/server.pid.command';
+    await one.sh(
+      `${server}; kill -STOP $pid; while head -c 1000000 /dev/zero | ${etcdctl({ address: '192.168.1.99' })} put filler; do :; done`,
+    );
+    expect((await one.host.attempt('skiff status')).stdout).toMatch(/✗ etcd +alarm NOSPACE/);
+    expect(await one.sh('skiff etcd defragment')).toMatch(/one .* healthy/);
+    await one.sh(`${server}; kill -CONT $pid`);
+    await eventually(() => one.sh('kubectl create configmap after-alarm'), patience);
+  });
+});
+
+describe.skipIf(skip)('foreground', () => {
+  const add = scenario();
+
+  test('"skiff server --join" becomes a member, and stops when it is removed', async () => {
+    const [a, b] = [await add('a'), await add('b')];
+    await a.sh('skiff up --ha');
+    const command = await a.sh('skiff token create --role server');
+    const server = b.host.attempt(command.replace('skiff up', 'skiff server'));
+    await eventually(async () => expect(await members(a)).toEqual(healthy(a, b)), patience);
+    await a.sh('skiff etcd remove b');
+    expect(await server).toMatchObject({ code: 78, stderr: expect.stringContaining('no longer a member') });
+    await b.sh('skiff reset --yes');
+    expect(await b.host.kernelState()).not.toMatch(/skiff/);
+  });
+});
+
+describe.skipIf(skip)('membership', () => {
+  const add = scenario();
+  let c: Machine;
+
+  test('servers join, fail to join, die and are replaced under writes, and nothing is lost', async () => {
+    const [a, b, d] = [await add('a'), await add('b'), await add('d')];
+    c = await add('c');
+    // The checker needs etcd's whole history.
+    await a.sh('skiff up --ha --server-flag etcd-compaction-interval=0s --cluster-cidr 10.50.0.0/16');
+    const clients = [await a.client()];
+    const workload = new Workload({ namespace: 'history', clients, random: Math.random, bugs: [] });
+    await workload.start();
+
+    const command = await a.sh('skiff token create --role server');
+    expect(await b.refusal(`${command} --node-name a`)).toContain('--node-name');
+    expect(await b.refusal(`${command} --node-name b --server-flag client-ca-file=/none`)).toContain('/none');
+    expect(await members(a)).toEqual(healthy(a));
+    await b.sh(`${command} >/dev/null 2>&1 & until test -s /run/skiff/etcd.pid; do kill -0 $!; sleep 0.05; done`);
+    await b.powerOff();
+    expect(await members(a)).toEqual(expect.arrayContaining([...healthy(a), expect.stringContaining('learner')]));
+    await b.powerOn();
+    await Promise.all([b.sh(command), c.sh(command)]);
+    expect(await members(b)).toEqual(healthy(a, b, c));
+    clients.push(await b.client());
+
+    await c.powerOff();
+    expect((await a.host.attempt('skiff status')).stdout).toMatch(/member c .* does not answer/);
+    expect(await a.refusal('skiff etcd remove b')).toContain('would lose its quorum');
+    expect(await b.refusal('skiff reset --yes')).toContain('would lose its quorum');
+    expect(await a.refusal('skiff etcd recover --yes')).toContain('nothing to recover');
+    await a.sh('skiff etcd remove c');
+    await d.join(b, 'server');
+    expect(await members(a)).toEqual(healthy(a, b, d));
+
+    const history = await workload.finish((args) => a.host.spawn(`exec ${etcdctl(a)} ${args.join(' ')}`));
+    expect(history.log.length).toBeGreaterThan(100);
+    expect(check(history)).toEqual([]);
+  });
+
+  test('a removed server stays down', async () => {
+    await c.powerOn();
+    expect(await c.refusal('skiff up')).toContain('no longer a member');
+    await c.powerOff();
+  });
+});
+
+describe.skipIf(skip)('recovery', () => {
+  const add = scenario();
+  let a: Machine;
+  let b: Machine;
+  let c: Machine;
+
+  test('one server continues after the loss of the quorum, and the old members do not form a second cluster', async () => {
+    [a, b, c] = [await add('a'), await add('b'), await add('c')];
+    await a.sh('skiff up --ha');
+    await Promise.all([b.join(a, 'server'), c.join(a, 'server')]);
+    const writer = startWriter(await c.client(), 'recover');
+    await writer.progress();
+    await Promise.all([a.powerOff(), b.powerOff()]);
+    expect((await c.host.attempt('skiff status')).stdout).toMatch(/✗ etcd +no quorum/);
+    expect(await c.refusal('skiff etcd recover')).toContain('--yes');
+    await c.sh('skiff etcd recover --yes');
+    await writer.progress();
+    await Promise.all([a.powerOn(), b.powerOn()]);
+    for (const refusal of await Promise.all([a.refusal('skiff up'), b.refusal('skiff etcd recover --yes')]))
+      expect(refusal).toContain('To join again');
+    await b.join(c, 'server');
+    expect(await members(b)).toEqual(healthy(b, c));
+    await writer.verify();
+  });
+
+  test('a backup of one server is restored on another, and the first joins again', async () => {
+    await c.sh('kubectl create configmap saved; skiff backup backup.tar.gz; kubectl create configmap later');
+    const restore = `skiff restore ${c.host.dir}/backup.tar.gz`;
+    await b.sh('skiff down');
+    expect(await b.refusal(restore)).toContain(`still runs on ${c.address}`);
+    await c.powerOff();
+    await b.sh(`${restore}; skiff up; kubectl get configmap saved`);
+    expect(await b.refusal('kubectl get configmap later')).toContain('NotFound');
+    expect(JSON.parse(readFileSync(`${b.dataDir}/cluster.json`, 'utf8')).nodeName).toBe('b');
+    await c.powerOn();
+    expect(await c.refusal('skiff up')).toContain('no longer a member');
+    await c.join(b, 'server');
+    expect(await members(c)).toEqual(healthy(b, c));
+    await c.sh('skiff reset --yes');
+    expect(await members(b)).toEqual(healthy(b));
+    await b.sh('kubectl create configmap alone');
+  });
+});
