@@ -7,7 +7,7 @@ import { jobs } from '../../src/api/batch/v1.gen.ts';
 import { namespaces, persistentvolumeclaims, pods, resourcequotas } from '../../src/api/core/v1.gen.ts';
 import { runWhileLeading } from '../../src/client/leader-election.ts';
 import { type ClusterOptions, SimulatedCluster } from '../../src/simulation/cluster.ts';
-import { clockStep, leaderChange, leaderOf, staleCache } from '../../src/simulation/faults.ts';
+import { atWrite, clockStep, leaderChange, leaderOf, staleCache } from '../../src/simulation/faults.ts';
 import { Machine, SimulatedProcess } from '../../src/simulation/process.ts';
 import { runSeed } from '../../src/simulation/run.ts';
 import { Team } from '../support/queues.ts';
@@ -212,4 +212,19 @@ test('a foreground deletion of a StatefulSet finishes during a scale-down that d
     await hold(null);
     await wait(cluster, 120);
     expect([...state.list(statefulsets), ...state.list(pods), ...state.list(persistentvolumeclaims)]).toEqual([]);
+  }));
+
+test('a pod whose create got no response is not created again before the cache can show it', () =>
+  simulate(async (cluster) => {
+    for (const process of cluster.controllers) atWrite(process, 'response lost', 1, 'create pods').run();
+    holdBack(cluster, 'pods', 0.5);
+    let created = 0;
+    cluster.observers.push({
+      onWrite({ before, object }) {
+        if (!before && object.kind === 'Pod') created++;
+      },
+    });
+    await createJob(cluster);
+    await wait(cluster, 10);
+    expect(created).toBe(2);
   }));

@@ -55,7 +55,10 @@ class DaemonSetController {
     this.nodes = context.informers.informer(nodes);
     this.revisions = indexByController(context.informers.informer(controllerrevisions));
     this.#expectations = new Expectations(context.clock);
-    this.#expectedPods = new ExpectedPods(new PodControl(context.client, this.#context.recorder), this.#expectations);
+    this.#expectedPods = new ExpectedPods(
+      new PodControl(context.client, this.#context.recorder, context.clock),
+      this.#expectations,
+    );
     this.#failedPods = new FailedPodBackoff(context.clock);
   }
 

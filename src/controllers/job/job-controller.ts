@@ -74,7 +74,7 @@ class JobController {
     this.#context = { ...context, recorder: context.recorder.as('job-controller') };
     this.jobs = context.informers.informer(jobs);
     this.pods = indexByController(context.informers.informer(pods));
-    this.#podControl = new PodControl(context.client, this.#context.recorder);
+    this.#podControl = new PodControl(context.client, this.#context.recorder, context.clock);
     this.#expectations = new Expectations(context.clock);
     this.#metrics = context.metrics && new JobMetrics(context.metrics);
   }

@@ -75,7 +75,7 @@ class ReplicaController<T extends KubeObject> {
     this.#expectations = new Expectations(context.clock);
     this.#metrics = context.metrics && new ReplicaSetMetrics(context.metrics);
     this.#expectedPods = new ExpectedPods(
-      new PodControl(context.client, context.recorder.as(kind.component)),
+      new PodControl(context.client, context.recorder.as(kind.component), context.clock),
       this.#expectations,
     );
   }

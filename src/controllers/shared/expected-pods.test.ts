@@ -23,7 +23,7 @@ test('in a terminating namespace, one create is attempted, with no error or expe
   let tried = 0;
   const podAt = () => ({ metadata: { name: `p-${tried++}` }, spec: { containers: [{ name: 'c', image: 'i' }] } });
   expect(
-    await new ExpectedPods(new PodControl(client, recorder), expectations).create('o', owner, 500, podAt),
+    await new ExpectedPods(new PodControl(client, recorder, clock), expectations).create('o', owner, 500, podAt),
   ).toBeUndefined();
   expect(tried).toBe(1);
   expect(expectations.satisfied('o')).toBe(true);

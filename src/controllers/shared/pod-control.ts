@@ -1,13 +1,20 @@
 import { type Pod, type PodTemplateSpec, pods } from '../../api/core/v1.gen.ts';
-import { isNamespaceTerminating, isNotFound } from '../../api/machinery/errors.ts';
+import { ApiError, isNamespaceTerminating, isNotFound } from '../../api/machinery/errors.ts';
 import { newControllerRef } from '../../api/machinery/owner-references.ts';
 import type { Draft, KubeObject } from '../../api/machinery/resource.ts';
 import type { Client } from '../../client/client.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import { deepFreeze } from '../../schema/json/freeze.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 
 const MAX_NAME_LENGTH = 253;
+/** Time for the informer to show a pod whose create got no clear answer. An immediate retry would make a second one. */
+const UNKNOWN_OUTCOME_WAIT_MS = 1000;
+
+/** Admission refuses with a 4xx code, or with 500 for an unreachable webhook, before anything is stored. */
+const mayHaveSucceeded = (error: unknown): boolean =>
+  !(error instanceof ApiError) || (error.code >= 500 && !error.message.includes('webhook'));
 
 /**
  * A pod from a template, named after and controlled by `owner`. It is frozen so that the API server can reuse most of
@@ -35,9 +42,11 @@ export function podFromTemplate(template: PodTemplateSpec, owner: KubeObject): D
 export class PodControl {
   readonly #client: Client;
   readonly #recorder: EventRecorder;
+  readonly #clock: Clock;
 
-  constructor(client: Client, recorder: EventRecorder) {
+  constructor(client: Client, recorder: EventRecorder, clock: Clock) {
     this.#client = client;
+    this.#clock = clock;
     this.#recorder = recorder;
   }
 
@@ -50,6 +59,7 @@ export class PodControl {
       if (!isNamespaceTerminating(error)) {
         this.#recorder.event(owner, 'Warning', 'FailedCreate', `Error creating: ${messageOf(error)}`);
       }
+      if (mayHaveSucceeded(error)) await this.#clock.sleep(UNKNOWN_OUTCOME_WAIT_MS);
       throw error;
     }
   }
