@@ -12,7 +12,7 @@ import { untilAborted } from '../utils/async/until-aborted.ts';
 import type { Progress } from '../utils/progress.ts';
 import { failureMessage, fileSize, recentLines } from './logs/log-reader.ts';
 import { isPartitioned } from './nodes/network.ts';
-import { type Start, waitUntilNodeReady, waitUntilReady } from './readiness.ts';
+import { type Start, StartError, waitUntilNodeReady, waitUntilReady } from './readiness.ts';
 import { StartDeadline } from './start-deadline.ts';
 import { connectToCluster } from './upgrade/cluster-builds.ts';
 import type { BuildLaunch, SkiffProcess } from './upgrade/processes.ts';
@@ -80,6 +80,12 @@ export class Restarts {
     for (const [one, { pid }] of this.#starts) if (pid === undefined) await stopComponent(one.paths, one.component);
   }
 
+  /** Starts the new build of those of `processes` that were stopped and whose turn had not come. */
+  async startRemaining(processes: readonly SkiffProcess[]): Promise<void> {
+    for (const one of processes)
+      if (this.#starts.get(one)?.time === 0) await startComponent(one.paths, one.component, one.launch);
+  }
+
   async close(): Promise<void> {
     await Promise.all([...this.#standIns.values()].map((standIn) => standIn.stop()));
   }
@@ -134,7 +140,9 @@ export class Restarts {
     if ((await componentState(one.paths, one.component)).pid === pid) return;
     const lines = recentLines(logFile(one.paths, one.component), this.#starts.get(one)?.logSize);
     const cause = failureMessage(lines).replace(/\.$/, '');
-    throw new Error(`The ${componentTitles[one.component]} exited after its start: ${cause}. Log: ${this.#logs(one)}`);
+    throw new StartError(
+      `The ${componentTitles[one.component]} exited after its start: ${cause}. Log: ${this.#logs(one)}`,
+    );
   }
 
   #logs({ component, worker }: SkiffProcess): string {

@@ -10,6 +10,7 @@ import { messageOf } from '../utils/errors/message-of.ts';
 import { type Progress, silentProgress } from '../utils/progress.ts';
 import { skiffBuild } from '../utils/version.ts';
 import { workersOf } from './nodes/topology.ts';
+import { StartError } from './readiness.ts';
 import { Restarts } from './restarts.ts';
 import { refuseDowngrade } from './upgrade/downgrade.ts';
 import type { UpgradeFlags } from './upgrade/flags.ts';
@@ -112,7 +113,7 @@ async function restart(
       if (hadDataPath) await attempt.progress.step('Pod network and DNS', options.waitForDataPath);
       await restarts.verify();
     } catch (error) {
-      throw new Error(`${messageOf(error)}\n${await goBack(attempt, restarts)}`);
+      throw new Error(`${messageOf(error)}\n${await goBack(attempt, restarts, error instanceof StartError)}`);
     } finally {
       await restarts.close();
     }
@@ -120,7 +121,7 @@ async function restart(
 }
 
 /** Returns what the user needs to know. The store is not restored, so the writes made in between stay. */
-async function goBack(attempt: Attempt, restarts: Restarts): Promise<string> {
+async function goBack(attempt: Attempt, restarts: Restarts, hasExited: boolean): Promise<string> {
   const { installation, progress, startedAt } = attempt;
   const { paths } = installation;
   const touched = restarts.touched.filter(({ isOutdated }) => isOutdated);
@@ -133,12 +134,15 @@ async function goBack(attempt: Attempt, restarts: Restarts): Promise<string> {
     if (first) progress.say(`The new build failed. Going back to ${first.build}.`);
     await restarts.goBack(able);
   } catch (error) {
-    await restarts.stopUnready();
+    if (error instanceof StartError) await restarts.stopUnready();
     return `The previous build did not start either: ${messageOf(error)}\n${restoreHint(attempt)}`;
   }
-  await restarts.stopUnready();
-  const stuck = touched.filter((one) => !able.includes(one));
-  if (stuck.length > 0) return manualWayBack(attempt, stuck);
+  const remaining = restarts.touched.filter((one) => !able.includes(one));
+  // A build that is only slow is better than none.
+  await (hasExited ? restarts.stopUnready() : restarts.startRemaining(remaining));
+  const stuck = remaining.filter(({ isOutdated }) => isOutdated);
+  const wait = hasExited ? '' : `The new build keeps running: "${commandFor(paths, 'up')}" completes the upgrade. `;
+  if (stuck.length > 0) return wait + manualWayBack(attempt, stuck);
   if (!first?.previous) return `When the cause is fixed, run: ${commandFor(paths, 'up')}`;
   selectScript(paths.dataDir, first.previous.script);
   return `The upgrade was undone: ${first.build} runs again, also after a reboot, and every write was kept. To try again: ${commandFor(paths, 'up')}`;
@@ -153,7 +157,7 @@ function manualWayBack({ installation: { paths }, startedAt }: Attempt, processe
   const server = processes.find(({ component }) => component === 'server');
   // The new server may have recorded its start, and the previous one would then refuse the data as a downgrade.
   if (server?.last) writeLaunch(paths.dataDir, 'server', server.last);
-  if (!first?.previous || driverHost()) return `To go back, ${reinstall}. The data is unchanged.`;
+  if (!first?.previous || driverHost()) return `To go back, ${reinstall}. The data is kept.`;
   const command = [process.execPath, first.previous.script].map(shellQuote).join(' ');
   const sudo = process.env.SUDO_USER ? 'sudo ' : '';
   return `To go back to ${first.build}, run: ${sudo}${command} up ${clusterSelector(paths)}`.trimEnd();
