@@ -48,7 +48,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   ],
   manifests: [...libraries, 'addon-manager', 'data-dir'],
   'crd-types': [...apiLibraries, 'manifests'],
-  backup: [...libraries, ...machine, 'addons', 'cluster-state', 'etcd', 'store'],
+  volumes: libraries,
+  backup: [...libraries, ...machine, 'addons', 'cluster-state', 'etcd', 'store', 'volumes'],
   host: [
     ...libraries,
     ...machine,
@@ -64,6 +65,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'membership',
     'network',
     'network-policy',
+    'volumes',
   ],
   diagnostics: [...libraries, ...machine, 'addons', 'host', 'kubelet'],
   explain: [...libraries, 'apiserver', 'data-dir', 'membership', 'network-policy', 'pki', 'scheduler'],
@@ -83,6 +85,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'manifests',
     'membership',
     'store',
+    'volumes',
   ],
   driver: [...libraries, ...machine, 'host', 'kubelet', 'tunnel'],
   envtest: [...libraries, 'addressing', 'apiserver', 'cluster', 'controllers', 'pki', 'store', 'supervisor'],
@@ -123,6 +126,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'membership',
     'network-policy',
     'packages',
+    'volumes',
   ],
 };
 

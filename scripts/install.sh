@@ -20,6 +20,8 @@ need ip iproute2
 need /usr/lib/cni/ptp containernetworking-plugins
 need iptables iptables
 need conntrack conntrack
+need resize2fs e2fsprogs
+need mkfs.xfs xfsprogs
 need haproxy haproxy
 need wg wireguard-tools
 need wireguard-go wireguard-go
@@ -28,7 +30,6 @@ need /bin/busybox busybox-static
 if [ "$purpose" = vm ]; then
   need qemu-system-x86_64 qemu-system-x86
   need mmdebstrap mmdebstrap
-  need mkfs.ext4 e2fsprogs
   need ssh openssh-client
   purpose=test
 fi

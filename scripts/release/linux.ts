@@ -49,7 +49,7 @@ Architecture: ${name}
 Maintainer: The Skiff project
 Installed-Size: ${kibibytes}
 Depends: libc6 (>= 2.34), libstdc++6 (>= 11), libgcc-s1
-Recommends: containerd, runc, containernetworking-plugins, nftables, iproute2, conntrack, haproxy, ca-certificates
+Recommends: containerd, runc, containernetworking-plugins, nftables, iproute2, conntrack, e2fsprogs, haproxy, ca-certificates
 Suggests: buildah, wireguard-tools, wireguard-go
 Section: admin
 Priority: optional

@@ -8,6 +8,7 @@ import { gateway } from './ingress/gateway/addon.ts';
 import { metricsHistory } from './metrics-history/addon.ts';
 import { metricsServer } from './metrics-server/addon.ts';
 import { queues } from './queues/addon.ts';
+import { snapshots } from './snapshots/addon.ts';
 
 export { joinFederation } from './federation/addon.ts';
 
@@ -22,4 +23,5 @@ export const addons: readonly Addon[] = [
   metricsHistory,
   metricsServer,
   queues,
+  snapshots,
 ];

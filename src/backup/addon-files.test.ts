@@ -65,11 +65,11 @@ test("subdirectories that match an add-on's pattern are neither backed up nor re
   const dir = await TestDataDir.create();
   writeFiles(dir.path('notes'), { 'a.txt': 'a' });
   for (const name of ['cache', '.rollback']) writeFiles(dir.path(`notes/${name}`), { 'b.txt': 'b' });
-  const areas = areasOf([notes(3)]);
+  const areas = areasOf([notes(4)]);
   expect(await listAddonFiles(dir.paths.dataDir, areas)).toEqual(['notes/a.txt']);
   expect(areas[0]?.entry.test('notes/cache/b.txt')).toBe(false);
 });
 
-test.each([[[0]], [[1]], [[2.5]], [[2, 2]]])('rejects the backup formats %j', (formats) => {
+test.each([[[0]], [[1]], [[2.5]], [[3]], [[2, 2]]])('rejects the backup formats %j', (formats) => {
   expect(() => areasOf(formats.map(notes))).toThrow('the add-on notes needs an unused data.backup.format');
 });

@@ -7,6 +7,9 @@ import { ignoreErrno, isErrno } from '../utils/errors/errno.ts';
 import { type AddEntry, type Entry, exactChunks, fileEntry } from './archive.ts';
 import { writeSparse } from './unpack-volumes.ts';
 
+/** The backup format that added the entries of volume-streams.ts. No add-on may take it. */
+export const STREAMS_FORMAT = 3;
+
 export interface AddonArea extends AddonBackup {
   readonly addon: string;
   readonly directory: string;
@@ -17,7 +20,7 @@ export interface AddonArea extends AddonBackup {
 /** The directories of the add-ons that have a backup rule. */
 export function areasOf(catalog: readonly Addon[]): AddonArea[] {
   // Format 1 has no files of add-ons.
-  const formats = new Set([1]);
+  const formats = new Set([1, STREAMS_FORMAT]);
   return catalog.flatMap(({ name, data }) => {
     if (!data?.backup) return [];
     const { directory, files, backup } = data;

@@ -16,6 +16,7 @@ import { makeDirectorySync } from '../utils/fs/make-directory.ts';
 import { silent } from '../utils/log.ts';
 import type { Progress } from '../utils/progress.ts';
 import { type EncryptionFlags, readEncryptionKeys } from './age-keys.ts';
+import { planVolumes } from './pack-cluster-volumes.ts';
 import { listVolumes } from './pack-volumes.ts';
 import { describeContents } from './reader.ts';
 import { checkReplaceable } from './replaceable.ts';
@@ -38,6 +39,8 @@ export interface CommandOptions extends EtcdFlags {
 
 export interface BackupOptions extends CommandOptions, EncryptionFlags {
   readonly volumes?: boolean;
+  /** Leave out the volumes that cannot be read. */
+  readonly allowPartial?: boolean;
 }
 
 /** `skiff backup`. It reads the store directly, so the server may be running or stopped. */
@@ -59,12 +62,15 @@ export async function backup(options: BackupOptions): Promise<void> {
   const warn = (text: string) => {
     if (warningCount++ < MAX_WARNINGS) warnings.push(text);
   };
+  const skipped: string[] = [];
+  const skip = options.allowPartial ? (text: string) => void skipped.push(text) : undefined;
+  const volumes = (snapshot: Snapshot) => planVolumes(snapshot, { paths, clock, signal, warn, skip });
   const contents = await progress.step('Write and verify the backup', (onProgress) =>
     write({
       snapshot: () => (usesEtcd(flags) ? etcdSnapshot(flags, clock) : openSnapshot(paths.database)),
       files,
       dataDir: paths.dataDir,
-      ...(options.volumes && { volumes: { dir: paths.localVolumes, warn } }),
+      ...(options.volumes && { volumes }),
       encryption,
       now: clock.now(),
       signal,
@@ -73,6 +79,7 @@ export async function backup(options: BackupOptions): Promise<void> {
   );
   for (const text of warnings) progress.say(`Warning: ${text}.`);
   if (warningCount > MAX_WARNINGS) progress.say(`${warningCount - MAX_WARNINGS} more warnings are not shown.`);
+  for (const text of skipped) progress.say(`Warning: the backup is partial: ${text}.`);
   progress.say(`Wrote ${toOutput ? 'to ' : ''}${file}: ${describeContents(contents)}`);
   if (!options.volumes && (await listVolumes(paths.localVolumes)).length > 0) {
     progress.say(`The local volumes in ${paths.localVolumes} are not included: add --volumes for that.`);

@@ -1,14 +1,14 @@
-// The entries of a backup, in order: manifest.json, settings, pki/*, store/NNNNNN, the files of add-ons, volumes/**.
+// The entries of a backup, in order: manifest.json, settings, pki/*, store/NNNNNN, the files of add-ons, streams/**, volumes/**.
 
 import { Fields } from '../data-dir/files.ts';
 import type { SnapshotRecord } from '../store/snapshot.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { jsonParse } from '../utils/json-parse.ts';
-import { type AddonArea, addonAreas } from './addon-files.ts';
+import { type AddonArea, addonAreas, STREAMS_FORMAT } from './addon-files.ts';
 
 /** The lowest format that has the files of these add-ons. Without any it is 1, which every release reads. */
 export const formatFor = (areas: readonly AddonArea[]): number => Math.max(1, ...areas.map(({ format }) => format));
-const BACKUP_FORMAT = formatFor(addonAreas);
+const BACKUP_FORMAT = Math.max(formatFor(addonAreas), STREAMS_FORMAT);
 export const MANIFEST_ENTRY = 'manifest.json';
 /** The options of `skiff up`, and the flags of a server that was started by hand. */
 export const SETTINGS_ENTRIES = ['cluster.json', 'skiff-server.json'];

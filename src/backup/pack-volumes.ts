@@ -12,8 +12,13 @@ export const listVolumes = async (dir: string): Promise<string[]> =>
   ((await readdir(dir).catch(ignoreErrno('ENOENT'))) ?? []).filter(isVolumeName).sort();
 
 /** Archives the volumes in `dir` while pods may be changing them. Never follows a symlink. */
-export async function packVolumes(dir: string, add: AddEntry, warn: (text: string) => void): Promise<void> {
-  for (const volume of await listVolumes(dir)) {
+export async function packVolumes(
+  dir: string,
+  add: AddEntry,
+  warn: (text: string) => void,
+  isWanted: (volume: string) => boolean = () => true,
+): Promise<void> {
+  for (const volume of (await listVolumes(dir)).filter(isWanted)) {
     const path = join(dir, volume);
     await withPinned(path, async (root) => {
       if (root.stats.isDirectory())

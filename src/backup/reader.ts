@@ -20,6 +20,7 @@ import {
   STORE_ENTRY,
 } from './format.ts';
 import { STDIO, spoolInput } from './stdio.ts';
+import { LOCAL, STREAM_PREFIX, StreamIndex } from './volume-streams.ts';
 import { VolumeTree } from './volume-tree.ts';
 
 const MAX_FILE_BYTES = 2 ** 20;
@@ -36,7 +37,11 @@ export interface BackupContents {
   readonly encryptionKeys: readonly string[];
   /** Entry names. */
   readonly addonFiles: readonly string[];
+  /** Those of the machine that took the backup. */
   readonly volumes: readonly string[];
+  /** The node of each other volume. */
+  readonly remoteVolumes: ReadonlyMap<string, string>;
+  readonly hasStreams: boolean;
 }
 
 /** An open backup file. Every pass reads the same file, even if its name is reused meanwhile. */
@@ -89,7 +94,7 @@ export class BackupReader implements AsyncDisposable {
 
   async *records(): AsyncIterable<SnapshotRecord> {
     for await (const entry of this.#entries()) {
-      if (entry.name.startsWith('volumes/') || areaOf(entry.name)) return;
+      if (isVolumeData(entry) || areaOf(entry.name)) return;
       if (STORE_ENTRY.test(entry.name)) yield* decodeRecords(await readBody(entry, MAX_RECORDS_BYTES));
     }
   }
@@ -102,9 +107,13 @@ export class BackupReader implements AsyncDisposable {
     for await (const entry of this.#entries()) if (entry.name.startsWith('volumes/')) yield entry;
   }
 
+  async *streamEntries(): AsyncIterable<Entry> {
+    for await (const entry of this.#entries()) if (entry.name.startsWith(STREAM_PREFIX)) yield entry;
+  }
+
   /** Reads up to the first volume entry. */
   async hasVolumes(): Promise<boolean> {
-    for await (const _ of this.volumeEntries()) return true;
+    for await (const entry of this.#entries()) if (isVolumeData(entry)) return true;
     return false;
   }
 
@@ -116,6 +125,8 @@ export class BackupReader implements AsyncDisposable {
     return readArchive(this.plaintext(), this.#signal);
   }
 }
+
+const isVolumeData = ({ name }: Entry): boolean => name.startsWith('volumes/') || name.startsWith(STREAM_PREFIX);
 
 async function openRegularFile(path: string): Promise<FileHandle> {
   const stats = await stat(path).catch(ignoreErrno('ENOENT'));
@@ -131,6 +142,7 @@ export async function verifyEntries(entries: AsyncIterable<Entry>): Promise<Back
   const files = new Map<string, string>();
   const addonFiles = new Set<string>();
   const tree = new VolumeTree();
+  const streams = new StreamIndex();
   const store = new StoreSummary();
   for await (const entry of entries) {
     if (!manifest) {
@@ -138,11 +150,12 @@ export async function verifyEntries(entries: AsyncIterable<Entry>): Promise<Back
       manifest = decodeManifest((await readBody(entry, MAX_FILE_BYTES)).toString());
     } else if (SETTINGS_ENTRIES.includes(entry.name) || PKI_ENTRY.test(entry.name)) {
       files.set(entry.name, (await readBody(entry, MAX_FILE_BYTES)).toString());
-    } else if (STORE_ENTRY.test(entry.name) && tree.volumes.length + addonFiles.size === 0) {
+    } else if (STORE_ENTRY.test(entry.name) && tree.volumes.length + addonFiles.size + streams.places.size === 0) {
       for (const record of decodeRecords(await readBody(entry, MAX_RECORDS_BYTES))) store.add(record);
     } else if (areaOf(entry.name) && entry.type === 'file' && !addonFiles.has(entry.name)) {
       addonFiles.add(entry.name);
-    } else if (entry.name !== MANIFEST_ENTRY) tree.enter(entry);
+    } else if (entry.name.startsWith(STREAM_PREFIX)) streams.enter(entry);
+    else if (entry.name !== MANIFEST_ENTRY) tree.enter(entry);
   }
   if (!manifest) throw new Error(`it does not start with ${MANIFEST_ENTRY}`);
   const missing = SIGNING_FILES.find((name) => !files.has(`pki/${name}`));
@@ -153,7 +166,9 @@ export async function verifyEntries(entries: AsyncIterable<Entry>): Promise<Back
     ...store,
     encryptionKeys: [...store.encryptionKeys],
     addonFiles: [...addonFiles],
-    volumes: tree.volumes,
+    volumes: [...tree.volumes, ...[...streams.places].flatMap(([name, place]) => (place === LOCAL ? name : []))],
+    remoteVolumes: new Map([...streams.places].filter(([, place]) => place !== LOCAL)),
+    hasStreams: streams.places.size > 0,
   };
 }
 
@@ -178,12 +193,14 @@ class StoreSummary {
 }
 
 /** For the output of backup and restore. */
-export function describeContents({ manifest, records, volumes, addonFiles, encryptionKeys }: BackupContents): string {
+export function describeContents(contents: BackupContents): string {
+  const { manifest, records, volumes, remoteVolumes, addonFiles, encryptionKeys } = contents;
+  const remote = remoteVolumes.size > 0 ? ` and ${remoteVolumes.size} of other machines` : '';
   const addons = addonAreas.map((area) => {
     const files = filesIn(area, addonFiles);
     return files.length > 0 ? `, ${area.describe(files)}` : '';
   });
-  const summary = `${records} records at revision ${manifest.revision}, ${volumes.length} local volume${volumes.length === 1 ? '' : 's'}${addons.join('')}, taken ${manifest.createdAt}.`;
+  const summary = `${records} records at revision ${manifest.revision}, ${volumes.length} local volume${volumes.length === 1 ? '' : 's'}${remote}${addons.join('')}, taken ${manifest.createdAt}.`;
   if (encryptionKeys.length === 0) return summary;
   return `${summary}\nEncryption keys are not in the backup. The restored cluster needs an --encryption-provider-config with: ${encryptionKeys.join(', ')}.`;
 }

@@ -1,14 +1,16 @@
 // What a restore changes in the records and settings of a backup. No I/O.
+
 import { basename, join } from 'node:path';
+import { SIZED_NAME } from '../api/helpers/sized-volumes.ts';
 import { MODEL_KEY } from '../cluster-state/keys.ts';
 import { isJsonObject } from '../schema/json/json.ts';
 import type { RestoredRecord, SnapshotRecord } from '../store/snapshot.ts';
 import { jsonParse } from '../utils/json-parse.ts';
 import type { Manifest } from './format.ts';
+import { CONTENT_PREFIX, VOLUME_PREFIX, withRestoreHold } from './stored-volumes.ts';
 
 const DAY_MS = 86_400_000;
 const EVENT_TTL_SECONDS = 3600;
-const VOLUME_PREFIX = '/registry/persistentvolumes/';
 
 /**
  * A revision above any that clients can have seen. The lost cluster cannot be asked, so this adds the billion that
@@ -27,6 +29,8 @@ export interface VolumePlacement {
   /** The volumes in the backup, and the directory they are restored to. */
   readonly names: ReadonlySet<string>;
   readonly dir: string;
+  /** Those that the server will send to other machines. */
+  readonly pending: ReadonlySet<string>;
   /** Called for each local PersistentVolume without data in the backup. */
   readonly onNotIncluded: (name: string, path: string) => void;
   /** Called for each included volume whose PersistentVolume is encrypted or not JSON. */
@@ -37,7 +41,11 @@ export function restoredRecord(record: SnapshotRecord, volumes: VolumePlacement)
   const { key, value } = record;
   if (key.startsWith('/registry/events/')) return { key, value, ttlSeconds: EVENT_TTL_SECONDS };
   if (key.startsWith(VOLUME_PREFIX))
-    return { key, value: relocatedVolume(key.slice(VOLUME_PREFIX.length), value, volumes) };
+    return {
+      key,
+      value: relocatedVolume(key.slice(VOLUME_PREFIX.length), withRestoreHold(record, volumes.pending), volumes),
+    };
+  if (key.startsWith(CONTENT_PREFIX)) return { key, value: withRestoreHold(record, volumes.pending) };
   return key === MODEL_KEY ? { key, value: withoutRevision(value) } : record;
 }
 
@@ -54,11 +62,12 @@ function relocatedVolume(name: string, value: Buffer, volumes: VolumePlacement):
     return value;
   }
   const volume: unknown = jsonParse(text);
-  const path = ['spec', 'local', 'path'].reduce(
-    (at: unknown, field) => (isJsonObject(at) ? at[field] : undefined),
-    volume,
-  );
-  if (typeof path !== 'string') return value;
+  const valueAt = (...fields: string[]) =>
+    fields.reduce((at, field) => (isJsonObject(at) ? at[field] : undefined), volume);
+  const [path, handle] = [valueAt('spec', 'local', 'path'), String(valueAt('spec', 'csi', 'volumeHandle'))];
+  if (SIZED_NAME.test(handle) && !volumes.names.has(handle) && !volumes.pending.has(handle))
+    volumes.onNotIncluded(name, `DATA_DIR/volumes/${handle}`);
+  if (typeof path !== 'string' || volumes.pending.has(name)) return value;
   if (!volumes.names.has(name) || basename(path) !== name) {
     volumes.onNotIncluded(name, path);
     return value;

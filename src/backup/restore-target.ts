@@ -1,6 +1,8 @@
 // Checks of the data directory that a restore is about to change.
+
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { isImageName } from '../api/helpers/sized-volumes.ts';
 import { type EtcdFlags, usesEtcd } from '../cluster-state/open-etcd.ts';
 import { etcdLocationFlags, readStoreRecord } from '../cluster-state/store-record.ts';
 import { commandFor } from '../data-dir/invocation.ts';
@@ -15,6 +17,8 @@ import { componentProcesses } from '../supervisor/component-processes.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { ignoreErrno } from '../utils/errors/errno.ts';
 import { withPinned } from '../utils/fs/pinned-file.ts';
+import { userOf } from '../volumes/transfer/volume-data.ts';
+import { VolumeDirectory } from '../volumes/volume-directory.ts';
 import { PKI_ENTRY } from './format.ts';
 import type { BackupContents } from './reader.ts';
 import type { Area } from './staging.ts';
@@ -76,6 +80,14 @@ export async function requireReplaceable(
     throw new ConfigurationError(
       `${join(paths.dataDir, foreign)} was not created by Skiff and would be replaced: move it away first`,
     );
+  }
+  const directory = new VolumeDirectory({ path: paths.localVolumes, owner: 'restore' });
+  for (const name of volumes.filter(isImageName)) {
+    const user = await userOf(directory, name);
+    if (user)
+      throw new ConfigurationError(
+        `${directory.pathOf(name)} is in use as ${user}: run "${commandFor(paths, 'down')}" first`,
+      );
   }
   const mountOf = (path: string) => withPinned(path, async ({ mountId }) => mountId).catch(ignoreErrno('ENOENT'));
   for (const path of volumes.map((name) => join(paths.localVolumes, name))) {

@@ -9,6 +9,7 @@ import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { importFile } from '../store/lmdb/build.ts';
 import type { RestoredRecord } from '../store/snapshot.ts';
 import { findInstallation, startCommand } from '../supervisor/installation.ts';
+import { PENDING_DIR } from '../volumes/volume-directory.ts';
 import { addonAreas, filesIn, listAddonFiles, unpackAddonFiles } from './addon-files.ts';
 import { type DecryptionFlags, readDecryptionKeys } from './age-keys.ts';
 import type { CommandOptions } from './backup.ts';
@@ -25,6 +26,7 @@ import {
 } from './restore-target.ts';
 import { finishInterruptedRestore, Staging } from './staging.ts';
 import { unpackVolumes } from './unpack-volumes.ts';
+import { unpackStreams } from './volume-streams.ts';
 import { fileTimestamp } from './writer.ts';
 
 export interface RestoreOptions extends CommandOptions, DecryptionFlags {
@@ -80,6 +82,19 @@ async function replaceState(restore: Restore, ownership: OwnershipRecord): Promi
       unpackVolumes(reader.volumeEntries(), staging.directory('volumes'), () => detail(`${++count} files`)),
     );
   }
+  if (contents.hasStreams) {
+    const local = () => staging.directory('volumes');
+    const targets = { local, pending: () => join(local(), PENDING_DIR) };
+    await progress.step('Restore sized volumes and those of other machines', (detail) =>
+      unpackStreams(reader.streamEntries(), targets, detail),
+    );
+  }
+  if (contents.remoteVolumes.size > 0) {
+    const nodes = [...new Set(contents.remoteVolumes.values())].join(', ');
+    notes.push(
+      `Once it runs, the server sends their volumes to ${nodes}, and restarts the pods that use them. Follow that with: ${commandFor(paths, 'volume list')}`,
+    );
+  }
   for (const area of addonAreas.filter((one) => filesIn(one, contents.addonFiles).length > 0)) {
     await progress.step(`Restore ${area.title}`, () =>
       unpackAddonFiles(area, reader.addonEntries(area), staging.directory(area.directory)),
@@ -93,7 +108,7 @@ async function replaceState(restore: Restore, ownership: OwnershipRecord): Promi
   const commit = () => {
     signal?.throwIfAborted();
     requireStopped(paths, contents);
-    const kept = staging.commit([...obsoleteEntries(paths, ownership), ...addonFiles]);
+    const kept = staging.commit([...obsoleteEntries(paths, ownership), ...addonFiles, ['volumes', PENDING_DIR]]);
     finishInterruptedRestore(paths);
     if (kept.length > 0)
       notes.push(`The replaced files are kept in ${kept.join(' and ')}; delete them when the cluster works.`);
@@ -126,6 +141,7 @@ async function* restoredRecords(
 ): AsyncIterable<RestoredRecord> {
   const volumes: VolumePlacement = {
     names: new Set(contents.volumes),
+    pending: new Set(contents.remoteVolumes.keys()),
     dir: paths.localVolumes,
     onNotIncluded: (name, path) =>
       notes.push(`PersistentVolume ${name} has no data in the backup; it still uses ${path} on its node.`),

@@ -14,16 +14,21 @@ import { recordOf } from '../supervisor/process.ts';
 import { batches } from '../utils/collections/batches.ts';
 import { fsyncPath } from '../utils/fs/fsync.ts';
 import { skiffVersion } from '../utils/version.ts';
-import { areaOf, listAddonFiles, packAddonFiles } from './addon-files.ts';
+import { areaOf, listAddonFiles, packAddonFiles, STREAMS_FORMAT } from './addon-files.ts';
 import { encrypt } from './age.ts';
 import type { DecryptionKeys, EncryptionKeys } from './age-keys.ts';
 import { type AddEntry, type Chunks, fileEntry, readArchive, writeArchive } from './archive.ts';
 import { encodeRecords, formatFor, MANIFEST_ENTRY, type Manifest, PKI_ENTRY, SETTINGS_ENTRIES } from './format.ts';
-import { packVolumes } from './pack-volumes.ts';
 import { type BackupContents, BackupReader, verifyEntries } from './reader.ts';
 
 /** Small, because a scheduled backup reads each entry in one turn of the server's event loop. */
 const RECORDS_PER_ENTRY = { count: 1000, bytes: 2 ** 20, sizeOf: ({ value }: SnapshotRecord) => value.length };
+
+export interface VolumePlan {
+  /** Whether it may write entries that need STREAMS_FORMAT. */
+  readonly hasStreams: boolean;
+  pack(add: AddEntry): Promise<void>;
+}
 
 export interface BackupSource {
   /** Closed as soon as its records are written. */
@@ -32,7 +37,7 @@ export interface BackupSource {
   readonly files: ReadonlyMap<string, string>;
   /** Where the files of add-ons are. Without it they are left out. */
   readonly dataDir?: string;
-  readonly volumes?: { readonly dir: string; readonly warn: (text: string) => void };
+  readonly volumes?: (snapshot: Snapshot) => Promise<VolumePlan>;
   readonly encryption?: EncryptionKeys;
   /** Milliseconds since the epoch. */
   readonly now: number;
@@ -115,11 +120,16 @@ async function addEntries(write: AddEntry, source: BackupSource): Promise<void> 
   };
   const snapshot = await source.snapshot();
   let addonFiles: readonly string[] = [];
+  let plan: VolumePlan | undefined;
   try {
+    plan = await volumes?.(snapshot);
     // Listed after the snapshot, so that every object in it has its files.
     if (dataDir) addonFiles = await listAddonFiles(dataDir);
     const manifest: Manifest = {
-      skiffBackupFormat: formatFor(addonFiles.flatMap((name) => areaOf(name) ?? [])),
+      skiffBackupFormat: Math.max(
+        formatFor(addonFiles.flatMap((name) => areaOf(name) ?? [])),
+        plan?.hasStreams ? STREAMS_FORMAT : 1,
+      ),
       skiffVersion,
       createdAt: new Date(now).toISOString(),
       revision: snapshot.revision,
@@ -135,7 +145,7 @@ async function addEntries(write: AddEntry, source: BackupSource): Promise<void> 
     await snapshot.close();
   }
   if (dataDir) await packAddonFiles(dataDir, addonFiles, add, now);
-  if (volumes) await packVolumes(volumes.dir, add, volumes.warn);
+  await plan?.pack(add);
 }
 
 /** Removes what killed backups left. The directory may be shared with other hosts and users. */

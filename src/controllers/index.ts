@@ -45,6 +45,8 @@ import { startIpRepairController } from './servicecidrs/ip-repair-controller.ts'
 import { startServiceCidrsController } from './servicecidrs/service-cidrs-controller.ts';
 import { startServiceLbController } from './servicelb/service-lb-controller.ts';
 import type { ControllerContext, ControllerHandle } from './shared/context.ts';
+import { startSizedCapacityController } from './sizedvolume/capacity-controller.ts';
+import { startSizedProvisioner } from './sizedvolume/sized-provisioner.ts';
 import { startStatefulSetController } from './statefulset/statefulset-controller.ts';
 import { startPvProtectionController } from './storageprotection/pv-protection-controller.ts';
 import { startPvcProtectionController } from './storageprotection/pvc-protection-controller.ts';
@@ -99,6 +101,8 @@ export const controllers: readonly ControllerDescriptor[] = [
   { name: 'ephemeral-volume-controller', start: startEphemeralVolumeController },
   // Kubernetes has no built-in provisioner.
   { name: 'local-path-provisioner', start: startLocalPathProvisioner },
+  { name: 'sized-volume-provisioner', start: startSizedProvisioner },
+  { name: 'sized-volume-capacity-controller', start: startSizedCapacityController },
   { name: 'simulated-storage-controller', start: startSimulatedStorageController },
   { name: 'persistentvolumeclaim-protection-controller', start: startPvcProtectionController },
   { name: 'persistentvolume-protection-controller', start: startPvProtectionController },

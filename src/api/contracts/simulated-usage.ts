@@ -7,7 +7,9 @@ export const usageAnnotations = {
   memory: 'simulated.skiff.dev/memory-usage',
 } as const;
 
-export const isSimulated = ({ metadata }: Node): boolean => metadata.labels?.['skiff.dev/simulated'] === 'true';
+export const SIMULATED_LABEL = 'skiff.dev/simulated';
+
+export const isSimulated = ({ metadata }: Node): boolean => metadata.labels?.[SIMULATED_LABEL] === 'true';
 
 /** In cores and bytes. */
 export function simulatedUsage({ metadata }: Pod): { readonly cpu: number; readonly memory: number } {

@@ -6,7 +6,7 @@ import { compareQuantities } from '../../schema/scalars/quantity.ts';
 import type { Node, PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '../core/v1.gen.ts';
 import { hasAnnotation, withAnnotations } from '../machinery/annotations.ts';
 import { labelSelector } from '../machinery/labels.ts';
-import { localPathNodeOf } from './local-path-orders.ts';
+import { volumeNodeOf } from './local-volumes.ts';
 import { compileNodeSelector, type NodeMatcher } from './node-affinity.ts';
 import { storageClassOf } from './storage-class.ts';
 
@@ -76,9 +76,9 @@ export function reserveFor(volume: PersistentVolume, claim: PersistentVolumeClai
 
 const matchers = new WeakMap<object, NodeMatcher>();
 
-/** Whether a node satisfies the volume's `spec.nodeAffinity`. A local-path volume matches by node name only. */
+/** Whether a node satisfies the volume's `spec.nodeAffinity`. One of Skiff's own matches by node name only. */
 export function isReachableFrom(volume: PersistentVolume, node: Node): boolean {
-  const pinned = localPathNodeOf(volume);
+  const pinned = volumeNodeOf(volume);
   if (pinned !== undefined) return node.metadata.name === pinned;
   const required = volume.spec.nodeAffinity?.required;
   if (!required) return true;

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { memoryServer } from '../../../test/support/memory-server.ts';
 import { type PersistentVolume, persistentvolumeclaims, persistentvolumes } from '../../api/core/v1.gen.ts';
 import { orderAnnotation, PROVISIONER } from '../../api/helpers/local-path-orders.ts';
+import { imageOrderKey } from '../../api/helpers/sized-volumes.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { FakeClock } from '../../utils/async/clock.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';
@@ -114,4 +115,30 @@ test('a volume exported from another control plane is refused if it would be era
   await create('of-the-old-cluster', 'Retain');
   await create(undefined, 'Delete');
   await create(claim.metadata.uid, 'Delete');
+});
+
+const order = (request: object, result?: object) => JSON.stringify({ request, result });
+const [erase, inspect] = [{ do: 'delete' }, { do: 'inspect' }];
+
+test.each<[UserInfo, string | undefined, string, boolean]>([
+  [provisioner, undefined, order(erase), true],
+  [nodeUser('a'), order(erase), order(erase, {}), true],
+  [nodeUser('b'), order(erase), order(erase, {}), false],
+  [nodeUser('a'), undefined, order(erase), false],
+  [nodeUser('a'), order(inspect), order(erase, {}), false],
+  [nodeUser('a'), order(erase, {}), order(erase), false],
+  [labeller, order(inspect), order(erase), false],
+])('an order for a sized volume: %j changes %s to %s: allowed is %s', async (user, from, to, isAllowed) => {
+  const withOrder = (text?: string) => ({ metadata: { name: 'a', annotations: { [imageOrderKey('sized-1')]: text } } });
+  const objects = { object: withOrder(to), oldObject: withOrder(from) };
+  const plugins = [localPathProtection(readersOf({}), authorizer)];
+  const outcome = runPlugins(plugins, {
+    resource: 'nodes',
+    kind: 'Node',
+    operation: 'UPDATE',
+    name: 'a',
+    user,
+    ...objects,
+  });
+  await (isAllowed ? expect(outcome).resolves.toBeDefined() : expect(outcome).rejects.toThrow('is reserved'));
 });

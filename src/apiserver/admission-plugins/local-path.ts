@@ -1,7 +1,7 @@
+import { SNAPSHOT_GROUP } from '../../api/contracts/volume-snapshots.ts';
 import type { Node, PersistentVolume } from '../../api/core/v1.gen.ts';
 import {
   isErasable,
-  isLocalPathVolume,
   isUnanswered,
   isVolumePath,
   localPathNodeOf,
@@ -9,6 +9,9 @@ import {
   orderAnnotation,
   ordersOf,
 } from '../../api/helpers/local-path-orders.ts';
+import { volumeDirectoryOf } from '../../api/helpers/local-volumes.ts';
+import { decodeImageOrder, imageOrderKey, imageOrderTexts, SNAPSHOT_NAME } from '../../api/helpers/sized-volumes.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
 import { quote } from '../../schema/messages/quote.ts';
 import { type AdmissionReaders, admissionForbidden, objectOf, oldObjectOf, resourceOf } from '../admission/readers.ts';
 import { nodeNameOf } from '../authorization/node.ts';
@@ -18,7 +21,7 @@ import { mayAcrossCluster } from './permissions.ts';
 
 type Readers = Pick<AdmissionReaders, 'persistentVolume' | 'persistentVolumeClaim'>;
 
-/** Guards the data of local-path volumes. It is in the API server so that it also covers agents of earlier releases. */
+/** Guards the data of local-path and sized volumes. It is in the API server so that it also covers agents of earlier releases. */
 export function localPathProtection(readers: Readers, authorizer: Authorizer): AdmissionPlugin {
   /** Checks changes to a Node's directory requests. Removing one is harmless, because the provisioner repeats it. */
   async function checkOrders(request: AdmissionRequest): Promise<void> {
@@ -43,6 +46,26 @@ export function localPathProtection(readers: Readers, authorizer: Authorizer): A
     }
   }
 
+  /** The same for sized volumes and their snapshots. */
+  async function checkImageOrders(request: AdmissionRequest): Promise<void> {
+    const node = objectOf<Node>(request);
+    const orders = imageOrderTexts(node);
+    if (orders.size === 0) return;
+    const before = request.oldObject && imageOrderTexts(oldObjectOf<Node>(request));
+    for (const [image, text] of orders) {
+      if (text === before?.get(image)) continue;
+      const [asked, order] = [decodeImageOrder(before?.get(image)), decodeImageOrder(text)];
+      const isAnswer = asked && !asked.result && deepEqual(asked.request, order?.request);
+      if (isAnswer && nodeNameOf(request.context.user) === node.metadata.name) continue;
+      const isRequester = await (SNAPSHOT_NAME.test(image)
+        ? mayAcrossCluster(request, authorizer, 'create', 'volumesnapshotcontents', SNAPSHOT_GROUP)
+        : mayAcrossCluster(request, authorizer, 'update', 'persistentvolumes'));
+      if (isRequester) continue;
+      const why = 'is reserved for the provisioner of sized volumes, and for the answer of the node that it asks';
+      throw admissionForbidden(request, `annotation ${quote(imageOrderKey(image))} ${why}`);
+    }
+  }
+
   /**
    * Rejects a volume whose claim is missing, as after an export from another cluster: it would be released and erased
    * at once.
@@ -50,7 +73,7 @@ export function localPathProtection(readers: Readers, authorizer: Authorizer): A
   function checkNewVolume(request: AdmissionRequest): void {
     const volume = objectOf<PersistentVolume>(request);
     const { claimRef: { namespace = '', name = '', uid } = {}, persistentVolumeReclaimPolicy } = volume.spec;
-    if (!isLocalPathVolume(volume) || persistentVolumeReclaimPolicy !== 'Delete' || !uid) return;
+    if (volumeDirectoryOf(volume) === undefined || persistentVolumeReclaimPolicy !== 'Delete' || !uid) return;
     const claim = readers.persistentVolumeClaim(namespace, name);
     if (claim?.metadata.uid === uid) return;
     throw admissionForbidden(
@@ -66,7 +89,11 @@ export function localPathProtection(readers: Readers, authorizer: Authorizer): A
       (operation === 'CREATE'
         ? resource === 'nodes' || resource === 'persistentvolumes'
         : operation === 'UPDATE' && resource === 'nodes'),
-    validate: (request) => (resourceOf(request) === 'nodes' ? checkOrders(request) : checkNewVolume(request)),
+    async validate(request) {
+      if (resourceOf(request) !== 'nodes') return checkNewVolume(request);
+      await checkOrders(request);
+      await checkImageOrders(request);
+    },
   };
 }
 

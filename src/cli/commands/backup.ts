@@ -19,14 +19,16 @@ export function backupCommand(): Command {
     .description('Write a consistent backup of a running or stopped cluster: objects, CAs, signing keys and settings.')
     .argument('<file>', 'Archive to write (tar.gz, mode 0600); replaces an older backup. "-" is standard output')
     .option('--data-dir <dir>', 'Data directory of the server', defaultDataDir)
-    .option('--volumes', "Include this node's local volumes, copied file by file while pods may write")
+    .option('--volumes', 'Include the local volumes and snapshots of every node')
+    .option('--allow-partial', 'With --volumes: leave out what cannot be read, such as a node that is down')
     .addOption(repeatedOption('-r, --recipient <key>', 'Encrypt to this age public key (repeatable)'))
     .addOption(
       repeatedOption('-R, --recipients-file <file>', 'Encrypt to the age public keys in this file (repeatable)'),
     )
     .option('--passphrase-file <file>', 'Encrypt with the passphrase in this file');
   return addEtcdLocation(command, 'etcd (only to override the flags that the server last ran with):').action(
-    async (file: string, flags: Flags) => {
+    async (file: string, flags: Flags & { readonly volumes?: boolean; readonly allowPartial?: boolean }) => {
+      if (flags.allowPartial && !flags.volumes) throw new UsageError('--allow-partial needs --volumes');
       const { backup } = await import('../../backup/backup.ts');
       checkBackupFile(file, process.stdout);
       await run(backup, file, flags, file === '-' ? process.stderr : process.stdout);

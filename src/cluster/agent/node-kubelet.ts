@@ -37,8 +37,9 @@ import { standardCniDirs } from '../../network/cni.ts';
 import { run } from '../../utils/process/run.ts';
 import type { AgentContext } from './context.ts';
 import type { NodeNetwork } from './node-network.ts';
+import { startSizedVolumes } from './sized-volumes.ts';
 
-/** Starts the kubelet with its CSI and local-path volume plugins. */
+/** Starts the kubelet with its CSI, local-path and sized volume plugins. */
 export async function startNodeKubelet(
   context: AgentContext,
   settings: LoadedKubeletConfig & { readonly credentialProviders: readonly Provider[] },
@@ -84,6 +85,7 @@ export async function startNodeKubelet(
     log: volumesLog,
   });
   manager.add('csi', csi);
+  const sized = await startSizedVolumes(context, config, join(rootDir, 'pods'), manager);
   const allocatable = allocatableResources(machineResources(paths.dataDir), config);
   await protectFromOomKiller(config, log);
   const { serving } = credentials;
@@ -123,6 +125,7 @@ export async function startNodeKubelet(
       clock,
       log: volumesLog,
       csi: csi.volumes,
+      sized: sized.pods,
       places: hostPaths,
       hostPathHooks: { companions: (path) => companionMounts(paths, hostPaths, path), ensurePropagation },
       localVolumesDir: paths.localVolumes,
@@ -135,6 +138,7 @@ export async function startNodeKubelet(
         metrics: context.metrics,
         hostLogDir: config.enableSystemLogHandler ? '/var/log' : undefined,
         diagnostics: () => diagnose(context, config),
+        serveVolume: sized.serve,
         tls: serving.current(),
         onTlsChange: serving.onChange,
         config,

@@ -29,6 +29,7 @@ import { reservedPorts } from './reserved-ports.ts';
 import type { Runtime } from './runtime.ts';
 import { startSecretsEncryption } from './secrets-encryption.ts';
 import { type Storage, startStorage } from './storage.ts';
+import { deliverRestoredVolumes } from './volume-delivery.ts';
 
 export interface RunningServer {
   readonly url: string;
@@ -104,6 +105,7 @@ async function startOnce(config: ServerConfig, runtime: Runtime, ownsProcess: bo
   const components = componentConfig(config, storage, identity, api, membership);
   if (ownsProcess) manager.add('crash-guard', startCrashGuard({ paths, client, clock, log }));
   const { informers } = await startComponents(manager, { ...runtime, ...components, kubernetesService });
+  await deliverRestoredVolumes(paths, client, runtime);
   manager.defer('shutdown-delay', async () => {
     health.stopping = true;
     if (shutdownDelayMs > 0) await clock.sleep(shutdownDelayMs);

@@ -1,14 +1,15 @@
 import { PROVISIONER } from '../../api/helpers/local-path-orders.ts';
+import { SIZED_CLASS } from '../../api/helpers/sized-volumes.ts';
 import { isAlreadyExists } from '../../api/machinery/errors.ts';
 import { storageclasses } from '../../api/storage/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
 
 export const DEFAULT_CLASS = 'standard';
 
-/** Creates a default local-path StorageClass if the cluster has none. It has the same name as in kind and minikube. */
+/** Creates a default local-path StorageClass if the cluster has no class of its own. It has the same name as in kind and minikube. */
 export async function ensureDefaultStorageClass(client: Client): Promise<void> {
   const classes = client.resource(storageclasses);
-  if ((await classes.list('', { limit: 1 })).items.length > 0) return;
+  if ((await classes.list('')).items.some(({ metadata }) => metadata.name !== SIZED_CLASS)) return;
   try {
     await classes.create('', {
       metadata: { name: DEFAULT_CLASS, annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },

@@ -184,7 +184,7 @@ test('reports a provisioning failure and clears the selected node', async () => 
   }
   expect(await cluster.events()).toEqual(
     expect.arrayContaining([
-      'ProvisioningFailed: failed to provision volume with StorageClass "standard": local-path volumes do not support volumeMode Block',
+      'ProvisioningFailed: failed to provision volume with StorageClass "standard": local-path volumes do not support volumeMode Block; use the StorageClass sized',
       'ProvisioningFailed: failed to provision volume with StorageClass "standard": node "nowhere" not found',
     ]),
   );

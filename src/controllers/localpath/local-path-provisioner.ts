@@ -15,7 +15,9 @@ import {
   ordersOf,
   PROVISIONER,
 } from '../../api/helpers/local-path-orders.ts';
+import { nodeTerm } from '../../api/helpers/local-volumes.ts';
 import { storageOf, volumeAnnotations } from '../../api/helpers/persistent-volumes.ts';
+import { SIZED_CLASS } from '../../api/helpers/sized-volumes.ts';
 import { allowsTopologyOf, storageClassOf } from '../../api/helpers/storage-class.ts';
 import { withAnnotations } from '../../api/machinery/annotations.ts';
 import { isAlreadyExists, unlessNotFound } from '../../api/machinery/errors.ts';
@@ -29,7 +31,7 @@ import { quote } from '../../schema/messages/quote.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { nextStep, type VolumeState } from './next-step.ts';
-import { inferNode, nodeTerm, pickNode } from './volume-node.ts';
+import { inferNode, pickNode } from './volume-node.ts';
 
 /** Keeps a PersistentVolume until its data is deleted. The name is external-provisioner's. */
 const FINALIZER = 'external-provisioner.volume.kubernetes.io/finalizer';
@@ -190,9 +192,11 @@ class LocalPathProvisioner {
     const { spec } = claim;
     const storageClass = this.#classes.store.get('', storageClassOf(claim) ?? '');
     if (storageClass?.provisioner !== PROVISIONER) return `no such StorageClass with the provisioner ${PROVISIONER}`;
-    if (spec.volumeMode === 'Block') return 'local-path volumes do not support volumeMode Block';
+    if (spec.volumeMode === 'Block')
+      return `local-path volumes do not support volumeMode Block; use the StorageClass ${SIZED_CLASS}`;
     if (spec.selector) return 'claim.Spec.Selector is not supported';
-    if (spec.dataSource ?? spec.dataSourceRef) return 'local-path volumes do not support dataSource';
+    if (spec.dataSource ?? spec.dataSourceRef)
+      return `local-path volumes do not support dataSource; use the StorageClass ${SIZED_CLASS}`;
     const selected = this.#nodes.store.get('', node);
     if (!selected) return `node ${quote(node)} not found`;
     if (!allowsTopologyOf(storageClass, selected)) return `node ${quote(node)} is not in its allowedTopologies`;

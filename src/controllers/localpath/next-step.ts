@@ -80,7 +80,7 @@ const awaitsVolume = ({ metadata, spec }: PersistentVolumeClaim): boolean =>
   metadata.annotations?.[volumeAnnotations.storageProvisioner] === PROVISIONER;
 
 /** Whether a terminating PersistentVolume keeps its data, because the Delete reclaim policy will never apply to it. */
-function isDeletedWithoutData(volume: PersistentVolume, claim: PersistentVolumeClaim | undefined): boolean {
+export function isDeletedWithoutData(volume: PersistentVolume, claim: PersistentVolumeClaim | undefined): boolean {
   const { metadata, spec, status } = volume;
   if (!metadata.deletionTimestamp) return false;
   if (spec.persistentVolumeReclaimPolicy !== 'Delete') return true;
@@ -89,5 +89,5 @@ function isDeletedWithoutData(volume: PersistentVolume, claim: PersistentVolumeC
   return !spec.claimRef?.uid || (claim?.metadata.uid === spec.claimRef.uid && !claim.spec.volumeName);
 }
 
-const isToGrow = ({ spec, status }: PersistentVolumeClaim): boolean =>
+export const isToGrow = ({ spec, status }: PersistentVolumeClaim): boolean =>
   status.phase === 'Bound' && compareQuantities(storageOf(spec.resources.requests), storageOf(status.capacity)) > 0;

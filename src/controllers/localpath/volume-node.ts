@@ -1,16 +1,7 @@
-import type { Node, NodeSelectorTerm, PersistentVolume } from '../../api/core/v1.gen.ts';
+import type { Node, PersistentVolume } from '../../api/core/v1.gen.ts';
+import { HOSTNAME_LABEL } from '../../api/helpers/local-volumes.ts';
 import { isNodeReady } from '../../api/helpers/node-conditions.ts';
 import { isReachableFrom } from '../../api/helpers/persistent-volumes.ts';
-
-const HOSTNAME = 'kubernetes.io/hostname';
-
-/** Selects a node by name. The label is added for kube-scheduler, which ignores matchFields in volumes. */
-export function nodeTerm({ metadata: { name, labels } }: Node): NodeSelectorTerm {
-  return {
-    ...(labels?.[HOSTNAME] === name && { matchExpressions: [{ key: HOSTNAME, operator: 'In', values: [name] }] }),
-    matchFields: [{ key: 'metadata.name', operator: 'In', values: [name] }],
-  };
-}
 
 /**
  * The node of a volume that is pinned by the hostname label; undefined if that is ambiguous. The label is the node's name
@@ -18,19 +9,19 @@ export function nodeTerm({ metadata: { name, labels } }: Node): NodeSelectorTerm
  */
 export function inferNode(volume: PersistentVolume, nodes: readonly Node[]): string | undefined {
   const [term] = volume.spec.nodeAffinity?.required?.nodeSelectorTerms ?? [];
-  const hostname = term?.matchExpressions?.find(({ key, operator }) => key === HOSTNAME && operator === 'In')
+  const hostname = term?.matchExpressions?.find(({ key, operator }) => key === HOSTNAME_LABEL && operator === 'In')
     ?.values?.[0];
   if (nodes.some(({ metadata }) => metadata.name === hostname)) return hostname;
   const [node, other] = nodes.filter((one) => isReachableFrom(volume, one));
   return other ? undefined : (node?.metadata.name ?? hostname);
 }
 
-/** The node for a volume that has no pod yet: a Ready one, preferably one that any pod may use, with the fewest volumes. */
-export function pickNode(nodes: readonly Node[], volumesOn: (node: string) => number): string | undefined {
+/** The node for a volume that has no pod yet: a Ready one, preferably one that any pod may use, with the least load. */
+export function pickNode(nodes: readonly Node[], loadOf: (node: string) => number): string | undefined {
   const ready = nodes.filter(isNodeReady);
   const open = ready.filter(
     ({ spec }) => !spec.unschedulable && !spec.taints?.some(({ effect }) => effect !== 'PreferNoSchedule'),
   );
   const names = (open.length > 0 ? open : ready).map(({ metadata }) => metadata.name);
-  return names.sort((a, b) => volumesOn(a) - volumesOn(b))[0];
+  return names.sort((a, b) => loadOf(a) - loadOf(b))[0];
 }

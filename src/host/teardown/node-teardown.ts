@@ -34,7 +34,7 @@ import { killAll } from '../../utils/process/kill-all.ts';
 import { run } from '../../utils/process/run.ts';
 import { releaseMountPoints } from '../node-paths/standard-paths.ts';
 import { drainExternalRuntime } from './external-runtime.ts';
-import { unmountPodVolumes } from './pod-mounts.ts';
+import { thawVolumes, unmountPodVolumes } from './pod-mounts.ts';
 import { runtimeDirs } from './runtime-dirs.ts';
 
 /** Between SIGTERM and SIGKILL for containers, whatever their pods' grace periods. */
@@ -58,6 +58,7 @@ export async function tearDownNode(
   network: NodeNetwork,
 ): Promise<void> {
   for (const { node } of addons) await node?.tearDown?.(paths, { keepRules: network !== 'own' });
+  await thawVolumes(paths);
   await stopContainers(paths);
   killAll(runtimeProcesses(paths.containerd.socket));
   const busyCgroups = await emptyCgroups(paths);

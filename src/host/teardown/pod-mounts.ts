@@ -2,8 +2,13 @@ import { dirname, join, relative } from 'node:path';
 import { matchesLayout } from '../../data-dir/layout.ts';
 import { isOwned, scanByRecord } from '../../data-dir/ownership.ts';
 import type { OwnershipRecord } from '../../data-dir/ownership-record.ts';
+import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
 import { unmountBelow } from '../../utils/fs/mount.ts';
 import { mountOf, mountsBelow } from '../../utils/fs/mount-table.ts';
+import { silent } from '../../utils/log.ts';
+import { thawAbandoned } from '../../volumes/images/freeze.ts';
+import { SizedPodVolumes } from '../../volumes/images/pod-volumes.ts';
+import { VolumeDirectory } from '../../volumes/volume-directory.ts';
 
 /** The only places in a data directory below which Skiff, containerd or a CSI driver mounts anything. */
 const mountRoots = ['agent/kubelet/pods', 'agent/kubelet/plugins', 'containerd/root'];
@@ -12,9 +17,20 @@ const mountRoots = ['agent/kubelet/pods', 'agent/kubelet/plugins', 'containerd/r
 export async function unmountPodVolumes(ownership: OwnershipRecord): Promise<void> {
   for (const entry of scanByRecord(ownership)) {
     const { name, path } = entry;
+    if (name === 'agent/kubelet/pods' && isOwned(ownership, entry)) await releaseSizedVolumes(ownership.dataDir, path);
     if (mountRoots.includes(name) && isOwned(ownership, entry)) await unmountBelow(path, { keepSelf: true });
     if (name === 'agent/kubelet' && matchesLayout(entry) && (await isBareSelfBind(path))) await unmountBelow(path);
   }
+}
+
+/** A process that writes to a frozen volume cannot be killed. */
+export const thawVolumes = ({ localVolumes }: ClusterPaths): Promise<void> =>
+  thawAbandoned(new VolumeDirectory({ path: localVolumes, owner: 'down' }));
+
+/** Unmounting alone would leave the loop devices of block volumes attached. */
+async function releaseSizedVolumes(dataDir: string, podsDir: string): Promise<void> {
+  const volumes = new VolumeDirectory({ path: clusterPaths(dataDir).localVolumes, owner: 'down' });
+  await new SizedPodVolumes({ volumes, podsDir, log: silent }).unpublishAll();
 }
 
 /** The kubelet binds its directory onto itself to make it a shared mount. */

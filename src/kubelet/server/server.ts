@@ -48,6 +48,13 @@ export interface StreamsServerOptions extends ListenerOptions {
   readonly hostLogDir?: string;
   /** Served as /debug/diagnostics, if set. */
   readonly diagnostics?: () => Promise<object>;
+  /** Takes over an authorized upgrade of /volumes/, if set. The signal aborts when the server stops. */
+  readonly serveVolume?: (session: {
+    request: IncomingMessage;
+    socket: Duplex;
+    head: Buffer;
+    signal: AbortSignal;
+  }) => Promise<void>;
 }
 
 /**
@@ -166,6 +173,10 @@ export function createStreamsServer(options: StreamsServerOptions): StartStreams
       await auth.check(request, pathname, 'create');
       const path = partsOf(pathname);
       requireEnabled(path[0] ?? '');
+      if (path[0] === 'volumes' && options.serveVolume) {
+        handOver();
+        return options.serveVolume({ request, socket, head, signal: stop.signal });
+      }
       if (!streamed.has(path[0] ?? '')) throw new HttpError(404, '404 page not found\n');
       const { streamIdleMs: idleMs } = limits;
       await serveStreams(backend, { request, socket, head, path, query, signal: stop.signal, handOver, idleMs, clock });
@@ -193,7 +204,7 @@ const contextOf = ({ clientCa, ...pair }: ServerTls, { tlsMinVersion, tlsCipherS
   });
 
 const streamed = new Set(['exec', 'attach', 'portForward']);
-const debugging = new Set([...streamed, 'run', 'containerLogs', 'logs', 'checkpoint', 'configz', 'debug']);
+const debugging = new Set([...streamed, 'run', 'containerLogs', 'logs', 'checkpoint', 'configz', 'debug', 'volumes']);
 
 function pathOf(request: IncomingMessage): URL {
   const url = URL.parse(request.url ?? '/', 'https://kubelet');

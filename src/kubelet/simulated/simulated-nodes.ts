@@ -3,6 +3,7 @@ import type { Client } from '../../client/client.ts';
 import type { InformerFactory } from '../../client/informer.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
+import { startImageOrderAgent } from '../volumes/image-orders.ts';
 import { startLocalPathAgent } from '../volumes/local-path.ts';
 import { Heartbeats } from './heartbeats.ts';
 import { startOutages } from './outages.ts';
@@ -48,6 +49,19 @@ export async function startSimulatedNodes(options: SimulatedNodesOptions): Promi
   const isAlive = (node: string) => heartbeats.isAlive(node);
   const pods: SimulatedPods = new SimulatedPods({ client, informers, clock, log, stages, specs, isAlive });
   const stopOutages = startOutages(allNodes, heartbeats, stages, clock);
+  const sized = startImageOrderAgent({
+    client,
+    nodes: allNodes,
+    isOwn: isAlive,
+    execute: async (_, request) => ({
+      result:
+        request.do === 'create' && request.format !== 'filesystem'
+          ? { format: request.format }
+          : { format: 'ext4', modifiedAt: clock.now() },
+    }),
+    clock,
+    log,
+  });
   const localPath = startLocalPathAgent({
     client,
     nodes: allNodes,
@@ -69,7 +83,7 @@ export async function startSimulatedNodes(options: SimulatedNodesOptions): Promi
     async stop() {
       heartbeats.stop();
       stopOutages();
-      await Promise.all([pods.stop(), localPath.stop()]);
+      await Promise.all([pods.stop(), localPath.stop(), sized.stop()]);
     },
   };
 }

@@ -6,8 +6,9 @@ import {
   persistentvolumes,
   type Volume,
 } from '../../api/core/v1.gen.ts';
-import { localPathNodeOf } from '../../api/helpers/local-path-orders.ts';
+import { holdOf, volumeNodeOf } from '../../api/helpers/local-volumes.ts';
 import { claimNameOf, ephemeralClaimProblem } from '../../api/helpers/persistent-volumes.ts';
+import { allContainers } from '../../api/helpers/pod-containers.ts';
 import type { Client } from '../../client/client.ts';
 import { quote } from '../../schema/messages/quote.ts';
 import { hasRun } from '../container/history.ts';
@@ -53,7 +54,16 @@ export async function boundVolume(
     );
   }
   // A pod with spec.nodeName bypasses the scheduler's check.
-  const home = localPathNodeOf(persistent);
+  const home = volumeNodeOf(persistent);
   if (home !== undefined && home !== pod.spec.nodeName) throw fail(`PV ${quote(bound)} is on node ${quote(home)}`);
+  const { volumeMode = 'Filesystem' } = persistent.spec;
+  const wrong = volumeMode === 'Block' ? 'volumeMounts' : 'volumeDevices';
+  if (allContainers(pod).some((container) => container[wrong]?.some(({ name }) => name === volume.name)))
+    throw new UnresolvedVolumeError(
+      volume.name,
+      `volume ${volume.name} has volumeMode ${volumeMode}, but is specified in ${wrong}`,
+    );
+  const hold = holdOf(persistent);
+  if (hold && !isMounted) throw fail(`PV ${quote(bound)} is ${hold}`);
   return { claim, persistent };
 }

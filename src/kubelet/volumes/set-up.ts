@@ -1,6 +1,7 @@
 import { chmod, mkdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Pod, Volume } from '../../api/core/v1.gen.ts';
+import { sizedHandleOf } from '../../api/helpers/sized-volumes.ts';
 import type { Client } from '../../client/client.ts';
 import { quote } from '../../schema/messages/quote.ts';
 import { quantityNumber } from '../../schema/scalars/quantity.ts';
@@ -21,7 +22,7 @@ import {
   type PathAliases,
   resolveHostPath,
 } from './host-path.ts';
-import { setUpHostVolume, setUpNfs } from './host-volumes.ts';
+import { type HostVolumeRequest, setUpHostVolume, setUpNfs } from './host-volumes.ts';
 import { hugePagesFileSystem, isHugePagesMedium } from './huge-pages.ts';
 import { withCurrentPath } from './local-path-location.ts';
 import {
@@ -34,6 +35,7 @@ import {
 } from './payload.ts';
 import { boundVolume } from './persistent.ts';
 import { ensureMounted, volumeDir } from './pod-mounts.ts';
+import type { SizedVolumes } from './types.ts';
 import { noPlugin, notAttached, UnresolvedVolumeError, VolumeError } from './util/errors.ts';
 import type { FileSystem, Mounter } from './util/mounter.ts';
 import { applyFsGroup, setGroup } from './util/ownership.ts';
@@ -63,6 +65,7 @@ export interface SetUpOptions extends PayloadSources {
   readonly mounter: Mounter;
   readonly clock: Clock;
   readonly csi: CsiVolumes | undefined;
+  readonly sized: SizedVolumes | undefined;
   readonly places: PathAliases;
   readonly hostPathHooks: HostPathHooks | undefined;
   readonly localVolumesDir: string | undefined;
@@ -171,7 +174,8 @@ export class VolumeSetUp {
     const group = /^\d+$/.test(gid) ? Number(gid) : undefined;
     const options = mountOptions.flatMap((list) => list.split(','));
     const unenforcedOptions = options.filter((option) => DROPPED_OPTIONS.includes(option));
-    const csi = persistentSource(persistent, claim, isClaimReadOnly);
+    const handle = sizedHandleOf(persistent);
+    const csi = handle === undefined && persistentSource(persistent, claim, isClaimReadOnly);
     if (csi) return { ...(await this.#csi(pod, volume, csi, signal)), group, unenforcedOptions };
     if (local && !(await stat(local.path).catch(() => undefined))) {
       throw new Error(
@@ -180,7 +184,9 @@ export class VolumeSetUp {
     }
     const readOnly = isClaimReadOnly || nfs?.readOnly === true || options.includes('ro');
     const request = { ...this.#options, pod, name, mountOptions, readOnly, signal };
-    const path = await setUpHostVolume(request, spec).catch(failed);
+    const setUp =
+      handle === undefined ? setUpHostVolume(request, spec) : this.#sized(request, handle, volumeMode === 'Block');
+    const path = await setUp.catch(failed);
     if (path === undefined) throw noPlugin(volume.name);
     return {
       ...mounted(path),
@@ -188,8 +194,14 @@ export class VolumeSetUp {
       isBlock: volumeMode === 'Block',
       group,
       unenforcedOptions,
-      relabel: local !== undefined,
+      relabel: local !== undefined || handle !== undefined,
     };
+  }
+
+  async #sized({ pod, mountOptions, readOnly }: HostVolumeRequest, handle: string, isBlock: boolean) {
+    const path = await this.#options.sized?.publish(podUid(pod), handle, isBlock, mountOptions);
+    if (path !== undefined && !isBlock && !readOnly) await applyFsGroup(pod, path);
+    return path;
   }
 
   /** Creates the directory of a volume that has its pod's lifetime. */

@@ -69,3 +69,12 @@ export interface VolumeManager {
   /** Stops live updates without unmounting. */
   stop(): Promise<void>;
 }
+
+/** The node's sized volumes (src/volumes). `handle` is a PersistentVolume's volumeHandle. */
+export interface SizedVolumes {
+  /** Returns the mount point, or the device. Idempotent. */
+  publish(podUid: string, handle: string, isBlock: boolean, mountOptions: readonly string[]): Promise<string>;
+  unpublish(podUid: string): Promise<void>;
+  /** The mount point. */
+  pathOf(podUid: string, handle: string): string;
+}

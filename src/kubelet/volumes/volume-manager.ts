@@ -19,7 +19,7 @@ import { mayBeCsi, needsRefresh, referencedObjects, usedVolumes } from './refere
 import { type MountedVolume, mounted, VolumeSetUp } from './set-up.ts';
 import { readFileWithin } from './sub-path.ts';
 import { podsOnDisk, tearDown } from './tear-down.ts';
-import type { MountImage, PodVolumes, VolumeManager } from './types.ts';
+import type { MountImage, PodVolumes, SizedVolumes, VolumeManager } from './types.ts';
 import { volumeUsage } from './usage.ts';
 import { type Mounter, systemMounter } from './util/mounter.ts';
 import { ServiceAccountTokens } from './util/tokens.ts';
@@ -38,6 +38,7 @@ export interface VolumeManagerOptions {
   readonly mounter?: Mounter;
   /** Absent if the node does not support CSI. */
   readonly csi?: CsiVolumes;
+  readonly sized?: SizedVolumes;
   readonly places?: PathAliases;
   readonly hostPathHooks?: HostPathHooks;
   /** Where this node keeps local-path volumes. */
@@ -82,6 +83,8 @@ class NodeVolumes implements VolumeManager {
   readonly #tokens: ServiceAccountTokens;
   readonly #setUp: VolumeSetUp;
   readonly #csi: CsiVolumes | undefined;
+  readonly #sized: SizedVolumes | undefined;
+  readonly #localVolumesDir: string | undefined;
   readonly #pods = new Map<string, PodState>();
   /** Pods whose teardown has begun. Nothing may be written to their directories. */
   readonly #tornDown = new Set<string>();
@@ -107,6 +110,8 @@ class NodeVolumes implements VolumeManager {
     this.#objects = new ObjectCache(client, { clock, log: this.#log, random }, (uid) => this.#refreshSoon(uid));
     this.#tokens = new ServiceAccountTokens(client, clock, random);
     this.#csi = csi;
+    this.#sized = options.sized;
+    this.#localVolumesDir = options.localVolumesDir;
     this.#exclusive = new ExclusiveVolumes(podsDir);
     this.#setUp = new VolumeSetUp({
       client,
@@ -117,6 +122,7 @@ class NodeVolumes implements VolumeManager {
       objects: this.#objects,
       tokens: this.#tokens,
       csi,
+      sized: options.sized,
       places,
       hostPathHooks: options.hostPathHooks,
       localVolumesDir: options.localVolumesDir,
@@ -201,6 +207,7 @@ class NodeVolumes implements VolumeManager {
     // subPath mounts refer to the volumes, so unmount them first.
     await this.#mounter.unmount(join(podDir, 'volume-subpaths'));
     await this.#csi?.unmount(podUid);
+    await this.#sized?.unpublish(podUid);
     await tearDown(this.#mounter, podDir, everything);
     this.#exclusive.release(podUid);
   }
@@ -210,7 +217,8 @@ class NodeVolumes implements VolumeManager {
   }
 
   usage(pod: Pod, volume: Volume): Promise<VolumeUsage | undefined> {
-    return volumeUsage({ client: this.#client, csi: this.#csi, podsDir: this.#podsDir }, pod, volume);
+    const places = { podsDir: this.#podsDir, localVolumesDir: this.#localVolumesDir };
+    return volumeUsage({ client: this.#client, csi: this.#csi, sized: this.#sized, ...places }, pod, volume);
   }
 
   mountedPods(): Promise<readonly string[]> {

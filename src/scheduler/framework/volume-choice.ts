@@ -1,4 +1,5 @@
 import type { Node, PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '../../api/core/v1.gen.ts';
+import { holdOf } from '../../api/helpers/local-volumes.ts';
 import {
   claimNameOf,
   ephemeralClaimProblem,
@@ -37,7 +38,10 @@ export function volumeNeeds(pod: Pod, cache: VolumeCache): VolumeNeeds | string 
     const claim = cache.claims.get(pod.metadata.namespace ?? '', claimName);
     const why = unusable(pod, volume, claimName, claim);
     if (!claim || why) return why ?? '';
-    if (isFullyBound(claim)) bound.push(cache.volumes.get('', claim.spec.volumeName ?? ''));
+    const persistent = cache.volumes.get('', claim.spec.volumeName ?? '');
+    const hold = persistent && holdOf(persistent);
+    if (hold) return `the volume of persistentvolumeclaim ${quote(claimName)} is ${hold}`;
+    if (isFullyBound(claim)) bound.push(persistent);
     else if (!claim.spec.volumeName && cache.classOf(claim)?.volumeBindingMode === 'WaitForFirstConsumer')
       delayed.push(claim);
     else isWaiting = true;

@@ -1,4 +1,5 @@
 /** https://kubernetes.io/docs/concepts/storage/persistent-volumes/ */
+
 import type {
   NodeSelectorRequirement,
   PersistentVolume,
@@ -6,6 +7,8 @@ import type {
   SecretReference,
   VolumeNodeAffinity,
 } from '../../../api/core/v1.gen.ts';
+import { volumeDirectoryOf } from '../../../api/helpers/local-volumes.ts';
+import { nodesNamedBy } from '../../../api/helpers/node-affinity.ts';
 import {
   countSet,
   emptyString,
@@ -245,8 +248,15 @@ export const validatePersistentVolumeUpdate = updateValidator<PersistentVolume>(
         at(
           'nodeAffinity',
           invalidIf(
-            ({ nodeAffinity }, _, { old: { spec } }) =>
-              spec.nodeAffinity && !deepEqual(withOldLabels(nodeAffinity, spec.nodeAffinity), spec.nodeAffinity),
+            ({ nodeAffinity }, _, { old, old: { spec } }) =>
+              spec.nodeAffinity &&
+              // "skiff volume move" changes the node of Skiff's own volumes.
+              !(
+                volumeDirectoryOf(old) !== undefined &&
+                nodeAffinity?.required &&
+                nodesNamedBy(nodeAffinity.required)?.size === 1
+              ) &&
+              !deepEqual(withOldLabels(nodeAffinity, spec.nodeAffinity), spec.nodeAffinity),
             `${IMMUTABLE}, except for updating from beta label to GA`,
             ({ nodeAffinity }) =>
               nodeAffinity

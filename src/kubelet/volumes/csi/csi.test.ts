@@ -327,8 +327,10 @@ describe('a persistent volume', () => {
     await announce({ attachRequired: false });
     await persistent({ volumeMode: 'Block' });
     const driver = await register({ capabilities: ['STAGE_UNSTAGE_VOLUME'] });
-    const of = pod('a');
-    await manager.mount(of, never, async () => '');
+    const wrong = pod('a');
+    await expect(mount(wrong)).rejects.toThrow('volume v has volumeMode Block, but is specified in volumeMounts');
+    const containers = [{ name: 'main', resources: {}, volumeDevices: [{ name: 'v', devicePath: '/dev/v' }] }];
+    await manager.mount({ ...wrong, spec: { ...wrong.spec, containers } }, never, async () => '');
     const target = join(root, 'plugins/kubernetes.io/csi/volumeDevices/publish/pv/a');
     expect(driver.calls[1]?.request).toMatchObject({
       targetPath: target,

@@ -1,0 +1,116 @@
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { SNAPSHOT_GROUP, volumesnapshotcontents, volumesnapshots } from '../../api/contracts/volume-snapshots.ts';
+import { persistentvolumeclaims, pods } from '../../api/core/v1.gen.ts';
+import { SIZED_DRIVER } from '../../api/helpers/sized-volumes.ts';
+import { unlessNotFound } from '../../api/machinery/errors.ts';
+import { clusterrolebindings } from '../../api/rbac/v1.gen.ts';
+import { storageclasses } from '../../api/storage/v1.gen.ts';
+import type { Client } from '../../client/client.ts';
+import { startCluster } from '../../testing/index.ts';
+import { realClock } from '../../utils/async/clock.ts';
+import { installSnapshotApi } from './install.ts';
+
+const apiVersion = `${SNAPSHOT_GROUP}/v1`;
+let cluster: Awaited<ReturnType<typeof startCluster>>;
+let client: Client;
+
+const claim = (name: string, snapshot?: string) =>
+  client.resource(persistentvolumeclaims).create('default', {
+    metadata: { name },
+    spec: {
+      accessModes: ['ReadWriteOnce'],
+      storageClassName: 'sized',
+      resources: { requests: { storage: '1Gi' } },
+      ...(snapshot && { dataSource: { apiGroup: SNAPSHOT_GROUP, kind: 'VolumeSnapshot', name: snapshot } }),
+    },
+  });
+const snapshot = (name: string, source: object, namespace = 'default') =>
+  client
+    .resource(volumesnapshots)
+    .create(namespace, { apiVersion, kind: 'VolumeSnapshot', metadata: { name }, spec: { source } });
+const statusOf = (name: string, namespace = 'default') =>
+  expect.poll(async () => (await client.resource(volumesnapshots).get(namespace, name)).status, { interval: 10 });
+const phaseOf = (name: string) =>
+  expect.poll(async () => (await client.resource(persistentvolumeclaims).get('default', name)).status.phase, {
+    interval: 10,
+  });
+
+beforeAll(async () => {
+  cluster = await startCluster({ nodes: 1, addons: ['snapshots'] });
+  client = cluster.client;
+  await installSnapshotApi(client, { env: {}, clock: realClock });
+  await client.resource(storageclasses).create('', { metadata: { name: 'sized' }, provisioner: SIZED_DRIVER });
+  await claim('data');
+  await vi.waitUntil(
+    async () => (await client.resource(persistentvolumeclaims).get('default', 'data')).spec.volumeName,
+    10_000,
+  );
+});
+afterAll(() => cluster.stop());
+
+test('a snapshot becomes ready, restores a claim, is refused to another namespace, and goes with its content', async () => {
+  const { metadata } = await snapshot('first', { persistentVolumeClaimName: 'data' });
+  const content = `snapcontent-${metadata.uid}`;
+  await statusOf('first').toMatchObject({ readyToUse: true, boundVolumeSnapshotContentName: content });
+  await claim('restored', 'first');
+  await phaseOf('restored').toBe('Bound');
+  await snapshot('first', { volumeSnapshotContentName: content }, 'kube-public');
+  await statusOf('first', 'kube-public').toMatchObject({
+    readyToUse: false,
+    error: { message: expect.stringContaining('names another VolumeSnapshot') },
+  });
+  await client.resource(volumesnapshots).delete('kube-public', 'first');
+  const contents = client.resource(volumesnapshotcontents);
+  expect((await contents.get('', content)).metadata.deletionTimestamp).toBeUndefined();
+  await client.resource(volumesnapshots).delete('default', 'first');
+  await expect.poll(() => contents.get('', content).catch(unlessNotFound), { interval: 10 }).toBeUndefined();
+});
+
+test('a missing claim is reported in the status', async () => {
+  await snapshot('typo', { persistentVolumeClaimName: 'date' });
+  await statusOf('typo').toMatchObject({ error: { message: 'PersistentVolumeClaim "date" does not exist' } });
+});
+
+test('installing again changes nothing', async () => {
+  expect(await installSnapshotApi(client, { env: {}, clock: realClock })).toEqual(
+    Array(3).fill(expect.stringContaining('Kept the existing CRD')),
+  );
+});
+
+test("leaves VolumeSnapshots to the user's snapshot-controller, and still serves its contents", async () => {
+  const api = client.resource(pods);
+  const containers = [{ name: 'main', image: 'example.com/sig-storage/snapshot-controller:v8' }];
+  await api.create('default', {
+    metadata: { name: 'controller' },
+    spec: { containers, terminationGracePeriodSeconds: 0 },
+  });
+  await expect
+    .poll(async () => (await api.get('default', 'controller')).status.phase, { interval: 10 })
+    .toBe('Running');
+  await snapshot('unprivileged', { persistentVolumeClaimName: 'data' });
+  await statusOf('unprivileged').toMatchObject({ readyToUse: true });
+  await client.resource(clusterrolebindings).create('', {
+    metadata: { name: 'controller' },
+    roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'view' },
+    subjects: [{ kind: 'ServiceAccount', namespace: 'default', name: 'default' }],
+  });
+  const { metadata } = await snapshot('theirs', { persistentVolumeClaimName: 'data' });
+  const { uid } = (await client.resource(persistentvolumeclaims).get('default', 'data')).metadata;
+  const contents = client.resource(volumesnapshotcontents);
+  const name = `snapcontent-${metadata.uid}`;
+  await contents.create('', {
+    apiVersion,
+    kind: 'VolumeSnapshotContent',
+    metadata: { name },
+    spec: {
+      deletionPolicy: 'Delete',
+      driver: SIZED_DRIVER,
+      source: { volumeHandle: `sized-${uid}` },
+      volumeSnapshotRef: { namespace: 'default', name: 'theirs', uid: metadata.uid },
+    },
+  });
+  await expect.poll(async () => (await contents.get('', name)).status?.readyToUse, { interval: 10 }).toBe(true);
+  await statusOf('theirs').toBeUndefined();
+  await api.delete('default', 'controller');
+  await statusOf('theirs').toMatchObject({ readyToUse: true });
+});

@@ -1,0 +1,30 @@
+// The records of PersistentVolumes and VolumeSnapshotContents, as a backup has them. No I/O.
+import { SNAPSHOT_GROUP, snapshotImageOf, type VolumeSnapshotContent } from '../api/contracts/volume-snapshots.ts';
+import type { PersistentVolume } from '../api/core/v1.gen.ts';
+import { HOLD_ANNOTATION, HOLD_FOR_RESTORE, holdOf, volumeDirectoryOf } from '../api/helpers/local-volumes.ts';
+import { isJsonObject, parseExactJson } from '../schema/json/json.ts';
+import type { SnapshotRecord } from '../store/snapshot.ts';
+
+export const VOLUME_PREFIX = '/registry/persistentvolumes/';
+export const CONTENT_PREFIX = `/registry/${SNAPSHOT_GROUP}/volumesnapshotcontents/`;
+
+/** The API server has validated what it stored under a kind's prefix. */
+const isStored = <T>(value: unknown): value is T => isJsonObject(value) && isJsonObject(value.metadata);
+
+/** Undefined if the value is encrypted or protobuf. */
+export function storedObject<T>(value: Buffer): T | undefined {
+  const object = value.toString('latin1', 0, 1) === '{' ? parseExactJson(value.toString()) : undefined;
+  return isStored<T>(object) ? object : undefined;
+}
+
+/** Keeps pods off the volumes whose data is `pending`, and frees the others from the holds of unfinished commands. */
+export function withRestoreHold({ key, value }: SnapshotRecord, pending: ReadonlySet<string>): Buffer {
+  const volume = key.startsWith(VOLUME_PREFIX) ? storedObject<PersistentVolume>(value) : undefined;
+  const content = key.startsWith(CONTENT_PREFIX) ? storedObject<VolumeSnapshotContent>(value) : undefined;
+  const object = volume ?? content;
+  const directory = volume ? volumeDirectoryOf(volume) : content && snapshotImageOf(content)?.image;
+  const hold = pending.has(directory ?? '') ? HOLD_FOR_RESTORE : undefined;
+  if (!object || holdOf(object) === hold) return value;
+  const annotations = { ...object.metadata.annotations, [HOLD_ANNOTATION]: hold };
+  return Buffer.from(JSON.stringify({ ...object, metadata: { ...object.metadata, annotations } }));
+}

@@ -1,0 +1,55 @@
+import { existsSync, statSync } from 'node:fs';
+import { agentNodes } from '../../client/agent-nodes.ts';
+import type { ComponentManager } from '../../component-base/component.ts';
+import type { KubeletConfig } from '../../kubelet/config/settings.ts';
+import { configuredThresholds, thresholdAmount } from '../../kubelet/eviction/thresholds.ts';
+import type { StreamsServerOptions } from '../../kubelet/server/server.ts';
+import { startImageOrderAgent } from '../../kubelet/volumes/image-orders.ts';
+import { SizedPodVolumes } from '../../volumes/images/pod-volumes.ts';
+import { startUpkeep } from '../../volumes/images/upkeep.ts';
+import { VolumeDirectory } from '../../volumes/volume-directory.ts';
+import type { AgentContext } from './context.ts';
+
+/** Stays free above the eviction threshold, for the images and logs of the pods that use the volumes. */
+const HEADROOM = 0.02;
+
+/** Starts the node's side of sized volumes, and returns what the kubelet needs of it. */
+export async function startSizedVolumes(
+  { paths, nodeName, client, informers, clock, log: agentLog }: AgentContext,
+  config: KubeletConfig,
+  podsDir: string,
+  manager: ComponentManager,
+): Promise<{ readonly pods: SizedPodVolumes; readonly serve: StreamsServerOptions['serveVolume'] }> {
+  const log = agentLog.child({ component: 'volumes' });
+  const thresholds = configuredThresholds(config).filter(({ resource }) => resource === 'ephemeral-storage');
+  // Volumes must not push their node into eviction. A disk of their own can be filled.
+  const reserve = (total: number) =>
+    sharesDiskWithPods(paths)
+      ? total * HEADROOM + Math.max(0, ...thresholds.map(({ value }) => thresholdAmount(value, total)))
+      : 0;
+  const volumes = new VolumeDirectory({ path: paths.localVolumes, owner: nodeName, reserve });
+  await volumes.removeScratch().catch((error: unknown) => log.warn({ err: error }, 'cannot delete unfinished volumes'));
+  const common = { client, nodes: agentNodes(informers), clock, log };
+  const upkeep = manager.add('volume upkeep', startUpkeep({ ...common, volumes, nodeName }));
+  const orders = startImageOrderAgent({
+    ...common,
+    isOwn: (name) => name === nodeName,
+    async execute(image, request, signal) {
+      const { executeRequest } = await import('../../volumes/images/requests.ts');
+      return executeRequest(volumes, image, request, signal).finally(upkeep.refresh);
+    },
+  });
+  manager.add('sized volumes', orders);
+  return {
+    pods: new SizedPodVolumes({ volumes, podsDir, log, onChange: (image) => orders.retry(nodeName, image) }),
+    async serve(session) {
+      const { serveVolume } = await import('../../volumes/transfer/serve.ts');
+      await serveVolume({ volumes, clock, log, onChange: upkeep.refresh }, session);
+    },
+  };
+}
+
+function sharesDiskWithPods({ dataDir, agentDir, containerd, localVolumes }: AgentContext['paths']): boolean {
+  const disk = (path: string) => statSync(existsSync(path) ? path : dataDir).dev;
+  return [dataDir, agentDir, containerd.dir].some((path) => disk(path) === disk(localVolumes));
+}

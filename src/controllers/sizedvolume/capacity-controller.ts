@@ -1,0 +1,85 @@
+import { createHash } from 'node:crypto';
+import { isSimulated, SIMULATED_LABEL } from '../../api/contracts/simulated-usage.ts';
+import { type Node, nodes } from '../../api/core/v1.gen.ts';
+import { HOSTNAME_LABEL } from '../../api/helpers/local-volumes.ts';
+import { formatSize, SIZED_DRIVER } from '../../api/helpers/sized-volumes.ts';
+import { unlessNotFound } from '../../api/machinery/errors.ts';
+import type { Draft } from '../../api/machinery/resource.ts';
+import { type CSIStorageCapacity, csidrivers, csistoragecapacities, storageclasses } from '../../api/storage/v1.gen.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
+import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
+import { startReconciler } from '../shared/start.ts';
+import { freeBytesOn } from './claim-rules.ts';
+
+const NAMESPACE = 'kube-system';
+const DRIVER_LABEL = 'csi.storage.k8s.io/drivername';
+
+/** What a node offers, and the labels that select it. Simulated nodes share one offer. */
+function offerOf(node: Node): { matchLabels: Record<string, string>; capacity: string } | undefined {
+  const [free, hostname] = [freeBytesOn(node), node.metadata.labels?.[HOSTNAME_LABEL]];
+  if (typeof free === 'string') return undefined;
+  if (isSimulated(node)) return { matchLabels: { [SIMULATED_LABEL]: 'true' }, capacity: formatSize(free) };
+  return hostname ? { matchLabels: { [HOSTNAME_LABEL]: hostname }, capacity: formatSize(free) } : undefined;
+}
+
+/** By object name. */
+function wantedCapacities(classes: readonly string[], all: readonly Node[]): Map<string, Draft<CSIStorageCapacity>> {
+  const wanted = new Map<string, Draft<CSIStorageCapacity>>();
+  for (const { matchLabels, capacity } of all.flatMap((node) => offerOf(node) ?? [])) {
+    for (const storageClassName of classes) {
+      const hash = createHash('sha256').update(JSON.stringify([storageClassName, matchLabels]));
+      const metadata = { name: `sized-${hash.digest('hex').slice(0, 16)}`, labels: { [DRIVER_LABEL]: SIZED_DRIVER } };
+      wanted.set(metadata.name, { metadata, storageClassName, nodeTopology: { matchLabels }, capacity });
+    }
+  }
+  return wanted;
+}
+
+/**
+ * Tells schedulers how much room each node has, through the CSIDriver and CSIStorageCapacity objects. Creates nothing
+ * until a StorageClass has the provisioner. https://kubernetes.io/docs/concepts/storage/storage-capacity/
+ */
+export function startSizedCapacityController(context: ControllerContext): ControllerHandle {
+  const { client, informers } = context;
+  const [classes, allNodes] = [informers.informer(storageclasses), informers.informer(nodes)];
+  const [drivers, capacities] = [informers.informer(csidrivers), informers.informer(csistoragecapacities)];
+  const classNames = () =>
+    classes.store.list().flatMap(({ metadata, provisioner }) => (provisioner === SIZED_DRIVER ? metadata.name : []));
+  const api = client.resource(csistoragecapacities);
+  return startReconciler(context, {
+    name: 'sized-volume-capacity',
+    workers: 1,
+    waitFor: [classes, allNodes, drivers, capacities],
+    observe(queue) {
+      const sync = () => queue.add(SIZED_DRIVER);
+      const onNode = () => drivers.store.get('', SIZED_DRIVER) && sync();
+      return [
+        classes.addHandler({ onAdd: sync, onDelete: sync }),
+        drivers.addHandler({ onAdd: sync, onDelete: sync }),
+        capacities.addHandler({ onAdd: sync, onUpdate: sync, onDelete: sync }),
+        allNodes.addHandler({
+          onAdd: onNode,
+          onUpdate: (before, node) => !isSimulated(node) && !deepEqual(offerOf(before), offerOf(node)) && onNode(),
+          onDelete: onNode,
+        }),
+      ];
+    },
+    async reconcile() {
+      const names = classNames();
+      const wanted = wantedCapacities(names, names.length > 0 ? allNodes.store.list() : []);
+      for (const [name, object] of wanted) {
+        const stored = capacities.store.get(NAMESPACE, name);
+        if (!stored) await api.create(NAMESPACE, object);
+        else if (stored.capacity !== object.capacity) await api.update({ ...stored, capacity: object.capacity });
+      }
+      for (const { metadata } of capacities.store.list(NAMESPACE))
+        if (metadata.labels?.[DRIVER_LABEL] === SIZED_DRIVER && !wanted.has(metadata.name))
+          await api.delete(NAMESPACE, metadata.name).catch(unlessNotFound);
+      if (names.length === 0 || drivers.store.get('', SIZED_DRIVER)) return;
+      await client.resource(csidrivers).create('', {
+        metadata: { name: SIZED_DRIVER },
+        spec: { attachRequired: false, storageCapacity: true, fsGroupPolicy: 'File' },
+      });
+    },
+  });
+}

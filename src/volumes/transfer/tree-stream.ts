@@ -1,0 +1,89 @@
+// A local-path volume as a stream. GNU tar does the work, because Node cannot read extended attributes.
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { createInterface } from 'node:readline';
+import { pipeline } from 'node:stream/promises';
+import { extract } from 'tar-stream';
+import { isJsonObject } from '../../schema/json/json.ts';
+import { systemEnv } from '../../utils/process/run.ts';
+import { spawnProgram } from '../../utils/process/spawn-piped.ts';
+import { runStorageTool } from '../../utils/process/storage-tool.ts';
+import { SLOW_TOOL } from '../images/image.ts';
+
+/** ACLs are extended attributes too. SELinux labels belong to the host. */
+const METADATA = ['--numeric-owner', '--xattrs', '--xattrs-include=*', '--xattrs-exclude=security.selinux'];
+const MAX_MESSAGES = 20;
+/** tar(1): some files changed while they were read. */
+const CHANGED = 1;
+
+function startTar(args: readonly string[]) {
+  const { child, kill } = spawnProgram('tar', args, { env: systemEnv() });
+  const messages: string[] = [];
+  createInterface(child.stderr).on('line', (line) => {
+    // The last ones, which include a fatal error.
+    if (messages.push(line.slice(0, 300)) > MAX_MESSAGES) messages.shift();
+  });
+  const closed = once(child, 'close');
+  closed.catch(() => {}); // awaited by the caller
+  const failure = () => new Error(`GNU tar failed: ${messages.slice(-3).join('; ') || child.signalCode}`);
+  return { child, kill, messages, closed, failure };
+}
+
+/** A tar archive of the directory. `warn` gets what changed meanwhile or was left out. */
+export async function* packTree(
+  dir: string,
+  warn: (text: string) => void,
+  flags: readonly string[] = ['--sparse'],
+): AsyncIterable<Buffer> {
+  const fixed = ['--create', '--file=-', '--format=posix', '--sort=name', '--one-file-system'];
+  const { child, kill, messages, closed, failure } = startTar([...fixed, ...METADATA, ...flags, '-C', dir, '.']);
+  try {
+    yield* child.stdout;
+    await closed;
+  } finally {
+    kill('SIGKILL');
+  }
+  if (child.exitCode !== 0 && child.exitCode !== CHANGED) throw failure();
+  for (const message of messages) warn(message.replace(/^tar: /, ''));
+}
+
+/** Extracts into an empty directory and syncs it. Any warning, such as an attribute that cannot be set, is a failure. */
+export async function unpackTree(dir: string, chunks: AsyncIterable<Buffer>): Promise<void> {
+  const fixed = ['--extract', '--file=-', '--same-owner', '--same-permissions', '--warning=no-timestamp'];
+  // It would otherwise exit before the end of the stream, which tells whether the sender succeeded.
+  const args = [...fixed, '--ignore-zeros', '--delay-directory-restore', ...METADATA, '-C', dir];
+  const { child, messages, closed, failure } = startTar(args);
+  child.stdout.resume();
+  try {
+    await pipeline(chunks, child.stdin);
+  } catch (error) {
+    const isBrokenPipe = error instanceof Error && 'syscall' in error && error.syscall === 'write';
+    await closed;
+    throw isBrokenPipe ? failure() : error;
+  }
+  await closed;
+  if (child.exitCode !== 0 || messages.length > 0) throw failure();
+  await runStorageTool('sync', ['--file-system', dir], SLOW_TOOL);
+}
+
+/** Covers names, types, contents, links, owners, modes, times in seconds and extended attributes; not where holes are. */
+export async function digestTree(dir: string, signal?: AbortSignal): Promise<string> {
+  const hash = createHash('sha256');
+  const archive = extract();
+  archive.on('entry', ({ name, linkname, type, size, mode, uid, gid, mtime, devmajor, devminor, pax }, body, next) => {
+    // File systems list attributes in different orders.
+    const extended = Object.entries(isJsonObject(pax) ? pax : {}).filter(([key]) => !/^[acm]time$/.test(key));
+    const header = [name, linkname, type, size, mode, uid, gid, mtime, devmajor, devminor, extended.sort()];
+    hash.update(JSON.stringify(header));
+    body.on('data', (chunk) => Buffer.isBuffer(chunk) && hash.update(chunk)).on('end', () => next());
+  });
+  const finished = new Promise((resolve, reject) => archive.on('finish', () => resolve(undefined)).on('error', reject));
+  for await (const chunk of packTree(dir, () => {}, [])) {
+    signal?.throwIfAborted();
+    if (!archive.write(chunk))
+      await Promise.race([new Promise((resolve) => archive.once('drain', () => resolve(undefined))), finished]);
+  }
+  archive.end(undefined);
+  await finished;
+  return hash.digest('hex');
+}
