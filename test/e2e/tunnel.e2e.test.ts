@@ -6,7 +6,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { run } from '../../src/utils/process/run.ts';
 import { testServerCertificate } from '../support/x509-testing.ts';
 import { busyboxImage, busyboxImageName } from './busybox-image.ts';
-import { NetworkNamespace } from './network-namespace.ts';
+import { natBehind } from './nat.ts';
+import type { NetworkNamespace } from './network-namespace.ts';
 import { whyNoContainers, whyNoKubectl } from './requirements.ts';
 import { checkoutCommand, eventually, SkiffCluster } from './skiff-cluster.ts';
 
@@ -37,7 +38,6 @@ describe.skipIf(reason !== undefined)('a node behind NAT', () => {
   const caBundle = Buffer.from(tls.ca).toString('base64');
   const service = { namespace: 'default', name: 'backend', port: 8443 };
   const kubectl = (line: string, input?: string) => cluster.kubectl(line.split(' '), input);
-  const ip = (namespace: NetworkNamespace, line: string) => run('ip', ['-n', namespace.name, ...line.split(' ')]);
   const start = (namespace: NetworkNamespace, args: string[]) => {
     const child = namespace.spawn(checkoutCommand, args, cluster.env);
     child.stdout?.resume();
@@ -51,26 +51,7 @@ describe.skipIf(reason !== undefined)('a node behind NAT', () => {
     cluster = await SkiffCluster.create('nat');
     cluster.env.KUBECONFIG = join(cluster.dataDir, 'admin.kubeconfig');
     nodeDir = join(cluster.home, 'node');
-    router = await NetworkNamespace.create(`skiff-nat-router-${process.pid}`);
-    node = await NetworkNamespace.create(`skiff-nat-node-${process.pid}`);
-    for (const namespace of [router, node]) await ip(namespace, 'link delete uplink');
-    await ip(cluster.namespace, `link add wan master uplink up type veth peer name wan netns ${router.name}`);
-    await ip(router, `link add lan up type veth peer name eth0 netns ${node.name}`);
-    for (const line of [
-      'address add 192.168.77.3/24 dev wan',
-      'address add 192.168.88.1/24 dev lan',
-      'link set wan up',
-    ])
-      await ip(router, line);
-    for (const line of [
-      'address add 192.168.88.2/24 dev eth0',
-      'link set eth0 up',
-      'route add default via 192.168.88.1',
-    ])
-      await ip(node, line);
-    await router.run('sh', ['-c', 'echo 1 >/proc/sys/net/ipv4/ip_forward']);
-    const nat = 'table ip nat { chain out { type nat hook postrouting priority 100; oifname "wan" masquerade; }; }';
-    expect(await router.run('nft', ['-f', '-'], { input: nat })).toMatchObject({ code: 0 });
+    ({ router, node } = await natBehind(cluster.namespace));
 
     server = startServer();
     await eventually(() => kubectl('get serviceaccount default'));
