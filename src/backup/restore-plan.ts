@@ -29,8 +29,8 @@ export interface VolumePlacement {
   /** The volumes in the backup, and the directory they are restored to. */
   readonly names: ReadonlySet<string>;
   readonly dir: string;
-  /** Those that the server will send to other machines. */
-  readonly pending: ReadonlySet<string>;
+  /** Those that the server will send to other machines. Absent if the volumes stay as they are. */
+  readonly pending?: ReadonlySet<string>;
   /** Called for each local PersistentVolume without data in the backup. */
   readonly onNotIncluded: (name: string, path: string) => void;
   /** Called for each included volume whose PersistentVolume is encrypted or not JSON. */
@@ -65,9 +65,9 @@ function relocatedVolume(name: string, value: Buffer, volumes: VolumePlacement):
   const valueAt = (...fields: string[]) =>
     fields.reduce((at, field) => (isJsonObject(at) ? at[field] : undefined), volume);
   const [path, handle] = [valueAt('spec', 'local', 'path'), String(valueAt('spec', 'csi', 'volumeHandle'))];
-  if (SIZED_NAME.test(handle) && !volumes.names.has(handle) && !volumes.pending.has(handle))
+  if (SIZED_NAME.test(handle) && !volumes.names.has(handle) && !volumes.pending?.has(handle))
     volumes.onNotIncluded(name, `DATA_DIR/volumes/${handle}`);
-  if (typeof path !== 'string' || volumes.pending.has(name)) return value;
+  if (typeof path !== 'string' || volumes.pending?.has(name)) return value;
   if (!volumes.names.has(name) || basename(path) !== name) {
     volumes.onNotIncluded(name, path);
     return value;

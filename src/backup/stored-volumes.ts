@@ -18,7 +18,8 @@ export function storedObject<T>(value: Buffer): T | undefined {
 }
 
 /** Keeps pods off the volumes whose data is `pending`, and frees the others from the holds of unfinished commands. */
-export function withRestoreHold({ key, value }: SnapshotRecord, pending: ReadonlySet<string>): Buffer {
+export function withRestoreHold({ key, value }: SnapshotRecord, pending: ReadonlySet<string> | undefined): Buffer {
+  if (!pending) return value;
   const volume = key.startsWith(VOLUME_PREFIX) ? storedObject<PersistentVolume>(value) : undefined;
   const content = key.startsWith(CONTENT_PREFIX) ? storedObject<VolumeSnapshotContent>(value) : undefined;
   const object = volume ?? content;
