@@ -29,6 +29,7 @@ import { serviceCommand } from './commands/service.ts';
 import { simulateCommand } from './commands/simulate.ts';
 import { tokenCommand } from './commands/token.ts';
 import { versionCommand, versionLine } from './commands/version.ts';
+import { volumeCommand } from './commands/volume.ts';
 import { addDriverRouting } from './driver/routing.ts';
 import { addClusterNameFlags } from './flags/cluster-name.ts';
 import { configure, runProgram } from './run-program.ts';
@@ -67,6 +68,7 @@ First steps:
       secretsEncryptCommand(),
       backupCommand(),
       restoreCommand(),
+      volumeCommand(),
     ],
     [ADDON_GROUP]: [],
     'Testing:': [envtestCommand(), simulateCommand(), generateCommand()],

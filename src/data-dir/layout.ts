@@ -80,7 +80,12 @@ const coreLayout: readonly LayoutEntry[] = [
     ),
     tree(/pod-logs|container-logs/, 'agent'),
   ),
-  directory('volumes', 'agent', tree('.rollback'), tree(/pvc-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/)),
+  directory(
+    'volumes',
+    'agent',
+    tree(/\.(rollback|work|pending)/),
+    tree(/(pvc|sized|snapshot)-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/),
+  ),
   directory(
     'containerd',
     'agent',

@@ -35,6 +35,7 @@ const routes: Readonly<Record<string, Route>> = {
   package: 'host',
   scheduler: 'host',
   simulate: 'host',
+  volume: 'host',
   server: separately,
   agent: separately,
   etcd: { refusal: 'It has one server and no etcd. High availability needs --driver native on Linux' },

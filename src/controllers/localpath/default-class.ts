@@ -1,15 +1,18 @@
 import { PROVISIONER } from '../../api/helpers/local-path-orders.ts';
 import { SIZED_CLASS } from '../../api/helpers/sized-volumes.ts';
 import { isAlreadyExists } from '../../api/machinery/errors.ts';
-import { storageclasses } from '../../api/storage/v1.gen.ts';
+import { type StorageClass, storageclasses } from '../../api/storage/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
 
 export const DEFAULT_CLASS = 'standard';
 
+/** Any class but the one for sized volumes, which appears unasked. */
+export const isOwnClass = ({ metadata }: StorageClass): boolean => metadata.name !== SIZED_CLASS;
+
 /** Creates a default local-path StorageClass if the cluster has no class of its own. It has the same name as in kind and minikube. */
 export async function ensureDefaultStorageClass(client: Client): Promise<void> {
   const classes = client.resource(storageclasses);
-  if ((await classes.list('')).items.some(({ metadata }) => metadata.name !== SIZED_CLASS)) return;
+  if ((await classes.list('')).items.some(isOwnClass)) return;
   try {
     await classes.create('', {
       metadata: { name: DEFAULT_CLASS, annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },

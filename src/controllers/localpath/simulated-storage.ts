@@ -13,7 +13,7 @@ import { storageClassOf } from '../../api/helpers/storage-class.ts';
 import { storageclasses } from '../../api/storage/v1.gen.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
-import { DEFAULT_CLASS, ensureDefaultStorageClass } from './default-class.ts';
+import { DEFAULT_CLASS, ensureDefaultStorageClass, isOwnClass } from './default-class.ts';
 
 /**
  * Creates the default StorageClass in a cluster with simulated nodes, once a pod waits for a claim that nothing else
@@ -53,7 +53,7 @@ export function startSimulatedStorageController(context: ControllerContext): Con
       ];
     },
     async reconcile() {
-      if (classes.store.list().length > 0 || !claims.store.list().some(needsClass)) return;
+      if (classes.store.list().some(isOwnClass) || !claims.store.list().some(needsClass)) return;
       if (volumes.store.list().some(mayStillBind)) return;
       if (allNodes.store.list().some(isSimulated) && allPods.store.list().some(isWaiting))
         await ensureDefaultStorageClass(context.client);

@@ -2,10 +2,17 @@ import { createHash } from 'node:crypto';
 import { isSimulated, SIMULATED_LABEL } from '../../api/contracts/simulated-usage.ts';
 import { type Node, nodes } from '../../api/core/v1.gen.ts';
 import { HOSTNAME_LABEL } from '../../api/helpers/local-volumes.ts';
-import { formatSize, SIZED_DRIVER } from '../../api/helpers/sized-volumes.ts';
+import { CAPACITY_ANNOTATION, formatSize, SIZED_CLASS, SIZED_DRIVER } from '../../api/helpers/sized-volumes.ts';
+import { hasAnnotation } from '../../api/machinery/annotations.ts';
 import { unlessNotFound } from '../../api/machinery/errors.ts';
 import type { Draft } from '../../api/machinery/resource.ts';
-import { type CSIStorageCapacity, csidrivers, csistoragecapacities, storageclasses } from '../../api/storage/v1.gen.ts';
+import {
+  type CSIStorageCapacity,
+  csidrivers,
+  csistoragecapacities,
+  type StorageClass,
+  storageclasses,
+} from '../../api/storage/v1.gen.ts';
 import { deepEqual } from '../../schema/json/equal.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
@@ -14,6 +21,14 @@ import { freeBytesOn } from './claim-rules.ts';
 const NAMESPACE = 'kube-system';
 const DRIVER_LABEL = 'csi.storage.k8s.io/drivername';
 
+const builtInClass: Draft<StorageClass> = {
+  metadata: { name: SIZED_CLASS },
+  provisioner: SIZED_DRIVER,
+  reclaimPolicy: 'Delete',
+  volumeBindingMode: 'WaitForFirstConsumer',
+  allowVolumeExpansion: true,
+};
+
 /** What a node offers, and the labels that select it. Simulated nodes share one offer. */
 function offerOf(node: Node): { matchLabels: Record<string, string>; capacity: string } | undefined {
   const [free, hostname] = [freeBytesOn(node), node.metadata.labels?.[HOSTNAME_LABEL]];
@@ -21,6 +36,12 @@ function offerOf(node: Node): { matchLabels: Record<string, string>; capacity: s
   if (isSimulated(node)) return { matchLabels: { [SIMULATED_LABEL]: 'true' }, capacity: formatSize(free) };
   return hostname ? { matchLabels: { [HOSTNAME_LABEL]: hostname }, capacity: formatSize(free) } : undefined;
 }
+
+const inputsOf = ({ metadata: { annotations, labels } }: Node) => [
+  annotations?.[CAPACITY_ANNOTATION],
+  labels?.[HOSTNAME_LABEL],
+  labels?.[SIMULATED_LABEL],
+];
 
 /** By object name. */
 function wantedCapacities(classes: readonly string[], all: readonly Node[]): Map<string, Draft<CSIStorageCapacity>> {
@@ -36,8 +57,9 @@ function wantedCapacities(classes: readonly string[], all: readonly Node[]): Map
 }
 
 /**
- * Tells schedulers how much room each node has, through the CSIDriver and CSIStorageCapacity objects. Creates nothing
- * until a StorageClass has the provisioner. https://kubernetes.io/docs/concepts/storage/storage-capacity/
+ * Tells schedulers how much room each node has, through the CSIDriver and CSIStorageCapacity objects. Creates the
+ * built-in class once a real node has joined, and nothing before a class has the provisioner.
+ * https://kubernetes.io/docs/concepts/storage/storage-capacity/
  */
 export function startSizedCapacityController(context: ControllerContext): ControllerHandle {
   const { client, informers } = context;
@@ -52,20 +74,30 @@ export function startSizedCapacityController(context: ControllerContext): Contro
     waitFor: [classes, allNodes, drivers, capacities],
     observe(queue) {
       const sync = () => queue.add(SIZED_DRIVER);
-      const onNode = () => drivers.store.get('', SIZED_DRIVER) && sync();
+      const onNode = (node: Node) =>
+        (drivers.store.get('', SIZED_DRIVER) || hasAnnotation(node, CAPACITY_ANNOTATION)) && sync();
       return [
         classes.addHandler({ onAdd: sync, onDelete: sync }),
         drivers.addHandler({ onAdd: sync, onDelete: sync }),
         capacities.addHandler({ onAdd: sync, onUpdate: sync, onDelete: sync }),
         allNodes.addHandler({
           onAdd: onNode,
-          onUpdate: (before, node) => !isSimulated(node) && !deepEqual(offerOf(before), offerOf(node)) && onNode(),
+          onUpdate: (before, node) => !deepEqual(inputsOf(before), inputsOf(node)) && onNode(node),
           onDelete: onNode,
         }),
       ];
     },
     async reconcile() {
       const names = classNames();
+      const hasAgent = () => allNodes.store.list().some((node) => hasAnnotation(node, CAPACITY_ANNOTATION));
+      // The CSIDriver appears after the class and stays, so a class that the user deleted stays deleted.
+      if (
+        names.length === 0 &&
+        !drivers.store.get('', SIZED_DRIVER) &&
+        !classes.store.get('', SIZED_CLASS) &&
+        hasAgent()
+      )
+        await client.resource(storageclasses).create('', builtInClass);
       const wanted = wantedCapacities(names, names.length > 0 ? allNodes.store.list() : []);
       for (const [name, object] of wanted) {
         const stored = capacities.store.get(NAMESPACE, name);

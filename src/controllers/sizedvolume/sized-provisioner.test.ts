@@ -15,7 +15,6 @@ import { startImageOrderAgent } from '../../kubelet/volumes/image-orders.ts';
 import { startPersistentVolumeBinder } from '../persistentvolume/persistent-volume-binder.ts';
 import type { ControllerContext } from '../shared/context.ts';
 import { startPvProtectionController } from '../storageprotection/pv-protection-controller.ts';
-import { ensureBuiltInClasses } from './built-in-class.ts';
 import { startSizedCapacityController } from './capacity-controller.ts';
 import { startSizedProvisioner } from './sized-provisioner.ts';
 
@@ -53,19 +52,22 @@ beforeEach(async () => {
     const body = { status: { conditions: [{ type: 'Ready', status: 'True' }] } };
     await cluster.client.resource(nodes).patch('', name, { type: 'merge', body }, { subresource: 'status' });
   }
+  await cluster.quiet();
 });
 afterEach(() => cluster.stop());
 
 const report = (node: string, text: string) =>
   cluster.update(nodes, node, (one) => withAnnotations(one, { [CAPACITY_ANNOTATION]: text }));
-const makeClass = (fields: Draft<StorageClass> = {}) =>
-  cluster.create(storageclasses, {
+async function replaceClass(fields: Draft<StorageClass>) {
+  await cluster.client.resource(storageclasses).delete('', 'sized');
+  await cluster.create(storageclasses, {
     metadata: { name: 'sized' },
     provisioner: SIZED_DRIVER,
     volumeBindingMode: 'WaitForFirstConsumer',
     allowVolumeExpansion: true,
     ...fields,
   });
+}
 async function claim(name: string, storage: string, node?: string, spec: Draft<PersistentVolumeClaim['spec']> = {}) {
   const { metadata } = await cluster.create(persistentvolumeclaims, {
     metadata: { name, annotations: node ? { [SELECTED]: node } : {} },
@@ -89,26 +91,25 @@ const capacities = async () =>
   (await cluster.client.resource(csistoragecapacities).list('')).items.map(({ capacity }) => capacity).sort();
 const fromClaim = (name: string) => ({ dataSource: { kind: 'PersistentVolumeClaim', name } });
 
-test('creates no object until a class has the provisioner, and publishes each node while one has', async () => {
-  await cluster.quiet();
-  expect([await cluster.list(csidrivers), await capacities()]).toEqual([[], []]);
-  await ensureBuiltInClasses(cluster.client);
-  await cluster.quiet();
+test('creates nothing in a cluster without an agent', async () => {
+  const other = await testCluster(startSizedCapacityController);
+  await other.node('a');
+  await other.quiet();
+  expect([await other.list(storageclasses), await other.list(csidrivers)]).toEqual([[], []]);
+  await other.stop();
+});
+
+test('creates the class once, and publishes each node while it exists', async () => {
   expect(await capacities()).toEqual(['10Gi', '20Gi']);
   await report('b', 'it has no loop devices');
   await cluster.quiet();
   expect(await capacities()).toEqual(['10Gi']);
   await cluster.client.resource(storageclasses).delete('', 'sized');
   await cluster.quiet();
-  await ensureBuiltInClasses(cluster.client);
-  expect([(await cluster.list(storageclasses)).map(({ metadata }) => metadata.name), await capacities()]).toEqual([
-    ['standard'],
-    [],
-  ]);
+  expect([await cluster.list(storageclasses), await capacities()]).toEqual([[], []]);
 });
 
 test('provisions, expands and deletes a volume, and leaves no order behind', async () => {
-  await makeClass();
   const image = await claim('data', '1Mi', 'a');
   expect(await statusOf('data')).toMatchObject({ phase: 'Bound', capacity: { storage: '16Mi' } });
   expect((await cluster.list(persistentvolumes)).map(volumeNodeOf)).toEqual(['a']);
@@ -128,7 +129,7 @@ test('provisions, expands and deletes a volume, and leaves no order behind', asy
 });
 
 test('keeps the data with Retain, also when the PersistentVolume is deleted', async () => {
-  await makeClass({ reclaimPolicy: 'Retain' });
+  await replaceClass({ reclaimPolicy: 'Retain' });
   const image = await claim('data', '1Gi', 'a');
   await remove('data');
   await cluster.client.resource(persistentvolumes).delete('', image.replace('sized', 'pvc'));
@@ -137,7 +138,6 @@ test('keeps the data with Retain, also when the PersistentVolume is deleted', as
 });
 
 test('returns a claim to the scheduler if its node is full', async () => {
-  await makeClass();
   failing.add('a create');
   await claim('data', '1Gi', 'a');
   expect((await cluster.get(persistentvolumeclaims, 'data')).metadata.annotations?.[SELECTED]).toBeUndefined();
@@ -146,13 +146,12 @@ test('returns a claim to the scheduler if its node is full', async () => {
 });
 
 test('an Immediate claim goes to the node with the most room', async () => {
-  await makeClass({ volumeBindingMode: 'Immediate' });
+  await replaceClass({ volumeBindingMode: 'Immediate' });
   const image = await claim('data', '1Gi');
   expect([...images.keys()]).toEqual([`b ${image}`]);
 });
 
 test("a clone goes to its source's node, whose data stays until the copy is done", async () => {
-  await makeClass();
   const source = await claim('data', '1Gi', 'a');
   failing.add('a create');
   const clone = await claim('clone', '1Gi', 'b', fromClaim('data'));
@@ -173,7 +172,7 @@ test.each<[string, Draft<StorageClass>, string, Draft<PersistentVolumeClaim['spe
   ['is larger than the claim; request at least 2Gi', {}, '1Gi', fromClaim('source')],
   ['has volumeMode Filesystem', {}, '2Gi', { ...fromClaim('source'), volumeMode: 'Block' }],
 ])('reports: %s', async (message, fields, size, spec) => {
-  await makeClass(fields);
+  await replaceClass(fields);
   await claim('source', '2Gi', 'a');
   await claim('data', size, undefined, spec);
   expect((await cluster.events()).join('\n')).toContain(message);
@@ -181,7 +180,6 @@ test.each<[string, Draft<StorageClass>, string, Draft<PersistentVolumeClaim['spe
 });
 
 test('converges under failing requests and restarts', async () => {
-  await makeClass();
   cluster.failures = 0.3;
   for (const name of ['kept', 'gone']) await claim(name, '1Gi', 'a');
   await cluster.restart();
