@@ -21,6 +21,12 @@ export async function expand(
   claim: PersistentVolumeClaim,
 ): Promise<void> {
   const capacity = { storage: capacityFor(claim) };
+  const claims = client.resource(persistentvolumeclaims);
+  // Clients expect this before the PersistentVolume grows. The update brings the claim back here.
+  if (storageOf(claim.status.allocatedResources) !== capacity.storage) {
+    await claims.updateStatus({ ...claim, status: { ...claim.status, allocatedResources: capacity } });
+    return;
+  }
   const problem = sizeProblem(claim);
   const { result, error, needsRemount } = problem
     ? { error: problem, result: undefined, needsRemount: false }
@@ -29,9 +35,8 @@ export async function expand(
     await client.resource(persistentvolumes).update({ ...volume, spec: { ...volume.spec, capacity } });
   const { conditions: all = [] } = claim.status;
   const conditions = all.filter((condition) => !isResizeCondition(condition));
-  const claims = client.resource(persistentvolumeclaims);
   if (result) {
-    const status = { ...claim.status, capacity, allocatedResources: capacity, conditions };
+    const status = { ...claim.status, capacity, conditions };
     await claims.updateStatus({ ...claim, status });
     recorder.event(claim, 'Normal', 'VolumeResizeSuccessful', 'Resize volume succeeded');
   } else if (error !== undefined && all.find(isResizeCondition)?.message !== error) {

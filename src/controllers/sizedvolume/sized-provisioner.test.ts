@@ -117,6 +117,7 @@ test('provisions, expands and deletes a volume, and leaves no order behind', asy
   await resize('1G');
   expect(await statusOf('data')).toMatchObject({
     capacity: { storage: '16Mi' },
+    allocatedResources: { storage: '1G' },
     conditions: [{ type: 'ControllerResizeError', message: 'not enough space' }],
   });
   failing.clear();
