@@ -5,6 +5,7 @@ import { checkDriver, explainDamage } from '../cluster-state/state-check.ts';
 import { isInitialized, readStoreRecord } from '../cluster-state/store-record.ts';
 import { resolveSymlinks, unlessErrno } from '../data-dir/files.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
+import { borrowMember } from '../etcd/lifecycle.ts';
 import { dataFile } from '../store/lmdb/environment.ts';
 import { openSnapshot } from '../store/lmdb/snapshot.ts';
 import { rangeSnapshot, type Snapshot } from '../store/snapshot.ts';
@@ -48,6 +49,7 @@ export async function backup(options: BackupOptions): Promise<void> {
   const { progress, clock, signal } = options;
   const paths = clusterPaths(options.dataDir);
   const flags = locateStore(paths, options);
+  await using _member = await borrowMember(paths);
   const files = readClusterFiles(paths);
   const encryption = await readEncryptionKeys(options);
   const toOutput = options.file === STDIO;

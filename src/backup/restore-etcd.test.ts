@@ -2,6 +2,7 @@ import { readdirSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { interruptAt, manyValues, TestDataDir } from '../../test/support/backup-fixture.ts';
 import { Etcd, etcdMissing } from '../../test/support/test-etcd.ts';
+import { inheritedFlagsFile, writeFlagsFile } from '../membership/join/shared-flags.ts';
 import { CompactedError } from '../store/store.ts';
 import { readLaunch, writeLaunch } from '../supervisor/launch-record.ts';
 import { type Clock, realClock } from '../utils/async/clock.ts';
@@ -38,6 +39,16 @@ describe.skipIf(etcdMissing !== undefined)('backup and restore with etcd', () =>
     expect(await dir.values()).toEqual(values);
     expect(args()).toEqual(['--secure-port', '1']);
     expect(await dir.run((store) => store.revision())).toBeGreaterThan(2e9);
+  });
+
+  test('a joined server restores into its etcd without flags', async () => {
+    const flags = at('/joined');
+    const dir = await TestDataDir.create(manyValues(3), flags);
+    writeFlagsFile(inheritedFlagsFile(dir.paths), { server: 'https://10.0.0.1:6443' });
+    const [file, values] = [await dir.backup(), await dir.values(flags)];
+    await dir.run((store) => store.txn([{ type: 'put', key: '/registry/later', value: Buffer.from('x') }]), flags);
+    await dir.restore(file);
+    expect(await dir.values(flags)).toEqual(values);
   });
 
   test('an interrupted restore keeps servers from starting, can be repeated, and loses nothing', async () => {

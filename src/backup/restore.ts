@@ -16,6 +16,7 @@ import type { CommandOptions } from './backup.ts';
 import { type BackupContents, BackupReader, describeContents } from './reader.ts';
 import { restoreIntoEtcd } from './restore-etcd.ts';
 import { stageFiles } from './restore-files.ts';
+import { isSupervised, memberEntry, retireMember, withRecordedEtcd } from './restore-member.ts';
 import { restoredRecord, restoredRevision, type VolumePlacement } from './restore-plan.ts';
 import {
   embeddedRevision,
@@ -46,7 +47,8 @@ interface Restore {
 }
 
 /** `skiff restore`: verify the archive, stage everything beside the current state, then switch. */
-export async function restore(options: RestoreOptions): Promise<void> {
+export async function restore(given: RestoreOptions): Promise<void> {
+  const options = given.verifyOnly ? given : withRecordedEtcd(given, clusterPaths(given.dataDir));
   const { progress } = options;
   await using reader = await BackupReader.open(options.file, options.signal, await readDecryptionKeys(options));
   const contents = await progress.step('Verify the backup', () => reader.verify());
@@ -58,8 +60,9 @@ export async function restore(options: RestoreOptions): Promise<void> {
   const notes: string[] = [];
   const done = await withLock(paths.dataDir, progress, async () => {
     finishInterruptedRestore(paths);
-    requireDriverChoice(options, paths);
+    if (!isSupervised(paths)) requireDriverChoice(options, paths);
     await requireReplaceable(paths, ownership, contents);
+    notes.push(...(await retireMember(paths, options)));
     const staging = new Staging(paths.dataDir, `pre-restore-${fileTimestamp(options.clock.now())}`);
     await staging.clean();
     await replaceState({ options, paths, reader, contents, staging, notes }, ownership).finally(() => staging.clean());
@@ -108,7 +111,12 @@ async function replaceState(restore: Restore, ownership: OwnershipRecord): Promi
   const commit = () => {
     signal?.throwIfAborted();
     requireStopped(paths, contents);
-    const kept = staging.commit([...obsoleteEntries(paths, ownership), ...addonFiles, ['volumes', PENDING_DIR]]);
+    const kept = staging.commit([
+      ...obsoleteEntries(paths, ownership),
+      ...addonFiles,
+      ['volumes', PENDING_DIR],
+      memberEntry,
+    ]);
     finishInterruptedRestore(paths);
     if (kept.length > 0)
       notes.push(`The replaced files are kept in ${kept.join(' and ')}; delete them when the cluster works.`);

@@ -1,0 +1,55 @@
+// A restore on a server of a cluster in etcd.
+import { existsSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { type EtcdFlags, usesEtcd } from '../cluster-state/open-etcd.ts';
+import { readStoreRecord } from '../cluster-state/store-record.ts';
+import { type ClusterPaths, MEMBER_RECORD } from '../data-dir/paths.ts';
+import { stopEtcd } from '../etcd/process.ts';
+import { memberFiles, readMember } from '../etcd/record.ts';
+import { ConfigurationError } from '../utils/errors/configuration-error.ts';
+import { replaceFile } from '../utils/fs/replace-file.ts';
+import type { Area } from './staging.ts';
+
+type Target = EtcdFlags & { readonly embedded?: boolean };
+
+/** Without flags, a server that has joined a cluster in the user's etcd restores into that etcd. */
+export function withRecordedEtcd<T extends Target>(options: T, paths: ClusterPaths): T {
+  const hasJoined = existsSync(join(paths.dataDir, 'join'));
+  if (!hasJoined || usesEtcd(options) || options.embedded || isSupervised(paths)) return options;
+  return { ...options, ...readStoreRecord(paths.dataDir) };
+}
+
+/** Skiff runs the data directory's etcd, or will again after an earlier restore. */
+export const isSupervised = (paths: ClusterPaths): boolean =>
+  existsSync(memberFiles(paths).record) || existsSync(memberFiles(paths).replaces);
+
+/** Moving it out with the restore's other files ends the membership. */
+export const memberEntry: readonly [Area, string] = ['.', MEMBER_RECORD];
+
+/**
+ * The old etcd may be beyond repair, so the backup goes into the embedded store, and the next `skiff up` moves it into
+ * a new etcd. Throws while other members run. Returns notes for the user.
+ */
+export async function retireMember(paths: ClusterPaths, target: Target): Promise<string[]> {
+  const { replaces } = memberFiles(paths);
+  const member = readMember(paths);
+  const staysSupervised = !usesEtcd(target) && !target.embedded;
+  if (member) await requireAlone(paths);
+  if (!staysSupervised) rmSync(replaces, { force: true });
+  if (!member) return [];
+  await stopEtcd(paths);
+  if (staysSupervised) replaceFile(replaces, member.clusterId);
+  if (member.peers.length === 0) return [];
+  return ['This is now the only server. Join each of the others again, with "skiff token create --role server".'];
+}
+
+async function requireAlone(paths: ClusterPaths): Promise<void> {
+  const { openSession } = await import('../etcd/survey.ts');
+  using session = openSession(paths);
+  const answers = await Promise.allSettled(session.member.peers.map((url) => session.admin.status(url)));
+  const running = session.member.peers.filter((_, i) => answers[i]?.status === 'fulfilled');
+  if (running.length === 0) return;
+  throw new ConfigurationError(
+    `The cluster still runs on ${running.map((url) => new URL(url).hostname).join(', ')}, and a restore here would split it in two. Run "skiff down" on every server first.`,
+  );
+}
