@@ -84,15 +84,12 @@ describe.skipIf(reason)('three firewalled machines around a router, dual stack',
     (await shell(machine.namespace, `wg show ${namesOf(machine).link} public-key`)).trim();
   const who = (answers: readonly string[]) => answers.map((answer) => answer.split(' ')[0]);
   /** Runs in a pod's network namespace, which works without its node's agent. */
-  const inPodOf = (machine: SkiffCluster) => ({
-    run: (command: string, args: readonly string[]) =>
-      machine.namespace.run('sh', [
-        '-c',
-        `exec nsenter --net=/run/netns/$(ip -o link | grep -o 'link-netns cni-[^ ]*' | cut -d' ' -f2 | head -1) "$@"`,
-        'sh',
-        command,
-        ...args,
-      ]),
+  const inPodOf = ({ dataDir }: SkiffCluster) => ({
+    run(command: string, args: readonly string[]) {
+      const mount = new RegExp(`${clusterPaths(dataDir).runDir}/\\S+/netns/cni-\\S+`);
+      const file = mount.exec(readFileSync('/proc/self/mountinfo', 'utf8'))?.[0];
+      return router.run('nsenter', [`--net=${file}`, command, ...args]);
+    },
   });
   const ask = (name: string, ...urls: string[]) => askFromPod(a, name, ...urls).catch((error) => [String(error)]);
   const podUrls = (name: string) => (pods[name] ?? []).map((ip) => urlOf(ip, 8080));
@@ -280,6 +277,7 @@ describe.skipIf(reason)('three firewalled machines around a router, dual stack',
     );
     expect(delivered).toBe('');
     await shell(b.namespace, `echo '${FIREWALL}' | nft -f -`);
+    await expectReach('b', 'a');
   });
 
   test('traffic goes on without an agent, and stops when the rules and the interface go too', async () => {
@@ -331,7 +329,7 @@ describe.skipIf(reason)('three firewalled machines around a router, dual stack',
 
   test('behind NAT, with rotated keys, nodes reach the server directly and each other through it', async () => {
     const before = await Promise.all([a, b, c].map(publicKeyOf));
-    await shell(router, `echo '${NAT}' | nft -f -; conntrack -D -p udp`);
+    await shell(router, `echo '${NAT}' | nft -f -`);
     await expectNoClearText(async () => {
       await kubectl('annotate nodes --all wireguard.skiff.dev/rotate-key=true');
       await expect.poll(() => kubectl('get nodes -o yaml'), patiently).not.toContain('rotate-key');

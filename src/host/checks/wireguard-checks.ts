@@ -53,12 +53,11 @@ export async function checkEncryption(client: Client): Promise<CheckResult[]> {
   const config = await readNetworkConfig(client);
   if (config['pod-routing'] !== 'wireguard') return [];
   const { items } = await client.resource(nodes).list('');
-  return encryptionChecks(items, config['wireguard-port']);
+  return encryptionChecks(items.filter(memberOf), config['wireguard-port']);
 }
 
-export function encryptionChecks(all: readonly Node[], port: string): CheckResult[] {
+export function encryptionChecks(real: readonly Pick<Node, 'metadata'>[], port: string): CheckResult[] {
   const name = 'encryption';
-  const real = all.filter((node) => memberOf(node));
   const failures = real.flatMap((node) => {
     const problem = problemOf(node, port);
     return problem ? failed(name, `node ${node.metadata.name} ${problem.message}`, problem.remedy) : [];
@@ -75,7 +74,10 @@ export function encryptionChecks(all: readonly Node[], port: string): CheckResul
   return [passed(name, `WireGuard on ${real.length} node${real.length === 1 ? '' : 's'}${note}`)];
 }
 
-function problemOf({ metadata }: Node, port: string): { message: string; remedy: string } | undefined {
+function problemOf(
+  { metadata }: Pick<Node, 'metadata'>,
+  port: string,
+): { message: string; remedy: string } | undefined {
   const { annotations = {} } = metadata;
   const { [ENDPOINT_ANNOTATION]: endpoint, [REPORT_ANNOTATIONS.error]: error } = annotations;
   if (error) {

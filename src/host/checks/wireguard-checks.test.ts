@@ -1,0 +1,29 @@
+import { expect, test } from 'vitest';
+import { encryptionChecks } from './wireguard-checks.ts';
+
+const KEY = 'jvuThwPrGQQjNdaqUU81hn2dsrRoXUyAf3bpBxx+/1o=';
+
+const node = (name: string, fields: Record<string, string> = {}) => {
+  const entries = Object.entries({ 'public-key': KEY, ...fields });
+  const annotations = Object.fromEntries(entries.map(([key, value]) => [`wireguard.skiff.dev/${key}`, value]));
+  const metadata = { name, annotations, uid: '', resourceVersion: '', creationTimestamp: '' };
+  return { metadata };
+};
+
+test('lists each relayed pair once', () => {
+  const nodes = [node('a'), node('b', { 'relayed-peers': 'c' }), node('c', { 'relayed-peers': 'b' })];
+  expect(encryptionChecks(nodes, '7')).toMatchObject([
+    { healthy: true, message: 'WireGuard on 3 nodes; through a relay, without a direct handshake: b and c' },
+  ]);
+});
+
+test.each([
+  ['public-key', '', 'has no WireGuard key, so the other nodes exchange no pod traffic with it'],
+  ['error', 'port\x1b[2Jtaken', 'cannot run WireGuard: port [2Jtaken'],
+  ['endpoint', 'example.com:7', 'has an invalid wireguard.skiff.dev/endpoint annotation'],
+  ['unreachable-peers', 'a,c', 'has no handshake with a, c'],
+])('fails for a node whose %s is %j', (key, value, message) => {
+  expect(encryptionChecks([node('a'), node('b', { [key]: value })], '7')).toMatchObject([
+    { healthy: false, message: `node b ${message}` },
+  ]);
+});
