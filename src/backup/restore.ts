@@ -9,7 +9,7 @@ import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { importFile } from '../store/lmdb/build.ts';
 import type { RestoredRecord } from '../store/snapshot.ts';
 import { findInstallation, startCommand } from '../supervisor/installation.ts';
-import { PENDING_DIR } from '../volumes/volume-directory.ts';
+import { PENDING_DIR } from '../volumes/images/volume-directory.ts';
 import { addonAreas, filesIn, listAddonFiles, unpackAddonFiles } from './addon-files.ts';
 import { type DecryptionFlags, readDecryptionKeys } from './age-keys.ts';
 import type { CommandOptions } from './backup.ts';

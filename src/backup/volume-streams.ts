@@ -4,8 +4,8 @@ import { mkdir, open, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isImageName } from '../api/helpers/sized-volumes.ts';
 import { fsyncPath } from '../utils/fs/fsync.ts';
+import { isGeneratedName, VolumeDirectory } from '../volumes/images/volume-directory.ts';
 import { decodeImage } from '../volumes/transfer/image-stream.ts';
-import { isGeneratedName, VolumeDirectory } from '../volumes/volume-directory.ts';
 import { type Entry, quotedName } from './archive.ts';
 
 export const STREAM_PREFIX = 'streams/';

@@ -15,7 +15,7 @@ import { isPodTerminal } from '../api/helpers/pod-status.ts';
 import { formatSize } from '../api/helpers/sized-volumes.ts';
 import { unlessNotFound } from '../api/machinery/errors.ts';
 import type { Client } from '../client/client.ts';
-import { isGeneratedName } from './volume-directory.ts';
+import { isGeneratedName } from './images/volume-directory.ts';
 
 export interface ClusterVolume {
   readonly kind: 'volume' | 'snapshot';

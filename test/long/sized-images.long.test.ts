@@ -13,7 +13,7 @@ import { allocate, requireImage } from '../../src/volumes/images/image.ts';
 import { hostProblem } from '../../src/volumes/images/loop-devices.ts';
 import { SizedPodVolumes } from '../../src/volumes/images/pod-volumes.ts';
 import { executeRequest } from '../../src/volumes/images/requests.ts';
-import { VolumeDirectory } from '../../src/volumes/volume-directory.ts';
+import { VolumeDirectory } from '../../src/volumes/images/volume-directory.ts';
 import { fillDisk } from './loop-disk.ts';
 
 const MI = 2 ** 20;
@@ -110,7 +110,7 @@ describe.skipIf(hostProblem() !== undefined)('sized volumes on a node', () => {
     const dir = await use(name);
     const source = (file: string) => JSON.stringify(join(import.meta.dirname, '../../src/volumes', file));
     const script = `const { whileFrozen } = await import(${source('images/freeze.ts')});
-      const { VolumeDirectory } = await import(${source('volume-directory.ts')});
+      const { VolumeDirectory } = await import(${source('images/volume-directory.ts')});
       const [path, name, dir] = process.argv.slice(1);
       await whileFrozen(new VolumeDirectory({ path, owner: 'a' }), { name, dir: path + '/' + name }, [dir], () => {
         console.log('frozen');

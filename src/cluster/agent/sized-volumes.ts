@@ -7,7 +7,7 @@ import type { StreamsServerOptions } from '../../kubelet/server/server.ts';
 import { startImageOrderAgent } from '../../kubelet/volumes/image-orders.ts';
 import { SizedPodVolumes } from '../../volumes/images/pod-volumes.ts';
 import { startUpkeep } from '../../volumes/images/upkeep.ts';
-import { VolumeDirectory } from '../../volumes/volume-directory.ts';
+import { VolumeDirectory } from '../../volumes/images/volume-directory.ts';
 import type { AgentContext } from './context.ts';
 
 /** Stays free above the eviction threshold, for the images and logs of the pods that use the volumes. */

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Client } from '../../client/client.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
-import { PENDING_DIR } from '../../volumes/volume-directory.ts';
+import { PENDING_DIR } from '../../volumes/images/volume-directory.ts';
 import type { Runtime } from './runtime.ts';
 
 /** After a restore, sends the volumes of other machines to them. */

@@ -8,7 +8,7 @@ import { mountOf, mountsBelow } from '../../utils/fs/mount-table.ts';
 import { silent } from '../../utils/log.ts';
 import { thawAbandoned } from '../../volumes/images/freeze.ts';
 import { SizedPodVolumes } from '../../volumes/images/pod-volumes.ts';
-import { VolumeDirectory } from '../../volumes/volume-directory.ts';
+import { VolumeDirectory } from '../../volumes/images/volume-directory.ts';
 
 /** The only places in a data directory below which Skiff, containerd or a CSI driver mounts anything. */
 const mountRoots = ['agent/kubelet/pods', 'agent/kubelet/plugins', 'containerd/root'];

@@ -4,7 +4,7 @@ import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ignoreErrno } from '../../utils/errors/errno.ts';
-import type { VolumeDirectory } from '../volume-directory.ts';
+import type { VolumeDirectory } from './volume-directory.ts';
 
 const SETTLE_ATTEMPTS = 500;
 const SETTLE_MS = 10;

@@ -5,12 +5,12 @@ import { constants } from 'node:fs';
 import { copyFile, type FileHandle, open, rm, stat, statfs } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { turnOffCopyOnWrite } from '../../utils/fs/copy-on-write.ts';
-import type { VolumeDirectory } from '../volume-directory.ts';
 import { freezersOf, untilFrozen } from './block-users.ts';
 import { type Extent, extentBytes, readExtents, writeExtents } from './extents.ts';
 import { whileFrozen } from './freeze.ts';
 import type { Image } from './image.ts';
 import { flushDevice, loopDevicesOf, mountPointOf } from './loop-devices.ts';
+import type { VolumeDirectory } from './volume-directory.ts';
 
 /** Longer than a tick of the clock that stamps files. */
 const TIMESTAMP_TICK_MS = 20;

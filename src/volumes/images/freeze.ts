@@ -7,9 +7,9 @@ import { text } from 'node:stream/consumers';
 import { ignoreErrno } from '../../utils/errors/errno.ts';
 import { runProgram, systemEnv } from '../../utils/process/run.ts';
 import { spawnProgram } from '../../utils/process/spawn-piped.ts';
-import { isGeneratedName, type VolumeDirectory } from '../volume-directory.ts';
 import { findImage, type Image } from './image.ts';
 import { loopDevicesOf, mountPointOf } from './loop-devices.ts';
+import { isGeneratedName, type VolumeDirectory } from './volume-directory.ts';
 
 /** Shell code. $1 is the volume's directory, $2 the marker, and the rest are the targets. */
 interface Method {

@@ -6,7 +6,7 @@ import { ignoreErrno } from '../../utils/errors/errno.ts';
 import { turnOffCopyOnWrite } from '../../utils/fs/copy-on-write.ts';
 import { fsyncPath } from '../../utils/fs/fsync.ts';
 import { runStorageTool } from '../../utils/process/storage-tool.ts';
-import type { VolumeDirectory } from '../volume-directory.ts';
+import type { VolumeDirectory } from './volume-directory.ts';
 
 /** For tools whose time grows with the volume. */
 export const SLOW_TOOL = { timeoutMs: 3_600_000 };

@@ -7,7 +7,6 @@ import { messageOf } from '../../utils/errors/message-of.ts';
 import { mount, unmountBelow } from '../../utils/fs/mount.ts';
 import { mountsBelow } from '../../utils/fs/mount-table.ts';
 import type { Logger } from '../../utils/log.ts';
-import type { VolumeDirectory } from '../volume-directory.ts';
 import { forgetUser, recordUser } from './block-users.ts';
 import { growMounted, mountFlagsOf, prepareForMount } from './file-systems.ts';
 import { thawIfAbandoned } from './freeze.ts';
@@ -20,6 +19,7 @@ import {
   refreshSize,
   tryDirectIo,
 } from './loop-devices.ts';
+import type { VolumeDirectory } from './volume-directory.ts';
 
 const KIND = 'skiff.dev~sized';
 

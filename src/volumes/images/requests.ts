@@ -7,7 +7,6 @@ import {
   SIZED_NAME,
   SNAPSHOT_NAME,
 } from '../../api/helpers/sized-volumes.ts';
-import type { VolumeDirectory } from '../volume-directory.ts';
 import { copyConsistently, copySparse } from './consistent-read.ts';
 import { writeExtents } from './extents.ts';
 import { canGrowMountedExt4, defaultFileSystem, growMounted, makeFileSystem } from './file-systems.ts';
@@ -23,6 +22,7 @@ import {
   syncImage,
 } from './image.ts';
 import { hostProblem, loopDevicesOf, mountPointOf, refreshSize } from './loop-devices.ts';
+import type { VolumeDirectory } from './volume-directory.ts';
 
 type Outcome = Omit<ImageOrder, 'request'>;
 

@@ -5,10 +5,10 @@ import type { Informer } from '../../client/informer.ts';
 import { SyncLoop } from '../../client/sync-loop.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
-import type { VolumeDirectory } from '../volume-directory.ts';
 import { thawAbandoned } from './freeze.ts';
 import { allocate, findImage } from './image.ts';
 import { hostProblem } from './loop-devices.ts';
+import type { VolumeDirectory } from './volume-directory.ts';
 
 /** Neither free space nor holes in a file have change events. */
 const INTERVAL_MS = 15_000;

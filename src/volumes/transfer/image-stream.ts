@@ -6,7 +6,7 @@ import { imageFormats, SIZED_NAME } from '../../api/helpers/sized-volumes.ts';
 import { readConsistently } from '../images/consistent-read.ts';
 import { type Extent, extentBytes, MAX_EXTENT_BYTES, writeExtents } from '../images/extents.ts';
 import { allocateNew, createImageFile, hasMarker, type Image, imageIn, setMarker } from '../images/image.ts';
-import type { VolumeDirectory } from '../volume-directory.ts';
+import type { VolumeDirectory } from '../images/volume-directory.ts';
 import { ByteReader } from './byte-reader.ts';
 
 const FORMAT_BYTES = 8;

@@ -11,7 +11,7 @@ import type { Clock } from '../../utils/async/clock.ts';
 import { poll } from '../../utils/async/poll.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
-import type { VolumeDirectory } from '../volume-directory.ts';
+import type { VolumeDirectory } from '../images/volume-directory.ts';
 import { Channel, HEARTBEAT_MS, socketOptions } from './channel.ts';
 import { digestVolume, exportVolume, importVolume, requireUnused, userOf } from './volume-data.ts';
 

@@ -8,7 +8,7 @@ import { scratchDirectory } from '../../../test/support/backup-fixture.ts';
 import { seededRandom } from '../../utils/seeded-random.ts';
 import { freezerOf } from '../images/block-users.ts';
 import { capacityReport } from '../images/upkeep.ts';
-import { VolumeDirectory } from '../volume-directory.ts';
+import { VolumeDirectory } from '../images/volume-directory.ts';
 import { digestVolume, exportVolume, importVolume } from './volume-data.ts';
 
 const UID = '00000000-0000-0000-0000-000000000001';

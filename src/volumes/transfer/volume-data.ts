@@ -8,7 +8,7 @@ import { makeDirectory } from '../../utils/fs/make-directory.ts';
 import { isWithin, mountOf, mountsBelow, parseMountTable } from '../../utils/fs/mount-table.ts';
 import { findImage, type Image, requireImage } from '../images/image.ts';
 import { loopDevicesOf } from '../images/loop-devices.ts';
-import type { VolumeDirectory } from '../volume-directory.ts';
+import type { VolumeDirectory } from '../images/volume-directory.ts';
 import { decodeImage, encodeImage } from './image-stream.ts';
 import { digestTree, packTree, unpackTree } from './tree-stream.ts';
 

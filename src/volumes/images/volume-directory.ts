@@ -2,12 +2,12 @@ import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readdir, rename, stat, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { formatSize, imageFormats, SIZED_NAME } from '../api/helpers/sized-volumes.ts';
-import { KeyedLock } from '../utils/async/keyed-lock.ts';
-import { ignoreErrno } from '../utils/errors/errno.ts';
-import { fsyncPath } from '../utils/fs/fsync.ts';
-import { makeDirectory } from '../utils/fs/make-directory.ts';
-import { removeTree } from '../utils/fs/remove-tree.ts';
+import { formatSize, imageFormats, SIZED_NAME } from '../../api/helpers/sized-volumes.ts';
+import { KeyedLock } from '../../utils/async/keyed-lock.ts';
+import { ignoreErrno } from '../../utils/errors/errno.ts';
+import { fsyncPath } from '../../utils/fs/fsync.ts';
+import { makeDirectory } from '../../utils/fs/make-directory.ts';
+import { removeTree } from '../../utils/fs/remove-tree.ts';
 
 const NAME = /^(pvc|sized|snapshot)-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 /** Kept free on top of the reserve: for logs, the store and file system metadata. */
