@@ -34,7 +34,8 @@ export async function retireMember(paths: ClusterPaths, target: Target): Promise
   const { replaces } = memberFiles(paths);
   const member = readMember(paths);
   const staysSupervised = !usesEtcd(target) && !target.embedded;
-  if (member) await requireAlone(paths);
+  // Without peers no etcd credentials are needed, which may have been lost with the data.
+  if (member?.peers.length) await requireAlone(paths);
   if (!staysSupervised) rmSync(replaces, { force: true });
   if (!member) return [];
   await stopEtcd(paths);

@@ -4,6 +4,7 @@ import { realClock } from '../utils/async/clock.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { isHostLocal } from '../utils/net/ip.ts';
 import { localAddresses } from '../utils/net/local-addresses.ts';
+import type { MemberRecord } from './record.ts';
 
 /** The server's flags that decide its address. */
 export interface AddressFlags {
@@ -20,4 +21,21 @@ export function memberAddress({ advertiseAddress, clusterCidr }: AddressFlags, c
   // The network may not be up yet.
   if (current) return current;
   throw new ConfigurationError('This host has no address for etcd. Connect it to a network, or set --node-ip.');
+}
+
+type Addresses = Pick<MemberRecord, 'address' | 'formerAddress'>;
+
+/**
+ * Where a member belongs, given the result of `memberAddress`. It returns to an address that the host has again: a link
+ * that was down must not leave it on another interface, which its peers may not reach.
+ */
+export function nextAddresses(
+  member: Addresses,
+  chosen: string,
+  isFixed: boolean,
+  local: readonly string[],
+): Addresses {
+  const home = member.formerAddress ?? member.address;
+  const address = !isFixed && local.includes(home) ? home : chosen;
+  return { address, formerAddress: isFixed || address === home ? undefined : home };
 }

@@ -21,13 +21,13 @@ function setUp() {
   return { files, ensure };
 }
 
-test('renews 90 days before the expiry, and after a start with the clock ahead', () => {
+test('renews 90 days before the expiry, and keeps the certificate when the clock goes back', () => {
   const { ensure } = setUp();
   const first = ensure();
   expect(first.validFromDate.getTime()).toBe(0);
   expect(ensure(NOW + 274 * DAY).serialNumber).toBe(first.serialNumber);
   expect(ensure(NOW + 276 * DAY).validToDate.getTime()).toBe(NOW + 641 * DAY);
-  expect(ensure(NOW).validToDate.getTime()).toBe(NOW + 365 * DAY);
+  expect(ensure(NOW).validToDate.getTime()).toBe(NOW + 641 * DAY);
 });
 
 test('reissues for another address and for a damaged file, but never replaces the CA', () => {

@@ -50,10 +50,11 @@ async function reachCluster(session: Session) {
 /** Adds this machine as a learner and starts it. Continues or repeats an interrupted attempt. */
 export async function joinAsLearner(session: Session, detail: Detail): Promise<void> {
   const { paths, member } = session;
+  const canContinue = member.id !== '' && hasMemberData(paths);
+  // First: if it was promoted just before the interruption, the quorum may need its vote.
+  if (canContinue) await startEtcd(paths, member, { kind: 'restart' });
   const { members } = await reachCluster(session);
-  if (hasMemberData(paths) && members.some(({ id }) => id === member.id)) {
-    await startEtcd(paths, member, { kind: 'restart' });
-  } else {
+  if (!canContinue || !members.some(({ id }) => id === member.id)) {
     await stopEtcd(paths);
     // Only ever a learner's copy.
     await removeTree(memberFiles(paths).data);

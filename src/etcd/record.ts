@@ -31,6 +31,8 @@ export interface MemberRecord extends MemberSettings {
   readonly clusterId: string;
   /** Client URLs of the other members, as last seen. */
   readonly peers: readonly string[];
+  /** The address that the host lost, if the member had to move. */
+  readonly formerAddress?: string;
 }
 
 type DataDir = Pick<ClusterPaths, 'dataDir'>;
@@ -66,6 +68,7 @@ function decode(fields: Fields): MemberRecord {
     id: fields.string('id'),
     clusterId: fields.string('clusterId'),
     peers: fields.strings('peers'),
+    formerAddress: fields.has('formerAddress') ? fields.string('formerAddress') : undefined,
   };
 }
 

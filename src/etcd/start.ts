@@ -1,14 +1,24 @@
-import { existsSync } from 'node:fs';
 import { commandFor } from '../data-dir/invocation.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
-import { type AddressFlags, memberAddress } from './address.ts';
+import { localAddresses } from '../utils/net/local-addresses.ts';
+import { type AddressFlags, memberAddress, nextAddresses } from './address.ts';
 import { joinAsLearner } from './join.ts';
 import { startEtcd, stopEtcd } from './process.ts';
-import { hasMemberData, memberFiles, updateMember } from './record.ts';
-import { isSuperseded, REJOIN_HINT, type Session } from './survey.ts';
+import { hasMemberData, updateMember } from './record.ts';
+import { isSuperseded, missingData, REJOIN_HINT, type Session } from './survey.ts';
 
 /** The member is out of its cluster for good. */
 export class RemovedError extends ConfigurationError {}
+
+/** If the member must change its address, stops it and records the new one. */
+export async function followAddress(session: Session, flags: AddressFlags): Promise<void> {
+  const { paths, member } = session;
+  const chosen = memberAddress(flags, member.address);
+  const next = nextAddresses(member, chosen, Boolean(flags.advertiseAddress), localAddresses());
+  if (next.address === member.address) return;
+  await stopEtcd(paths);
+  session.member = updateMember(paths, next);
+}
 
 /** Brings the local member up, unless the cluster has gone on without it. Cheap while it runs. */
 export async function startMember(
@@ -25,15 +35,8 @@ export async function startMember(
       `This server is no longer a member of its cluster. ${REJOIN_HINT} To retire it: ${commandFor(paths, 'reset')}`,
     );
   }
-  const address = memberAddress(flags, session.member.address);
-  if (address !== session.member.address) {
-    await stopEtcd(paths);
-    session.member = updateMember(paths, { address });
-  }
+  await followAddress(session, flags);
   if (session.member.state === 'joining') return joinAsLearner(session, detail);
   if (hasMemberData(paths)) return startEtcd(paths, session.member, { kind: 'restart' });
-  const { data, dir } = memberFiles(paths);
-  const remedy =
-    session.member.peers.length > 0 ? REJOIN_HINT : `Restore a backup: ${commandFor(paths, 'restore FILE')}`;
-  throw new ConfigurationError(`etcd's data in ${existsSync(dir) ? data : dir} is missing. ${remedy}`);
+  throw missingData(paths, session.member);
 }

@@ -1,4 +1,5 @@
 // Asks the members of a supervised etcd for their state.
+import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { commandFor } from '../data-dir/invocation.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
@@ -6,7 +7,15 @@ import { EtcdAdmin } from '../store/etcd/admin.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { ensureMemberCertificate } from './certificates.ts';
 import { isHealthy, type MemberView, votersOf } from './quorum.ts';
-import { clientUrl, clientUrlOfPeer, type MemberRecord, memberTls, readMember } from './record.ts';
+import {
+  clientUrl,
+  clientUrlOfPeer,
+  hasMemberData,
+  type MemberRecord,
+  memberFiles,
+  memberTls,
+  readMember,
+} from './record.ts';
 
 /** In an etcd that was created from a backup: the ID of the cluster that it replaces. Backups leave it out. */
 export const REPLACES_KEY = 'skiff_replaces';
@@ -25,9 +34,15 @@ export function openSession(paths: ClusterPaths, member = readMember(paths)): Se
       `Skiff runs no etcd for ${paths.dataDir}. Run this on a server of a cluster that was started with "skiff up --ha".`,
     );
   }
+  if (!existsSync(memberFiles(paths).ca) && !hasMemberData(paths)) throw missingData(paths, member);
   ensureMemberCertificate(paths, member.address, Date.now());
   const admin = new EtcdAdmin(memberTls(paths));
   return { paths, member, admin, [Symbol.dispose]: () => admin[Symbol.dispose]() };
+}
+
+export function missingData(paths: ClusterPaths, { peers }: MemberRecord): ConfigurationError {
+  const remedy = peers.length > 0 ? REJOIN_HINT : `Restore a backup: ${commandFor(paths, 'restore FILE')}`;
+  return new ConfigurationError(`etcd's data in ${memberFiles(paths).data} is missing. ${remedy}`);
 }
 
 export interface Survey {
@@ -105,6 +120,13 @@ export async function isSuperseded({ admin, member }: Session): Promise<boolean>
     return !members.some(({ id }) => id === member.id);
   };
   return (await Promise.all(member.peers.map((url) => supersedes(url).catch(() => false)))).includes(true);
+}
+
+/** Whether the cluster of the member at `url` lacks this one. Rejects unless that cluster has a quorum. */
+export async function isOutsideOf({ admin, member }: Session, url: string): Promise<boolean> {
+  await admin.revision(url);
+  const { header, members } = await admin.members(url);
+  return header.clusterId !== member.clusterId || !members.some(({ id }) => id === member.id);
 }
 
 export const REJOIN_HINT =

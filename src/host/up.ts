@@ -50,13 +50,7 @@ export async function startInstallation(
   // On a full disk the node never becomes ready, and cannot log why.
   for (const disk of await checkDisks(paths))
     if (!disk.healthy) progress.say(`Warning: ${disk.message}. ${disk.remedy}`);
-  const { started, restarted } = await startOwnBuild(installation, {
-    ...upgrade,
-    progress,
-    start: (some, shown) => startComponents({ ...installation, components: some }, shown),
-    dataPathFailure: () => dataPathFailure(paths),
-    waitForDataPath: () => waitForDataPath(paths),
-  });
+  const { started, restarted } = await startOrUpgrade(installation, progress, upgrade);
   // The container driver sets up kubectl on the user's machine.
   const isForUser = !driverHost();
   const renewals = trackRenewals(paths);
@@ -90,6 +84,15 @@ export async function startInstallation(
   if (port) progress.say(`The registry is at localhost:${port}, for example: docker push localhost:${port}/app`);
   for (const paragraph of isForUser ? nextSteps(paths, started) : []) progress.say(`\n${paragraph}`);
 }
+
+export const startOrUpgrade = (installation: Prepared, progress: Progress, upgrade: UpgradeFlags = {}) =>
+  startOwnBuild(installation, {
+    ...upgrade,
+    progress,
+    start: (some, shown) => startComponents({ ...installation, components: some }, shown),
+    dataPathFailure: () => dataPathFailure(installation.paths),
+    waitForDataPath: () => waitForDataPath(installation.paths),
+  });
 
 /** Returns whether anything had to be started. */
 export async function startComponents(

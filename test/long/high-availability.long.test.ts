@@ -13,6 +13,7 @@ import { check } from '../etcd-faults/checker.ts';
 import { Workload } from '../etcd-faults/workload.ts';
 import { Lan, type Machine } from '../support/machines.ts';
 import { etcdMissing } from '../support/test-etcd.ts';
+import { install, minorAfter } from './upgrade-hosts.ts';
 
 const skip = whyNoContainers() ?? whyNoKubectl() ?? etcdMissing;
 const patience = { withinMs: 90_000 };
@@ -142,6 +143,50 @@ describe.skipIf(skip)('maintenance', () => {
     expect(await one.sh('skiff etcd defragment')).toMatch(/one .* healthy/);
     await one.sh(`${server}; kill -CONT $pid`);
     await eventually(() => one.sh('kubectl create configmap after-alarm'), patience);
+  });
+});
+
+describe.skipIf(skip)('damage and changed addresses', () => {
+  const add = scenario();
+  let a: Machine;
+  let b: Machine;
+  let command: string;
+
+  test('an upgrade that fails together with a conversion goes back, on the embedded store', async () => {
+    a = await add('a');
+    await a.sh('skiff up; kubectl create configmap saved');
+    install(a.host, { version: minorAfter(1), broken: 'server' });
+    expect(await a.refusal('skiff up --ha')).toContain('The upgrade was undone');
+    await a.sh(`kubectl get configmap saved; test ! -e ${MEMBER}.json; ln -sf "$REPO/skiff" bin/skiff`);
+  });
+
+  test('a single server whose etcd directory was deleted is restored from a backup', async () => {
+    await a.sh(`skiff up --ha; skiff backup backup.tar.gz; skiff down; rm -r ${MEMBER}`);
+    expect(await a.refusal('skiff up')).toContain('Restore a backup');
+    await a.sh('skiff restore backup.tar.gz; skiff up; kubectl get configmap saved');
+  });
+
+  test('a server that lost power right after its promotion gives its vote again', async () => {
+    b = await add('b');
+    command = await a.sh('skiff token create --role server');
+    await b.sh(command);
+    await b.powerOn();
+    await b.sh(`sed -i 's/"member"/"joining"/' ${MEMBER}.json; skiff up`);
+    expect(await members(a)).toEqual(healthy(a, b));
+  });
+
+  test('a server recovers at a new address, and the other joins it there', async () => {
+    await b.powerOn();
+    await a.powerOn();
+    await a.sh(`ip address flush dev lan; ip address add 192.168.1.99/24 dev lan; ip route add default via 192.168.1.1
+      skiff etcd recover --yes`);
+    await b.join(a, 'server');
+    expect(await members(b)).toEqual(healthy(a, b));
+    await b.sh('kubectl get configmap saved');
+  });
+
+  test('the first join command still starts a member when its server is unreachable', async () => {
+    expect(await b.sh(command)).toContain('starts without the token');
   });
 });
 

@@ -8,6 +8,7 @@ import { defragment } from '../../etcd/defragment.ts';
 import { alarmsOf, describeTolerance, isHealthy, isLeader, nameOf } from '../../etcd/quorum.ts';
 import { forceNewCluster, requireRecoverable } from '../../etcd/recover.ts';
 import { removeMember } from '../../etcd/remove.ts';
+import { followAddress } from '../../etcd/start.ts';
 import { noQuorumRemedy, openSession, type Session, survey } from '../../etcd/survey.ts';
 import { findInstallation } from '../../supervisor/installation.ts';
 import { stopComponent } from '../../supervisor/supervision.ts';
@@ -15,6 +16,7 @@ import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import type { Progress } from '../../utils/progress.ts';
 import { startComponents } from '../up.ts';
 import { uninterrupted } from '../upgrade/uninterrupted.ts';
+import { addressFlags } from './member-settings.ts';
 
 /** One entry of `skiff etcd members -o json`. */
 export interface MemberReport {
@@ -84,6 +86,8 @@ export async function recover(dataDir: string, confirmed: boolean, progress: Pro
   using session = open(dataDir);
   const { paths } = session;
   await withLock(paths.dataDir, progress, async () => {
+    const installation = findInstallation(paths);
+    if (installation) await followAddress(session, addressFlags(installation));
     await progress.step('Check the other members', () => requireRecoverable(session));
     if (!confirmed) {
       const others = session.member.peers.map((url) => new URL(url).hostname).join(', ');
@@ -93,7 +97,6 @@ export async function recover(dataDir: string, confirmed: boolean, progress: Pro
     }
     await stopComponent(paths, 'server');
     const kept = await progress.step('Recover etcd', () => uninterrupted(progress, () => forceNewCluster(session)));
-    const installation = findInstallation(paths);
     if (installation)
       await startComponents({ ...installation, previous: installation.settings, wasDown: false }, progress);
     progress.say(`${session.member.name} is the only member now. etcd's previous data is kept in ${kept}.`);

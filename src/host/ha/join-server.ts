@@ -5,15 +5,18 @@ import { isInitialized } from '../../cluster-state/store-record.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
 import { defaultSettings, type RequestedSettings, rangeSettings } from '../../data-dir/settings.ts';
+import { readEtcdCa } from '../../etcd/certificates.ts';
 import { hasMemberData, isInvited, memberFiles, readMember } from '../../etcd/record.ts';
-import { isSuperseded, openSession } from '../../etcd/survey.ts';
-import { joinCluster } from '../../membership/ha/join-server.ts';
-import { fetchPinnedClusterInfo } from '../../membership/join/ca-pinning.ts';
+import { isOutsideOf, isSuperseded, openSession, type Session } from '../../etcd/survey.ts';
+import { fetchBundle, joinCluster } from '../../membership/ha/join-server.ts';
+import { fetchPinnedClusterInfo, publicKeyPin } from '../../membership/join/ca-pinning.ts';
 import type { Flag } from '../../membership/join/shared-flags.ts';
 import { read } from '../../pki/key-pairs.ts';
 import { findInstallation } from '../../supervisor/installation.ts';
 import { realClock } from '../../utils/async/clock.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
+import type { Progress } from '../../utils/progress.ts';
 import { checkNode } from '../checks/preflight.ts';
 import type { UpOptions } from '../setup/prepare.ts';
 import type { JoinRequest } from './request.ts';
@@ -30,8 +33,7 @@ export async function joinAsServer(options: UpOptions, request: JoinRequest): Pr
       `${paths.dataDir} holds ${isAgent ? 'an agent' : 'another cluster'}. To join as a server, first delete it: ${commandFor(paths, 'reset')}`,
     );
   }
-  // The token may have expired since.
-  if (isUsed && (await isStillJoined(paths))) return options;
+  if (isUsed && (await isStillJoined(paths, request, options.progress))) return options;
   const joined = await options.progress.step(`Join ${url}`, () =>
     joinCluster({ dataDir: paths.dataDir, join: url, token, caCertHash }),
   );
@@ -39,11 +41,14 @@ export async function joinAsServer(options: UpOptions, request: JoinRequest): Pr
 }
 
 async function hasSameCa(paths: ClusterPaths, { url, caCertHash }: JoinRequest): Promise<boolean> {
+  const own = read(join(paths.certificates, 'ca.crt'));
+  // The server that this one joined through may be down.
+  if (own && publicKeyPin(own) === caCertHash.toLowerCase()) return true;
   const { ca } = await fetchPinnedClusterInfo(url, caCertHash, realClock);
-  return ca.includes(read(join(paths.certificates, 'ca.crt'))?.trim() ?? 'none');
+  return ca.includes(own?.trim() ?? 'none');
 }
 
-async function isStillJoined(paths: ClusterPaths): Promise<boolean> {
+async function isStillJoined(paths: ClusterPaths, request: JoinRequest, progress: Progress): Promise<boolean> {
   const member = readMember(paths);
   if (isInvited(paths)) return false;
   if (!member) {
@@ -56,7 +61,20 @@ async function isStillJoined(paths: ClusterPaths): Promise<boolean> {
   }
   if (member.state !== 'member' || !hasMemberData(paths)) return false;
   using session = openSession(paths);
-  return !(await isSuperseded(session));
+  if (await isSuperseded(session)) return false;
+  // The token may have expired since, and a member does not need it.
+  return isInvitersPeer(session, request).catch((error: unknown) => {
+    progress.say(`Warning: this server has joined before, and starts without the token: ${messageOf(error)}`);
+    return true;
+  });
+}
+
+/** After a recovery or a restore, the cluster may run at addresses that this member does not know. */
+async function isInvitersPeer(session: Session, { url, token, caCertHash }: JoinRequest): Promise<boolean> {
+  const { etcd } = await fetchBundle(url, token, caCertHash);
+  const inviter = etcd?.peers?.[0];
+  if (!etcd || inviter === undefined) throw new Error(`Skiff does not run the etcd of ${url}.`);
+  return etcd.cert === readEtcdCa(session.paths).cert && !(await isOutsideOf(session, inviter));
 }
 
 /** `skiff up` passes the port and the ranges itself, which would override the inherited ones with its defaults. */

@@ -17,12 +17,15 @@ import { leave } from '../../etcd/remove.ts';
 import { startMember } from '../../etcd/start.ts';
 import { noQuorumRemedy, openSession, type Session, survey } from '../../etcd/survey.ts';
 import { launchOf } from '../../supervisor/installation.ts';
+import { readLastStart } from '../../supervisor/launch-record.ts';
 import { componentState, startComponent, stopComponent } from '../../supervisor/supervision.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { type Progress, silentProgress } from '../../utils/progress.ts';
+import { skiffBuild } from '../../utils/version.ts';
 import { stopInstallation } from '../down.ts';
 import type { Prepared, UpOptions } from '../setup/prepare.ts';
+import { startOrUpgrade } from '../up.ts';
 import { uninterrupted } from '../upgrade/uninterrupted.ts';
 import { createStore } from './convert.ts';
 import { addressFlags, memberSettings } from './member-settings.ts';
@@ -50,13 +53,21 @@ export async function withEtcd(options: UpOptions, request: MachineRequest): Pro
   return {
     ...options,
     settings: { ...options.settings, ...(nodeIp !== undefined && { nodeIp }) },
-    around(prepared, start) {
+    async around(prepared, start) {
+      // Before the conversion, so that a refused or failed upgrade leaves a store that the previous build can run.
+      if (isOfOtherBuild(paths)) await startOrUpgrade(prepared, options.progress, options.upgrade);
       const run = () => runMember(prepared, request, options.progress, start);
       // A conversion stops the server, and must also start it again.
       return hasEmbeddedStore(paths) ? uninterrupted(options.progress, run) : run();
     },
   };
 }
+
+/** An embedded store that another build ran last. One that a restore left for a new etcd is not to be started. */
+const isOfOtherBuild = (paths: ClusterPaths): boolean =>
+  hasEmbeddedStore(paths) &&
+  !existsSync(memberFiles(paths).replaces) &&
+  readLastStart(paths.dataDir, 'server')?.build !== skiffBuild;
 
 function refuseOwnEtcd(paths: ClusterPaths, { settings }: UpOptions, isMember: boolean): void {
   const isAsked = settings.serverFlags?.some((flag) => flagName(flag) === 'etcd-servers' && !flag.endsWith('='));

@@ -25,7 +25,6 @@ import {
   type JoinBundle,
   openBundle,
   parseServerToken,
-  type ServerToken,
   SUPERVISED_ETCD_FLAG,
   sharedPkiFiles,
 } from './join-bundle.ts';
@@ -67,10 +66,7 @@ export async function joinCluster(options: JoinFlags): Promise<SharedFlags | und
   if (!server || !options.token || !caCertHash) {
     throw new ConfigurationError(`--join, --token and --ca-cert-hash must be set together. ${NEW_TOKEN}`);
   }
-  const token = parseServerToken(options.token);
-  if (!token)
-    throw new ConfigurationError(`--token is not a server token; a node's token cannot join a server. ${NEW_TOKEN}`);
-  const bundle = await fetchBundle(server, token, caCertHash);
+  const bundle = await fetchBundle(server, options.token, caCertHash);
 
   const pki = sharedPkiFiles.map((name) => ({ path: join(paths.certificates, name), text: bundle.pki[name] }));
   const conflict = pki.find(({ path, text }) => existsSync(path) && read(path) !== text);
@@ -98,7 +94,10 @@ export async function joinCluster(options: JoinFlags): Promise<SharedFlags | und
   return { server, flags };
 }
 
-async function fetchBundle(server: string, token: ServerToken, caCertHash: string): Promise<JoinBundle> {
+export async function fetchBundle(server: string, tokenText: string, caCertHash: string): Promise<JoinBundle> {
+  const token = parseServerToken(tokenText);
+  if (!token)
+    throw new ConfigurationError(`--token is not a server token; a node's token cannot join a server. ${NEW_TOKEN}`);
   const { ca } = await fetchPinnedClusterInfo(server, caCertHash, clock);
   const config = { server, ca, serverName: API_SERVER_NAME, token: token.bootstrapToken };
   const client = createHttpClient({ config, userAgent: 'skiff', clock });
