@@ -7,7 +7,7 @@ import { jobs } from '../../src/api/batch/v1.gen.ts';
 import { namespaces, persistentvolumeclaims, pods, resourcequotas } from '../../src/api/core/v1.gen.ts';
 import { runWhileLeading } from '../../src/client/leader-election.ts';
 import { type ClusterOptions, SimulatedCluster } from '../../src/simulation/cluster.ts';
-import { atWrite, clockStep, leaderChange, leaderOf, staleCache } from '../../src/simulation/faults.ts';
+import { atWrite, backups, clockStep, leaderChange, leaderOf, staleCache } from '../../src/simulation/faults.ts';
 import { Machine, SimulatedProcess } from '../../src/simulation/process.ts';
 import { runSeed } from '../../src/simulation/run.ts';
 import { Team } from '../support/queues.ts';
@@ -227,4 +227,28 @@ test('a pod whose create got no response is not created again before the cache c
     await createJob(cluster);
     await wait(cluster, 10);
     expect(created).toBe(2);
+  }));
+
+test('a simulated pod gives up the address of a pod that a restore has brought back', () =>
+  simulate(async (cluster) => {
+    const { client, state } = cluster;
+    const { backUp, restore } = backups(cluster);
+    const gated = podTemplate('b', 'v1', { schedulingGates: [{ name: 'example.com/gate' }] });
+    const release = async () => {
+      await client.resource(pods).patch(NAMESPACE, 'b', { type: 'merge', body: { spec: { schedulingGates: null } } });
+      await wait(cluster, 5);
+    };
+    await createPod(cluster, 'a');
+    await client.resource(pods).create(NAMESPACE, { ...gated, metadata: { name: 'b' } });
+    await wait(cluster, 5);
+    await backUp.run();
+    await client.resource(pods).delete(NAMESPACE, 'a');
+    await wait(cluster, 5);
+    cluster.kubelets.crash();
+    await wait(cluster, 5);
+    await release();
+    await restore.run();
+    await wait(cluster, 10);
+    await release();
+    expect(new Set(state.list(pods).map(({ status }) => status.podIP)).size).toBe(2);
   }));

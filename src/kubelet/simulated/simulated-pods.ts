@@ -58,7 +58,7 @@ export class SimulatedPods {
   readonly #removeHandlers: readonly (() => void)[];
   readonly #controller: RunningController;
   /** Includes those that an earlier simulation gave out. */
-  readonly #addressesInUse = new Set<string>();
+  readonly #addressesInUse = new Map<string, PodRecord>();
   #addresses = 0;
 
   constructor(options: SimulatedPodsOptions) {
@@ -150,7 +150,10 @@ export class SimulatedPods {
 
   #assignAddress(record: PodRecord, address: string): void {
     this.#addressesInUse.delete(record.podIP);
-    this.#addressesInUse.add(address);
+    // A restore can bring back the address's earlier holder.
+    const holder = this.#addressesInUse.get(address);
+    if (holder) holder.podIP = '';
+    this.#addressesInUse.set(address, record);
     record.podIP = address;
   }
 
