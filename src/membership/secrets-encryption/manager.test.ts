@@ -165,6 +165,17 @@ test("disabling decrypts all Secrets, and only then allows the user's own config
   expect([await keysUsed(), await texts(a.store)]).toEqual([[(await a.status()).activeKey], original]);
 });
 
+test('a server whose stored flag is off restarts after encryption was turned on', async () => {
+  const { start, settle, texts, keysUsed } = await cluster();
+  const off = { secretsEncryption: false };
+  const before = await start('a', off);
+  await before.enable();
+  await settle();
+  await before.stop();
+  const after = await start('a', off);
+  expect([await keysUsed(), await texts(after.store)]).toEqual([[(await after.status()).activeKey], original]);
+});
+
 test('the flag is refused while a server or a Secret could not follow', async () => {
   const { raw, start, put } = await cluster();
   await expect(start('a', on, ['old'])).rejects.toThrow('the server old could not read encrypted Secrets');

@@ -12,6 +12,8 @@ import { Keyring, SECRETS, SecretsStore } from './secrets-store.ts';
 
 /** A key for each server on etcd that follows the key state. Earlier releases write none. */
 const FOLLOWERS = '/skiff/secrets-encryption-servers/';
+/** Exists once a server on etcd has run with --secrets-encryption=false, which its stored flags may still have. */
+const RAN_WITH_FLAG_OFF = '/skiff/secrets-encryption-flag-off';
 const RETRY_MS = 5_000;
 const NAMESPACES = '/registry/namespaces/';
 
@@ -82,9 +84,10 @@ export class SecretsEncryption {
       );
     }
     if (flags.secretsEncryption === false && state.active) {
-      throw new ConfigurationError(
-        `--secrets-encryption=false does not decrypt this cluster's Secrets. To do that, ${turnOff}.`,
-      );
+      const message = `--secrets-encryption=false does not decrypt this cluster's Secrets. To do that, ${turnOff}.`;
+      // Encryption was turned on later, and a flag from before must not keep a server down after a reboot.
+      if (await store.get(RAN_WITH_FLAG_OFF)) log.warn(message);
+      else throw new ConfigurationError(message);
     }
     return new SecretsEncryption(options, material, keyring);
   }
@@ -104,9 +107,11 @@ export class SecretsEncryption {
 
   /** Turns encryption on if the flag asks for it, and completes changes. Call it once this server's keys are admitted. */
   async start(servers?: Servers): Promise<void> {
-    const { store } = this.#options;
+    const { store, flags } = this.#options;
     if (this.store === store) return;
     this.#servers = servers;
+    if (servers && flags.secretsEncryption === false)
+      await store.txn([{ type: 'put', key: RAN_WITH_FLAG_OFF, value: Buffer.from('v1'), expect: 0 }]);
     if (servers) await store.txn([{ type: 'put', key: FOLLOWERS + servers.own, value: Buffer.from('v1') }]);
     await this.#keyring.refresh();
     if (this.#mustEnable) await this.#enable();
