@@ -11,6 +11,7 @@ import { announceRegistry } from '../../host/registry/announce.ts';
 import { Membership } from '../../membership/ha/membership.ts';
 import { type ReloadableServer, reloadWhenInvalidated } from '../../membership/ha/reload.ts';
 import { type NetworkConfig, publishNetworkConfig } from '../../membership/join/network-config.ts';
+import { isRoutingFlagNew } from '../../membership/join/routing-flag.ts';
 import { issueLocalConfig } from '../../pki/local-access.ts';
 import { startCrashGuard } from '../../supervisor/crash-guard/crash-guard.ts';
 import { realClock } from '../../utils/async/clock.ts';
@@ -72,6 +73,7 @@ async function startOnce(config: ServerConfig, runtime: Runtime, ownsProcess: bo
   let port = flags.securePort;
   const own = () => ({ address: identity.advertise.current, port });
   const { serviceAccounts } = config.authentication;
+  const hasRoutingFlag = storage.shared ? isRoutingFlagNew(paths, flags.podRouting) : flags.podRouting !== undefined;
   const membership = storage.shared
     ? await Membership.admit({ ...storage, keeper: identity.keeper, paths, flags, serviceAccounts, own, clock, log })
     : undefined;
@@ -92,7 +94,12 @@ async function startOnce(config: ServerConfig, runtime: Runtime, ownsProcess: bo
   const client = api.plane.client('kube-apiserver');
   await Promise.all([
     ensureKubernetesService(client, kubernetesService),
-    publishNetworkConfig(client, networkConfig(config), { hasRoutingFlag: flags.podRouting !== undefined }),
+    publishNetworkConfig(client, networkConfig(config), { hasRoutingFlag }).then((routing) => {
+      if (flags.podRouting === undefined || flags.podRouting === routing) return;
+      log.warn(
+        `pod traffic stays encrypted, because --pod-routing ${flags.podRouting} is unchanged on this server: to turn WireGuard off, start a server with a value that differs from its last one`,
+      );
+    }),
     announceRegistry(
       client,
       { port: flags.registryPort, server: hostname(), isOnlyServer: !storage.shared },

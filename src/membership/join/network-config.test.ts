@@ -84,6 +84,12 @@ it('keeps encryption on when a server starts without --pod-routing', async () =>
   expect(await load()).toEqual(unset);
 });
 
+it('keeps encryption on under a server whose older flags are for VXLAN', async () => {
+  await publishNetworkConfig(cluster.client, encrypted);
+  expect(await publishNetworkConfig(cluster.client, published, { hasRoutingFlag: false })).toBe('wireguard');
+  expect(await load()).toEqual(encrypted);
+});
+
 it('keeps encryption on under a server of an earlier release', async () => {
   await publishNetworkConfig(cluster.client, encrypted);
   await load();

@@ -55,18 +55,24 @@ type Data = Readonly<Record<string, string | undefined>>;
 function keepEncryption<T extends Data>(config: T, previous: Data | undefined): T {
   if (previous?.['pod-routing'] !== 'wireguard') return config;
   const port = previous['wireguard-port'] ?? defaultNetworkFlags['wireguard-port'];
-  return { ...config, 'pod-routing': 'wireguard', 'wireguard-port': port };
+  // A port for VXLAN is refused together with WireGuard.
+  return {
+    ...config,
+    'pod-routing': 'wireguard',
+    'wireguard-port': port,
+    'vxlan-port': defaultNetworkFlags['vxlan-port'],
+  };
 }
 
 /**
  * Creates or updates the ConfigMap, and lets nodes read it and the port grants. Only an explicit --pod-routing turns
- * encryption off: a forgotten flag must not.
+ * encryption off: a forgotten flag must not. Returns the cluster's routing.
  */
 export async function publishNetworkConfig(
   client: Client,
   config: NetworkConfig,
   { hasRoutingFlag }: { readonly hasRoutingFlag: boolean } = { hasRoutingFlag: true },
-): Promise<void> {
+): Promise<string> {
   await Promise.all([
     allowNodes(client, 'skiff:network-config', { resourceNames: [name], verbs: ['get'] }),
     allowNodes(client, 'skiff:network-config-watch', { resourceNames: [name], verbs: ['list', 'watch'] }),
@@ -76,7 +82,7 @@ export async function publishNetworkConfig(
   const live = await client.resource(configmaps).get(namespace, name);
   const data = hasRoutingFlag ? config : keepEncryption(config, live.data);
   parseNetworkSettings(data);
-  if (deepEqual(live.data, data)) return;
+  if (deepEqual(live.data, data)) return data['pod-routing'];
   await client
     .resource(configmaps)
     .update({ ...live, data })
@@ -84,6 +90,7 @@ export async function publishNetworkConfig(
       // Another server of the cluster has just done the same.
       if (!isConflict(error)) throw error;
     });
+  return data['pod-routing'];
 }
 
 async function allowNodes(

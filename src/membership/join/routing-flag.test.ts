@@ -1,0 +1,28 @@
+import { mkdirSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { expect, test } from 'vitest';
+import { scratchDirectory } from '../../../test/support/backup-fixture.ts';
+import { clusterPaths } from '../../data-dir/paths.ts';
+import { isRoutingFlagNew } from './routing-flag.ts';
+import { inheritedFlagsFile, sharedFlagsFile, writeFlagsFile } from './shared-flags.ts';
+
+test.each([
+  { given: 'vxlan', last: 'vxlan', isNew: false },
+  { given: 'vxlan', inherited: 'vxlan', isNew: false },
+  { given: undefined, last: 'wireguard', isNew: false },
+  { given: 'vxlan', inherited: 'vxlan', last: 'wireguard', isNew: true },
+  { given: 'auto', inherited: 'wireguard', isNew: true },
+  { given: 'auto', isNew: true },
+])(
+  '--pod-routing $given after $last, with $inherited inherited: new is $isNew',
+  ({ given, last, inherited, isNew }) => {
+    const paths = clusterPaths(scratchDirectory());
+    const write = (file: string, value: string) => {
+      mkdirSync(dirname(file), { recursive: true });
+      writeFlagsFile(file, { server: 'https://192.0.2.1:6443', flags: [{ name: 'pod-routing', value }] });
+    };
+    if (last) write(sharedFlagsFile(paths), last);
+    if (inherited) write(inheritedFlagsFile(paths), inherited);
+    expect(isRoutingFlagNew(paths, given)).toBe(isNew);
+  },
+);
