@@ -27,6 +27,7 @@ import { localPathProtection } from './local-path.ts';
 import { allOrderedPlugins, type PluginName } from './names.ts';
 import { namespaceAutoProvision, namespaceExists } from './namespace-existence.ts';
 import { namespaceLifecycle } from './namespace-lifecycle.ts';
+import { nodeClientKeyProtection } from './node-client-key.ts';
 import { nodeDeclaredFeatureValidator } from './node-declared-features.ts';
 import { loadBalancerProtection, portGrantValidation } from './node-ports.ts';
 import { nodeRestriction } from './node-restriction/node-restriction.ts';
@@ -131,6 +132,7 @@ export function buildPlugins(parts: PluginDependencies): readonly AdmissionPlugi
     parts.beforeValidation,
     // Plugins that protect Skiff's own components. They cannot be disabled.
     localPathProtection(readers, authorizer),
+    nodeClientKeyProtection(authorizer),
     loadBalancerProtection(),
     portGrantValidation(),
     federationRights(authorizer, parts.resources),
