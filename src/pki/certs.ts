@@ -130,7 +130,17 @@ export async function rotateCertificates(dataDir: string, names: readonly string
   return eventually(() => waits.every((isDone) => isDone()));
 }
 
-/** Like `rotateCertificates`, but also takes CAs, which keep their keys. By default it renews everything. */
+/** The names of the CAs that only their issuer can renew. */
+export function intermediateCas(dataDir: string): string[] {
+  const { certificates: dir } = clusterPaths(dataDir);
+  return ['ca', 'front-proxy-ca'].filter((name) => {
+    const path = join(dir, `${name}.crt`);
+    const certificate = exists(path) && new X509Certificate(readFileSync(path));
+    return certificate && !certificate.verify(certificate.publicKey);
+  });
+}
+
+/** Like `rotateCertificates`, but also takes CAs, which keep their keys. By default it renews all that it can. */
 export async function renewCertificates(
   dataDir: string,
   names: readonly string[],
@@ -141,8 +151,9 @@ export async function renewCertificates(
   const ownLeaves = leafNames(dataDir);
   const all = [...authorities, ...ownLeaves, ...others.map(({ name }) => name)];
   requireKnown(names, all);
-  const chosen = names.length > 0 ? names : all;
-  for (const name of chosen.filter(isCa)) renewCaNow(clusterPaths(dataDir).certificates, name, now);
+  const { certificates: dir } = clusterPaths(dataDir);
+  const chosen = names.length > 0 ? names : all.filter((name) => !intermediateCas(dataDir).includes(name));
+  for (const name of chosen.filter(isCa)) renewCaNow(dir, name, now);
   for (const other of others) if (chosen.includes(other.name)) other.renew();
   const leaves = chosen.filter((name) => ownLeaves.includes(name));
   return leaves.length > 0 ? rotateCertificates(dataDir, leaves) : 'done';

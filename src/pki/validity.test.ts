@@ -1,11 +1,14 @@
 import { X509Certificate } from 'node:crypto';
+import { mkdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { scratchDirectory, TestDataDir } from '../../test/support/backup-fixture.ts';
+import { clusterPaths } from '../data-dir/paths.ts';
 import { isSignedBy, shareKey } from '../utils/x509/bundle.ts';
 import { originalFingerprint } from '../utils/x509/renew-ca.ts';
 import { createCertificate, generateKey, loadCa, privateKeyPem } from '../utils/x509/x509.ts';
 import { ensureCertificates } from './certificates.ts';
-import { renewCertificates } from './certs.ts';
+import { intermediateCas, renewCertificates } from './certs.ts';
 import { writePair } from './key-pairs.ts';
 import { DAY_MS, isInDate } from './validity.ts';
 
@@ -59,6 +62,17 @@ test('an intermediate CA is left to its issuer', () => {
   const ca = writePair(dir, 'ca', certificate(NOW, 'intermediate', loadCa(certificate(NOW, 'root'))));
   expect(at(dir, NOW + 9 * YEAR).ca).toEqual(ca);
   expect(() => at(dir, NOW + 11 * YEAR)).toThrow('have its issuer renew it');
+});
+
+test('renewing everything passes over an intermediate CA', async () => {
+  const { dataDir, certificates: dir } = clusterPaths(scratchDirectory());
+  mkdirSync(dir);
+  writePair(dir, 'ca', certificate(NOW, 'intermediate', loadCa(certificate(NOW, 'root'))));
+  const own = writePair(dir, 'front-proxy-ca', certificate(NOW, 'front-proxy-ca'));
+  expect(await renewCertificates(dataDir, [])).toBe('done');
+  expect(readFileSync(join(dir, 'front-proxy-ca.crt'), 'utf8')).not.toBe(own.cert);
+  expect(intermediateCas(dataDir)).toEqual(['ca']);
+  await expect(renewCertificates(dataDir, ['ca'])).rejects.toThrow('have its issuer renew it');
 });
 
 test('a server starts with a CA that was renewed while it was stopped', async () => {

@@ -50,9 +50,11 @@ If that time is wrong, set the clock. Otherwise Skiff renews them when it runs.`
     .argument('[name...]', 'Certificates to renew, as listed by "skiff certs status" (default: all)')
     .option('--data-dir <dir>', 'Data directory', defaultDataDir)
     .action(async (names: readonly string[], { dataDir }: { readonly dataDir: string }) => {
-      const { renewCertificates } = await import('../../pki/certs.ts');
+      const { intermediateCas, renewCertificates } = await import('../../pki/certs.ts');
       const outcome = await renewCertificates(dataDir, names, await etcdCertificates(dataDir));
       console.log(outcome === 'done' ? 'The certificates are renewed.' : PENDING);
+      for (const name of names.length > 0 ? [] : intermediateCas(dataDir))
+        console.log(`"${name}" is an intermediate CA and was not renewed: have its issuer do that.`);
       console.log('Copies in kubeconfigs keep their dates: update them with "skiff up" or "skiff kubeconfig".');
     });
   certs
