@@ -13,6 +13,7 @@ import { workersOf } from './nodes/topology.ts';
 import { StartError } from './readiness.ts';
 import { Restarts } from './restarts.ts';
 import { refuseDowngrade } from './upgrade/downgrade.ts';
+import { trackEncryption } from './upgrade/encrypted-since.ts';
 import type { UpgradeFlags } from './upgrade/flags.ts';
 import { refuseBrokenBuild, refuseForeignUnit, refuseUnsafeSkew } from './upgrade/preflight.ts';
 import { findProcesses, type SkiffProcess } from './upgrade/processes.ts';
@@ -52,9 +53,12 @@ export async function startOwnBuild(
   // File times lag behind the clock by up to a tick.
   const attempt = { installation, progress, backup, startedAt: Date.now() - 100 };
   const stopped = outdated.filter(({ mode }) => mode === 'stopped');
+  const encryptionHint = trackEncryption(paths, backup);
   const start = (components: readonly Component[], shown: Progress) =>
     options.start(components, shown).catch((error: unknown) => {
-      throw stopped.length === 0 ? error : new Error(`${messageOf(error)}\n${manualWayBack(attempt, stopped)}`);
+      if (stopped.length === 0) throw error;
+      const lines = [messageOf(error), encryptionHint(), manualWayBack(attempt, stopped)];
+      throw new Error(lines.filter(Boolean).join('\n'));
     });
   if (running.length > 0) await restart(attempt, processes, running, { ...options, start });
   // The steps of a complete restart are not shown twice.
