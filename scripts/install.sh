@@ -42,6 +42,7 @@ if [ "$purpose" = test ]; then
   need zstd zstd
   need curl curl
   need tcpdump tcpdump
+  need "/usr/lib/$(uname -m)-linux-gnu/faketime/libfaketimeMT.so.1" libfaketime
   need chromium chromium
   need systemd-analyze systemd
   need pgrep procps

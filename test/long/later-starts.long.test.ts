@@ -1,0 +1,60 @@
+// Machines that start again after their cluster has changed without them.
+import { spawnSync } from 'node:child_process';
+import { rmSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { expect, test } from 'vitest';
+import { busyboxImage } from '../e2e/busybox-image.ts';
+import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
+import { eventually } from '../e2e/skiff-cluster.ts';
+import { Lan } from '../support/machines.ts';
+import { etcdMissing } from '../support/test-etcd.ts';
+
+const skip = whyNoContainers() ?? whyNoKubectl();
+const lacksWireGuard = ['wg', 'wireguard-go'].some((program) => spawnSync(program, ['--version']).error);
+const patience = { withinMs: 60_000 };
+
+test.skipIf(skip ?? etcdMissing ?? lacksWireGuard)(
+  'servers with older flags restart with a renewed CA, and leave encryption on',
+  async () => {
+    await using lan = await Lan.create();
+    const [one, two] = [await lan.add('one'), await lan.add('two')];
+    await one.sh('skiff up --ha --pod-routing vxlan');
+    await two.join(one, 'server', '--secrets-encryption=false');
+    await one.sh('skiff certs renew; skiff down; skiff up --pod-routing wireguard');
+    await one.sh('kubectl create secret generic s --from-literal=k=v; skiff secrets-encrypt enable');
+    await two.sh('skiff down; skiff up');
+    const routing = "kubectl -n kube-system get configmap skiff-network -o jsonpath='{.data.pod-routing}'";
+    expect(await two.sh(routing)).toBe('wireguard');
+    expect(await two.sh('skiff secrets-encrypt status')).toContain('all Secrets use it');
+    expect(await two.sh("kubectl get secret s -o jsonpath='{.data.k}'")).toBe(btoa('v'));
+    await one.sh('skiff down; skiff up --pod-routing auto');
+    expect(await two.sh(routing)).toBe('auto');
+  },
+  600_000,
+);
+
+test.skipIf(skip)(
+  "a node with running pods joins its rebuilt server, and drops the old cluster's pods",
+  async () => {
+    await using lan = await Lan.create();
+    const [server, node] = [await lan.add('server'), await lan.add('pi')];
+    const run = (name: string, seconds: number) =>
+      server.sh(`kubectl run ${name} --image=busybox:1.36 --overrides='{"spec":{"nodeName":"pi"}}' -- sleep ${seconds}
+        kubectl wait --for=condition=Ready pod/${name} --timeout=60s`);
+    await server.sh('skiff up');
+    await node.join(server, 'agent');
+    const image = await busyboxImage();
+    await node.sh(`skiff image load ${image}`);
+    rmSync(dirname(image), { recursive: true });
+    await run('old', 1111);
+
+    await server.sh('skiff reset --yes --force; skiff up');
+    await node.join(server, 'agent');
+    await run('new', 2222);
+    expect(await server.sh('kubectl exec new -- nslookup kubernetes.default.svc.cluster.local')).toContain('10.96.0.1');
+    await eventually(async () => expect(await node.sh('pgrep -ax sleep')).not.toContain('1111'), patience);
+    expect(await server.sh("kubectl get node pi -o jsonpath='{.metadata.annotations}'")).toContain('client-key');
+    await node.sh('skiff status');
+  },
+  600_000,
+);
