@@ -1,10 +1,7 @@
 // A local-path volume as a stream. GNU tar does the work, because Node cannot read extended attributes.
-import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { pipeline } from 'node:stream/promises';
-import { extract } from 'tar-stream';
-import { isJsonObject } from '../../schema/json/json.ts';
 import { systemEnv } from '../../utils/process/run.ts';
 import { spawnProgram } from '../../utils/process/spawn-piped.ts';
 import { runStorageTool } from '../../utils/process/storage-tool.ts';
@@ -30,13 +27,9 @@ function startTar(args: readonly string[]) {
 }
 
 /** A tar archive of the directory. `warn` gets what changed meanwhile or was left out. */
-export async function* packTree(
-  dir: string,
-  warn: (text: string) => void,
-  flags: readonly string[] = ['--sparse'],
-): AsyncIterable<Buffer> {
+export async function* packTree(dir: string, warn: (text: string) => void): AsyncIterable<Buffer> {
   const fixed = ['--create', '--file=-', '--format=posix', '--sort=name', '--one-file-system'];
-  const { child, kill, messages, closed, failure } = startTar([...fixed, ...METADATA, ...flags, '-C', dir, '.']);
+  const { child, kill, messages, closed, failure } = startTar([...fixed, '--sparse', ...METADATA, '-C', dir, '.']);
   try {
     yield* child.stdout;
     await closed;
@@ -64,26 +57,4 @@ export async function unpackTree(dir: string, chunks: AsyncIterable<Buffer>): Pr
   await closed;
   if (child.exitCode !== 0 || messages.length > 0) throw failure();
   await runStorageTool('sync', ['--file-system', dir], SLOW_TOOL);
-}
-
-/** Covers names, types, contents, links, owners, modes, times in seconds and extended attributes; not where holes are. */
-export async function digestTree(dir: string, signal?: AbortSignal): Promise<string> {
-  const hash = createHash('sha256');
-  const archive = extract();
-  archive.on('entry', ({ name, linkname, type, size, mode, uid, gid, mtime, devmajor, devminor, pax }, body, next) => {
-    // File systems list attributes in different orders.
-    const extended = Object.entries(isJsonObject(pax) ? pax : {}).filter(([key]) => !/^[acm]time$/.test(key));
-    const header = [name, linkname, type, size, mode, uid, gid, mtime, devmajor, devminor, extended.sort()];
-    hash.update(JSON.stringify(header));
-    body.on('data', (chunk) => Buffer.isBuffer(chunk) && hash.update(chunk)).on('end', () => next());
-  });
-  const finished = new Promise((resolve, reject) => archive.on('finish', () => resolve(undefined)).on('error', reject));
-  for await (const chunk of packTree(dir, () => {}, [])) {
-    signal?.throwIfAborted();
-    if (!archive.write(chunk))
-      await Promise.race([new Promise((resolve) => archive.once('drain', () => resolve(undefined))), finished]);
-  }
-  archive.end(undefined);
-  await finished;
-  return hash.digest('hex');
 }

@@ -83,6 +83,28 @@ test.runIf(process.getuid?.() === 0)(
   },
 );
 
+test('the digest of a directory does not read holes, and does not depend on where they are', async () => {
+  const digestOf = (script: string) => {
+    const volumes = directory();
+    mkdirSync(volumes.pathOf(TREE));
+    const all = `f=é$(printf %0120d 0); put() { printf $1 | dd of=$f seek=$2 bs=1 conv=notrunc status=none; }
+      ${script}; touch -d @1 . $f`;
+    execFileSync('sh', ['-ec', all], { cwd: volumes.pathOf(TREE) });
+    return digestVolume(volumes, TREE);
+  };
+  const [dense, sparse, ...others] = await Promise.all(
+    [
+      'head -c 90001 /dev/zero >$f; put a 8192; put b 90000',
+      'put a 8192; put b 90000',
+      'put a 16384; put b 90000',
+      'put c 8192; put b 90000',
+      'put a 8192; put b 90000; truncate -s 1T $f',
+    ].map(digestOf),
+  );
+  expect(sparse).toBe(dense);
+  expect(new Set([sparse, ...others]).size).toBe(4);
+});
+
 test.each<[string | undefined, number | string, string]>([
   [undefined, -5, '0'],
   ['1000000000', 990_000_000, '1000000000'],

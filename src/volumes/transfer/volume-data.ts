@@ -10,7 +10,8 @@ import { findImage, type Image, requireImage } from '../images/image.ts';
 import { loopDevicesOf } from '../images/loop-devices.ts';
 import type { VolumeDirectory } from '../images/volume-directory.ts';
 import { decodeImage, encodeImage } from './image-stream.ts';
-import { digestTree, packTree, unpackTree } from './tree-stream.ts';
+import { digestTree } from './tree-digest.ts';
+import { packTree, unpackTree } from './tree-stream.ts';
 
 export async function* exportVolume(
   volumes: VolumeDirectory,
