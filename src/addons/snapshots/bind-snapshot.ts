@@ -27,6 +27,8 @@ import {
   snapshotError,
 } from './context.ts';
 
+const FOREIGN_RETRY_MS = 30_000;
+
 const contentNameOf = ({ metadata, spec }: VolumeSnapshot): string =>
   spec.source.volumeSnapshotContentName ?? `snapcontent-${metadata.uid}`;
 
@@ -42,6 +44,7 @@ export async function bindSnapshot(context: SnapshotContext, snapshot: VolumeSna
     return status?.readyToUse ? undefined : reportForeign(context, snapshot, content.spec.driver);
   if (metadata.deletionTimestamp) return release(context, snapshot, content);
   if (!content) {
+    if (!mayBeSized(context, snapshot)) return leaveAlone(context, snapshot);
     const isNew = spec.source.persistentVolumeClaimName && !status?.boundVolumeSnapshotContentName;
     if (isNew) return createContent(context, snapshot);
     return fail(context, snapshot, `VolumeSnapshotContent ${quote(name)} does not exist`);
@@ -56,6 +59,22 @@ export async function bindSnapshot(context: SnapshotContext, snapshot: VolumeSna
   const body = { metadata: { resourceVersion }, spec: { volumeSnapshotRef: { uid: metadata.uid } } };
   await client.resource(volumesnapshotcontents).patch('', name, { type: 'merge', body });
   return undefined;
+}
+
+/** For a snapshot without a content. A cluster may have had the CRDs for other drivers before it had this add-on. */
+function mayBeSized({ claims, classes, volumes }: SnapshotContext, { metadata, spec }: VolumeSnapshot): boolean {
+  const claim = claims.get(metadata.namespace ?? '', spec.source.persistentVolumeClaimName ?? '');
+  const volume = volumes.get('', claim?.spec.volumeName ?? '');
+  if (volume && sizedHandleOf(volume) !== undefined) return true;
+  const named = classes.get('', spec.volumeSnapshotClassName ?? '');
+  return (named ? [named] : classes.list()).some(({ driver }) => driver === SIZED_DRIVER);
+}
+
+/** Its claim or class may still appear. */
+function leaveAlone({ recorder }: SnapshotContext, snapshot: VolumeSnapshot): number {
+  const message = `Skiff takes snapshots only of bound claims of the provisioner ${SIZED_DRIVER}; other drivers need Kubernetes' snapshot-controller`;
+  if (!snapshot.status?.readyToUse) recorder.event(snapshot, 'Warning', 'SnapshotControllerMissing', message);
+  return FOREIGN_RETRY_MS;
 }
 
 const isProtected = ({ metadata }: VolumeSnapshot): boolean =>

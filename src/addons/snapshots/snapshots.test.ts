@@ -1,6 +1,11 @@
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { SNAPSHOT_GROUP, volumesnapshotcontents, volumesnapshots } from '../../api/contracts/volume-snapshots.ts';
-import { persistentvolumeclaims, pods } from '../../api/core/v1.gen.ts';
+import {
+  SNAPSHOT_GROUP,
+  volumesnapshotclasses,
+  volumesnapshotcontents,
+  volumesnapshots,
+} from '../../api/contracts/volume-snapshots.ts';
+import { events, persistentvolumeclaims, pods } from '../../api/core/v1.gen.ts';
 import { SIZED_DRIVER } from '../../api/helpers/sized-volumes.ts';
 import { unlessNotFound } from '../../api/machinery/errors.ts';
 import { clusterrolebindings } from '../../api/rbac/v1.gen.ts';
@@ -69,6 +74,30 @@ test('a snapshot becomes ready, restores a claim, is refused to another namespac
 test('a missing claim is reported in the status', async () => {
   await snapshot('typo', { persistentVolumeClaimName: 'date' });
   await statusOf('typo').toMatchObject({ error: { message: 'PersistentVolumeClaim "date" does not exist' } });
+});
+
+test("never writes the status of another driver's snapshot", async () => {
+  await client.resource(volumesnapshotclasses).create('', {
+    apiVersion,
+    kind: 'VolumeSnapshotClass',
+    metadata: { name: 'other' },
+    driver: 'csi.example.com',
+    deletionPolicy: 'Delete',
+  });
+  await snapshot('after-class', { persistentVolumeClaimName: 'data' });
+  await statusOf('after-class').toMatchObject({ readyToUse: true });
+  await client.resource(volumesnapshots).create('default', {
+    apiVersion,
+    kind: 'VolumeSnapshot',
+    metadata: { name: 'foreign' },
+    spec: { source: { volumeSnapshotContentName: 'not-imported-yet' }, volumeSnapshotClassName: 'other' },
+  });
+  const reasons = async () =>
+    (await client.resource(events).list('default')).items.flatMap(({ involvedObject, reason }) =>
+      involvedObject.name === 'foreign' ? reason : [],
+    );
+  await expect.poll(reasons, { interval: 10 }).toEqual(['SnapshotControllerMissing']);
+  await statusOf('foreign').toBeUndefined();
 });
 
 test('installing again changes nothing', async () => {
