@@ -1,5 +1,5 @@
 import { PROVISIONER } from '../../api/helpers/local-path-orders.ts';
-import { SIZED_CLASS } from '../../api/helpers/sized-volumes.ts';
+import { SIZED_CLASS, SIZED_DRIVER } from '../../api/helpers/sized-volumes.ts';
 import { isAlreadyExists } from '../../api/machinery/errors.ts';
 import { type StorageClass, storageclasses } from '../../api/storage/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
@@ -7,7 +7,8 @@ import type { Client } from '../../client/client.ts';
 export const DEFAULT_CLASS = 'standard';
 
 /** Any class but the one for sized volumes, which appears unasked. */
-export const isOwnClass = ({ metadata }: StorageClass): boolean => metadata.name !== SIZED_CLASS;
+export const isOwnClass = ({ metadata, provisioner }: StorageClass): boolean =>
+  metadata.name !== SIZED_CLASS || provisioner !== SIZED_DRIVER;
 
 /** Creates a default local-path StorageClass if the cluster has no class of its own. It has the same name as in kind and minikube. */
 export async function ensureDefaultStorageClass(client: Client): Promise<void> {

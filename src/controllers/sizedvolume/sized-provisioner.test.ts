@@ -12,6 +12,7 @@ import { withAnnotations } from '../../api/machinery/annotations.ts';
 import type { Draft } from '../../api/machinery/resource.ts';
 import { csidrivers, csistoragecapacities, type StorageClass, storageclasses } from '../../api/storage/v1.gen.ts';
 import { startImageOrderAgent } from '../../kubelet/volumes/image-orders.ts';
+import { ensureDefaultStorageClass } from '../localpath/default-class.ts';
 import { startPersistentVolumeBinder } from '../persistentvolume/persistent-volume-binder.ts';
 import type { ControllerContext } from '../shared/context.ts';
 import { startPvProtectionController } from '../storageprotection/pv-protection-controller.ts';
@@ -107,6 +108,17 @@ test('creates the class once, and publishes each node while it exists', async ()
   await cluster.client.resource(storageclasses).delete('', 'sized');
   await cluster.quiet();
   expect([await cluster.list(storageclasses), await capacities()]).toEqual([[], []]);
+});
+
+test("only the built-in class leaves room for a default one, not a user's of the same name", async () => {
+  const names = async () => {
+    await ensureDefaultStorageClass(cluster.client);
+    return (await cluster.list(storageclasses)).map(({ metadata }) => metadata.name);
+  };
+  expect(await names()).toEqual(['sized', 'standard']);
+  await cluster.client.resource(storageclasses).delete('', 'standard');
+  await replaceClass({ provisioner: 'csi.example.com' });
+  expect(await names()).toEqual(['sized']);
 });
 
 test('provisions, expands and deletes a volume, and leaves no order behind', async () => {
