@@ -1,7 +1,7 @@
 // `skiff volume move`. The API object records each stage, so that the command can be run again after an interruption.
 import { isSimulated } from '../api/contracts/simulated-usage.ts';
 import { type Node, nodes, persistentvolumeclaims } from '../api/core/v1.gen.ts';
-import { HOLD_ANNOTATION, HOLD_FOR_RESTORE, holdOf } from '../api/helpers/local-volumes.ts';
+import { HOLD_ANNOTATION, HOLD_FOR_RESTORE, holdOf, MOVED_FROM_ANNOTATION } from '../api/helpers/local-volumes.ts';
 import { isNodeReady } from '../api/helpers/node-conditions.ts';
 import { volumeAnnotations } from '../api/helpers/persistent-volumes.ts';
 import { formatSize, SIZED_NAME, sizedCapacityOf } from '../api/helpers/sized-volumes.ts';
@@ -12,9 +12,6 @@ import { messageOf } from '../utils/errors/message-of.ts';
 import type { Progress } from '../utils/progress.ts';
 import { type ClusterVolume, podsUsing, reread, titleOf, updateVolume } from './cluster-volumes.ts';
 import { type NodeAccess, NodeVolumes } from './transfer/node-volumes.ts';
-
-/** Names the node that still has a copy from before a move. */
-const MOVED_FROM_ANNOTATION = 'skiff.dev/volume-moved-from';
 
 export const movedFrom = ({ object }: ClusterVolume): string | undefined =>
   object.metadata.annotations?.[MOVED_FROM_ANNOTATION];
@@ -56,9 +53,12 @@ export async function moveVolume(context: MoveContext, listed: ClusterVolume, to
   try {
     // A pod may have been scheduled before the hold.
     await requireStopped(context, volume);
-    await copy(context, volume, to);
-    const annotations = { [HOLD_ANNOTATION]: null, [MOVED_FROM_ANNOTATION]: volume.node };
+    const isCopied = await sourceHasData(context, volume, to);
+    if (isCopied) await copy(context, volume, to);
+    // Data that was not copied is never deleted, even if its disk comes back.
+    const annotations = { [HOLD_ANNOTATION]: null, [MOVED_FROM_ANNOTATION]: isCopied ? volume.node : null };
     await whileHeld((fresh) => updateVolume(client, fresh, annotations, target));
+    if (!isCopied) await updateClaim(context, volume, to);
   } catch (error) {
     // If this fails too, running the command again releases it.
     await whileHeld((fresh) => updateVolume(client, fresh, { [HOLD_ANNOTATION]: null })).catch(() => {});
@@ -84,19 +84,30 @@ async function requireStopped({ client }: MoveContext, volume: ClusterVolume): P
   );
 }
 
+/**
+ * False if only the target has the data, as after "skiff node remove", after the user has carried the disk over, or after
+ * a restore of objects from before a move. Rejects if neither has it.
+ */
+async function sourceHasData(context: MoveContext, volume: ClusterVolume, to: string): Promise<boolean> {
+  const has = async (node: string) => (await new NodeVolumes(context, node).stat(volume.directory)).exists;
+  const isJoined = (await findNode(context, volume.node)) !== undefined;
+  if (isJoined && (await has(volume.node))) return true;
+  const why = `${volume.node} ${isJoined ? `has no data for ${titleOf(volume)}` : 'no longer exists'}`;
+  if (!(await has(to))) {
+    const remedy = isJoined ? 'mount its disk, move it to the node that has the data' : 'join it again';
+    throw new Error(`node ${why}: ${remedy}, or restore a backup`);
+  }
+  context.progress.say(`Node ${why}; using the data that ${to} has.`);
+  return false;
+}
+
 /** Returns once the target has verified data. */
 async function copy(context: MoveContext, volume: ClusterVolume, to: string): Promise<void> {
   const { progress } = context;
   const { directory } = volume;
   const [source, target] = [new NodeVolumes(context, volume.node), new NodeVolumes(context, to)];
   const hasCopy = (await target.stat(directory)).exists;
-  if (!(await findNode(context, volume.node))) {
-    // As after "skiff node remove", or after the user has carried the disk over.
-    if (hasCopy) return progress.say(`Node ${volume.node} no longer exists; using the data that ${to} has.`);
-    throw new Error(`node ${volume.node} no longer exists: join it again, or restore a backup`);
-  }
-  const { exists, user } = await source.stat(directory);
-  if (!exists) throw new Error(`node ${volume.node} has no data for ${titleOf(volume)}`);
+  const { user } = await source.stat(directory);
   if (user)
     throw new Error(
       `${titleOf(volume)} is still in use by ${user} on node ${volume.node}; try again when that has ended`,
@@ -120,18 +131,21 @@ async function* counted(chunks: AsyncIterable<Buffer>, detail: (text: string) =>
   }
 }
 
+/** A copy of the claim's manifest would otherwise ask for the old node. */
+async function updateClaim({ client }: MoveContext, volume: ClusterVolume, node: string): Promise<void> {
+  if (volume.kind !== 'volume' || !volume.owner) return;
+  const { namespace, name } = volume.owner;
+  const body = { metadata: { annotations: { [volumeAnnotations.selectedNode]: node } } };
+  const claims = client.resource(persistentvolumeclaims);
+  const claim = await claims.get(namespace, name).catch(unlessNotFound);
+  if (claim?.spec.volumeName === volume.name) await claims.patch(namespace, name, { type: 'merge', body });
+}
+
 async function deleteOldCopy(context: MoveContext, volume: ClusterVolume): Promise<void> {
   const { client } = context;
   const from = movedFrom(volume);
   if (from === undefined || holdOf(volume.object) === HOLD_FOR_RESTORE) return;
-  if (volume.kind === 'volume' && volume.owner) {
-    // A copy of the claim's manifest would otherwise ask for the old node.
-    const { namespace, name } = volume.owner;
-    const body = { metadata: { annotations: { [volumeAnnotations.selectedNode]: volume.node } } };
-    const claims = client.resource(persistentvolumeclaims);
-    const claim = await claims.get(namespace, name).catch(unlessNotFound);
-    if (claim?.spec.volumeName === volume.name) await claims.patch(namespace, name, { type: 'merge', body });
-  }
+  await updateClaim(context, volume, volume.node);
   try {
     if (await findNode(context, from))
       await new NodeVolumes(context, from).removeCopy(volume.directory, new NodeVolumes(context, volume.node));

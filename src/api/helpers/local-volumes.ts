@@ -8,6 +8,8 @@ import { sizedHandleOf } from './sized-volumes.ts';
 /** While a volume or snapshot has this annotation, nothing new may use it. The value says why. */
 export const HOLD_ANNOTATION = 'skiff.dev/volume-hold';
 export const HOLD_FOR_RESTORE = 'being restored from a backup';
+/** Names the node that still has a copy from before a move. */
+export const MOVED_FROM_ANNOTATION = 'skiff.dev/volume-moved-from';
 
 export const holdOf = ({ metadata }: KubeObject): string | undefined => metadata.annotations?.[HOLD_ANNOTATION];
 

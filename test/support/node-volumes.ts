@@ -1,0 +1,28 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { onTestFinished } from 'vitest';
+import { realClock as clock } from '../../src/utils/async/clock.ts';
+import { silent } from '../../src/utils/log.ts';
+import { VolumeDirectory } from '../../src/volumes/images/volume-directory.ts';
+import { serveVolume } from '../../src/volumes/transfer/serve.ts';
+import { scratchDirectory } from './backup-fixture.ts';
+
+/** Serves the volume directories of nodes as the API server's node proxy would. */
+export async function serveNodeVolumes(...names: string[]) {
+  const directories = names.map((owner) => new VolumeDirectory({ path: scratchDirectory(), owner }));
+  const stopped = new AbortController();
+  const http = createServer().on('upgrade', (request, socket, head) => {
+    const [, node = '', path] = /^\/api\/v1\/nodes\/([^/]+)\/proxy(.*)/.exec(request.url ?? '') ?? [];
+    const volumes = directories[names.indexOf(node)];
+    if (!volumes) return void socket.destroy();
+    request.url = path;
+    void serveVolume({ volumes, clock, log: silent }, { request, socket, head, signal: stopped.signal });
+  });
+  await once(http.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => {
+    stopped.abort();
+    http.close();
+  });
+  return { server: `http://127.0.0.1:${(http.address() as AddressInfo).port}`, directories };
+}
