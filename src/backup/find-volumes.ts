@@ -3,6 +3,7 @@
 import { isSimulated } from '../api/contracts/simulated-usage.ts';
 import type { VolumeSnapshotContent } from '../api/contracts/volume-snapshots.ts';
 import type { Node, PersistentVolume } from '../api/core/v1.gen.ts';
+import { HOLD_FOR_RESTORE, holdOf } from '../api/helpers/local-volumes.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { workerDirNames } from '../data-dir/worker-dirs.ts';
 import { withAdminClient } from '../pki/admin-client.ts';
@@ -20,6 +21,8 @@ export interface RemoteVolumes {
   readonly volumes: readonly ClusterVolume[];
   /** Those whose Node has been deleted. */
   readonly orphaned: readonly ClusterVolume[];
+  /** Those of this machine whose data is not there. */
+  readonly missing: readonly ClusterVolume[];
   /** Why there may be others. */
   readonly unknown?: string;
 }
@@ -57,8 +60,11 @@ export async function findRemoteVolumes(snapshot: Snapshot, paths: ClusterPaths)
     const isHere = (localNodes.has(node) || !nodes.has(node)) && here.has(directory);
     return !isHere && !(object && isSimulated(object));
   });
+  const isMissing = ({ node, object }: ClusterVolume) => localNodes.has(node) && holdOf(object) !== HOLD_FOR_RESTORE;
+  const joined = remote.filter(({ node }) => nodes.has(node));
   return {
-    volumes: remote.filter(({ node }) => nodes.has(node)),
+    volumes: joined.filter((one) => !isMissing(one)),
+    missing: joined.filter(isMissing),
     orphaned: remote.filter(({ node }) => !nodes.has(node)),
     unknown,
   };

@@ -30,6 +30,8 @@ export interface VolumeBackupOptions {
   readonly skip?: (text: string) => void;
 }
 
+const noData = (volume: ClusterVolume): string => `node ${volume.node} has no data for ${titleOf(volume)}`;
+
 export async function planVolumes(snapshot: Snapshot, options: VolumeBackupOptions): Promise<VolumePlan> {
   const { paths, clock, signal, warn } = options;
   const skip =
@@ -57,6 +59,8 @@ export async function planVolumes(snapshot: Snapshot, options: VolumeBackupOptio
     if (remote.unknown) skip(remote.unknown);
     for (const volume of remote.orphaned)
       warn(`${titleOf(volume)} is not included: node ${volume.node} no longer exists`);
+    // Earlier releases wrote a backup without a missing directory, and scripts rely on that.
+    for (const volume of remote.missing) (isImageName(volume.directory) ? skip : warn)(noData(volume));
     // Before any data is copied, so that a node that is down fails the command at once.
     const reachable = await findReadable(remote.volumes, options, skip);
     for (const { volume, node } of reachable) {
@@ -74,19 +78,20 @@ export async function planVolumes(snapshot: Snapshot, options: VolumeBackupOptio
 
 async function findReadable(
   volumes: readonly ClusterVolume[],
-  { paths, clock, signal, warn }: VolumeBackupOptions,
+  { paths, clock, signal }: VolumeBackupOptions,
   skip: (text: string) => void,
 ): Promise<{ volume: ClusterVolume; node: NodeVolumes }[]> {
   const readable: { volume: ClusterVolume; node: NodeVolumes }[] = [];
   for (const [name, some] of Map.groupBy(volumes, ({ node }) => node)) {
     const found: typeof readable = [];
+    const missing: ClusterVolume[] = [];
     const waiting = some.filter(({ object }) => holdOf(object) === HOLD_FOR_RESTORE);
     for (const volume of waiting) skip(`${titleOf(volume)} is still ${HOLD_FOR_RESTORE}`);
     try {
       const node = new NodeVolumes({ config: loadKubeconfig(paths.adminKubeconfig), clock, signal }, name);
       for (const volume of some.filter((one) => !waiting.includes(one))) {
         if ((await node.stat(volume.directory)).exists) found.push({ volume, node });
-        else warn(`${titleOf(volume)} is not included: node ${name} has no data for it`);
+        else missing.push(volume);
       }
       readable.push(...found);
     } catch (error) {
@@ -95,6 +100,7 @@ async function findReadable(
         `cannot read the ${some.length} volume${some.length === 1 ? '' : 's'} of another machine (${messageOf(error)})`,
       );
     }
+    for (const volume of missing) skip(noData(volume));
   }
   return readable;
 }

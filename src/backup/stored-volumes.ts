@@ -1,7 +1,13 @@
 // The records of PersistentVolumes and VolumeSnapshotContents, as a backup has them. No I/O.
 import { SNAPSHOT_GROUP, snapshotImageOf, type VolumeSnapshotContent } from '../api/contracts/volume-snapshots.ts';
 import type { PersistentVolume } from '../api/core/v1.gen.ts';
-import { HOLD_ANNOTATION, HOLD_FOR_RESTORE, holdOf, volumeDirectoryOf } from '../api/helpers/local-volumes.ts';
+import {
+  HOLD_ANNOTATION,
+  HOLD_FOR_RESTORE,
+  holdOf,
+  MOVED_FROM_ANNOTATION,
+  volumeDirectoryOf,
+} from '../api/helpers/local-volumes.ts';
 import { isJsonObject, parseExactJson } from '../schema/json/json.ts';
 import type { SnapshotRecord } from '../store/snapshot.ts';
 
@@ -25,7 +31,9 @@ export function withRestoreHold({ key, value }: SnapshotRecord, pending: Readonl
   const object = volume ?? content;
   const directory = volume ? volumeDirectoryOf(volume) : content && snapshotImageOf(content)?.image;
   const hold = pending.has(directory ?? '') ? HOLD_FOR_RESTORE : undefined;
-  if (!object || holdOf(object) === hold) return value;
-  const annotations = { ...object.metadata.annotations, [HOLD_ANNOTATION]: hold };
+  // The node of an "old copy" may have the newest data by now, which the next move would delete.
+  const { [MOVED_FROM_ANNOTATION]: movedFrom, ...others } = object?.metadata.annotations ?? {};
+  if (!object || (holdOf(object) === hold && movedFrom === undefined)) return value;
+  const annotations = { ...others, [HOLD_ANNOTATION]: hold };
   return Buffer.from(JSON.stringify({ ...object, metadata: { ...object.metadata, annotations } }));
 }
