@@ -26,6 +26,8 @@ let cluster: TestCluster;
 let images: Map<string, number>;
 /** "NODE ACTION" that fail. */
 let failing: Set<string>;
+/** Copies wait for this. */
+let copied: Promise<void> | undefined;
 
 const startAgent =
   (node: string) =>
@@ -36,6 +38,7 @@ const startAgent =
       isOwn: (name) => name === node,
       async execute(image, request: ImageRequest) {
         if (failing.has(`${node} ${request.do}`)) throw new Error('not enough space');
+        if ('from' in request) await copied;
         if ('bytes' in request) images.set(`${node} ${image}`, request.bytes);
         else images.delete(`${node} ${image}`);
         return { result: { format: 'ext4' } };
@@ -45,6 +48,7 @@ const startAgent =
 beforeEach(async () => {
   images = new Map();
   failing = new Set();
+  copied = undefined;
   const controllers = [startPersistentVolumeBinder, startPvProtectionController, startSizedProvisioner];
   cluster = await testCluster(...controllers, startSizedCapacityController, startAgent('a'), startAgent('b'));
   for (const [name, free] of Object.entries({ a: 10 * GI, b: 20 * GI })) {
@@ -173,6 +177,21 @@ test("a clone goes to its source's node, whose data stays until the copy is done
   failing.clear();
   await cluster.advance(2000);
   expect([[...images.keys()], (await statusOf('clone')).phase]).toEqual([[`a ${clone}`], 'Bound']);
+});
+
+test('slow copies do not hold up other volumes of their node', async () => {
+  await claim('data', '1Gi', 'a');
+  const { promise, resolve } = Promise.withResolvers<void>();
+  copied = promise;
+  try {
+    for (let i = 0; i < 5; i++) await claim(`clone-${i}`, '1Gi', 'a', fromClaim('data'));
+    await claim('other', '1Gi', 'a');
+    expect((await statusOf('other')).phase).toBe('Bound');
+  } finally {
+    resolve();
+  }
+  await cluster.quiet();
+  expect([images.size, await orders()]).toEqual([7, []]);
 });
 
 test.each<[string, Draft<StorageClass>, string, Draft<PersistentVolumeClaim['spec']>]>([

@@ -20,6 +20,9 @@ const FIRST_RETRY_MS = 2000;
 /** A failing snapshot freezes its volume on each attempt. */
 const MAX_RETRY_MS = 120_000;
 const MAX_ERROR_LENGTH = 500;
+const WORKERS = 4;
+/** Snapshots and clones can take an hour. They must leave workers for creating, expanding and deleting other volumes. */
+const MAX_COPIES = 2;
 
 export interface ImageOrderAgentOptions {
   readonly client: Client;
@@ -40,6 +43,8 @@ export function startImageOrderAgent(options: ImageOrderAgentOptions): {
   const { client, clock, execute, isOwn, log } = options;
   const queue = new WorkQueue({ name: 'sized-volumes', clock });
   const failures = new Map<string, number>();
+  const copying = new Set<string>();
+  const waitingToCopy = new Set<string>();
   const check = (node: Node, isInitial: boolean, before?: Node) => {
     const { name } = node.metadata;
     if (!isOwn(name)) return;
@@ -63,6 +68,14 @@ export function startImageOrderAgent(options: ImageOrderAgentOptions): {
     };
     const { request, result } = decodeImageOrder(await read()) ?? {};
     if (!request || result) return false;
+    if ('from' in request) {
+      const key = `${nodeName}/${image}`;
+      if (copying.size >= MAX_COPIES) {
+        waitingToCopy.add(key);
+        return false;
+      }
+      copying.add(key);
+    }
     const outcome = await execute(image, request, signal).catch((error: unknown): Omit<ImageOrder, 'request'> => {
       signal.throwIfAborted();
       return { error: messageOf(error).slice(0, MAX_ERROR_LENGTH) };
@@ -81,11 +94,17 @@ export function startImageOrderAgent(options: ImageOrderAgentOptions): {
   const controller = runController({
     name: queue.name,
     queue,
-    workers: 4,
+    workers: WORKERS,
     log,
     async reconcile(key, signal) {
       const [nodeName = '', image = ''] = key.split('/');
-      if (!(await attempt(nodeName, image, signal))) return void failures.delete(key);
+      waitingToCopy.delete(key);
+      const hasFailed = await attempt(nodeName, image, signal).finally(() => {
+        copying.delete(key);
+        for (const next of [...waitingToCopy].slice(0, MAX_COPIES - copying.size)) queue.add(next);
+      });
+      if (waitingToCopy.has(key)) return;
+      if (!hasFailed) return void failures.delete(key);
       const count = failures.get(key) ?? 0;
       failures.set(key, count + 1);
       queue.addAfter(key, Math.min(FIRST_RETRY_MS * 2 ** count, MAX_RETRY_MS));
