@@ -183,8 +183,8 @@ describe.concurrent('Jobs', () => {
   test('give up the quota of pods that they no longer need, and queue again when they grow', async ({ expect }) => {
     const team = await newTeam(cpu(3));
     await team.submit('elastic', cpu(1), { pods: 3, spec: { completions: 9 } });
-    await team.submit('next', cpu(2));
     await expect.poll(team.running, soon).toHaveLength(3);
+    await team.submit('next', cpu(2));
     await team.editJob('elastic', { spec: { parallelism: 1 } });
     await expect.poll(team.running, soon).toEqual(['elastic', 'next']);
     expect((await team.editJob('elastic', { spec: { parallelism: 2 } })).spec.suspend).toBe(true);
