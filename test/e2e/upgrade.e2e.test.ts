@@ -116,7 +116,10 @@ resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: one, secr
   });
 
   it('keeps every object and rolls no workload', async () => {
-    expect(await storedObjects()).toEqual(before);
+    await eventually(() => cluster.kubectl(['get', 'storageclass', 'sized']));
+    const isNewClass = ({ kind, metadata }: (typeof before)[number]) =>
+      kind === 'StorageClass' && metadata.name === 'sized';
+    expect((await storedObjects()).filter((object) => !isNewClass(object))).toEqual(before);
   });
 
   it('accepts the old credentials', async () => {

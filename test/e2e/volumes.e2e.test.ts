@@ -102,7 +102,7 @@ describe.skipIf(reason !== undefined)('storage of a cluster made with skiff up',
   };
 
   it('has a default StorageClass', async () => {
-    expect(await cluster.kubectl(['get', 'storageclass', '--no-headers'])).toMatch(
+    expect(await cluster.kubectl(['get', 'storageclass', 'standard', '--no-headers'])).toMatch(
       /^standard \(default\)\s+skiff\.dev\/local-path\s+Delete\s+WaitForFirstConsumer\s+true/,
     );
   });
