@@ -5,7 +5,6 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 const slow = new Set([
   'driver',
   'installed',
-  'multi-node',
   'load-balancer',
   'cluster',
   'dashboard',

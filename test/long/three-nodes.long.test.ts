@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { busyboxImageName } from './busybox-image.ts';
+import { busyboxImageName } from '../e2e/busybox-image.ts';
 import {
   answers,
   applyAndWait,
@@ -10,11 +10,11 @@ import {
   stubResolver,
   underLoad,
   webOnEveryNode,
-} from './multi-node.ts';
-import { PrivateHost } from './private-host.ts';
-import { whyNoContainers, whyNoKubectl, whyNoProgram } from './requirements.ts';
-import { eventually } from './skiff-cluster.ts';
-import { chainPlugin, containerHost, nodeAgent, runPod } from './standard-node.ts';
+} from '../e2e/multi-node.ts';
+import { PrivateHost } from '../e2e/private-host.ts';
+import { whyNoContainers, whyNoKubectl, whyNoProgram } from '../e2e/requirements.ts';
+import { eventually } from '../e2e/skiff-cluster.ts';
+import { chainPlugin, containerHost, nodeAgent, runPod } from '../e2e/standard-node.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('curl', 'docker-registry', 'skopeo');
 if (reason) console.log(`multi-node tests are skipped: ${reason}`);
