@@ -37,7 +37,7 @@ const known: readonly Known[] = [
   {
     reason: 'The time 0001-01-01T00:00:00Z counts as unset everywhere. In Go, that depends on the field.',
     pattern:
-      /^.*"0001-01-01T00:00:00.*\n.*([tT]ime|At\b|since|Since|metadata\.(generation|resourceVersion)|managedFields)/,
+      /^.*"0001-01-01T00:00:00.*\n.*([tT]ime|At\b|since|Since|error spec\.template$|metadata\.(generation|resourceVersion)|managedFields)/m,
   },
   {
     reason: 'Applying or merging an int32 that overflows is an error. Kubernetes keeps its lowest 32 bits.',
@@ -105,13 +105,14 @@ const known: readonly Known[] = [
     pattern: /^DELETE \S*differential\S*dryRun.*\nobject apiVersion.*\n.*"object metadata":null.*\n.*Success/,
   },
   {
-    reason: "Kubernetes takes an empty map in a LimitRange's limits or a ResourceSlice's devices for a change.",
-    pattern: /\/(limitranges|resourceslices).*":\{\}.*\nmanagedFields Update \.spec\.(limits|devices): peer has it/,
+    reason: "Kubernetes takes an empty map or list in a LimitRange's limits or a ResourceSlice's devices for a change.",
+    pattern:
+      /\/(limitranges|resourceslices).*":(\{\}|\[\]).*\nmanagedFields Update \.spec\.(limits|devices): peer has it/,
     facts: /^managedFields .*\.spec\.(limits|devices)$/,
   },
   {
     reason: 'Kubernetes takes a repeated apply of null or a non-UTC time in embedded metadata for a change.',
-    pattern: /apply-patch.*"embedded".*(\+02:00|"metadata":null).*\nobject metadata\.generation/,
+    pattern: /apply-patch.*"embedded".*(\+02:00|":null).*\nobject metadata\.generation/,
     facts: /^object metadata\.(generation|resourceVersion)$/,
   },
   {
@@ -147,6 +148,12 @@ const known: readonly Known[] = [
   {
     reason: "A CRD's default for a string must be a string. Kubernetes accepts a list if the format is unknown.",
     pattern: /customresourcedefinitions.*\n.*\.default.*\n.*\n.*must be of type string: \\"array/,
+  },
+  {
+    reason:
+      "The warning for an unknown field in a map's value names the key. Kubernetes omits it for strategic patches.",
+    pattern: /strategic-merge-patch.*\nwarning unknown field.*\n.*\n.*unknown field [^:]*":"sent"/,
+    facts: /^warning unknown field/,
   },
   {
     reason: 'A create that ignores a mistyped status records managedFields. Kubernetes records none.',
