@@ -38,7 +38,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: "a pod's foreground deletion and its ephemeral claim's finalizer wait for each other",
     file: 'controllers/storageprotection/pvc-protection-controller.ts',
-    site: '«!(volume.ephemeral && isShutDown(pod))»',
+    site: '«!((isOwner || volume.ephemeral) && isShutDown(pod))»',
     wrong: 'true',
   },
   {

@@ -1,4 +1,10 @@
-import { type PersistentVolumeClaim, type Pod, persistentvolumeclaims, pods } from '../../api/core/v1.gen.ts';
+import {
+  type PersistentVolumeClaim,
+  type Pod,
+  persistentvolumeclaims,
+  pods,
+  type Volume,
+} from '../../api/core/v1.gen.ts';
 import { claimNameOf, claimNamesOf } from '../../api/helpers/persistent-volumes.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
@@ -69,8 +75,7 @@ const isShutDown = ({ metadata }: Pod): boolean =>
 function usesClaim(pod: Pod, { metadata: { name, ownerReferences = [] } }: PersistentVolumeClaim): boolean {
   const { nodeName, volumes = [] } = pod.spec;
   // A StatefulSet gives a claim to its pod when it scales down.
-  if (isShutDown(pod) && ownerReferences.some(({ uid }) => uid === pod.metadata.uid)) return false;
-  return (
-    !!nodeName && volumes.some((volume) => claimNameOf(pod, volume) === name && !(volume.ephemeral && isShutDown(pod)))
-  );
+  const isOwner = ownerReferences.some(({ uid }) => uid === pod.metadata.uid);
+  const holds = (volume: Volume) => !((isOwner || volume.ephemeral) && isShutDown(pod));
+  return !!nodeName && volumes.some((volume) => claimNameOf(pod, volume) === name && holds(volume));
 }
