@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { up } from './compose-actions.ts';
+import { up } from './up.ts';
 
 test('up refuses an invalid image name before it looks for the cluster', async () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'skiff-compose-'));

@@ -3,7 +3,7 @@ import type { Host } from '../../compose/file/host.ts';
 import { refuse } from '../../compose/file/tree.ts';
 import { loadProject } from '../../compose/model/project.ts';
 import type { DriverHost } from '../../data-dir/driver-host.ts';
-import { checkSharedPaths, withDriverHost } from './compose-driver.ts';
+import { checkSharedPaths, withDriverHost } from './driver.ts';
 
 const driver: DriverHost = {
   command: 'skiff',

@@ -1,0 +1,65 @@
+import { type Application, convertProject } from '../../compose/convert/convert.ts';
+import { realHost } from '../../compose/file/host.ts';
+import { checkProjectName, locateProject } from '../../compose/file/locate.ts';
+import { located, type Place, refuse, type Warn } from '../../compose/file/tree.ts';
+import { type LoadOptions, loadProject } from '../../compose/model/project.ts';
+import type { Service } from '../../compose/model/types.ts';
+import { driverHost } from '../../data-dir/driver-host.ts';
+import { parseImageName } from '../../kubelet/oci/image-name.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
+import { checkSharedPaths, withDriverHost } from './driver.ts';
+import type { ProjectFlags } from './flags.ts';
+
+export const loadOptions = ({ file, envFile, profile, projectName, projectDirectory }: ProjectFlags): LoadOptions => ({
+  files: file,
+  envFiles: envFile,
+  profiles: profile,
+  projectName,
+  projectDirectory,
+});
+
+export function load(flags: ProjectFlags, services: readonly string[], purpose: 'convert' | 'up'): Application {
+  const warnings = new Map<string, Place>();
+  const warn: Warn = (at, message) => warnings.set(located(at, message), at);
+  let application: Application;
+  try {
+    const blocked = purpose === 'convert' ? warn : refuse;
+    const driver = driverHost();
+    const host = driver ? withDriverHost(realHost(), driver) : realHost();
+    const project = loadProject({ ...loadOptions(flags), services }, host, warn, blocked);
+    if (driver) checkSharedPaths(project.services, host, driver, warn);
+    checkImageNames(project.services, blocked);
+    if (purpose === 'convert')
+      for (const { at } of project.services.flatMap(({ networking }) => networking.gatewayHosts))
+        warn(at, 'only "skiff compose up" knows the address of host-gateway, so it is left out');
+    application = convertProject(project, warn, blocked);
+    for (const { service, replica } of purpose === 'convert' ? application.workloads : [])
+      if (replica === undefined)
+        warn(
+          service.at,
+          'only "skiff compose up" gives each node a claim, so its anonymous volumes are lost with the pod',
+        );
+  } finally {
+    // Print warnings on failure too, since an unset variable may have caused it.
+    const sorted = [...warnings].sort(([, a], [, b]) => a.file.localeCompare(b.file) || a.line - b.line);
+    for (const [text] of sorted) console.error(`Warning: ${text}`);
+  }
+  if (flags.strict && warnings.size > 0) throw new Error('stopped by the warnings above, because of --strict');
+  return application;
+}
+
+/** The API server takes any text as an image, such as "app:" from an unset variable. */
+function checkImageNames(services: readonly Service[], blocked: Warn): void {
+  for (const { image, at } of services) {
+    try {
+      parseImageName(image);
+    } catch (error) {
+      blocked(at, `the image "${image}" is not NAME[:TAG]: ${messageOf(error)}`);
+    }
+  }
+}
+
+export const projectNameOf = (flags: ProjectFlags): string =>
+  flags.projectName === undefined
+    ? locateProject(loadOptions(flags), realHost(), () => {}).name
+    : checkProjectName(flags.projectName);
