@@ -7,6 +7,7 @@ import {
   volumesnapshotcontents,
   volumesnapshots,
 } from '../../api/contracts/volume-snapshots.ts';
+import { persistentvolumeclaims } from '../../api/core/v1.gen.ts';
 import { SIZED_CLASS, SIZED_DRIVER, sizedHandleOf } from '../../api/helpers/sized-volumes.ts';
 import { isAlreadyExists, unlessNotFound } from '../../api/machinery/errors.ts';
 import { apiVersionOf } from '../../api/machinery/resource.ts';
@@ -164,17 +165,17 @@ async function mirrorStatus(
 }
 
 async function release(
-  { claims, client, recorder }: SnapshotContext,
+  { client, recorder }: SnapshotContext,
   snapshot: VolumeSnapshot,
   content: VolumeSnapshotContent | undefined,
 ): Promise<number | undefined> {
   const { namespace = '', name, finalizers = [] } = snapshot.metadata;
   if (content && isContentOf(content, snapshot)) {
-    const waiting = claims
-      .list(namespace)
-      .find(
-        ({ spec }) => !spec.volumeName && spec.dataSource?.kind === snapshot.kind && spec.dataSource?.name === name,
-      );
+    // A claim that was created just before the deletion may not be in the cache.
+    const { items } = await client.resource(persistentvolumeclaims).list(namespace);
+    const waiting = items.find(
+      ({ spec }) => !spec.volumeName && spec.dataSource?.kind === snapshot.kind && spec.dataSource?.name === name,
+    );
     if (waiting && content.status?.readyToUse) {
       const message = `PersistentVolumeClaim ${quote(waiting.metadata.name)} is still to be restored from it`;
       recorder.event(snapshot, 'Warning', 'SnapshotDeletePending', message);

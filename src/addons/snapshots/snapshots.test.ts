@@ -19,7 +19,7 @@ const apiVersion = `${SNAPSHOT_GROUP}/v1`;
 let cluster: Awaited<ReturnType<typeof startCluster>>;
 let client: Client;
 
-const claim = (name: string, snapshot?: string) =>
+const claim = (name: string, snapshot?: string, spec: object = {}) =>
   client.resource(persistentvolumeclaims).create('default', {
     metadata: { name },
     spec: {
@@ -27,6 +27,7 @@ const claim = (name: string, snapshot?: string) =>
       storageClassName: 'sized',
       resources: { requests: { storage: '1Gi' } },
       ...(snapshot && { dataSource: { apiGroup: SNAPSHOT_GROUP, kind: 'VolumeSnapshot', name: snapshot } }),
+      ...spec,
     },
   });
 const snapshot = (name: string, source: object, namespace = 'default') =>
@@ -69,6 +70,49 @@ test('a snapshot becomes ready, restores a claim, is refused to another namespac
   expect((await contents.get('', content)).metadata.deletionTimestamp).toBeUndefined();
   await client.resource(volumesnapshots).delete('default', 'first');
   await expect.poll(() => contents.get('', content).catch(unlessNotFound), { interval: 10 }).toBeUndefined();
+});
+
+const claimIsGone = (name: string) =>
+  expect
+    .poll(() => client.resource(persistentvolumeclaims).get('default', name).catch(unlessNotFound), {
+      interval: 10,
+      timeout: 10_000,
+    })
+    .toBeUndefined();
+
+test('a claim that is deleted right after the request for its snapshot or clone stays until they are done', async () => {
+  const claims = client.resource(persistentvolumeclaims);
+  for (const name of ['snapshotted', 'cloned']) {
+    await claim(name);
+    await phaseOf(name).toBe('Bound');
+  }
+  await snapshot('last-state', { persistentVolumeClaimName: 'snapshotted' });
+  await claims.delete('default', 'snapshotted');
+  await claim('clone', undefined, { dataSource: { kind: 'PersistentVolumeClaim', name: 'cloned' } });
+  await claims.delete('default', 'cloned');
+  await statusOf('last-state').toMatchObject({ readyToUse: true });
+  await phaseOf('clone').toBe('Bound');
+  await claimIsGone('snapshotted');
+  await claimIsGone('cloned');
+});
+
+test('a snapshot that cannot be taken keeps its deleted claim, with an event, until it is deleted too', async () => {
+  await claim('held');
+  await phaseOf('held').toBe('Bound');
+  await client.resource(volumesnapshots).create('default', {
+    apiVersion,
+    kind: 'VolumeSnapshot',
+    metadata: { name: 'stuck' },
+    spec: { source: { persistentVolumeClaimName: 'held' }, volumeSnapshotClassName: 'absent' },
+  });
+  await client.resource(persistentvolumeclaims).delete('default', 'held');
+  const messages = async () => (await client.resource(events).list('default')).items.map(({ message }) => message);
+  await expect
+    .poll(messages, { interval: 10 })
+    .toContainEqual(expect.stringContaining('"stuck" is still to be copied'));
+  await phaseOf('held').toBe('Bound');
+  await client.resource(volumesnapshots).delete('default', 'stuck');
+  await claimIsGone('held');
 });
 
 test('a missing claim is reported in the status', async () => {

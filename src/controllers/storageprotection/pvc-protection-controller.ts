@@ -2,31 +2,37 @@ import {
   type PersistentVolumeClaim,
   type Pod,
   persistentvolumeclaims,
+  persistentvolumes,
   pods,
   type Volume,
 } from '../../api/core/v1.gen.ts';
 import { claimNameOf, claimNamesOf } from '../../api/helpers/persistent-volumes.ts';
+import { sizedHandleOf } from '../../api/helpers/sized-volumes.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
+import { findPendingCopy } from '../sizedvolume/pending-copy.ts';
 import { withFinalizer, withoutFinalizer } from './finalizers.ts';
 
 const FINALIZER = 'kubernetes.io/pvc-protection';
+/** No informer watches VolumeSnapshots. */
+const COPY_RETRY_MS = 2000;
 
 /**
- * Keeps a deleted PVC while a pod uses it.
+ * Keeps a deleted PVC while a pod uses it, or a snapshot or clone of its sized volume is pending.
  * https://kubernetes.io/docs/concepts/storage/persistent-volumes/#storage-object-in-use-protection
  */
 export function startPvcProtectionController(context: ControllerContext): ControllerHandle {
-  const { client } = context;
+  const { client, recorder } = context;
   const claims = context.informers.informer(persistentvolumeclaims);
   const allPods = context.informers.informer(pods);
+  const volumes = context.informers.informer(persistentvolumes);
 
   return startReconciler(context, {
     name: 'pvcprotection',
     workers: 1,
-    waitFor: [claims, allPods],
+    waitFor: [claims, allPods, volumes],
     // Federation templates have the finalizer too.
     includeTemplates: true,
     observe: (queue: WorkQueue) => {
@@ -50,7 +56,7 @@ export function startPvcProtectionController(context: ControllerContext): Contro
         }),
       ];
     },
-    async reconcile(key) {
+    async reconcile(key, queue) {
       const { namespace, name } = splitKey(key);
       const claim = claims.store.get(namespace, name);
       if (!claim) return;
@@ -60,6 +66,14 @@ export function startPvcProtectionController(context: ControllerContext): Contro
       }
       const uses = (pod: Pod) => usesClaim(pod, claim);
       if (allPods.store.list(namespace).some(uses)) return;
+      const volume = volumes.store.get('', claim.spec.volumeName ?? '');
+      const isSized = volume && sizedHandleOf(volume) !== undefined && claim.metadata.finalizers?.includes(FINALIZER);
+      const copy = isSized && (await findPendingCopy(client, claim));
+      if (copy) {
+        const message = `${copy} is still to be copied from this claim; wait for it, or delete it`;
+        recorder.event(claim, 'Normal', 'ClaimDeletePending', message);
+        return queue.addAfter(key, COPY_RETRY_MS);
+      }
       // A pod may have been bound that the informer does not show yet.
       const { items } = await client.resource(pods).list(namespace);
       if (!items.some(uses)) await withoutFinalizer(client, persistentvolumeclaims, claim, FINALIZER);
