@@ -43,10 +43,21 @@ const inputsOf = ({ metadata: { annotations, labels } }: Node) => [
   labels?.[SIMULATED_LABEL],
 ];
 
+/** A node can set its own labels. Of those with one hostname label, the node of that name has it, or else the oldest. */
+function hostnameOwners(all: readonly Node[]): Node[] {
+  const age = ({ metadata }: Node) => `${metadata.creationTimestamp} ${metadata.name}`;
+  const groups = Map.groupBy(all, ({ metadata }) => metadata.labels?.[HOSTNAME_LABEL]);
+  return [...groups].map(
+    ([hostname, group]) =>
+      group.find(({ metadata }) => metadata.name === hostname) ?? group.reduce((a, b) => (age(a) <= age(b) ? a : b)),
+  );
+}
+
 /** By object name. */
 function wantedCapacities(classes: readonly string[], all: readonly Node[]): Map<string, Draft<CSIStorageCapacity>> {
   const wanted = new Map<string, Draft<CSIStorageCapacity>>();
-  for (const { matchLabels, capacity } of all.flatMap((node) => offerOf(node) ?? [])) {
+  const offering = [...all.filter(isSimulated), ...hostnameOwners(all)];
+  for (const { matchLabels, capacity } of offering.flatMap((node) => offerOf(node) ?? [])) {
     for (const storageClassName of classes) {
       const hash = createHash('sha256').update(JSON.stringify([storageClassName, matchLabels]));
       const metadata = { name: `sized-${hash.digest('hex').slice(0, 16)}`, labels: { [DRIVER_LABEL]: SIZED_DRIVER } };

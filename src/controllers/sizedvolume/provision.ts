@@ -79,8 +79,9 @@ export async function provision(
   // The binder sets this once it has found no existing volume for the claim.
   if (annotations[volumeAnnotations.storageProvisioner] !== SIZED_DRIVER) return undefined;
   const format = formatFor(claim, storageClass);
-  await orders.ask(selected, image, { do: 'create', bytes, format, ...(source && { from: source.image }) });
-  return undefined;
+  const from = source && { from: source.image };
+  const { error } = await orders.ask(selected, image, { do: 'create', bytes, format, ...from });
+  return error === undefined ? undefined : fail(`node ${quote(selected)}: ${error}`);
 }
 
 async function selectNode(

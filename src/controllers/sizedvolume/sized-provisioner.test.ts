@@ -11,6 +11,7 @@ import {
 import { withAnnotations } from '../../api/machinery/annotations.ts';
 import type { Draft } from '../../api/machinery/resource.ts';
 import { csidrivers, csistoragecapacities, type StorageClass, storageclasses } from '../../api/storage/v1.gen.ts';
+import { MAX_ORDERS_PER_KIND } from '../../client/image-orders.ts';
 import { startImageOrderAgent } from '../../kubelet/volumes/image-orders.ts';
 import { ensureDefaultStorageClass } from '../localpath/default-class.ts';
 import { startPersistentVolumeBinder } from '../persistentvolume/persistent-volume-binder.ts';
@@ -114,6 +115,23 @@ test('creates the class once, and publishes each node while it exists', async ()
   expect([await cluster.list(storageclasses), await capacities()]).toEqual([[], []]);
 });
 
+test("a node that copies another's hostname label does not change that node's capacity", async () => {
+  const relabel = (node: string, hostname: string) =>
+    cluster.update(nodes, node, (one) => ({
+      ...one,
+      metadata: { ...one.metadata, labels: { 'kubernetes.io/hostname': hostname } },
+    }));
+  await relabel('b', 'a');
+  expect(await capacities()).toEqual(['10Gi']);
+  await report('a', 'it has no loop devices');
+  expect(await capacities()).toEqual([]);
+  await relabel('b', 'custom');
+  await cluster.advance(1000);
+  await cluster.node('0-newer', { 'kubernetes.io/hostname': 'custom' });
+  await report('0-newer', String(GI));
+  expect(await capacities()).toEqual(['20Gi']);
+});
+
 test("only the built-in class leaves room for a default one, not a user's of the same name", async () => {
   const names = async () => {
     await ensureDefaultStorageClass(cluster.client);
@@ -192,6 +210,22 @@ test('slow copies do not hold up other volumes of their node', async () => {
   }
   await cluster.quiet();
   expect([images.size, await orders()]).toEqual([7, []]);
+});
+
+test('failing clones stay within the limit of orders, block no other kind, and all finish later', async () => {
+  await claim('data', '1Gi', 'a');
+  await claim('other', '1Gi', 'a');
+  failing.add('a create');
+  const count = MAX_ORDERS_PER_KIND + 3;
+  await Promise.all(Array.from({ length: count }, (_, i) => claim(`clone-${i}`, '1Gi', 'a', fromClaim('data'))));
+  await claim('last', '1Gi', 'a', fromClaim('data'));
+  expect(await orders()).toHaveLength(MAX_ORDERS_PER_KIND);
+  expect((await cluster.events()).join()).toContain('has its limit of 32 clone requests');
+  await remove('other');
+  expect(images.size).toBe(1);
+  failing.clear();
+  await cluster.advance(2000);
+  expect([images.size, await orders()]).toEqual([count + 2, []]);
 });
 
 test.each<[string, Draft<StorageClass>, string, Draft<PersistentVolumeClaim['spec']>]>([
