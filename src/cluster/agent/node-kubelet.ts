@@ -37,7 +37,7 @@ import { standardCniDirs } from '../../network/cni.ts';
 import { run } from '../../utils/process/run.ts';
 import type { AgentContext } from './context.ts';
 import type { NodeNetwork } from './node-network.ts';
-import { startSizedVolumes } from './sized-volumes.ts';
+import { sizedDriverOn, startSizedVolumes } from './sized-volumes.ts';
 
 /** Starts the kubelet with its CSI, local-path and sized volume plugins. */
 export async function startNodeKubelet(
@@ -79,6 +79,7 @@ export async function startNodeKubelet(
     client,
     nodes: nodeInformer,
     nodeName,
+    builtIn: sizedDriverOn(nodeName),
     rootDir,
     mounter: systemMounter,
     clock,

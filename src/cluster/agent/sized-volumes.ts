@@ -1,10 +1,14 @@
 import { existsSync, statSync } from 'node:fs';
+import { HOSTNAME_LABEL } from '../../api/helpers/local-volumes.ts';
+import { SIZED_DRIVER } from '../../api/helpers/sized-volumes.ts';
 import { agentNodes } from '../../client/agent-nodes.ts';
 import type { ComponentManager } from '../../component-base/component.ts';
 import type { KubeletConfig } from '../../kubelet/config/settings.ts';
 import { configuredThresholds, thresholdAmount } from '../../kubelet/eviction/thresholds.ts';
 import type { StreamsServerOptions } from '../../kubelet/server/server.ts';
+import type { NodeInfo } from '../../kubelet/volumes/csi/driver.ts';
 import { startImageOrderAgent } from '../../kubelet/volumes/image-orders.ts';
+import { hostProblem } from '../../volumes/images/loop-devices.ts';
 import { SizedPodVolumes } from '../../volumes/images/pod-volumes.ts';
 import { startUpkeep } from '../../volumes/images/upkeep.ts';
 import { VolumeDirectory } from '../../volumes/images/volume-directory.ts';
@@ -12,6 +16,14 @@ import type { AgentContext } from './context.ts';
 
 /** Stays free above the eviction threshold, for the images and logs of the pods that use the volumes. */
 const HEADROOM = 0.02;
+
+/** The node's CSINode entry, by which clients find the nodes and the topology of a driver. */
+export function sizedDriverOn(nodeName: string): Map<string, NodeInfo> {
+  const accessibleTopology = { segments: { [HOSTNAME_LABEL]: nodeName } };
+  return new Map(
+    hostProblem() ? [] : [[SIZED_DRIVER, { nodeId: nodeName, maxVolumesPerNode: '0', accessibleTopology }]],
+  );
+}
 
 /** Starts the node's side of sized volumes, and returns what the kubelet needs of it. */
 export async function startSizedVolumes(

@@ -10,7 +10,7 @@ import type { Mounter } from '../util/mounter.ts';
 import { Attachments } from './attachment.ts';
 import { CsiPaths } from './paths.ts';
 import { VolumeRecords } from './records.ts';
-import { Drivers } from './registration.ts';
+import { Drivers, type DriversOptions } from './registration.ts';
 import { CsiVolumes } from './volumes.ts';
 
 export interface CsiOptions {
@@ -18,6 +18,7 @@ export interface CsiOptions {
   readonly client: Client;
   readonly nodes: Informer<Node>;
   readonly nodeName: string;
+  readonly builtIn?: DriversOptions['builtIn'];
   /** The kubelet's directory. */
   readonly rootDir: string;
   readonly plugins: Pick<PluginWatcher, 'handle'>;
@@ -34,7 +35,7 @@ export async function startCsi(options: CsiOptions): Promise<{ readonly volumes:
   const records = new VolumeRecords(paths, corruptionReporter(recorder, nodeName));
   const inUse = (await records.all()).filter(({ attachmentID }) => attachmentID);
   const attachments = new Attachments({ client, nodes, nodeName, clock, inUse });
-  const drivers = new Drivers({ client, nodes, nodeName, clock, log });
+  const drivers = new Drivers({ client, nodes, nodeName, builtIn: options.builtIn, clock, log });
   plugins.handle('CSIPlugin', (plugin) => drivers.register(plugin));
   const repair = (seen: Node) =>
     void attachments.repair(seen).catch((error: unknown) => log.warn({ err: error }, 'cannot update volumesInUse'));

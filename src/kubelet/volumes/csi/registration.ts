@@ -18,6 +18,8 @@ export interface DriversOptions {
   readonly client: Client;
   readonly nodes: Informer<Node>;
   readonly nodeName: string;
+  /** Drivers that are part of the agent and have no socket, by name. They are only listed in the CSINode. */
+  readonly builtIn?: ReadonlyMap<string, NodeInfo>;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -94,10 +96,10 @@ export class Drivers {
   }
 
   #publish(): Promise<void> {
-    const { client, nodeName } = this.#options;
+    const { client, nodeName, builtIn = [] } = this.#options;
     return this.#lock.run(nodeName, async () => {
       if (this.#stopped) return;
-      const registered = new Map(this.#instances.map(({ name, info }) => [name, info]));
+      const registered = new Map([...this.#instances.map(({ name, info }) => [name, info] as const), ...builtIn]);
       await reconcileCsiNode(client, nodeName, registered, (name) => this.#seen?.has(name) === false);
       this.#retryMs = INITIAL_RETRY_MS;
     });
