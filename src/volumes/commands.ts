@@ -6,11 +6,13 @@ import type { Client } from '../client/client.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
 import { type ClusterVolume, listClusterVolumes } from './cluster-volumes.ts';
 import { type MoveContext, movedFrom, moveVolume } from './move.ts';
+import { copiedTo } from './unfinished-copies.ts';
 
 export async function describeVolumes(client: Client) {
   return (await listClusterVolumes(client)).map((volume) => {
     const { kind, name, node, size, owner, object } = volume;
-    const state = holdOf(object) ?? (movedFrom(volume) && `old copy on ${movedFrom(volume)}`) ?? 'ready';
+    const others = [movedFrom(volume) ?? [], copiedTo(volume)].flat();
+    const state = holdOf(object) ?? (others.length > 0 ? `old copy on ${others.join(', ')}` : 'ready');
     return { name, kind, owner: owner ? `${owner.namespace}/${owner.name}` : '', node, size, state };
   });
 }

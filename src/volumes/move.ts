@@ -12,6 +12,7 @@ import { messageOf } from '../utils/errors/message-of.ts';
 import type { Progress } from '../utils/progress.ts';
 import { type ClusterVolume, podsUsing, reread, titleOf, updateVolume } from './cluster-volumes.ts';
 import { type NodeAccess, NodeVolumes } from './transfer/node-volumes.ts';
+import { discardCopies, moveHold, recordCopy, withoutCopyOn } from './unfinished-copies.ts';
 
 export const movedFrom = ({ object }: ClusterVolume): string | undefined =>
   object.metadata.annotations?.[MOVED_FROM_ANNOTATION];
@@ -33,6 +34,7 @@ export async function moveVolume(context: MoveContext, listed: ClusterVolume, to
   const hold = holdOf(volume.object);
   if (volume.node === to) {
     if (hold && hold !== HOLD_FOR_RESTORE) await updateVolume(client, volume, { [HOLD_ANNOTATION]: null });
+    await discardCopies(context, volume);
     return progress.say(`Node ${to} has ${titleOf(volume)}.`);
   }
   requireSuitable(volume, target);
@@ -41,7 +43,7 @@ export async function moveVolume(context: MoveContext, listed: ClusterVolume, to
     return progress.say(`The server will restore ${titleOf(volume)} to node ${to}.`);
   }
   await requireStopped(context, volume);
-  const ownHold = `being moved to node ${to}`;
+  const ownHold = moveHold(to);
   await updateVolume(client, volume, { [HOLD_ANNOTATION]: ownHold });
   const whileHeld = (change: (fresh: ClusterVolume) => Promise<void>) =>
     retryOnConflict(async () => {
@@ -57,14 +59,17 @@ export async function moveVolume(context: MoveContext, listed: ClusterVolume, to
     if (isCopied) await copy(context, volume, to);
     // Data that was not copied is never deleted, even if its disk comes back.
     const annotations = { [HOLD_ANNOTATION]: null, [MOVED_FROM_ANNOTATION]: isCopied ? volume.node : null };
-    await whileHeld((fresh) => updateVolume(client, fresh, annotations, target));
+    await whileHeld((fresh) => updateVolume(client, fresh, { ...annotations, ...withoutCopyOn(fresh, to) }, target));
     if (!isCopied) await updateClaim(context, volume, to);
   } catch (error) {
     // If this fails too, running the command again releases it.
     await whileHeld((fresh) => updateVolume(client, fresh, { [HOLD_ANNOTATION]: null })).catch(() => {});
+    // Also after Ctrl-C. What stays is recorded for the next run.
+    await discardCopies({ ...context, signal: undefined }, volume).catch(() => {});
     throw error;
   }
   await deleteOldCopy(context, await reread(client, volume));
+  await discardCopies(context, volume);
   progress.say(`Moved ${titleOf(volume)} from ${volume.node} to ${to}.`);
 }
 
@@ -103,7 +108,7 @@ async function sourceHasData(context: MoveContext, volume: ClusterVolume, to: st
 
 /** Returns once the target has verified data. */
 async function copy(context: MoveContext, volume: ClusterVolume, to: string): Promise<void> {
-  const { progress } = context;
+  const { client, progress } = context;
   const { directory } = volume;
   const [source, target] = [new NodeVolumes(context, volume.node), new NodeVolumes(context, to)];
   const hasCopy = (await target.stat(directory)).exists;
@@ -115,10 +120,13 @@ async function copy(context: MoveContext, volume: ClusterVolume, to: string): Pr
   if (await source.sharesDirectoryWith(target, directory)) return;
   const digest = await progress.step(`Read ${titleOf(volume)} on ${volume.node}`, () => source.digest(directory));
   if (hasCopy && (await target.digest(directory)) === digest) return;
+  // Data that the target had before is not this command's to delete.
+  if (!hasCopy) await recordCopy(client, volume, to);
   const kept = await progress.step(`Copy it to ${to} and verify the copy`, (detail) => {
     const data = source.export(directory, (text) => progress.say(`Warning: ${text}.`));
     return target.import(directory, counted(data, detail), digest);
   });
+  await recordCopy(client, volume, to);
   if (kept) progress.say(`Node ${to} had other data under that name, which is kept in ${kept}.`);
 }
 

@@ -10,6 +10,8 @@ export const HOLD_ANNOTATION = 'skiff.dev/volume-hold';
 export const HOLD_FOR_RESTORE = 'being restored from a backup';
 /** Names the node that still has a copy from before a move. */
 export const MOVED_FROM_ANNOTATION = 'skiff.dev/volume-moved-from';
+/** Names the nodes, separated by commas, that may have a copy from a move that did not finish. */
+export const COPIED_TO_ANNOTATION = 'skiff.dev/volume-copied-to';
 
 export const holdOf = ({ metadata }: KubeObject): string | undefined => metadata.annotations?.[HOLD_ANNOTATION];
 

@@ -56,8 +56,10 @@ export class NodeVolumes {
     return String((await this.#result('digest', name)).digest);
   }
 
-  export(name: string, warn: (text: string) => void): AsyncIterable<Buffer> {
-    return this.#call('export', name, { warn });
+  /** `omit` gets the files that the data lacks. */
+  async *export(name: string, warn: (text: string) => void, omit = warn): AsyncIterable<Buffer> {
+    const omitted = optionalText((yield* this.#call('export', name, { warn })).omitted);
+    if (omitted) omit(omitted);
   }
 
   /** Returns where the node keeps the data that this replaced, if any. */

@@ -13,7 +13,7 @@ import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { VolumeDirectory } from '../images/volume-directory.ts';
 import { Channel, HEARTBEAT_MS, socketOptions } from './channel.ts';
-import { digestVolume, exportVolume, importVolume, requireUnused, userOf } from './volume-data.ts';
+import { digestVolume, exportVolume, importVolume, omittedFrom, requireUnused, userOf } from './volume-data.ts';
 
 const MAX_SESSIONS = 8;
 let sessions = 0;
@@ -81,7 +81,7 @@ async function perform(operation: string, call: Call): Promise<JsonObject> {
       const warnings: string[] = [];
       await channel.sendData(exportVolume(volumes, name, (text) => warnings.push(text), signal));
       for (const warning of warnings) await channel.send({ warning });
-      return {};
+      return { omitted: await omittedFrom(volumes, name, signal) };
     }
     case 'import': {
       const label = `replaced-${new Date(call.clock.now()).toISOString().replace(/[-:]/g, '')}`;

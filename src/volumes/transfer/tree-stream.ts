@@ -6,6 +6,7 @@ import { systemEnv } from '../../utils/process/run.ts';
 import { spawnProgram } from '../../utils/process/spawn-piped.ts';
 import { runStorageTool } from '../../utils/process/storage-tool.ts';
 import { SLOW_TOOL } from '../images/image.ts';
+import { EXCLUDE_LONG_PATHS } from './long-paths.ts';
 
 /** ACLs are extended attributes too. SELinux labels belong to the host. */
 const METADATA = ['--numeric-owner', '--xattrs', '--xattrs-include=*', '--xattrs-exclude=security.selinux'];
@@ -26,10 +27,11 @@ function startTar(args: readonly string[]) {
   return { child, kill, messages, closed, failure };
 }
 
-/** A tar archive of the directory. `warn` gets what changed meanwhile or was left out. */
+/** A tar archive of the directory, without what `findLongPath` reports. `warn` gets what changed or else was left out. */
 export async function* packTree(dir: string, warn: (text: string) => void): AsyncIterable<Buffer> {
   const fixed = ['--create', '--file=-', '--format=posix', '--sort=name', '--one-file-system'];
-  const { child, kill, messages, closed, failure } = startTar([...fixed, '--sparse', ...METADATA, '-C', dir, '.']);
+  const args = [...fixed, '--sparse', ...METADATA, ...EXCLUDE_LONG_PATHS, '-C', dir, '.'];
+  const { child, kill, messages, closed, failure } = startTar(args);
   try {
     yield* child.stdout;
     await closed;

@@ -3,13 +3,14 @@ import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'n
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { scratchDirectory } from '../../../test/support/backup-fixture.ts';
+import { removeTree } from '../../utils/fs/remove-tree.ts';
 import { seededRandom } from '../../utils/seeded-random.ts';
 import { freezerOf } from '../images/block-users.ts';
 import { capacityReport } from '../images/upkeep.ts';
 import { VolumeDirectory } from '../images/volume-directory.ts';
-import { digestVolume, exportVolume, importVolume } from './volume-data.ts';
+import { digestVolume, exportVolume, importVolume, omittedFrom } from './volume-data.ts';
 
 const UID = '00000000-0000-0000-0000-000000000001';
 const [IMAGE, TREE] = [`sized-${UID}`, `pvc-${UID}`];
@@ -80,6 +81,26 @@ test.runIf(process.getuid?.() === 0)(
     expect(run(target, listing)).toBe(run(source, listing));
     run(target, 'chmod 750 d/f');
     expect(await digestVolume(target, TREE)).not.toBe(digest);
+  },
+);
+
+test.runIf(process.platform === 'linux')(
+  'whatever is exported can be imported, and a longer path is reported',
+  async () => {
+    const [source, target] = [directory(), directory()];
+    const run = (volumes: VolumeDirectory, script: string) =>
+      execFileSync('bash', ['-ec', script], { cwd: volumes.pathOf(TREE), encoding: 'utf8' });
+    onTestFinished(async () => void (await Promise.all([source, target].map(({ path }) => removeTree(path)))));
+    mkdirSync(source.pathOf(TREE));
+    // 20 times 201 bytes, so that 73 more reach the limit.
+    const descend = 'd=$(printf é%0198d 0); for i in $(seq 20); do mkdir -p $d; cd $d; done';
+    run(source, `${descend}; echo x >$(printf %073d 1); mkdir $(printf %073d 2); truncate -s 1M $(printf %073d 3)`);
+    expect(await omittedFrom(source, TREE)).toBeUndefined();
+    run(source, `${descend}; echo y >$(printf %074d 4); mkdir -p $d/$d`);
+    expect(await omittedFrom(source, TREE)).toMatch(/^paths longer than 4093 bytes, such as "é000/);
+    await expect(digestVolume(source, TREE)).rejects.toThrow('shorten or delete them');
+    await load(target, TREE, await exported(source, TREE));
+    expect(run(target, `${descend}; ls | sed 's/^0*//'`)).toBe('1\n2\n3\n');
   },
 );
 

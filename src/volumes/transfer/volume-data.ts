@@ -10,6 +10,7 @@ import { findImage, type Image, requireImage } from '../images/image.ts';
 import { loopDevicesOf } from '../images/loop-devices.ts';
 import type { VolumeDirectory } from '../images/volume-directory.ts';
 import { decodeImage, encodeImage } from './image-stream.ts';
+import { findLongPath } from './long-paths.ts';
 import { digestTree } from './tree-digest.ts';
 import { packTree, unpackTree } from './tree-stream.ts';
 
@@ -25,7 +26,14 @@ export async function* exportVolume(
   yield* packTree(dir, warn);
 }
 
+/** What an export lacks of the volume's files. */
+export const omittedFrom = async (volumes: VolumeDirectory, name: string, signal?: AbortSignal) =>
+  isImageName(name) ? undefined : findLongPath(volumes.pathOf(name), signal);
+
+/** Rejects if an export would be incomplete, so that a move never deletes what it has not copied. */
 export async function digestVolume(volumes: VolumeDirectory, name: string, signal?: AbortSignal): Promise<string> {
+  const omitted = await omittedFrom(volumes, name, signal);
+  if (omitted) throw new Error(`${volumes.pathOf(name)} has ${omitted}; they cannot be copied: shorten or delete them`);
   if (!isImageName(name)) return digestTree(volumes.pathOf(name), signal);
   return digestImage(volumes, await requireImage(volumes, name), signal);
 }
