@@ -19,6 +19,7 @@ import type { Progress } from '../utils/progress.ts';
 import { type EncryptionFlags, readEncryptionKeys } from './age-keys.ts';
 import { planVolumes } from './pack-cluster-volumes.ts';
 import { listVolumes } from './pack-volumes.ts';
+import { describeGaps, installBackup } from './partial.ts';
 import { describeContents } from './reader.ts';
 import { checkReplaceable } from './replaceable.ts';
 import { finishInterruptedRestore } from './staging.ts';
@@ -40,8 +41,10 @@ export interface CommandOptions extends EtcdFlags {
 
 export interface BackupOptions extends CommandOptions, EncryptionFlags {
   readonly volumes?: boolean;
-  /** Leave out the volumes that cannot be read. */
-  readonly allowPartial?: boolean;
+  /** Fail instead of leaving out the volumes that cannot be read. */
+  readonly strict?: boolean;
+  /** Reports a partial backup. By default it is `progress.say`. */
+  readonly alert?: (text: string) => void;
 }
 
 /** `skiff backup`. It reads the store directly, so the server may be running or stopped. */
@@ -54,19 +57,22 @@ export async function backup(options: BackupOptions): Promise<void> {
   const encryption = await readEncryptionKeys(options);
   const toOutput = options.file === STDIO;
   const file = toOutput ? 'standard output' : resolveSymlinks(options.file);
-  if (!toOutput) {
-    prepareDirectory(file, paths);
-    await checkReplaceable(file, options.volumes ?? false, encryption);
-  }
-  const write = (source: BackupSource) => (toOutput ? streamBackup(process.stdout, source) : writeBackup(file, source));
+  const { volumes: withVolumes = false, strict, alert = (text: string) => progress.say(text) } = options;
+  if (!toOutput) prepareDirectory(file, paths);
+  const hadVolumes = !toOutput && (await checkReplaceable(file, withVolumes, encryption));
+  let replaced: string | undefined;
+  const write = (source: BackupSource) =>
+    toOutput
+      ? streamBackup(process.stdout, source)
+      : writeBackup(file, source, async (temporary, { gaps }) => {
+          replaced = await installBackup(temporary, file, { hadVolumes, withVolumes, isPartial: gaps.length > 0 });
+        });
   const warnings: string[] = [];
   let warningCount = 0;
   const warn = (text: string) => {
     if (warningCount++ < MAX_WARNINGS) warnings.push(text);
   };
-  const skipped: string[] = [];
-  const skip = options.allowPartial ? (text: string) => void skipped.push(text) : undefined;
-  const volumes = (snapshot: Snapshot) => planVolumes(snapshot, { paths, clock, signal, warn, skip });
+  const volumes = (snapshot: Snapshot) => planVolumes(snapshot, { paths, clock, signal, warn, strict });
   const contents = await progress.step('Write and verify the backup', (onProgress) =>
     write({
       snapshot: () => (usesEtcd(flags) ? etcdSnapshot(flags, clock) : openSnapshot(paths.database)),
@@ -81,12 +87,13 @@ export async function backup(options: BackupOptions): Promise<void> {
   );
   for (const text of warnings) progress.say(`Warning: ${text}.`);
   if (warningCount > MAX_WARNINGS) progress.say(`${warningCount - MAX_WARNINGS} more warnings are not shown.`);
-  for (const text of skipped) progress.say(`Warning: the backup is partial: ${text}.`);
   progress.say(`Wrote ${toOutput ? 'to ' : ''}${file}: ${describeContents(contents)}`);
   if (!options.volumes && (await listVolumes(paths.localVolumes)).length > 0) {
     progress.say(`The local volumes in ${paths.localVolumes} are not included: add --volumes for that.`);
   }
   progress.say(encryption ? ENCRYPTED_NOTE : UNENCRYPTED_NOTE);
+  if (contents.gaps.length > 0) alert(`${describeGaps(contents.gaps)}\nTo fail in this case, add --strict.`);
+  if (replaced) progress.say(replaced);
 }
 
 function locateStore(paths: ClusterPaths, given: EtcdFlags): EtcdFlags {

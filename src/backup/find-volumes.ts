@@ -50,7 +50,7 @@ export async function findRemoteVolumes(snapshot: Snapshot, paths: ClusterPaths)
     try {
       all = await withAdminClient(paths.adminKubeconfig, listClusterVolumes, API_TIMEOUT_MS);
     } catch (error) {
-      unknown = `the volumes of other nodes cannot be listed: ${messageOf(error)}`;
+      unknown = `any volumes of other nodes, which cannot be listed: ${messageOf(error)}`;
     }
   }
   const here = new Set(await listVolumes(paths.localVolumes));

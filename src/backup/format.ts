@@ -1,4 +1,5 @@
 // The entries of a backup, in order: manifest.json, settings, pki/*, store/NNNNNN, the files of add-ons, streams/**, volumes/**.
+// A partial backup ends with a second manifest.json, which adds `Gaps`. Earlier releases ignore that entry.
 
 import { Fields } from '../data-dir/files.ts';
 import type { SnapshotRecord } from '../store/snapshot.ts';
@@ -37,6 +38,18 @@ export function decodeManifest(text: string): Manifest {
   const revision = fields.number('revision');
   if (!Number.isSafeInteger(revision) || revision < 0) throw new Error('its revision is invalid');
   return { skiffBackupFormat, skiffVersion: fields.string('skiffVersion'), createdAt, revision };
+}
+
+export interface Gaps {
+  /** What the backup lacks, and why. */
+  readonly gaps: readonly string[];
+  /** The volumes whose streams broke off. A restore ignores their entries. */
+  readonly truncated: readonly string[];
+}
+
+export function decodeGaps(text: string): Gaps {
+  const fields = new Fields(jsonParse(text));
+  return { gaps: fields.strings('gaps'), truncated: fields.strings('truncated') };
 }
 
 /** Each record is the lengths of key and value (32 bits, big endian), then the key, then the value. */

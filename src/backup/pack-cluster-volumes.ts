@@ -13,6 +13,7 @@ import { NodeVolumes } from '../volumes/transfer/node-volumes.ts';
 import { exportVolume } from '../volumes/transfer/volume-data.ts';
 import { type AddEntry, fileEntry } from './archive.ts';
 import { findRemoteVolumes } from './find-volumes.ts';
+import type { Gaps } from './format.ts';
 import { listVolumes, packVolumes } from './pack-volumes.ts';
 import { LOCAL, streamEntryName } from './volume-streams.ts';
 import type { VolumePlan } from './writer.ts';
@@ -20,87 +21,98 @@ import type { VolumePlan } from './writer.ts';
 const CHUNK_BYTES = 4 * 2 ** 20;
 /** Of the disk, for the temporary copy of a volume in use: the default eviction threshold, and some headroom. */
 const RESERVE = 0.07;
+const MAX_GAPS = 100;
+const MAX_GAP_LENGTH = 1000;
 
 export interface VolumeBackupOptions {
   readonly paths: ClusterPaths;
   readonly clock: Clock;
   readonly signal?: AbortSignal;
   readonly warn: (text: string) => void;
-  /** Gets what cannot be read. Without it, that fails the backup. */
-  readonly skip?: (text: string) => void;
+  /** What cannot be read fails the backup. Otherwise it is left out: scripts for earlier releases rely on a backup. */
+  readonly strict?: boolean;
 }
 
-const noData = (volume: ClusterVolume): string => `node ${volume.node} has no data for ${titleOf(volume)}`;
+const noData = (volume: ClusterVolume): string => `${titleOf(volume)}: node ${volume.node} has no data for it`;
 
 export async function planVolumes(snapshot: Snapshot, options: VolumeBackupOptions): Promise<VolumePlan> {
   const { paths, clock, signal, warn } = options;
-  const skip =
-    options.skip ??
-    ((text: string) => {
-      signal?.throwIfAborted();
-      throw new Error(`${text}. No backup was written; to leave out what cannot be read, add --allow-partial`);
-    });
+  const gaps: string[] = [];
+  const truncated: string[] = [];
+  let gapCount = 0;
+  const omit = (text: string) => {
+    signal?.throwIfAborted();
+    if (options.strict) throw new Error(`no backup was written, because of --strict; it would lack ${text}`);
+    if (gapCount++ < MAX_GAPS) gaps.push(text.slice(0, MAX_GAP_LENGTH));
+  };
   const remote = await findRemoteVolumes(snapshot, paths);
-  const images = (await listVolumes(paths.localVolumes)).filter(isImageName);
+  if (remote.unknown) omit(remote.unknown);
+  for (const volume of remote.orphaned) omit(`${titleOf(volume)}: node ${volume.node} no longer exists`);
+  for (const volume of remote.missing) omit(noData(volume));
+  // Before the manifest: a backup that gets nothing from other machines has a format that earlier releases read.
+  const byNode = [...Map.groupBy(remote.volumes, ({ node }) => node)];
+  const answers = await Promise.all(byNode.map(([name, volumes]) => findReadable(name, volumes, options)));
+  for (const text of answers.flatMap(({ problems }) => problems)) omit(text);
+  const readable = answers.flatMap((answer) => answer.readable);
+  // This directory may have an outdated copy of a volume that is elsewhere now.
+  const isElsewhere = (name: string) => readable.some(({ volume }) => volume.directory === name);
+  const images = (await listVolumes(paths.localVolumes)).filter((name) => isImageName(name) && !isElsewhere(name));
   const local = new VolumeDirectory({ path: paths.localVolumes, owner: 'backup', reserve: (total) => total * RESERVE });
 
-  async function pack(add: AddEntry): Promise<void> {
-    /** What fails before its first chunk can still be left out. */
+  /** Ends early if the source fails. A failure to write the backup is not caught here. */
+  async function* readOrOmit(title: string, name: string, data: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
+    try {
+      yield* inChunksOf(CHUNK_BYTES, data);
+    } catch (error) {
+      omit(`${title}: ${messageOf(error)}`);
+      truncated.push(name);
+    }
+  }
+
+  async function pack(add: AddEntry): Promise<Gaps> {
     const addStream = async (title: string, place: string, name: string, data: AsyncIterable<Buffer>) => {
       let index = 0;
-      try {
-        for await (const chunk of inChunksOf(CHUNK_BYTES, data))
-          await add(fileEntry(streamEntryName(place, name, index++), chunk, clock.now()));
-      } catch (error) {
-        if (index > 0 || signal?.aborted) throw error;
-        skip(`cannot read ${title}: ${messageOf(error)}`);
-      }
+      for await (const chunk of readOrOmit(title, name, data))
+        await add(fileEntry(streamEntryName(place, name, index++), chunk, clock.now()));
     };
-    if (remote.unknown) skip(remote.unknown);
-    for (const volume of remote.orphaned)
-      warn(`${titleOf(volume)} is not included: node ${volume.node} no longer exists`);
-    // Earlier releases wrote a backup without a missing directory, and scripts rely on that.
-    for (const volume of remote.missing) (isImageName(volume.directory) ? skip : warn)(noData(volume));
-    // Before any data is copied, so that a node that is down fails the command at once.
-    const reachable = await findReadable(remote.volumes, options, skip);
-    for (const { volume, node } of reachable) {
-      const data = node.export(volume.directory, (text) => warn(`${titleOf(volume)}: ${text}`));
-      await addStream(titleOf(volume), volume.node, volume.directory, data);
+    for (const { volume, node } of readable) {
+      const [title, omitted]: [string, string[]] = [titleOf(volume), []];
+      const data = node.export(
+        volume.directory,
+        (text) => warn(`${title}: ${text}`),
+        (text) => omitted.push(text),
+      );
+      await addStream(title, volume.node, volume.directory, data);
+      for (const text of omitted) omit(`part of ${title}: ${text}`);
     }
-    // This directory may have an outdated copy of a volume that is elsewhere now.
-    const isElsewhere = (name: string) => remote.volumes.some(({ directory }) => directory === name);
-    for (const name of images.filter((one) => !isElsewhere(one)))
+    for (const name of images)
       if (local.has(name)) await addStream(local.pathOf(name), LOCAL, name, exportVolume(local, name, warn, signal));
-    await packVolumes(paths.localVolumes, add, warn, (name) => !isImageName(name) && !isElsewhere(name));
+    await packVolumes(paths.localVolumes, add, warn, (name) => !isImageName(name) && !isElsewhere(name), omit);
+    return { gaps: gapCount > MAX_GAPS ? [...gaps, `${gapCount - MAX_GAPS} more`] : gaps, truncated };
   }
-  return { hasStreams: images.length + remote.volumes.length > 0, pack };
+  return { hasStreams: images.length + readable.length > 0, pack };
 }
 
-async function findReadable(
-  volumes: readonly ClusterVolume[],
-  { paths, clock, signal }: VolumeBackupOptions,
-  skip: (text: string) => void,
-): Promise<{ volume: ClusterVolume; node: NodeVolumes }[]> {
+async function findReadable(name: string, volumes: readonly ClusterVolume[], options: VolumeBackupOptions) {
+  const { paths, clock, signal } = options;
   const readable: { volume: ClusterVolume; node: NodeVolumes }[] = [];
-  for (const [name, some] of Map.groupBy(volumes, ({ node }) => node)) {
-    const found: typeof readable = [];
-    const missing: ClusterVolume[] = [];
-    const waiting = some.filter(({ object }) => holdOf(object) === HOLD_FOR_RESTORE);
-    for (const volume of waiting) skip(`${titleOf(volume)} is still ${HOLD_FOR_RESTORE}`);
+  const problems: string[] = [];
+  /** A node that has failed is not asked again: each attempt may take until its timeout. */
+  let failure: string | undefined;
+  for (const volume of volumes) {
+    const problem = holdOf(volume.object) === HOLD_FOR_RESTORE ? `it is still ${HOLD_FOR_RESTORE}` : failure;
+    if (problem) {
+      problems.push(`${titleOf(volume)}: ${problem}`);
+      continue;
+    }
     try {
       const node = new NodeVolumes({ config: loadKubeconfig(paths.adminKubeconfig), clock, signal }, name);
-      for (const volume of some.filter((one) => !waiting.includes(one))) {
-        if ((await node.stat(volume.directory)).exists) found.push({ volume, node });
-        else missing.push(volume);
-      }
-      readable.push(...found);
+      if ((await node.stat(volume.directory)).exists) readable.push({ volume, node });
+      else problems.push(noData(volume));
     } catch (error) {
-      signal?.throwIfAborted();
-      skip(
-        `cannot read the ${some.length} volume${some.length === 1 ? '' : 's'} of another machine (${messageOf(error)})`,
-      );
+      failure = messageOf(error);
+      problems.push(`${titleOf(volume)}: ${failure}`);
     }
-    for (const volume of missing) skip(noData(volume));
   }
-  return readable;
+  return { readable, problems };
 }

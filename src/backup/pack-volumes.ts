@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { ignoreErrno } from '../utils/errors/errno.ts';
 import { childNames, childPath, type PinnedFile, withPinned } from '../utils/fs/pinned-file.ts';
 import { type AddEntry, type Entry, exactChunks, quotedName } from './archive.ts';
-import { isVolumeName } from './volume-tree.ts';
+import { isVolumeName, MAX_NAME_BYTES } from './volume-tree.ts';
 
 /** Per volume. Once the names take this much, further hard links are stored as copies. */
 const MAX_LINK_NAME_BYTES = 32 * 2 ** 20;
@@ -11,24 +11,30 @@ const MAX_LINK_NAME_BYTES = 32 * 2 ** 20;
 export const listVolumes = async (dir: string): Promise<string[]> =>
   ((await readdir(dir).catch(ignoreErrno('ENOENT'))) ?? []).filter(isVolumeName).sort();
 
-/** Archives the volumes in `dir` while pods may be changing them. Never follows a symlink. */
+/** Archives the volumes in `dir` while pods may be changing them. Never follows a symlink. `omit` gets left-out files. */
 export async function packVolumes(
   dir: string,
   add: AddEntry,
   warn: (text: string) => void,
   isWanted: (volume: string) => boolean = () => true,
+  omit = warn,
 ): Promise<void> {
   for (const volume of (await listVolumes(dir)).filter(isWanted)) {
     const path = join(dir, volume);
     await withPinned(path, async (root) => {
-      if (root.stats.isDirectory())
-        await new VolumePacker(add, warn).pack(root, Buffer.from(path), `volumes/${volume}`);
-      else warn(`${path} is not a directory and was skipped`);
+      if (!root.stats.isDirectory()) return warn(`${path} is not a directory and was skipped`);
+      const [packer, name] = [new VolumePacker(add, warn), `volumes/${volume}`];
+      await packer.pack(root, Buffer.from(path), name);
+      if (packer.longPath === undefined) return;
+      const [limit, shown] = [MAX_NAME_BYTES - name.length - 1, quotedName(packer.longPath.slice(0, 150))];
+      omit(`paths longer than ${limit} bytes, such as ${shown}...`);
     }).catch(ignoreErrno('ENOENT'));
   }
 }
 
 class VolumePacker {
+  /** The first entry that was left out because a restore would refuse its name. */
+  longPath: string | undefined;
   readonly #add: AddEntry;
   readonly #warn: (text: string) => void;
   /** The first name of each file that has several. */
@@ -61,6 +67,10 @@ class VolumePacker {
     for (const childName of await childNames(file)) {
       const at = childPath(file, childName);
       const inner = `${name}/${childName.toString('latin1')}`;
+      if (inner.length > MAX_NAME_BYTES) {
+        this.longPath ??= inner;
+        continue;
+      }
       await withPinned(at, async (child) => {
         if (child.mountId === file.mountId) await this.pack(child, at, inner);
         else this.#warn(`${quotedName(inner)} is a mount point and was skipped`);

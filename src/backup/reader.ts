@@ -11,8 +11,10 @@ import { openPlaintext } from './age.ts';
 import type { DecryptionKeys } from './age-keys.ts';
 import { type Chunks, type Entry, readArchive, readBody } from './archive.ts';
 import {
+  decodeGaps,
   decodeManifest,
   decodeRecords,
+  type Gaps,
   MANIFEST_ENTRY,
   type Manifest,
   PKI_ENTRY,
@@ -27,7 +29,7 @@ const MAX_FILE_BYTES = 2 ** 20;
 const MAX_RECORDS_BYTES = 2 ** 27;
 
 /** What verification found. */
-export interface BackupContents {
+export interface BackupContents extends Gaps {
   readonly manifest: Manifest;
   /** Settings and keys, by their path in the data directory. */
   readonly files: ReadonlyMap<string, string>;
@@ -144,6 +146,7 @@ export async function verifyEntries(entries: AsyncIterable<Entry>): Promise<Back
   const tree = new VolumeTree();
   const streams = new StreamIndex();
   const store = new StoreSummary();
+  let gaps: Gaps = { gaps: [], truncated: [] };
   for await (const entry of entries) {
     if (!manifest) {
       if (entry.name !== MANIFEST_ENTRY) break;
@@ -155,8 +158,10 @@ export async function verifyEntries(entries: AsyncIterable<Entry>): Promise<Back
     } else if (areaOf(entry.name) && entry.type === 'file' && !addonFiles.has(entry.name)) {
       addonFiles.add(entry.name);
     } else if (entry.name.startsWith(STREAM_PREFIX)) streams.enter(entry);
-    else if (entry.name !== MANIFEST_ENTRY) tree.enter(entry);
+    else if (entry.name === MANIFEST_ENTRY) gaps = decodeGaps((await readBody(entry, MAX_FILE_BYTES)).toString());
+    else tree.enter(entry);
   }
+  for (const name of gaps.truncated) streams.places.delete(name);
   if (!manifest) throw new Error(`it does not start with ${MANIFEST_ENTRY}`);
   const missing = SIGNING_FILES.find((name) => !files.has(`pki/${name}`));
   if (missing) throw new Error(`it has no pki/${missing}`);
@@ -164,6 +169,7 @@ export async function verifyEntries(entries: AsyncIterable<Entry>): Promise<Back
     manifest,
     files,
     ...store,
+    ...gaps,
     encryptionKeys: [...store.encryptionKeys],
     addonFiles: [...addonFiles],
     volumes: [...tree.volumes, ...[...streams.places].flatMap(([name, place]) => (place === LOCAL ? name : []))],

@@ -13,6 +13,7 @@ import { PENDING_DIR } from '../volumes/images/volume-directory.ts';
 import { addonAreas, filesIn, listAddonFiles, unpackAddonFiles } from './addon-files.ts';
 import { type DecryptionFlags, readDecryptionKeys } from './age-keys.ts';
 import type { CommandOptions } from './backup.ts';
+import { describeGaps } from './partial.ts';
 import { type BackupContents, BackupReader, describeContents } from './reader.ts';
 import { restoreIntoEtcd } from './restore-etcd.ts';
 import { stageFiles } from './restore-files.ts';
@@ -53,6 +54,7 @@ export async function restore(given: RestoreOptions): Promise<void> {
   await using reader = await BackupReader.open(options.file, options.signal, await readDecryptionKeys(options));
   const contents = await progress.step('Verify the backup', () => reader.verify());
   progress.say(describeContents(contents));
+  if (contents.gaps.length > 0) progress.say(describeGaps(contents.gaps));
   if (options.verifyOnly) return;
   const paths = clusterPaths(options.dataDir);
   requireStopped(paths, contents);
@@ -89,7 +91,7 @@ async function replaceState(restore: Restore, ownership: OwnershipRecord): Promi
     const local = () => staging.directory('volumes');
     const targets = { local, pending: () => join(local(), PENDING_DIR) };
     await progress.step('Restore sized volumes and those of other machines', (detail) =>
-      unpackStreams(reader.streamEntries(), targets, detail),
+      unpackStreams(reader.streamEntries(), contents.truncated, targets, detail),
     );
   }
   if (contents.remoteVolumes.size > 0) {

@@ -2,6 +2,7 @@
 import { SNAPSHOT_GROUP, snapshotImageOf, type VolumeSnapshotContent } from '../api/contracts/volume-snapshots.ts';
 import type { PersistentVolume } from '../api/core/v1.gen.ts';
 import {
+  COPIED_TO_ANNOTATION,
   HOLD_ANNOTATION,
   HOLD_FOR_RESTORE,
   holdOf,
@@ -31,9 +32,13 @@ export function withRestoreHold({ key, value }: SnapshotRecord, pending: Readonl
   const object = volume ?? content;
   const directory = volume ? volumeDirectoryOf(volume) : content && snapshotImageOf(content)?.image;
   const hold = pending.has(directory ?? '') ? HOLD_FOR_RESTORE : undefined;
-  // The node of an "old copy" may have the newest data by now, which the next move would delete.
-  const { [MOVED_FROM_ANNOTATION]: movedFrom, ...others } = object?.metadata.annotations ?? {};
-  if (!object || (holdOf(object) === hold && movedFrom === undefined)) return value;
+  // The node of an old or unfinished copy may have the newest data by now, which the next move would delete.
+  const {
+    [MOVED_FROM_ANNOTATION]: movedFrom,
+    [COPIED_TO_ANNOTATION]: copiedTo,
+    ...others
+  } = object?.metadata.annotations ?? {};
+  if (!object || (holdOf(object) === hold && (movedFrom ?? copiedTo) === undefined)) return value;
   const annotations = { ...others, [HOLD_ANNOTATION]: hold };
   return Buffer.from(JSON.stringify({ ...object, metadata: { ...object.metadata, annotations } }));
 }

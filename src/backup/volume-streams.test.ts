@@ -1,11 +1,20 @@
-import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { expect, test } from 'vitest';
 import { TestDataDir } from '../../test/support/backup-fixture.ts';
 import { serveNodeVolumes } from '../../test/support/node-volumes.ts';
-import { HOLD_ANNOTATION, HOLD_FOR_RESTORE, MOVED_FROM_ANNOTATION } from '../api/helpers/local-volumes.ts';
+import {
+  COPIED_TO_ANNOTATION,
+  HOLD_ANNOTATION,
+  HOLD_FOR_RESTORE,
+  MOVED_FROM_ANNOTATION,
+} from '../api/helpers/local-volumes.ts';
 import { SIZED_DRIVER } from '../api/helpers/sized-volumes.ts';
 import { writeLaunch } from '../supervisor/launch-record.ts';
+import type { Progress } from '../utils/progress.ts';
 import { fileEntry } from './archive.ts';
+import { BackupReader } from './reader.ts';
 import { withRestoreHold } from './stored-volumes.ts';
 import { StreamIndex } from './volume-streams.ts';
 
@@ -34,29 +43,74 @@ test('a sized volume of this machine is stored without its zeros, and restored w
   expect(statSync(target.path(path)).blocks * 512).toBeGreaterThanOrEqual(data.length);
 });
 
-test('a node that cannot be reached fails the backup, unless it may be partial', async () => {
+const LOCAL_FILE = 'volumes/pvc-local/file';
+
+/** A server with a local volume, and a node "far" that has IMAGE. */
+async function twoMachines(imageBytes = 4096) {
   const dir = await TestDataDir.create({ [KEY]: volume(), '/registry/minions/far': '{"metadata":{"name":"far"}}' });
+  mkdirSync(dirname(dir.path(LOCAL_FILE)), { recursive: true });
+  writeFileSync(dir.path(LOCAL_FILE), 'local');
+  const { server, directories, stop } = await serveNodeVolumes('far');
+  const { adminKubeconfig } = dir.paths;
+  writeFileSync(adminKubeconfig, readFileSync(adminKubeconfig, 'utf8').replace(/https:\/\/[^\s"]+/, server));
+  const imageDir = directories[0]?.pathOf(IMAGE) ?? expect.unreachable();
+  mkdirSync(imageDir);
+  writeFileSync(join(imageDir, 'block.img'), Buffer.alloc(imageBytes, 7));
+  return { dir, imageDir, stop };
+}
+
+async function expectPartialRestore(file: string, gap: RegExp) {
+  const target = new TestDataDir();
+  await target.restore(file);
+  expect(target.output.find((text) => text.startsWith('WARNING: this backup is partial'))).toMatch(gap);
+  expect(readFileSync(target.path(LOCAL_FILE), 'utf8')).toBe('local');
+  expect(existsSync(target.path('volumes/.pending'))).toBe(false);
+  expect((await target.values())[KEY]).toBe(volume());
+}
+
+test('a node that cannot be reached makes the backup partial, in the format of earlier releases', async () => {
+  const { dir, stop } = await twoMachines();
+  stop();
   const file = dir.path('backup.tar.gz');
-  await expect(dir.backup({ file, volumes: true })).rejects.toThrow(/node far: .*--allow-partial/);
+  await expect(dir.backup({ file, volumes: true, strict: true })).rejects.toThrow(/--strict.*node far/);
   expect(existsSync(file)).toBe(false);
-  await dir.backup({ file, volumes: true, allowPartial: true });
-  expect(dir.output.join()).toMatch(/the backup is partial: .*node far/);
-  await dir.restore(file);
-  expect(dir.output.join()).toContain('PersistentVolume pv has no data in the backup');
+  const alerts: string[] = [];
+  await dir.backup({ file, volumes: true, alert: (text) => alerts.push(text) });
+  expect(alerts).toEqual([expect.stringMatching(/partial.*\n.*the volume pv: node far/)]);
+  await using reader = await BackupReader.open(file);
+  expect((await reader.manifest()).skiffBackupFormat).toBe(1);
+  await expectPartialRestore(file, /the volume pv: node far/);
 });
 
-test('a volume that its node lacks fails the backup, and the older backup stays', async () => {
-  const dir = await TestDataDir.create({ [KEY]: volume(), '/registry/minions/far': '{"metadata":{"name":"far"}}' });
-  const { server } = await serveNodeVolumes('far');
-  writeFileSync(
-    dir.paths.adminKubeconfig,
-    readFileSync(dir.paths.adminKubeconfig, 'utf8').replace(/https:\/\/[^\s"]+/, server),
-  );
-  const file = await dir.backup();
-  const before = readFileSync(file);
-  await expect(dir.backup({ file, volumes: true })).rejects.toThrow(/node far has no data .*--allow-partial/);
-  expect(readFileSync(file).equals(before)).toBe(true);
+test('a node that fails during its transfer makes the backup partial, and its data is not restored', async () => {
+  const { dir, stop } = await twoMachines(48 << 20);
+  const progress: Progress = { step: (_, work) => work((text) => text === '4 MiB read' && stop()), say: () => {} };
+  const file = await dir.backup({ volumes: true, progress });
+  await using reader = await BackupReader.open(file);
+  expect((await reader.verify()).truncated).toEqual([IMAGE]);
+  await expectPartialRestore(file, /the volume pv: node far: the connection was lost/);
 });
+
+test.each(['plain', 'encrypted'])(
+  'the last complete backup is kept while later ones are partial (%s)',
+  async (kind) => {
+    const { dir, imageDir } = await twoMachines();
+    const recipient = kind === 'plain' ? undefined : [await identityToRecipient(await generateIdentity())];
+    const file = await dir.backup({ volumes: true, recipient });
+    const [complete, kept] = [readFileSync(file), `${file}.before-partial`];
+    renameSync(imageDir, `${imageDir}.away`);
+    await expect(dir.backup({ file, volumes: true, recipient, strict: true })).rejects.toThrow('has no data');
+    expect(readFileSync(file).equals(complete)).toBe(true);
+    for (let night = 0; night < 2; night++) await dir.backup({ file, volumes: true, recipient });
+    expect([readFileSync(file).equals(complete), readFileSync(kept).equals(complete)]).toEqual([false, true]);
+    expect(dir.output.at(-1)).toContain(`kept as ${kept}`);
+    renameSync(`${imageDir}.away`, imageDir);
+    await dir.backup({ file, volumes: true, recipient });
+    expect([existsSync(kept), dir.output.at(-1)]).toEqual([false, `Deleted ${kept}: this backup is complete.`]);
+    writeFileSync(kept, 'notes');
+    await expect(dir.backup({ file, volumes: true, recipient })).rejects.toThrow('is not a Skiff backup');
+  },
+);
 
 test('a missing directory of this machine is a warning, and needs no running server', async () => {
   const name = IMAGE.replace('sized', 'pvc');
@@ -70,7 +124,7 @@ test('a missing directory of this machine is a warning, and needs no running ser
   });
   writeLaunch(dir.paths.dataDir, 'agent', { args: ['agent', '--node-name', 'far'], cwd: '/' });
   await dir.backup({ volumes: true });
-  expect(dir.output.join()).toContain(`node far has no data for the volume ${name}`);
+  expect(dir.output.join()).toContain(`the volume ${name}: node far has no data for it`);
 });
 
 test('a restore holds exactly the volumes whose data is still to be sent', () => {
@@ -78,6 +132,7 @@ test('a restore holds exactly the volumes whose data is still to be sent', () =>
     withRestoreHold({ key: KEY, value: Buffer.from(volume(annotations)) }, new Set(pending)).toString();
   expect(restored({}, IMAGE)).toBe(volume({ [HOLD_ANNOTATION]: HOLD_FOR_RESTORE }));
   expect(restored({ [HOLD_ANNOTATION]: 'being moved to node b' })).toBe(volume());
+  expect(restored({ [COPIED_TO_ANNOTATION]: 'b' })).toBe(volume());
   expect(restored({ [MOVED_FROM_ANNOTATION]: 'b' })).toBe(volume());
 });
 

@@ -45,9 +45,10 @@ export interface StreamTargets {
   readonly pending: () => string;
 }
 
-/** Extracts verified stream entries, and syncs them. */
+/** Extracts verified stream entries, except those of the `truncated` volumes, and syncs them. */
 export async function unpackStreams(
   entries: AsyncIterable<Entry>,
+  truncated: readonly string[],
   targets: StreamTargets,
   onVolume: (name: string) => void,
 ): Promise<void> {
@@ -59,6 +60,10 @@ export async function unpackStreams(
   try {
     while (!step.done) {
       const { place, name } = parse(step.value);
+      if (truncated.includes(name)) {
+        step = await iterator.next();
+        continue;
+      }
       onVolume(name);
       if (place === LOCAL) {
         const volumes = new VolumeDirectory({ path: targets.local(), owner: 'restore' });

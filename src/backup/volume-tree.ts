@@ -3,7 +3,7 @@ import { type EntryHeader, quotedName } from './archive.ts';
 
 const VOLUME_PATH = /^volumes\/([^/]+)/;
 /** Leaves room for the data directory and the staging directory within Linux's PATH_MAX of 4096. */
-const MAX_NAME_BYTES = 3500;
+export const MAX_NAME_BYTES = 3500;
 
 const isPlainPath = (name: string): boolean =>
   VOLUME_PATH.test(name) && !name.includes('\0') && name.split('/').every((part) => !['', '.', '..'].includes(part));

@@ -42,6 +42,15 @@ test.runIf(process.getuid?.() === 0)(
   },
 );
 
+test.runIf(process.platform === 'linux')('paths that are too long to restore make the backup partial', async () => {
+  const [source, target] = [await TestDataDir.create(), new TestDataDir()];
+  inVolume(source, 'echo kept > z; d=$(printf %0200d 0); for i in $(seq 18); do mkdir $d; cd $d; done');
+  await expect(source.backup({ volumes: true, strict: true })).rejects.toThrow('paths longer than 3451 bytes');
+  await target.restore(await source.backup({ volumes: true }));
+  expect(target.output.join()).toMatch(/partial.*paths longer than 3451 bytes, such as "volumes\/pvc-/s);
+  expect(inVolume(target, 'cat z; find . -name "0*" | wc -l')).toBe('kept\n17\n');
+});
+
 test('a backup without volumes leaves them alone and says so', async () => {
   const dir = await TestDataDir.create();
   await dir.put({ [KEY]: volumeObject(dir) });

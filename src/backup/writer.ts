@@ -18,7 +18,15 @@ import { areaOf, listAddonFiles, packAddonFiles, STREAMS_FORMAT } from './addon-
 import { encrypt } from './age.ts';
 import type { DecryptionKeys, EncryptionKeys } from './age-keys.ts';
 import { type AddEntry, type Chunks, fileEntry, readArchive, writeArchive } from './archive.ts';
-import { encodeRecords, formatFor, MANIFEST_ENTRY, type Manifest, PKI_ENTRY, SETTINGS_ENTRIES } from './format.ts';
+import {
+  encodeRecords,
+  formatFor,
+  type Gaps,
+  MANIFEST_ENTRY,
+  type Manifest,
+  PKI_ENTRY,
+  SETTINGS_ENTRIES,
+} from './format.ts';
 import { type BackupContents, BackupReader, verifyEntries } from './reader.ts';
 
 /** Small, because a scheduled backup reads each entry in one turn of the server's event loop. */
@@ -27,7 +35,7 @@ const RECORDS_PER_ENTRY = { count: 1000, bytes: 2 ** 20, sizeOf: ({ value }: Sna
 export interface VolumePlan {
   /** Whether it may write entries that need STREAMS_FORMAT. */
   readonly hasStreams: boolean;
-  pack(add: AddEntry): Promise<void>;
+  pack(add: AddEntry): Promise<Gaps>;
 }
 
 export interface BackupSource {
@@ -61,7 +69,11 @@ export function readClusterFiles({ dataDir, certificates }: ClusterPaths): Map<s
 }
 
 /** Writes a backup with mode 0600. `path` changes only once the new file is synced and has been read back. */
-export async function writeBackup(path: string, source: BackupSource): Promise<BackupContents> {
+export async function writeBackup(
+  path: string,
+  source: BackupSource,
+  install: (temporary: string, contents: BackupContents) => Promise<void> = (temporary) => rename(temporary, path),
+): Promise<BackupContents> {
   removeAbandoned(dirname(path));
   const partial = join(dirname(path), `.skiff-backup-${hostname()}-${process.pid}.partial`);
   await rm(partial, { force: true });
@@ -78,7 +90,7 @@ export async function writeBackup(path: string, source: BackupSource): Promise<B
     source.onProgress?.('verifying');
     await using reader = await BackupReader.open(partial, source.signal, keys);
     const contents = await reader.verify();
-    await rename(partial, path);
+    await install(partial, contents);
     fsyncPath(dirname(path));
     return contents;
   } finally {
@@ -121,11 +133,12 @@ async function addEntries(write: AddEntry, source: BackupSource): Promise<void> 
   const snapshot = await source.snapshot();
   let addonFiles: readonly string[] = [];
   let plan: VolumePlan | undefined;
+  let manifest: Manifest;
   try {
     plan = await volumes?.(snapshot);
     // Listed after the snapshot, so that every object in it has its files.
     if (dataDir) addonFiles = await listAddonFiles(dataDir);
-    const manifest: Manifest = {
+    manifest = {
       skiffBackupFormat: Math.max(
         formatFor(addonFiles.flatMap((name) => areaOf(name) ?? [])),
         plan?.hasStreams ? STREAMS_FORMAT : 1,
@@ -145,7 +158,9 @@ async function addEntries(write: AddEntry, source: BackupSource): Promise<void> 
     await snapshot.close();
   }
   if (dataDir) await packAddonFiles(dataDir, addonFiles, add, now);
-  await plan?.pack(add);
+  const gaps = await plan?.pack(add);
+  if (gaps?.gaps.length)
+    await add(fileEntry(MANIFEST_ENTRY, Buffer.from(stateFileText({ ...manifest, ...gaps })), now));
 }
 
 /** Removes what killed backups left. The directory may be shared with other hosts and users. */

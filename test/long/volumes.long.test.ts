@@ -123,6 +123,7 @@ describe.skipIf(reason !== undefined)('volumes on two machines', () => {
   });
 
   it('schedules by free capacity', async () => {
+    expect(await kubectl('get csinodes -o jsonpath={..drivers[*].name}')).toBe('sized.skiff.dev sized.skiff.dev');
     await claim('huge', '900Ti');
     await cluster.apply({
       apiVersion: 'v1',
@@ -154,6 +155,29 @@ describe.skipIf(reason !== undefined)('volumes on two machines', () => {
     expect([first, first - 1]).toContain(await counter('disk-copy', 8000));
     expect(await counter('disk', 0)).toBeGreaterThan(first);
     await kubectl('delete pod/disk pvc/disk vs/disk');
+  });
+
+  it('finishes a snapshot and a clone of a claim that is deleted right after the requests', async () => {
+    await claim('brief', '32Mi');
+    await run('brief', 'node-a');
+    await exec('brief', 'echo last >/data/file');
+    await kubectl('delete pod brief');
+    const spec = { source: { persistentVolumeClaimName: 'brief' } };
+    await cluster.apply({
+      apiVersion: `${SNAPSHOT_API}/v1`,
+      kind: 'VolumeSnapshot',
+      metadata: { name: 'brief' },
+      spec,
+    });
+    await claim('cloned', '32Mi', { dataSource: { kind: 'PersistentVolumeClaim', name: 'brief' } });
+    await kubectl('delete pvc brief');
+    await claim('restored', '32Mi', fromSnapshot('brief'));
+    await kubectl('delete vs brief');
+    for (const pod of ['cloned', 'restored']) {
+      await run(pod);
+      expect(await exec(pod, 'cat /data/file')).toBe('last\n');
+    }
+    await kubectl('delete pod,pvc cloned restored');
   });
 
   it('restores PostgreSQL consistently from a snapshot that was taken under writes', async () => {
@@ -205,7 +229,12 @@ describe.skipIf(reason !== undefined)('volumes on two machines', () => {
     await exec('disk-copy', 'echo one | dd of=/dev/data');
     const file = join(cluster.home, 'backup.tar.gz');
     await killAgent();
-    await expect(skiff(`backup ${file} --volumes`)).rejects.toThrow(/node far.*--allow-partial/);
+    await expect(skiff(`backup ${file} --volumes --strict`)).rejects.toThrow(/--strict.*node far/);
+    expect(await cluster.skiff('backup', file, '--volumes')).toMatchObject({
+      code: 0,
+      stderr: expect.stringMatching(/backup is partial.*the volume default\/plain: node far/s),
+    });
+    expect(await skiff(`restore ${file} --verify-only`)).toMatch(/1 local volume.*backup is partial/s);
     await startAgent();
     expect(await skiff(`backup ${file} --volumes`)).toContain('1 local volume and 3 of other machines');
     for (const pod of ['data', 'plain-0']) await exec(pod, 'echo two >/data/file');

@@ -20,9 +20,10 @@ export async function serveNodeVolumes(...names: string[]) {
     void serveVolume({ volumes, clock, log: silent }, { request, socket, head, signal: stopped.signal });
   });
   await once(http.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => {
+  const stop = () => {
     stopped.abort();
     http.close();
-  });
-  return { server: `http://127.0.0.1:${(http.address() as AddressInfo).port}`, directories };
+  };
+  onTestFinished(stop);
+  return { server: `http://127.0.0.1:${(http.address() as AddressInfo).port}`, directories, stop };
 }

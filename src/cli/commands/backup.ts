@@ -20,18 +20,20 @@ export function backupCommand(): Command {
     .argument('<file>', 'Archive to write (tar.gz, mode 0600); replaces an older backup. "-" is standard output')
     .option('--data-dir <dir>', 'Data directory of the server', defaultDataDir)
     .option('--volumes', 'Include the local volumes and snapshots of every node')
-    .option('--allow-partial', 'With --volumes: leave out what cannot be read, such as a node that is down')
+    .option('--strict', 'With --volumes: fail instead of leaving out volumes that cannot be read')
     .addOption(repeatedOption('-r, --recipient <key>', 'Encrypt to this age public key (repeatable)'))
     .addOption(
       repeatedOption('-R, --recipients-file <file>', 'Encrypt to the age public keys in this file (repeatable)'),
     )
     .option('--passphrase-file <file>', 'Encrypt with the passphrase in this file');
   return addEtcdLocation(command, 'etcd (only to override the flags that the server last ran with):').action(
-    async (file: string, flags: Flags & { readonly volumes?: boolean; readonly allowPartial?: boolean }) => {
-      if (flags.allowPartial && !flags.volumes) throw new UsageError('--allow-partial needs --volumes');
+    async (file: string, flags: Flags & { readonly volumes?: boolean; readonly strict?: boolean }) => {
+      if (flags.strict && !flags.volumes) throw new UsageError('--strict needs --volumes');
       const { backup } = await import('../../backup/backup.ts');
       checkBackupFile(file, process.stdout);
-      await run(backup, file, flags, file === '-' ? process.stderr : process.stdout);
+      // Standard error, because scripts often discard standard output.
+      const command = (options: CommandOptions) => backup({ ...options, alert: console.error });
+      await run(command, file, flags, file === '-' ? process.stderr : process.stdout);
     },
   );
 }

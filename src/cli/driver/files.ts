@@ -1,5 +1,5 @@
 // The commands of the container driver that read or write the user's files.
-import { closeSync, existsSync, fstatSync, openSync, renameSync, rmSync, statSync } from 'node:fs';
+import { closeSync, existsSync, fstatSync, openSync, rmSync, statSync } from 'node:fs';
 import { open, writeFile } from 'node:fs/promises';
 import { basename, dirname, posix, relative, resolve, sep } from 'node:path';
 import { pipeline } from 'node:stream/promises';
@@ -13,6 +13,7 @@ import {
 } from '../../backup/age-keys.ts';
 import { fileChunks } from '../../backup/archive.ts';
 import { ENCRYPTED_NOTE, UNENCRYPTED_NOTE } from '../../backup/backup.ts';
+import { installBackup, PARTIAL_WARNING } from '../../backup/partial.ts';
 import { BackupReader } from '../../backup/reader.ts';
 import { checkReplaceable } from '../../backup/replaceable.ts';
 import { openSpool, STDIO, spool } from '../../backup/stdio.ts';
@@ -80,10 +81,8 @@ export async function writeArchive(cluster: DriverCluster, command: Command): Pr
   const keys = isBackup ? await readEncryptionKeys(command.opts<EncryptionFlags>()) : undefined;
   if (isBackup) checkBackupFile(given, process.stdout);
   else if (existsSync(file)) throw new ConfigurationError(`${file} exists already: remove it, or choose another name.`);
-  if (isBackup && !toOutput) {
-    await checkReplaceable(file, withVolumes, keys);
-    makeDirectorySync(dirname(file), 0o700);
-  }
+  const hadVolumes = isBackup && !toOutput && (await checkReplaceable(file, withVolumes, keys));
+  if (isBackup && !toOutput) makeDirectorySync(dirname(file), 0o700);
   const messages = toOutput ? process.stderr : process.stdout;
   const target = await volumeTarget(cluster, consoleProgress(messages));
   const [scratch, temporary] = [scratchPath(), `${file}.${process.pid}.new`];
@@ -107,13 +106,11 @@ export async function writeArchive(cluster: DriverCluster, command: Command): Pr
   }
   await output?.sync();
   await output?.close();
-  if (code === 0 && output) renameSync(temporary, file);
-  return printAs(
-    file,
-    scratch,
-    { code, stderr: keys ? stderr.replace(UNENCRYPTED_NOTE, ENCRYPTED_NOTE) : stderr },
-    messages,
-  );
+  const isPartial = stderr.includes(PARTIAL_WARNING);
+  const replaced =
+    code === 0 && output && (await installBackup(temporary, file, { hadVolumes, withVolumes, isPartial }));
+  const text = (keys ? stderr.replace(UNENCRYPTED_NOTE, ENCRYPTED_NOTE) : stderr) + (replaced ? `${replaced}\n` : '');
+  return printAs(file, scratch, { code, stderr: text }, isPartial ? process.stderr : messages);
 }
 
 export async function restore(request: DriverRequest, command: Command): Promise<number> {
