@@ -1,8 +1,8 @@
 import { X509Certificate } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import type { OtherCertificate } from '../pki/certs.ts';
-import { matches, read } from '../pki/key-pairs.ts';
+import { matches, read, splitPem } from '../pki/key-pairs.ts';
 import { DAY_MS, validity } from '../pki/validity.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { replaceFile } from '../utils/fs/replace-file.ts';
@@ -19,16 +19,20 @@ const ALWAYS = 0;
 type DataDir = Pick<ClusterPaths, 'dataDir'>;
 
 export function writeEtcdCa(paths: DataDir, { cert, key }: KeyPair): void {
+  rmSync(memberFiles(paths).cross, { force: true });
   replaceFile(memberFiles(paths).caKey, key);
   replaceFile(memberFiles(paths).ca, cert);
 }
 
 /** etcd grants everything to any client of its CA, so that is not the cluster's CA. Keeps an existing one. */
 export function createEtcdCa(paths: DataDir): void {
-  if (existsSync(memberFiles(paths).ca)) return;
+  if (!existsSync(memberFiles(paths).ca)) writeEtcdCa(paths, generateEtcdCa('etcd-ca'));
+}
+
+export function generateEtcdCa(commonName: string): KeyPair {
   const { publicKey, privateKey } = generateKey();
   const cert = createCertificate({
-    subject: { commonName: 'etcd-ca', organizations: [] },
+    subject: { commonName, organizations: [] },
     publicKey,
     signingKey: privateKey,
     notBefore: ALWAYS,
@@ -36,7 +40,7 @@ export function createEtcdCa(paths: DataDir): void {
     isCa: true,
     usages: ['digital signature', 'cert sign'],
   });
-  writeEtcdCa(paths, { cert, key: privateKeyPem(privateKey) });
+  return { cert, key: privateKeyPem(privateKey) };
 }
 
 function isKeyPair(pair: KeyPair): boolean {
@@ -49,8 +53,10 @@ function isKeyPair(pair: KeyPair): boolean {
 
 export function readEtcdCa(paths: DataDir): KeyPair {
   const { ca, caKey } = memberFiles(paths);
-  const pair = { cert: read(ca) ?? '', key: read(caKey) ?? '' };
-  if (isKeyPair(pair)) return pair;
+  const cert = read(ca) ?? '';
+  // A rotation that was interrupted leaves two keys.
+  const key = splitPem(read(caKey) ?? '').find((key) => isKeyPair({ cert, key }));
+  if (key) return { cert, key };
   throw new ConfigurationError(`${ca} or ${caKey} is missing or damaged: copy both from another server.`);
 }
 
@@ -83,7 +89,8 @@ export function issueMemberCertificate(paths: DataDir, address: string, now: num
     extendedUsages: ['server auth', 'client auth'],
     names: { ips: [address] },
   });
-  replaceFile(memberFiles(paths).keyPair, `${cert}${privateKeyPem(privateKey)}`);
+  const chain = read(memberFiles(paths).cross) ?? '';
+  replaceFile(memberFiles(paths).keyPair, `${cert}${chain}${privateKeyPem(privateKey)}`);
 }
 
 /** For `skiff certs`. Empty unless the data directory is a member. */

@@ -8,6 +8,7 @@ import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
 import type { Logger } from '../utils/log.ts';
 import { type AddressFlags, memberAddress } from './address.ts';
+import { followCaRotation } from './ca-rotation.ts';
 import { defragment } from './defragment.ts';
 import { acceptInvitation, promote } from './join.ts';
 import { findEtcd } from './process.ts';
@@ -97,6 +98,7 @@ export class EtcdKeeper {
     if (!own.peerUrls.includes(peerUrl(session.member))) await admin.setPeerUrl(via, own.id, peerUrl(session.member));
     // The leader's server does it for all, which needs no lock: with NOSPACE none could be written.
     if (isLeader(own)) await this.#defragmentIfDue(members);
+    await followCaRotation(session, via, members, this.#log);
   }
 
   async #defragmentIfDue(members: readonly MemberView[]): Promise<void> {

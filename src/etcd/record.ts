@@ -46,6 +46,8 @@ export function memberFiles({ dataDir }: DataDir) {
     data: join(dir, 'data'),
     ca: join(dir, 'ca.crt'),
     caKey: join(dir, 'ca.key'),
+    /** During a rotation: the CA, signed by the previous one. */
+    cross: join(dir, 'ca-cross.crt'),
     /** Certificate and key in one file, so that a renewal replaces both at once. */
     keyPair: join(dir, 'member.pem'),
     /** The members to join through, from a server token. */

@@ -44,6 +44,7 @@ const names = (dir: string, file: string) => ({
   nextCert: join(dir, `${file}-next.crt`),
   nextKey: join(dir, `${file}-next.key`),
   previous: join(dir, `${file}-previous.crt`),
+  previousKey: join(dir, `${file}-previous.key`),
   cross: join(dir, `${file}-cross.crt`),
 });
 
@@ -52,15 +53,24 @@ const names = (dir: string, file: string) => ({
  * unfinished.
  */
 export function requestRotation(dir: string, file: string): void {
-  const { asked, cert, previous } = names(dir, file);
+  refuseSecondRotation(dir, file);
+  write(names(dir, file).asked, '');
+}
+
+export function refuseSecondRotation(dir: string, file: string): void {
+  const { cert, previous } = names(dir, file);
   if (!existsSync(cert)) throw new Error(`${cert} does not exist yet: it is created when the cluster starts.`);
   if (existsSync(previous)) {
     throw new Error(
-      `A CA rotation is in progress (${previous} is still trusted): finish it first with "skiff certs rotate --ca --finish".`,
+      `A CA rotation is in progress (${previous} is still trusted): finish it first with "skiff certs rotate --ca --finish${file === 'ca' ? '' : ` ${file}`}".`,
     );
   }
-  write(asked, '');
 }
+
+/** The front proxy CA's previous key is kept until the new one, encrypted with it, is in etcd for the other servers. */
+const KEEPS_PREVIOUS_KEY = 'front-proxy-ca';
+
+export const hasPreviousKey = (dir: string): boolean => existsSync(names(dir, KEEPS_PREVIOUS_KEY).previousKey);
 
 export function isRotating(dir: string, file: string): boolean {
   return existsSync(names(dir, file).previous);
@@ -75,7 +85,8 @@ export function isRotationRequested(dir: string, file: string): boolean {
  * connect.
  */
 export function finishRotation(dir: string, file: string): void {
-  const { previous, cross } = names(dir, file);
+  const { previous, previousKey, cross } = names(dir, file);
+  rmSync(previousKey, { force: true });
   // Stop presenting the cross-signed certificate before its issuer loses trust.
   rmSync(cross, { force: true });
   rmSync(previous, { force: true });
@@ -109,11 +120,12 @@ export function loadSigner(dir: string, file: string, commonName: string, now: n
 
 /** Replaces FILE with FILE-next. Resumes an interrupted rotation at any step. */
 function replace(dir: string, file: string, now: number): void {
-  const { cert, key, nextCert, nextKey, previous, cross } = names(dir, file);
+  const { cert, key, nextCert, nextKey, previous, previousKey, cross } = names(dir, file);
   if (existsSync(nextKey)) {
     rmSync(cross, { force: true });
     const current = readCa(dir, file, now);
     const next = readCa(dir, `${file}-next`, now);
+    if (file === KEEPS_PREVIOUS_KEY) replaceFile(previousKey, current.key);
     replaceFile(previous, current.cert);
     replaceFile(cross, crossSigned(next, current));
     renameSync(nextKey, key);
@@ -189,7 +201,8 @@ export function createCa(dir: string, file: string, commonName: string, now: num
   replaceFile(paths.cert, cert);
 }
 
-function crossSigned(next: KeyPair, by: KeyPair): string {
+/** The CA `next`, as an intermediate CA of `by`. */
+export function crossSigned(next: KeyPair, by: KeyPair): string {
   const authority = loadCa(by);
   const [, commonName = ''] = /^CN=(.*)$/m.exec(new X509Certificate(next.cert).subject) ?? [];
   return createCertificate({

@@ -42,6 +42,8 @@ export interface ClusterCertificates {
   readonly serving: KeyPair;
   /** The CA that authenticates the aggregator to extension API servers (requestheader-client-ca). */
   readonly frontProxyCa: KeyPair;
+  /** PEM: `frontProxyCa`, and the previous one while it is still trusted. */
+  readonly frontProxyBundle: string;
   readonly frontProxyClient: KeyPair;
   /** Member of system:masters. */
   readonly admin: KeyPair;
@@ -94,6 +96,7 @@ export function ensureCertificates(
     ca: issuer.pair,
     caBundle: issuer.bundle,
     frontProxyCa: frontProxy.pair,
+    frontProxyBundle: frontProxy.bundle,
     serving: leaf('apiserver', {
       subject: { commonName: API_SERVER_COMMON_NAME, organizations: [] },
       usage: 'server auth',

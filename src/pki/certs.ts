@@ -111,7 +111,7 @@ export async function rotateCertificates(dataDir: string, names: readonly string
   const leaves = leafNames(dataDir);
   const ca = names.find(isCa);
   if (ca) {
-    const newKey = ca === 'ca' ? ', or for a new key: skiff certs rotate --ca' : '';
+    const newKey = `, or for a new key: skiff certs rotate --ca${ca === 'ca' ? '' : ` ${ca}`}`;
     throw new Error(`"${ca}" is a CA. To extend its life, run: skiff certs renew ${ca}${newKey}`);
   }
   requireKnown(names, leaves);
@@ -159,22 +159,22 @@ export async function renewCertificates(
   return leaves.length > 0 ? rotateCertificates(dataDir, leaves) : 'done';
 }
 
+export type CaName = 'ca' | 'front-proxy-ca';
+
 /** Requests a new CA, which signs all new certificates while the previous one is still trusted. */
-export function rotateCa(dataDir: string): Promise<RotationOutcome> {
+export function rotateCa(dataDir: string, name: CaName = 'ca'): Promise<RotationOutcome> {
   const { certificates: dir } = clusterPaths(dataDir);
-  requestRotation(dir, 'ca');
-  return eventually(() => !isRotationRequested(dir, 'ca'));
+  requestRotation(dir, name);
+  return eventually(() => !isRotationRequested(dir, name));
 }
 
-/** Stops trusting the previous CA. Throws if there is none. */
-export function finishCaRotation(dataDir: string): void {
-  const { certificates: dir } = clusterPaths(dataDir);
-  if (!isRotating(dir, 'ca')) throw new Error('No CA rotation is in progress.');
-  finishRotation(dir, 'ca');
+/** Stops trusting the previous CA. */
+export function finishCaRotation(dataDir: string, name: CaName = 'ca'): void {
+  finishRotation(clusterPaths(dataDir).certificates, name);
 }
 
-export function isCaRotating(dataDir: string): boolean {
-  return isRotating(clusterPaths(dataDir).certificates, 'ca');
+export function isCaRotating(dataDir: string, name: CaName = 'ca'): boolean {
+  return isRotating(clusterPaths(dataDir).certificates, name);
 }
 
 const exists = (path: string): boolean => statSync(path, { throwIfNoEntry: false }) !== undefined;

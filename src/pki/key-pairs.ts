@@ -52,3 +52,6 @@ export function writePair(dir: string, file: string, pair: KeyPair): KeyPair {
 export function matches(pair: KeyPair): boolean {
   return new X509Certificate(pair.cert).checkPrivateKey(createPrivateKey(pair.key));
 }
+
+/** The blocks of a PEM file that Skiff wrote, each with its final newline. */
+export const splitPem = (text: string): string[] => text.split(/(?=-----BEGIN)/);

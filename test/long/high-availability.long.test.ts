@@ -146,6 +146,58 @@ describe.skipIf(skip)('maintenance', () => {
   });
 });
 
+describe.skipIf(skip)('CA rotation', () => {
+  const add = scenario();
+
+  test("a removed server's certificates and CA keys stop working, while writes go on", async () => {
+    const [a, b, c, gone] = [await add('a'), await add('b'), await add('c'), await add('gone')];
+    await a.sh('skiff up --ha --secrets-encryption; kubectl create secret generic kept --from-literal=key=value');
+    for (const machine of [b, c, gone]) await machine.join(a, 'server');
+    await gone.sh('skiff down');
+    expect(await a.refusal('skiff certs rotate --ca etcd-ca')).toContain('gone is down');
+    const [command = ''] = /skiff certs rotate .*/.exec(await a.sh('skiff etcd remove gone')) ?? [];
+    const pki = '/var/lib/skiff/pki';
+    const curl = (files: string) => `curl -ksSf --cert ${files}.crt --key ${files}.key`;
+    const asProxy = `${curl(`${pki}/front-proxy-client`)} -H 'X-Remote-User: x' -H 'X-Remote-Group: system:masters'`;
+    // With -k, so that only the server's verdict counts.
+    const asMember = `curl -ksS --cert ${MEMBER}/member.pem`;
+    const attempts = [a, b, c].flatMap(({ address }) => [
+      `${asMember} https://${address}:2479/version`,
+      `${asMember} https://${address}:2480/version`,
+      `${asProxy} https://${address}:6443/api/v1/secrets`,
+      `${curl(`${pki}/admin`)} https://${address}:6443/api/v1/secrets`,
+    ]);
+    const accepted = async () => {
+      const results = await Promise.all(attempts.map((attempt) => gone.host.attempt(attempt)));
+      return attempts.filter((_, i) => results[i]?.code === 0);
+    };
+    expect(await accepted()).toEqual(attempts);
+
+    const writer = startWriter(await b.client(), 'rotate');
+    await writer.progress();
+    await b.sh('skiff certs rotate --ca etcd-ca');
+    await writer.verify();
+    expect(await accepted()).toEqual(attempts.filter((attempt) => attempt.includes(':6443')));
+
+    const [finish = ''] = /skiff certs rotate .*--finish.*/.exec(await a.sh(command)) ?? [];
+    const keys = (machine: Machine) =>
+      ['etcd-member/ca.key', 'pki/front-proxy-ca.key', 'pki/ca.key'].map((file) =>
+        readFileSync(`${machine.dataDir}/${file}`, 'utf8'),
+      );
+    await eventually(async () => expect([keys(b), keys(c)]).toEqual([keys(a), keys(a)]), patience);
+    expect(keys(gone).filter((key) => keys(a).includes(key))).toEqual([]);
+    await a.sh(finish);
+    await eventually(async () => expect(await accepted()).toEqual([]), patience);
+
+    await c.sh('skiff down; skiff up');
+    expect(await c.sh('kubectl get secret kept -o jsonpath={.data.key} | base64 -d')).toBe('value');
+    await gone.sh('skiff reset --yes');
+    await a.sh('skiff up; kubectl delete node gone');
+    await gone.join(a, 'server');
+    expect(await members(a)).toEqual(healthy(a, b, c, gone));
+  });
+});
+
 describe.skipIf(skip)('damage and changed addresses', () => {
   const add = scenario();
   let a: Machine;

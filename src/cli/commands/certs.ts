@@ -1,4 +1,5 @@
 import { Command } from 'commander';
+import { consoleProgress } from '../../component-base/cli/progress.ts';
 import { table } from '../../component-base/cli/table.ts';
 import { UsageError } from '../../component-base/cli/usage-error.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
@@ -43,6 +44,12 @@ If that time is wrong, set the clock. Otherwise Skiff renews them when it runs.`
           '\nCA rotation is in progress. Once all clients trust the new CA, run: skiff certs rotate --ca --finish',
         );
       }
+      if (isCaRotating(dataDir, 'front-proxy-ca'))
+        console.log(
+          '\nThe previous front proxy CA is trusted until you run: skiff certs rotate --ca --finish front-proxy-ca',
+        );
+      if ((await import('../../etcd/ca-files.ts')).isEtcdCaRotating({ dataDir }))
+        console.log('\nA rotation of etcd\'s CA is in progress. It needs all servers: see "skiff etcd members".');
     });
   certs
     .command('renew')
@@ -61,27 +68,23 @@ If that time is wrong, set the clock. Otherwise Skiff renews them when it runs.`
     .command('rotate')
     .description('Reissue certificates; the server reloads them without a restart')
     .argument('[name...]', 'Certificates to reissue, as listed by "skiff certs status" (default: all except CAs)')
-    .option('--ca', 'Rotate the CA; the previous CA stays trusted until --finish')
-    .option('--finish', 'With --ca: stop trusting the previous CA')
+    .option('--ca', 'Give the named CAs new keys: ca (default), front-proxy-ca or etcd-ca')
+    .option('--finish', 'With --ca: stop trusting the previous CA; etcd-ca needs no --finish')
     .option('--data-dir <dir>', 'Data directory', defaultDataDir)
     .action(async (names: readonly string[], options: RotateOptions) => {
-      const { finishCaRotation, rotateCa, rotateCertificates } = await import('../../pki/certs.ts');
       const { dataDir, ca = false, finish = false } = options;
       if (finish && !ca) throw new UsageError('--finish requires --ca.');
-      if (ca && names.length > 0) throw new UsageError('--ca reissues all certificates and takes no names.');
-      if (finish) {
-        finishCaRotation(dataDir);
-        console.log('CA rotation finished: the previous CA is no longer trusted.');
-        return;
+      if (ca) {
+        const { finishRotations, rotateCas } = await import('../../host/rotate-cas.ts');
+        return (finish ? finishRotations : rotateCas)(dataDir, names, consoleProgress());
       }
+      if (names.includes('etcd-ca'))
+        throw new UsageError('"etcd-ca" is a CA. For a new key, run: skiff certs rotate --ca etcd-ca');
       if (names.some((name) => name.startsWith('etcd-')))
         throw new UsageError(`for etcd, run: skiff certs renew ${names.join(' ')}`);
-      const outcome = await (ca ? rotateCa(dataDir) : rotateCertificates(dataDir, names));
-      if (outcome === 'done') console.log(`${ca ? 'The new CA' : 'The new certificates'} took effect.`);
-      else console.log(ca ? 'The new CA will be issued when the server starts.' : PENDING);
-      if (!ca) return;
-      console.log(`Clients that trust only the previous CA keep working. Update kubeconfigs with "skiff up" or "skiff kubeconfig" and
-restart pods; joined nodes update automatically. Then run: skiff certs rotate --ca --finish`);
+      const { rotateCertificates } = await import('../../pki/certs.ts');
+      const outcome = await rotateCertificates(dataDir, names);
+      console.log(outcome === 'done' ? 'The new certificates took effect.' : PENDING);
     });
   return certs;
 }

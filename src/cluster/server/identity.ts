@@ -61,7 +61,7 @@ export function startIdentity(
     for (const listener of listeners) listener();
   };
   const files = manager.add('serving-files', new ServingFiles(serving, { clock, log, onChange }));
-  const ownCAs = () => ({ clients: keeper.current.caBundle, frontProxies: keeper.current.frontProxyCa.cert });
+  const ownCAs = () => ({ clients: keeper.current.caBundle, frontProxies: keeper.current.frontProxyBundle });
   const trust = manager.add(
     'client-ca',
     new ClientTrust(flags, { own: ownCAs(), clock, log: log.child({ component: 'apiserver' }) }),

@@ -1,6 +1,7 @@
 import type { EncryptionFlags } from '../../apiserver/encryption/flags.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { readMember } from '../../etcd/record.ts';
+import { syncFrontProxyRotation } from '../../membership/ha/front-proxy-rotation.ts';
 import type { Membership } from '../../membership/ha/membership.ts';
 import { SecretsEncryption } from '../../membership/secrets-encryption/manager.ts';
 import { serverUrl } from '../../pki/server-url.ts';
@@ -33,6 +34,9 @@ export async function withSecretsEncryption<T extends Pick<OpenedStore, 'store' 
       throw new Error(`the store file was not rewritten (${messageOf(purgeFailure)}); the next start tries again`);
     };
     try {
+      // The Secrets' keys are sealed with the front proxy CA's, which may have changed while this server was down.
+      if (opened.shared)
+        await syncFrontProxyRotation(opened.store, paths.certificates, { publish: false, now: clock.now() });
       const options = { ...opened, ...context, flags, pkiDir: paths.certificates, purgeHistory: purge };
       const secrets = await SecretsEncryption.open(options);
       const mustPurge = !opened.shared && (await secrets.enableEarly());

@@ -74,6 +74,8 @@ export async function remove(dataDir: string, name: string, progress: Progress):
   const rest = await removeMember(session, name);
   progress.say(`Removed ${name}. etcd has ${describeTolerance(rest)}.`);
   progress.say(`If the machine is gone, also delete its node: kubectl delete node ${name}`);
+  const rotate = commandFor(session.paths, 'certs rotate --ca etcd-ca front-proxy-ca ca');
+  progress.say(`It has the CA keys. Unless you reset it, replace them: ${rotate}`);
 }
 
 export async function defragmentAll(dataDir: string, progress: Progress): Promise<void> {

@@ -1,10 +1,9 @@
-import { createPrivateKey, hkdfSync } from 'node:crypto';
 import { join } from 'node:path';
-import { aesGcm } from '../../apiserver/encryption/ciphers.ts';
 import { finishRotation } from '../../pki/ca.ts';
 import type { CertificateRenewer } from '../../pki/certificate-renewer.ts';
 import { read } from '../../pki/key-pairs.ts';
-import type { Store } from '../../store/store.ts';
+import { sealingCipher } from '../../pki/sealing-cipher.ts';
+import type { Operation, Store } from '../../store/store.ts';
 import { replaceFile } from '../../utils/fs/replace-file.ts';
 import { originalFingerprint } from '../../utils/x509/renew-ca.ts';
 import type { KeyPair } from '../../utils/x509/x509.ts';
@@ -12,9 +11,11 @@ import { recordFormat } from '../join/record-format.ts';
 
 /** Exists only after a rotation. */
 export const ROTATION_KEY = '/skiff/ca-rotation';
+/** Starts with ROTATION_KEY, so that one watch covers both. */
+export const FRONT_PROXY_ROTATION_KEY = `${ROTATION_KEY}-front-proxy`;
 
 /** PEM texts. `previous` and `cross` exist until the rotation is finished. */
-interface Authority extends KeyPair {
+export interface Authority extends KeyPair {
   readonly previous?: string;
   readonly cross?: string;
 }
@@ -25,8 +26,9 @@ interface Rotation extends Authority {
 }
 
 const text = { type: 'string' } as const;
+export const authorityFields = { cert: text, key: text, previous: text, cross: text };
 const format = recordFormat<Rotation>('CaRotation', {
-  CaRotation: { cert: text, key: text, previous: text, cross: text, retired: { list: 'string' } },
+  CaRotation: { ...authorityFields, retired: { list: 'string' } },
 });
 
 const isSameCa = (one: string, other: string) => originalFingerprint(one) === originalFingerprint(other);
@@ -52,10 +54,9 @@ export async function syncCaRotation(
   store: Store,
   keeper: CertificateRenewer,
   dir: string,
-  { publish }: { readonly publish: boolean },
+  { publish, frontProxyRevision }: { readonly publish: boolean; readonly frontProxyRevision: number },
 ): Promise<void> {
-  const secret = createPrivateKey(keeper.current.frontProxyCa.key).export({ type: 'pkcs8', format: 'der' });
-  const cipher = aesGcm(Buffer.from(hkdfSync('sha256', secret, '', ROTATION_KEY, 32)));
+  const cipher = sealingCipher(keeper.current.frontProxyCa.key, ROTATION_KEY);
   for (;;) {
     const found = await store.get(ROTATION_KEY);
     let shared: Rotation | undefined;
@@ -74,8 +75,27 @@ export async function syncCaRotation(
     if (newer !== 'local' || !publish) return;
     const retired = [...(shared?.retired ?? []), ...(local.previous ? [originalFingerprint(local.previous)] : [])];
     const value = cipher.encrypt(format.encode({ ...local, retired }), ROTATION_KEY);
-    if ((await store.txn([{ type: 'put', key: ROTATION_KEY, value, expect: found?.modRevision ?? 0 }])).ok) return;
+    const { ok } = await store.txn([
+      { type: 'put', key: ROTATION_KEY, value, expect: found?.modRevision ?? 0 },
+      { type: 'check', key: FRONT_PROXY_ROTATION_KEY, expect: frontProxyRevision },
+    ]);
+    // After a change of the front proxy CA, the next sync uses its new key.
+    if (ok || ((await store.get(FRONT_PROXY_ROTATION_KEY))?.modRevision ?? 0) !== frontProxyRevision) return;
   }
+}
+
+/** The operation that re-encrypts the record for a new key of the front proxy CA. */
+export async function resealCaRotation(store: Store, previousKey: string, key: string): Promise<Operation> {
+  const found = await store.get(ROTATION_KEY);
+  const target = { key: ROTATION_KEY, expect: found?.modRevision ?? 0 };
+  try {
+    const record = found && sealingCipher(previousKey, ROTATION_KEY).decrypt(found.value, ROTATION_KEY);
+    if (record)
+      return { type: 'put', ...target, value: sealingCipher(key, ROTATION_KEY).encrypt(record, ROTATION_KEY) };
+  } catch {
+    // Written with a front proxy CA that was replaced by hand.
+  }
+  return { type: 'check', ...target };
 }
 
 function adopt({ cert, key, previous, cross }: Authority, keeper: CertificateRenewer, dir: string): void {

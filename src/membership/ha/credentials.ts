@@ -25,7 +25,8 @@ export interface CredentialSources {
 }
 
 const sha256 = (data: Buffer | string): string => createHash('sha256').update(data).digest('base64url');
-const publicKeyHash = (pem: string): string => sha256(createPublicKey(pem).export({ type: 'spki', format: 'der' }));
+export const publicKeyHash = (pem: string): string =>
+  sha256(createPublicKey(pem).export({ type: 'spki', format: 'der' }));
 
 export function describeCredentials({
   certificates,

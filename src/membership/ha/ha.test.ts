@@ -5,19 +5,24 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { freePort } from '../../../test/support/free-port.ts';
 import { Etcd, etcdMissing } from '../../../test/support/test-etcd.ts';
 import { configmaps, secrets } from '../../api/core/v1.gen.ts';
+import { pemBlocks } from '../../apiserver/authentication/service-account-tokens.ts';
 import type { ClientConfig } from '../../client/http/config.ts';
 import { createHttpClient } from '../../client/http/http-client.ts';
 import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
 import { InformerFactory } from '../../client/informer.ts';
 import type { ServerOptions } from '../../cluster/server/config.ts';
 import { type RunningServer, startServer } from '../../cluster/server/server.ts';
+import { finishRotations } from '../../host/rotate-cas.ts';
+import { hasPreviousKey } from '../../pki/ca.ts';
 import { ensureCertificates } from '../../pki/certificates.ts';
 import { finishCaRotation, isCaRotating, rotateCa } from '../../pki/certs.ts';
 import { realClock as clock } from '../../utils/async/clock.ts';
 import { silent as log } from '../../utils/log.ts';
+import { silentProgress } from '../../utils/progress.ts';
 import { generateKey, privateKeyPem } from '../../utils/x509/x509.ts';
 import { KnownServers } from '../join/known-servers.ts';
 import { createToken, deleteToken } from '../join/tokens.ts';
+import { requestStatus } from '../secrets-encryption/api.ts';
 import { inheritFlags } from './join-server.ts';
 import { createServerToken } from './server-token.ts';
 
@@ -128,6 +133,42 @@ describe.skipIf(etcdMissing !== undefined)('servers on one etcd', () => {
     for (const { url } of running.values()) expect(await connect('a', { server: url }).raw('/api')).toBeDefined();
     expect(await etcd.ctl('get', '--prefix', '/test/~')).not.toContain('PRIVATE KEY');
   });
+
+  test('a front proxy CA rotation reaches running servers, and one that missed it, a new CA and a new Secrets key', async () => {
+    const kubeconfig = path('a/admin.kubeconfig');
+    const sharedKeys = (name: string) => ['front-proxy-ca.key', 'ca.key'].map((file) => text(`${name}/pki/${file}`));
+    const trusted = async () => {
+      const { data } = await connect('b').resource(configmaps).get('kube-system', 'extension-apiserver-authentication');
+      return pemBlocks(data?.['requestheader-client-ca-file'] ?? '').map((pem) => pem.trim());
+    };
+    const patience = { timeout: 20_000 };
+    await requestStatus(kubeconfig, 'enable');
+    await stop('c');
+    await rotateCa(path('a'));
+    await expect.poll(() => text('b/pki/ca.key'), patience).toBe(text('a/pki/ca.key'));
+    // The second round starts on two servers at once.
+    for (const servers of [['a'], ['a', 'b']]) {
+      const before = text('a/pki/front-proxy-ca.crt').trim();
+      await Promise.all(servers.map((name) => rotateCa(path(name), 'front-proxy-ca')));
+      await expect.poll(() => ['a', 'b'].some((name) => hasPreviousKey(path(`${name}/pki`))), patience).toBe(false);
+      await expect.poll(() => sharedKeys('b').join() === sharedKeys('a').join(), patience).toBe(true);
+      const after = text('a/pki/front-proxy-ca.crt').trim();
+      await expect.poll(trusted, patience).toEqual(expect.arrayContaining([before, after]));
+      finishRotations(path('b'), ['front-proxy-ca'], silentProgress);
+      await expect.poll(() => isCaRotating(path('a'), 'front-proxy-ca'), patience).toBe(false);
+      await expect.poll(trusted, patience).toEqual([after]);
+    }
+    await requestStatus(kubeconfig, 'rotate');
+    await connect('a')
+      .resource(secrets)
+      .create('default', { metadata: { name: 'late' }, data: { key: 'dmFsdWU=' } });
+    expect(sharedKeys('c').filter((key) => sharedKeys('a').includes(key))).toEqual([]);
+    await start('c');
+    expect(sharedKeys('c')).toEqual(sharedKeys('a'));
+    expect(isCaRotating(path('c'), 'front-proxy-ca')).toBe(false);
+    expect((await connect('c').resource(secrets).get('default', 'late')).data).toEqual({ key: 'dmFsdWU=' });
+    expect(await etcd.ctl('get', '--prefix', '/test/~')).not.toContain('PRIVATE KEY');
+  }, 90_000);
 
   test('an agent learns all servers, and restarts while its own is down', async () => {
     const known = new KnownServers(path('agent'), log);

@@ -9,6 +9,8 @@ export const sharedPkiFiles = [
   'ca.key',
   'ca-previous.crt',
   'ca-cross.crt',
+  'front-proxy-ca-previous.crt',
+  'front-proxy-ca-cross.crt',
   'front-proxy-ca.key',
   'front-proxy-ca.crt',
   'sa.key',

@@ -2,6 +2,7 @@ import type { ServiceAccountSettings } from '../../apiserver/authentication/sett
 import type { Encryption } from '../../apiserver/encryption/encryption.ts';
 import { type ServerAddress, ServerAddresses } from '../../apiserver/server-addresses.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
+import { hasPreviousKey } from '../../pki/ca.ts';
 import type { CertificateRenewer } from '../../pki/certificate-renewer.ts';
 import { serverUrl } from '../../pki/server-url.ts';
 import { Keyspace } from '../../store/etcd/keyspace.ts';
@@ -12,7 +13,8 @@ import type { Logger } from '../../utils/log.ts';
 import { recordFormat } from '../join/record-format.ts';
 import { type Flag, sharedFlagsFile, writeFlagsFile } from '../join/shared-flags.ts';
 import { ROTATION_KEY, syncCaRotation } from './ca-rotation.ts';
-import { type Credentials, describeCredentials, findMismatch } from './credentials.ts';
+import { type Credentials, describeCredentials, findMismatch, publicKeyHash } from './credentials.ts';
+import { newestKey, readRotations, syncFrontProxyRotation } from './front-proxy-rotation.ts';
 import { removeOverdueServers } from './overdue-servers.ts';
 import { AUTHORITY_KEY, claimAuthority, JOIN_HINT } from './shared-authority.ts';
 
@@ -75,7 +77,7 @@ export class Membership {
   start(onChange: () => void): void {
     const { store, keeper, clock } = this.#options;
     keeper.onChange(() => this.#wake.abort());
-    const watch = store.watch(ROTATION_KEY, `${ROTATION_KEY}\0`, 0, { changes: () => this.#wake.abort() });
+    const watch = store.watch(ROTATION_KEY, prefixEnd(ROTATION_KEY), 0, { changes: () => this.#wake.abort() });
     const onGone = () => this.#wake.abort();
     const overdue = removeOverdueServers({ store, clock, overdueMs: RENEW_MS + 1_000, onGone });
     this.#running = this.#run(onChange).finally(() => {
@@ -155,10 +157,18 @@ export class Membership {
   }
 
   async #syncAuthority(): Promise<void> {
-    const { store, keeper, paths } = this.#options;
+    const { store, keeper, paths, clock } = this.#options;
     // A server of another cluster must not publish its rotation; one that missed a rotation must catch up first.
     const trusted = await claimAuthority(store, keeper.current);
-    await syncCaRotation(store, keeper, paths.certificates, { publish: trusted });
+    if (await syncFrontProxyRotation(store, paths.certificates, { publish: trusted, now: clock.now() })) keeper.check();
+    const { steps, revision } = await readRotations(store);
+    const own = publicKeyHash(keeper.current.frontProxyCa.cert);
+    // What is encrypted with another key than the published one, the other servers could not read.
+    const isReadable = !hasPreviousKey(paths.certificates) && newestKey(steps, own) === own;
+    await syncCaRotation(store, keeper, paths.certificates, {
+      publish: trusted && isReadable,
+      frontProxyRevision: revision,
+    });
     if (trusted || (await claimAuthority(store, keeper.current))) return;
     throw new ConfigurationError(
       `the cluster in etcd has another certificate authority than ${paths.certificates}/ca.crt. ${JOIN_HINT}. ${this.#overrideHint(AUTHORITY_KEY)}`,
@@ -167,16 +177,22 @@ export class Membership {
 
   /** Returns the revision of the record that it checked against. */
   async #checkCredentials(): Promise<number> {
-    const own = this.#credentials();
+    const { steps } = await readRotations(this.#options.store);
+    // A server with an earlier front proxy CA is about to follow the rotation.
+    const rotated = <T extends Credentials>(one: T): T => ({
+      ...one,
+      frontProxyCa: newestKey(steps, one.frontProxyCa),
+    });
+    const own = rotated(this.#credentials());
     const last = await this.#options.store.get(CREDENTIALS_KEY);
-    for (const peer of await this.#peers()) {
+    for (const peer of (await this.#peers()).map(rotated)) {
       const mismatch = findMismatch(peer, own) ?? findMismatch(own, peer);
       if (!mismatch) continue;
       throw new ConfigurationError(
         `this server's ${mismatch.credential} differs from that of ${serverUrl(peer)}. ${mismatch.remedy}.`,
       );
     }
-    const mismatch = last && findMismatch(format.decode(last.value), own, { ignorePlaintext: true });
+    const mismatch = last && findMismatch(rotated(format.decode(last.value)), own, { ignorePlaintext: true });
     if (!mismatch) return last?.modRevision ?? 0;
     throw new ConfigurationError(
       `this server's ${mismatch.credential} differs from that of the cluster in etcd. ${mismatch.remedy}. ${this.#overrideHint(CREDENTIALS_KEY)}`,

@@ -7,6 +7,7 @@ import { readStoreRecord } from '../../cluster-state/store-record.ts';
 import { readFloatingServer } from '../../data-dir/floating-server.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
+import { isEtcdCaRotating } from '../../etcd/ca-files.ts';
 import { readEtcdCa } from '../../etcd/certificates.ts';
 import { clientUrl, readMember } from '../../etcd/record.ts';
 import { read } from '../../pki/key-pairs.ts';
@@ -83,6 +84,11 @@ function collectBundle(pkiDir: string, flags: readonly Flag[]): JoinBundle {
 function withEtcd(paths: ClusterPaths, bundle: JoinBundle): JoinBundle {
   const member = readMember(paths);
   if (!member) return bundle;
+  if (isEtcdCaRotating(paths)) {
+    throw new ConfigurationError(
+      `No server can join during a rotation of etcd's CA. Wait for it, or complete it: ${commandFor(paths, 'certs rotate --ca etcd-ca')}`,
+    );
+  }
   const etcd = { ...readEtcdCa(paths), peers: [clientUrl(member), ...member.peers], flags: member.flags };
   return { ...bundle, flags: [...(bundle.flags ?? []), { name: SUPERVISED_ETCD_FLAG }], etcd };
 }

@@ -1,9 +1,10 @@
-import { createHash, createPrivateKey, hkdfSync, randomBytes } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { aesGcm, type Cipher } from '../../apiserver/encryption/ciphers.ts';
+import type { Cipher } from '../../apiserver/encryption/ciphers.ts';
 import { decodeKey, encryptionConfigurationKind } from '../../apiserver/encryption/config.ts';
 import { decodeConfig } from '../../component-base/config-file/read.ts';
 import { read } from '../../pki/key-pairs.ts';
+import { sealingCipher } from '../../pki/sealing-cipher.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { replaceFile } from '../../utils/fs/replace-file.ts';
 import { type KeyEntry, type KeyState, keysInUse, STATE_KEY } from './key-state.ts';
@@ -74,8 +75,7 @@ export class KeyMaterial {
   }
 
   #sealer(): Cipher {
-    const secret = createPrivateKey(read(this.#sealingKeyFile) ?? '').export({ type: 'pkcs8', format: 'der' });
-    return aesGcm(Buffer.from(hkdfSync('sha256', secret, '', STATE_KEY, 32)));
+    return sealingCipher(read(this.#sealingKeyFile) ?? '', STATE_KEY);
   }
 
   #seal(name: string, key: Buffer): string {

@@ -1,3 +1,4 @@
+import type { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:tls';
@@ -82,7 +83,28 @@ export class EtcdAdmin implements Disposable {
 
   /** Linearizable. */
   async get(url: string, key: string): Promise<string | undefined> {
-    return (await this.#call(url, rpc.range, { key: Buffer.from(key) }, PROBE_TIMEOUT_MS)).kvs[0]?.value.toString();
+    return (await this.entry(url, key))?.value;
+  }
+
+  /** Linearizable. */
+  async entry(url: string, key: string): Promise<{ readonly value: string; readonly modRevision: number } | undefined> {
+    const [found] = (await this.#call(url, rpc.range, { key: Buffer.from(key) }, PROBE_TIMEOUT_MS)).kvs;
+    return found && { value: found.value.toString(), modRevision: Number(found.modRevision) };
+  }
+
+  /** A `modRevision` of 0 means that the key must not exist. Returns whether it was written. */
+  async putIfUnchanged(url: string, name: string, value: string, modRevision: number): Promise<boolean> {
+    const key = Buffer.from(name);
+    const compare = [{ key, target: 'MOD', result: 'EQUAL', modRevision }] as const;
+    const success = [{ requestPut: { key, value: Buffer.from(value) } }];
+    return (await this.#call(url, rpc.txn, { compare, success, failure: [] })).succeeded;
+  }
+
+  /** The verified certificate that the member presents now. */
+  async certificate(url: string): Promise<X509Certificate> {
+    const certificate = await handshake(new URL(url), this.#tls);
+    if (!certificate) throw new Error(`${url} presented no certificate`);
+    return certificate;
   }
 
   async put(url: string, key: string, value: string): Promise<void> {
@@ -153,11 +175,12 @@ export class EtcdAdmin implements Disposable {
  * Rejects unless the member completes a TLS handshake in time. grpc-js cannot abort a connection attempt, whose socket
  * would keep a command from exiting for minutes if the member is dead, and for ever if it is frozen.
  */
-async function handshake({ hostname, port }: URL, { caFile, certFile, keyFile }: Required<EtcdTls>): Promise<void> {
+async function handshake({ hostname, port }: URL, { caFile, certFile, keyFile }: Required<EtcdTls>) {
   const [ca, cert, key] = [caFile, certFile, keyFile].map((file) => readFileSync(file));
   const socket = connect({ host: hostname.replace(/^\[|\]$/g, ''), port: Number(port), ca, cert, key });
   try {
     await once(socket, 'secureConnect', { signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) });
+    return socket.getPeerX509Certificate();
   } finally {
     socket.on('error', () => {}).destroy();
   }
