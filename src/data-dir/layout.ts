@@ -57,6 +57,7 @@ const coreLayout: readonly LayoutEntry[] = [
     tree('.rollback'),
     file(/(front-proxy-)?ca(-next|-previous|-cross)?\.(crt|key|rotate)|sa\.(key|pub)/),
     file('secrets-encryption.json'),
+    file('secrets-encryption.enable', 'server'),
     file(/(admin|apiserver|apiserver-kubelet-client|front-proxy-client)\.(crt|key)/, 'server'),
     file(/(controller-manager|scheduler|kube-proxy|node-.+-(client|serving))\.(crt|key)/, 'server'),
   ),

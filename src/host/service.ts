@@ -14,6 +14,7 @@ import { findProgram } from '../utils/process/find-program.ts';
 import type { StopOptions } from './down.ts';
 import { workersOf } from './nodes/topology.ts';
 import { type UpOptions, withPrepared } from './setup/prepare.ts';
+import { withRequestedEncryption } from './setup/secrets-encryption.ts';
 import { startComponents, startInstallation } from './up.ts';
 import { allWorkers, enableWorkerUnit } from './workers.ts';
 
@@ -48,7 +49,9 @@ export async function installService(options: UpOptions): Promise<void> {
       if (uninitialized) progress.say(`Before that, create the cluster: ${commandFor(paths, 'up')}`);
       return;
     }
-    await startInstallation(installation, progress, { moveToSystemd: true });
+    await withRequestedEncryption(paths, options.settings, () =>
+      startInstallation(installation, progress, { moveToSystemd: true }),
+    );
   });
 }
 

@@ -46,6 +46,7 @@ import { failureMessage, recentLines } from './logs/log-reader.ts';
 import { workersOf } from './nodes/topology.ts';
 import { checkRegistry } from './registry/check.ts';
 import { externalRuntimeSocket } from './teardown/external-runtime.ts';
+import { checkUpgrade } from './upgrade/resume.ts';
 
 const RUNTIME_TIMEOUT_MS = 5000;
 const LIST_TIMEOUT_MS = 30_000;
@@ -86,11 +87,13 @@ export async function status(dataDir: string): Promise<StatusReport> {
   const states = { server: await componentState(paths, 'server'), agent: await componentState(paths, 'agent') };
   if (components.every((component) => states[component].mode === 'stopped'))
     return report('stopped', [
+      ...(await checkUpgrade(paths)),
       failed('cluster', `The cluster in ${paths.dataDir} is stopped.`, `Start it: ${startCommand(installation)}`),
     ]);
   const nodeChecks =
     states.agent.mode === 'stopped' ? [] : [checkRuntime(installation), checkNetwork(paths), checkMountPropagation()];
   const checks = await Promise.all([
+    checkUpgrade(paths),
     components.map((component) => checkComponent(installation, component, states[component])),
     checkMember(paths),
     checkApi(installation),

@@ -3,15 +3,17 @@ import { driverHost } from '../data-dir/driver-host.ts';
 import { readFloatingServer } from '../data-dir/floating-server.ts';
 import { commandFor, shellQuote } from '../data-dir/invocation.ts';
 import type { Component } from '../data-dir/layout.ts';
+import { withLock } from '../data-dir/lock.ts';
 import { logFile } from '../data-dir/log-files.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
+import { clusterPaths } from '../data-dir/paths.ts';
 import { claimRunDir } from '../data-dir/run-dir.ts';
 import { componentArgs, firstNodeIp, flagName, registryPort, storeSettings } from '../data-dir/settings.ts';
 import { floatingAddressWarning } from '../membership/floating-address/check.ts';
 import { standardCniDirs } from '../network/cni.ts';
 import { hasExternalPodNetwork } from '../network/record.ts';
 import { withClient } from '../pki/connect.ts';
-import { launchOf, localKubeconfig, nodeIdentity } from '../supervisor/installation.ts';
+import { findInstallation, launchOf, localKubeconfig, nodeIdentity } from '../supervisor/installation.ts';
 import { componentState, startComponent, stopComponent } from '../supervisor/supervision.ts';
 import { hasUnit, writeUnit } from '../supervisor/systemd.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
@@ -27,8 +29,10 @@ import { nextSteps } from './next-steps.ts';
 import { workersOf } from './nodes/topology.ts';
 import { StartError, waitUntilReady } from './readiness.ts';
 import { type Prepared, type UpOptions, withPrepared } from './setup/prepare.ts';
+import { withRequestedEncryption } from './setup/secrets-encryption.ts';
 import { StartDeadline } from './start-deadline.ts';
 import type { UpgradeFlags } from './upgrade/flags.ts';
+import { isUpgradeUnfinished } from './upgrade/resume.ts';
 import { startOwnBuild } from './upgrade.ts';
 import { type StartedWorker, startWorkers, waitForWorkers } from './workers.ts';
 
@@ -39,7 +43,24 @@ const BUILD_CHECK_TIMEOUT_MS = 30_000;
 
 /** Starts the stopped components, restarts those of another build, and waits until they are ready. Idempotent; concurrent calls are serialized. */
 export const up = (options: UpOptions): Promise<void> =>
-  withPrepared(options, (prepared) => startInstallation(prepared, options.progress, options.upgrade));
+  withPrepared(options, (prepared) =>
+    withRequestedEncryption(prepared.paths, options.settings, () =>
+      startInstallation(prepared, options.progress, options.upgrade),
+    ),
+  );
+
+/** `up --resume-upgrade`: continues an upgrade whose command was killed, unless another command has dealt with it. */
+export async function resumeUpgrade(dataDir: string, progress: Progress): Promise<void> {
+  const paths = clusterPaths(dataDir);
+  process.umask(0o022);
+  await withLock(paths.dataDir, progress, async () => {
+    const found = isUpgradeUnfinished(paths) ? findInstallation(paths) : undefined;
+    if (!found) return;
+    // The killed command has made these decisions, and taken the backup.
+    const flags = { isResumed: true, skipBackup: true, allowDowngrade: true };
+    await startOrUpgrade({ ...found, previous: found.settings, wasDown: false }, progress, flags);
+  });
+}
 
 export async function startInstallation(
   installation: Prepared,

@@ -17,8 +17,14 @@ import { trackEncryption } from './upgrade/encrypted-since.ts';
 import type { UpgradeFlags } from './upgrade/flags.ts';
 import { refuseBrokenBuild, refuseForeignUnit, refuseUnsafeSkew } from './upgrade/preflight.ts';
 import { findProcesses, type SkiffProcess } from './upgrade/processes.ts';
+import { forgetUpgrade, resumedIfKilled } from './upgrade/resume.ts';
 import { uninterrupted } from './upgrade/uninterrupted.ts';
-import { backUpBeforeUpgrade, storeMigratedSince } from './upgrade/upgrade-backup.ts';
+import {
+  backUpBeforeUpgrade,
+  pruneUpgradeBackups,
+  storeMigratedSince,
+  upgradeBackups,
+} from './upgrade/upgrade-backup.ts';
 import { workerLaunch } from './workers.ts';
 
 export interface UpgradeOptions extends UpgradeFlags {
@@ -60,13 +66,33 @@ export async function startOwnBuild(
       const lines = [messageOf(error), encryptionHint(), manualWayBack(attempt, stopped)];
       throw new Error(lines.filter(Boolean).join('\n'));
     });
-  if (running.length > 0) await restart(attempt, processes, running, { ...options, start });
   // The steps of a complete restart are not shown twice.
   const withoutSteps: Progress = { ...silentProgress, say: (text) => progress.say(text) };
-  const started = await start(installation.components, running.length === processes.length ? withoutSteps : progress);
+  const change = async () => {
+    if (running.length > 0) await restart(attempt, processes, running, { ...options, start });
+    return start(installation.components, running.length === processes.length ? withoutSteps : progress);
+  };
+  const started = await (running.length > 0 && !options.isResumed ? resumedIfKilled(paths, script, change) : change());
+  forgetUpgrade(paths);
   if (outdated.length > 0) progress.say(`Skiff ${skiffBuild} runs in place of ${from}.`);
   if (backup) progress.say(`The backup from before is ${backup}. It contains the cluster's CA keys and Secrets.`);
+  pruneBackups(paths, backup, options);
   return { started, restarted: running.length > 0 };
+}
+
+/** With more backups than this, an upgrade says how to delete them. */
+const MANY_BACKUPS = 3;
+
+function pruneBackups(paths: Installation['paths'], fresh: string | undefined, options: UpgradeOptions): void {
+  const { keepUpgradeBackups, progress } = options;
+  if (keepUpgradeBackups !== undefined) {
+    for (const file of pruneUpgradeBackups(paths.dataDir, keepUpgradeBackups, fresh)) progress.say(`Deleted ${file}.`);
+    return;
+  }
+  const count = fresh ? upgradeBackups(paths.dataDir).length : 0;
+  if (count <= MANY_BACKUPS) return;
+  const command = commandFor(paths, `up --keep-upgrade-backups ${MANY_BACKUPS}`);
+  progress.say(`There are ${count} backups from upgrades. To delete the oldest: ${command}`);
 }
 
 /** Everything that can refuse the upgrade. Returns the backup's file. */

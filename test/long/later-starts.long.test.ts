@@ -58,3 +58,15 @@ test.skipIf(skip)(
   },
   600_000,
 );
+
+test.skipIf(skip)('a stored --secrets-encryption leaves encryption off, and a given one turns it on', async () => {
+  await using lan = await Lan.create();
+  const one = await lan.add('one');
+  await one.sh('skiff up --secrets-encryption; kubectl create secret generic s --from-literal=k=v');
+  await one.sh('skiff secrets-encrypt disable; skiff down; skiff up');
+  expect(await one.sh('skiff secrets-encrypt status')).toContain('disabled');
+  expect(await one.refusal('skiff up --secrets-encryption')).toContain('run "skiff down"');
+  await one.sh('skiff down; skiff up --secrets-encryption');
+  expect(await one.sh('skiff secrets-encrypt status')).toContain('enabled with key');
+  expect(await one.sh("kubectl get secret s -o jsonpath='{.data.k}'")).toBe(btoa('v'));
+});

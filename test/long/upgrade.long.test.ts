@@ -142,6 +142,34 @@ describe.skipIf(reason !== undefined)('one machine with two nodes', () => {
   });
 });
 
+describe.skipIf(reason !== undefined)('a killed upgrade', () => {
+  it('finishes in the background, and status names one that could not', async (context) => {
+    const host = await PrivateHost.create();
+    context.onTestFinished(() => host.remove());
+    install(host);
+    await host.sh('skiff up');
+    const upgradeAndKill = (version: string, victims: string) => {
+      install(host, { version });
+      return host.sh(`read -r server _ </run/skiff/server.pid; skiff up >up.log 2>&1 &
+        while kill -0 $server 2>/dev/null; do kill -0 $!; sleep 0.01; done; kill -9 ${victims}`);
+    };
+    const agentVersion = () => host.sh(`kubectl get nodes -o jsonpath='{..annotations.skiff\\.dev/agent-version}'`);
+    const backups = () => host.sh('ls /var/lib/skiff/rollback | grep -c pre-upgrade');
+
+    await upgradeAndKill(minorAfter(1), '$!');
+    await eventually(() => host.sh('skiff status'), { withinMs: 180_000 });
+    expect(await agentVersion()).toContain(minorAfter(1));
+
+    await upgradeAndKill(minorAfter(2), '$(pgrep -P $! -f skiff-upgrade-watchdog) $!');
+    expect((await host.attempt('skiff status')).stdout).toMatch(/✗ upgrade +interrupted.*To finish it: skiff up/s);
+    await host.sh('skiff up --skip-backup; skiff status');
+    expect(await agentVersion()).toContain(minorAfter(2));
+    expect(await backups()).toBe('2');
+    await host.sh('skiff up --keep-upgrade-backups 1');
+    expect(await backups()).toBe('1');
+  });
+});
+
 describe.skipIf(reason !== undefined)('a stopped machine', () => {
   it('prints the command that goes back when the new build fails, and leaves nothing after a reset', async (context) => {
     const host = await PrivateHost.create();

@@ -14,7 +14,10 @@ export function upCommand(): Command {
   const command = addDriverFlags(addUpFlags(new Command('up')), 'native as root on Linux, else an engine');
   addMachineFlags(command);
   addUpgradeFlags(command);
+  command.addOption(new Option('--resume-upgrade', 'Continue an upgrade whose command was killed').hideHelp());
   return command.description('Start a cluster in the background and wait until it is ready').action(async () => {
+    if (command.getOptionValue('resumeUpgrade'))
+      return (await import('../../host/up.ts')).resumeUpgrade(readUpFlags(command).dataDir, consoleProgress());
     const { upMachine } = await import('../../host/ha/up.ts');
     const resolvePaths = (flag: string, dir: string) => mapFlagPaths('server', flag, (path) => resolve(dir, path));
     const options = { ...readUpFlags(command), upgrade: readUpgradeFlags(command), resolvePaths };

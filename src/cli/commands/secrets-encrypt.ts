@@ -39,12 +39,7 @@ export function secretsEncryptCommand(): Command {
     .command('disable')
     .description('Decrypt all Secrets, and store new ones in clear text')
     .option(...dataDir)
-    .action(async (options: { readonly dataDir: string }) => {
-      await change(options.dataDir, 'disable');
-      console.log(
-        'A server that starts with --secrets-encryption turns it on again. To remove the stored flag: skiff down; skiff up --secrets-encryption=false',
-      );
-    });
+    .action((options: { readonly dataDir: string }) => change(options.dataDir, 'disable'));
   return command;
 }
 

@@ -2,6 +2,10 @@
 export interface UpgradeFlags {
   readonly skipBackup?: boolean;
   readonly allowDowngrade?: boolean;
+  /** Deletes the pre-upgrade backups beyond this number. By default none is deleted. */
+  readonly keepUpgradeBackups?: number;
+  /** This continues an upgrade whose command was killed. */
+  readonly isResumed?: boolean;
   /** Also restart the processes that have a systemd unit and run outside it. */
   readonly moveToSystemd?: boolean;
 }

@@ -1,4 +1,4 @@
-import { readdirSync, rmSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { ROLLBACK_DIR } from '../../backup/staging.ts';
 import { usesEtcd } from '../../cluster-state/open-etcd.ts';
@@ -11,7 +11,6 @@ import { messageOf } from '../../utils/errors/message-of.ts';
 import { type Progress, silentProgress } from '../../utils/progress.ts';
 import type { SkiffProcess } from './processes.ts';
 
-const KEPT_BACKUPS = 3;
 const BACKUP_NAME = /^pre-upgrade-\d{8}T\d{6}Z-[\w.+-]+\.tar\.gz$/;
 
 /** Returns the file. Throws if it cannot be written, unless the store is an etcd that may have stopped with the server. */
@@ -35,10 +34,25 @@ export async function backUpBeforeUpgrade(server: SkiffProcess, progress: Progre
       `Cannot back up the cluster before the upgrade: ${messageOf(error).replace(/\.$/, '')}. Nothing was changed. To upgrade without a backup: ${commandFor(paths, 'up --skip-backup')}`,
     );
   }
-  // The new file stays even if the clock was set back.
-  const older = readdirSync(dir).filter((one) => BACKUP_NAME.test(one) && one !== name);
-  for (const one of older.sort().slice(0, 1 - KEPT_BACKUPS)) rmSync(join(dir, one));
   return file;
+}
+
+/** The files, newest first. */
+export function upgradeBackups(dataDir: string): string[] {
+  const dir = join(dataDir, ROLLBACK_DIR);
+  const names = existsSync(dir) ? readdirSync(dir).filter((name) => BACKUP_NAME.test(name)) : [];
+  return names
+    .sort()
+    .map((name) => join(dir, name))
+    .reverse();
+}
+
+/** Keeps the newest `count`, and returns the deleted files. `fresh` stays even if the clock was set back. */
+export function pruneUpgradeBackups(dataDir: string, count: number, fresh: string | undefined): string[] {
+  const others = upgradeBackups(dataDir).filter((file) => file !== fresh);
+  const surplus = others.slice(fresh ? count - 1 : count);
+  for (const file of surplus) rmSync(file);
+  return surplus;
 }
 
 /** The copy of the store that a server saved, at `time` or later, before it changed the store's format. */

@@ -38,6 +38,9 @@ export const stateFormat = recordFormat<KeyState>('SecretsEncryption', {
 
 export const keysInUse = ({ keys = [] }: KeyState): readonly KeyEntry[] => keys.filter(({ retired }) => !retired);
 
+/** `secrets-encrypt disable` was the last change. */
+export const wasDisabled = ({ keys = [], active }: KeyState): boolean => keys.length > 0 && !active;
+
 export const withNewKey = (state: KeyState, key: KeyEntry): KeyState => ({
   ...state,
   keys: [key, ...(state.keys ?? [])],

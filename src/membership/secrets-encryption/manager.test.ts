@@ -11,6 +11,7 @@ import { FakeClock } from '../../utils/async/clock.ts';
 import { silent as log } from '../../utils/log.ts';
 import { seededRandom } from '../../utils/seeded-random.ts';
 import { generateKey, privateKeyPem } from '../../utils/x509/x509.ts';
+import { requestEnable } from './enable-request.ts';
 import { STATE_KEY } from './key-state.ts';
 import { SecretsEncryption } from './manager.ts';
 import { keyNameOf, SECRETS } from './secrets-store.ts';
@@ -163,6 +164,21 @@ test("disabling decrypts all Secrets, and only then allows the user's own config
   await a.enable();
   await settle();
   expect([await keysUsed(), await texts(a.store)]).toEqual([[(await a.status()).activeKey], original]);
+});
+
+test('a stored flag does not undo disable on any server, and a flag that is given anew does, once', async () => {
+  const { raw, start, settle, texts, file } = await cluster();
+  const first = await start('a', on);
+  await first.disable();
+  await settle();
+  await first.stop();
+  for (const name of ['a', 'b']) expect((await (await start(name, on)).status()).mode).toBe('disabled');
+  await settle();
+  expect(await texts(raw)).toEqual(original);
+  requestEnable(file('a', ''));
+  expect((await (await start('a', on)).status()).mode).toBe('enabled');
+  await (await start('b', on)).disable();
+  expect((await (await start('a', on)).status()).mode).toBe('disabled');
 });
 
 test('a server whose stored flag is off restarts after encryption was turned on', async () => {

@@ -5,8 +5,9 @@ import type { Clock } from '../../utils/async/clock.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
+import { clearEnableRequest, isEnableRequested, requestEnable } from './enable-request.ts';
 import { KeyMaterial } from './key-material.ts';
-import { disabled, finished, keysInUse, MAX_KEYS_IN_USE, STATE_KEY, withNewKey } from './key-state.ts';
+import { disabled, finished, keysInUse, MAX_KEYS_IN_USE, STATE_KEY, wasDisabled, withNewKey } from './key-state.ts';
 import { findForeignSecret, reencrypt } from './reencrypt.ts';
 import { Keyring, SECRETS, SecretsStore } from './secrets-store.ts';
 
@@ -107,7 +108,7 @@ export class SecretsEncryption {
 
   /** Turns encryption on if the flag asks for it, and completes changes. Call it once this server's keys are admitted. */
   async start(servers?: Servers): Promise<void> {
-    const { store, flags } = this.#options;
+    const { store, flags, pkiDir, log } = this.#options;
     if (this.store === store) return;
     this.#servers = servers;
     if (servers && flags.secretsEncryption === false)
@@ -115,6 +116,11 @@ export class SecretsEncryption {
     if (servers) await store.txn([{ type: 'put', key: FOLLOWERS + servers.own, value: Buffer.from('v1') }]);
     await this.#keyring.refresh();
     if (this.#mustEnable) await this.#enable();
+    clearEnableRequest(pkiDir);
+    if (flags.secretsEncryption && !this.#keyring.current.state.active)
+      log.warn(
+        '--secrets-encryption does not undo "skiff secrets-encrypt disable": run "skiff secrets-encrypt enable"',
+      );
     await this.reseal();
     const watch = store.watch(STATE_KEY, `${STATE_KEY}\0`, 0, { changes: () => this.#wake.abort() });
     this.#running = this.#run().finally(() => watch.stop());
@@ -142,6 +148,8 @@ export class SecretsEncryption {
     this.#refuseIfExternal();
     if ((await this.#keyring.refresh()).state.active) return;
     if (!this.#options.shared) {
+      // Such a server may be started with the flag by other means than `skiff up`.
+      if (this.#options.flags.secretsEncryption) requestEnable(this.#options.pkiDir);
       throw errors.badRequest(
         'the embedded store is encrypted while the server starts: run "skiff down", then "skiff up --secrets-encryption"',
       );
@@ -165,6 +173,7 @@ export class SecretsEncryption {
 
   async disable(): Promise<void> {
     this.#refuseIfExternal();
+    clearEnableRequest(this.#options.pkiDir);
     await this.#keyring.update((state) => (state.active ? disabled(state) : undefined));
   }
 
@@ -181,7 +190,9 @@ export class SecretsEncryption {
   }
 
   get #mustEnable(): boolean {
-    return this.#options.flags.secretsEncryption === true && !this.#keyring.current.state.active;
+    const { flags, pkiDir } = this.#options;
+    const { state } = this.#keyring.current;
+    return flags.secretsEncryption === true && !state.active && (!wasDisabled(state) || isEnableRequested(pkiDir));
   }
 
   #refuseIfExternal(): void {
