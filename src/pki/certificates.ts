@@ -8,6 +8,7 @@ import { realClock } from '../utils/async/clock.ts';
 import { makeDirectorySync } from '../utils/fs/make-directory.ts';
 import { replaceFile } from '../utils/fs/replace-file.ts';
 import type { Logger } from '../utils/log.ts';
+import { RELEASE_TIME } from '../utils/wall-clock.ts';
 import { createCertificate, generateKey, type KeyPair, privateKeyPem, type Subject } from '../utils/x509/x509.ts';
 import type { ExtendedKeyUsage } from '../utils/x509/x509-usages.ts';
 import { createCa, loadSigner, type Signer } from './ca.ts';
@@ -186,6 +187,8 @@ function readLeaf(dir: string, file: string, log: Logger | undefined): KeyPair |
 function isCurrent(pair: KeyPair, wanted: Leaf, signer: Signer, now: number): boolean {
   const certificate = new X509Certificate(pair.cert);
   const end = certificate.validToDate.getTime();
+  // Issued by a clock that was ahead, or unset. A clock that is certainly behind cannot tell.
+  if (now >= RELEASE_TIME && end - now > 2 * leafLifetime) return false;
   // Renewal cannot extend a certificate beyond its CA's expiry.
   if (end - now < renewBefore && end < signer.certificate.validToDate.getTime()) return false;
   if (

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { scratchDirectory, TestDataDir } from '../../test/support/backup-fixture.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
+import { RELEASE_TIME } from '../utils/wall-clock.ts';
 import { isSignedBy, shareKey } from '../utils/x509/bundle.ts';
 import { originalFingerprint } from '../utils/x509/renew-ca.ts';
 import { createCertificate, generateKey, loadCa, privateKeyPem } from '../utils/x509/x509.ts';
@@ -36,7 +37,24 @@ test.each([2, 9, 11, 40])('after %d years everything is renewed, and the CAs kee
   }
   expect(new X509Certificate(first.admin.cert).checkIssued(new X509Certificate(later.ca.cert))).toBe(true);
   expect(isSignedBy(later.serving.cert, first.ca.cert)).toBe(true);
-  expect(at(dir, NOW)).toEqual(later);
+  expect(at(dir, NOW)).toMatchObject({ ca: later.ca, frontProxyCa: later.frontProxyCa });
+});
+
+test.each([0, NOW + 2 * YEAR, NOW + 20 * YEAR])('leaves issued at %d last a year once the clock is right', (wrong) => {
+  const dir = scratchDirectory();
+  at(dir, wrong);
+  const { ca, frontProxyCa, node: _, ...healed } = at(dir, NOW);
+  const ends = Object.values(healed).flatMap((pair) =>
+    typeof pair === 'string' ? [] : new X509Certificate(pair.cert).validToDate.getTime(),
+  );
+  expect(new Set(ends)).toEqual(new Set([NOW + YEAR]));
+  expect(at(dir, NOW)).toEqual({ ca, frontProxyCa, ...healed });
+});
+
+test('a clock that is unset, before the release or less than a year behind shortens no leaf', () => {
+  const dir = scratchDirectory();
+  const issued = at(dir, NOW + 3 * YEAR);
+  for (const behind of [0, RELEASE_TIME - 1, NOW + 2 * YEAR]) expect(at(dir, behind)).toEqual(issued);
 });
 
 function certificate(notBefore: number, commonName: string, issuer?: ReturnType<typeof loadCa>) {
