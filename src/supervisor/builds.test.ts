@@ -1,5 +1,6 @@
-import { chmodSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { chmodSync, existsSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { scratchDir, writeFiles } from '../data-dir/files.testing.ts';
 import { isKeptScript, keepBuild, ownScript, pruneBuilds, selectedScript, selectScript } from './builds.ts';
@@ -28,6 +29,20 @@ test('a copy keeps its files when the installed ones are overwritten', async () 
   expect([first, second].map(library)).toEqual(['one', 'two']);
   expect([first, script].map((one) => isKeptScript(dataDir, one))).toEqual([true, false]);
   expect(readdirSync(dirname(first))).not.toContain('agent.js.map');
+});
+
+test('unchanged files find their copy without a checksum, and an overwrite of the same size does not', async () => {
+  const { dataDir, script, install } = setUp();
+  install('one');
+  await sleep(50);
+  const copy = dirname(dirname(await keepBuild(dataDir, script)));
+  // No checksum leads to this name.
+  const renamed = copy.replace(/\w{8}$/, '00000000');
+  renameSync(copy, renamed);
+  expect(await keepBuild(dataDir, script)).toBe(join(renamed, 'dist/skiff.mjs'));
+  install('two');
+  await sleep(50);
+  expect(readFileSync(await keepBuild(dataDir, script), 'utf8')).toBe('two');
 });
 
 test('a copy that has lost a bundle is made again', async () => {

@@ -6,9 +6,10 @@ import { copyFile, mkdir, open, rename, symlink, writeFile } from 'node:fs/promi
 import { createRequire } from 'node:module';
 import { basename, dirname, join, relative } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { readStateFile, resolveSymlinks, stateFileText, subdirectories } from '../data-dir/files.ts';
+import { readIfPresent, readStateFile, resolveSymlinks, stateFileText, subdirectories } from '../data-dir/files.ts';
 import { INSTALLED_AT } from '../data-dir/invocation.ts';
 import { BUILD_DIR } from '../data-dir/layout.ts';
+import { ignoreErrno } from '../utils/errors/errno.ts';
 import { fsyncPath } from '../utils/fs/fsync.ts';
 import { makeDirectorySync } from '../utils/fs/make-directory.ts';
 import { removeTree } from '../utils/fs/remove-tree.ts';
@@ -21,6 +22,9 @@ const BUNDLES = [LAUNCHER, 'program.js', 'server.js', 'agent.js'];
 const NATIVE_PACKAGES = ['lmdb', 'koffi'];
 /** A copy takes about 25 MB. It must not be what fills a small disk. */
 const MIN_FREE_BYTES = 256 * 2 ** 20;
+/** In a copy: the installed files that it was last found to match. */
+const STAMP = 'source-stamp';
+const FILE_TIME_TICK_MS = 20;
 
 const buildsDir = (dataDir: string) => join(dataDir, 'builds');
 const selectionFile = (dataDir: string) => join(buildsDir(dataDir), 'selected.json');
@@ -48,9 +52,10 @@ export function selectScript(dataDir: string, script: string): void {
 export async function keepBuild(dataDir: string, script = ownScript()): Promise<string> {
   const dist = dirname(script);
   if (basename(script) !== LAUNCHER || !BUNDLES.every((name) => existsSync(join(dist, name)))) return script;
-  const checksum = BUNDLES.reduce((sum, name) => crc32(readFileSync(join(dist, name)), sum), 0);
-  const name = `${skiffBuild.replace(/[^\w.]/g, '-')}-${checksum.toString(16).padStart(8, '0')}`;
-  const dir = join(resolveSymlinks(buildsDir(dataDir)), name);
+  const stamp = stampOf(dist);
+  const builds = resolveSymlinks(buildsDir(dataDir));
+  const known = stamp && subdirectories(builds).find((dir) => readIfPresent(join(dir, STAMP)) === stamp);
+  const dir = known || join(builds, nameOf(dist));
   const kept = join(dir, 'dist', LAUNCHER);
   const sizeOf = (file: string) => statSync(file, { throwIfNoEntry: false })?.size;
   if (BUNDLES.some((bundle) => sizeOf(join(dir, 'dist', bundle)) !== sizeOf(join(dist, bundle)))) {
@@ -63,7 +68,21 @@ export async function keepBuild(dataDir: string, script = ownScript()): Promise<
     await rename(partial, dir);
     fsyncPath(dirname(dir));
   }
+  // It only saves time, so a full disk must not fail the command.
+  if (stamp && !known) await writeFile(join(dir, STAMP), stamp).catch(ignoreErrno('ENOSPC'));
   return isExecutable(kept) ? kept : script;
+}
+
+function nameOf(dist: string): string {
+  const checksum = BUNDLES.reduce((sum, name) => crc32(readFileSync(join(dist, name)), sum), 0);
+  return `${skiffBuild.replace(/[^\w.]/g, '-')}-${checksum.toString(16).padStart(8, '0')}`;
+}
+
+/** Identifies the bundles without reading them. Undefined while another write could still get the same file time. */
+function stampOf(dist: string): string | undefined {
+  const stats = BUNDLES.map((name) => statSync(join(dist, name)));
+  if (stats.some(({ ctimeMs }) => Date.now() - ctimeMs < FILE_TIME_TICK_MS)) return undefined;
+  return stats.map(({ dev, ino, size, ctimeMs }) => `${dev} ${ino} ${size} ${ctimeMs}\n`).join('');
 }
 
 async function copyBuild(script: string, target: string): Promise<void> {

@@ -27,7 +27,7 @@ export async function findKubectl(machine: Machine, say: (line: string) => void)
   const download = async () => {
     // First, so that a cache that cannot be written costs no download.
     makeDirectorySync(dirname(file), 0o700);
-    await saveProgram(file, await downloadVerified(url, '.sha256', env));
+    saveProgram(file, await downloadVerified(url, '.sha256', env));
   };
   await download().catch((error: unknown) => {
     throw new Error(

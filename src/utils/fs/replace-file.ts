@@ -8,18 +8,22 @@ import { makeDirectorySync } from './make-directory.ts';
  * content is unchanged.
  */
 export function replaceFile(path: string, text: string): void {
-  if (contentOf(path) === text) return;
+  if (contentOf(path) !== text) writeAtomically(path, text, 0o600);
+}
+
+/** `path` appears complete or not at all. Missing directories get mode 0700. */
+export function writeAtomically(path: string, content: string | Uint8Array, mode: number): void {
   makeDirectorySync(dirname(path), 0o700);
   const temporary = `${path}.${process.pid}.new`;
   try {
-    const file = openSync(temporary, 'w', 0o600);
+    const file = openSync(temporary, 'w', mode);
     try {
-      writeFileSync(file, text);
+      writeFileSync(file, content);
       fsyncSync(file);
     } finally {
       closeSync(file);
     }
-    chmodSync(temporary, 0o600);
+    chmodSync(temporary, mode);
     renameSync(temporary, path);
     fsyncPath(dirname(path));
   } catch (error) {

@@ -1,12 +1,10 @@
 import { hash } from 'node:crypto';
-import { existsSync, renameSync, rmSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
 import * as http from 'node:http';
 import * as https from 'node:https';
-import { dirname } from 'node:path';
 import { readBody } from '../async/read-body.ts';
 import { messageOf } from '../errors/message-of.ts';
-import { makeDirectorySync } from '../fs/make-directory.ts';
+import { writeAtomically } from '../fs/replace-file.ts';
 import { proxyAgent } from './proxy-agent.ts';
 
 const MAX_PROGRAM_BYTES = 256 << 20;
@@ -47,14 +45,10 @@ export async function downloadVerified(
 }
 
 /** `file` appears complete or not at all. */
-export async function saveProgram(file: string, program: Buffer): Promise<void> {
-  makeDirectorySync(dirname(file), 0o700);
-  const temporary = `${file}.${process.pid}.new`;
+export function saveProgram(file: string, program: Buffer): void {
   try {
-    await writeFile(temporary, program, { mode: 0o755, flush: true });
-    renameSync(temporary, file);
+    writeAtomically(file, program, 0o755);
   } catch (error) {
-    rmSync(temporary, { force: true });
     // Windows cannot replace the file while a concurrent command, which was faster, runs it.
     if (!existsSync(file)) throw error;
   }
