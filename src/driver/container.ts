@@ -19,6 +19,7 @@ import {
   volumeFlag,
 } from './container-spec.ts';
 import { Engine } from './engine.ts';
+import { CACHE_DIR, EXTRA_CA_FILE } from './extra-ca.ts';
 import { type PublishedPort, parsePublish } from './ports.ts';
 import { nodePath } from './shared-paths.ts';
 
@@ -99,7 +100,12 @@ export async function ensureVolume(cluster: DriverCluster): Promise<DriverCluste
 const nextName = ({ record }: DriverCluster) => `${record.container}-next`;
 
 /** Starts the stopped container, or a new one if its image or settings differ. */
-export async function startContainer(cluster: DriverCluster, old: Container | undefined, spec: ContainerSpec) {
+export async function startContainer(
+  cluster: DriverCluster,
+  old: Container | undefined,
+  spec: ContainerSpec,
+  extraCa?: string,
+) {
   const { engine, record } = cluster;
   const { digest, args } = containerArgs(spec);
   const create = (name: string) =>
@@ -108,7 +114,7 @@ export async function startContainer(cluster: DriverCluster, old: Container | un
     const leftover = await findContainer(cluster, nextName(cluster));
     if (leftover && !old) {
       await engine.run(['rename', leftover.id, record.container]);
-      return startContainer(cluster, leftover, spec);
+      return startContainer(cluster, leftover, spec, extraCa);
     }
     if (leftover) await engine.run(['rm', leftover.id]);
     if (old) {
@@ -119,15 +125,18 @@ export async function startContainer(cluster: DriverCluster, old: Container | un
       await engine.run(['rename', id, record.container]);
     } else await create(record.container);
   } else await cancelResume(engine, old.id);
+  if (extraCa) await copyToCache(engine, record.container, EXTRA_CA_FILE, extraCa);
   await engine.run(['start', record.container]);
 }
 
 /** A container that was stopped without `down` would start the cluster by itself, with the previous flags. */
-async function cancelResume(engine: Engine, id: string): Promise<void> {
-  const dir = mkdtempSync(join(tmpdir(), 'skiff-resume-'));
+const cancelResume = (engine: Engine, id: string) => copyToCache(engine, id, 'resume', '');
+
+async function copyToCache(engine: Engine, container: string, name: string, text: string): Promise<void> {
+  const dir = mkdtempSync(join(tmpdir(), 'skiff-copy-'));
   try {
-    writeFileSync(join(dir, 'resume'), '');
-    await engine.run(['cp', join(dir, 'resume'), `${id}:/var/cache/skiff/`]);
+    writeFileSync(join(dir, name), text);
+    await engine.run(['cp', join(dir, name), `${container}:${CACHE_DIR}/`]);
   } finally {
     rmSync(dir, { recursive: true });
   }

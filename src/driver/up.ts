@@ -23,6 +23,7 @@ import { proxyVariables } from './container-spec.ts';
 import { Engine } from './engine.ts';
 import { type EngineInfo, engineProblem } from './engine-info.ts';
 import { execInNode } from './exec.ts';
+import { extraCa } from './extra-ca.ts';
 import { forwarderStatus, startForwarder, stopForwarder } from './forwarder-control.ts';
 import { copyKubeconfig, createHostDir, isNamed, newRecord } from './host-dir.ts';
 import { ensureNodeImage, nodeImageName } from './node-image.ts';
@@ -102,14 +103,20 @@ async function start({ name, progress }: DriverRequest, plan: Awaited<ReturnType
     .map((dir) => `${dir} is gone, and no longer shared.`);
   const { variables: proxies, notes: proxyNotes } = proxyVariables(process.env);
   const { SKIFF_HELM_MIRROR } = process.env;
-  const variables = { ...proxies, ...(SKIFF_HELM_MIRROR && { SKIFF_HELM_MIRROR }) };
-  for (const note of [...notes, ...gone, ...proxyNotes]) progress.say(`Warning: ${note}`);
+  const ca = extraCa(process.env);
+  const variables = { ...proxies, ...ca.variables, ...(SKIFF_HELM_MIRROR && { SKIFF_HELM_MIRROR }) };
+  for (const note of [...notes, ...gone, ...proxyNotes, ...ca.notes]) progress.say(`Warning: ${note}`);
   const previous = driverCluster(dataDir, stored ?? { ...record, publish: [] });
   if (!stored) createHostDir(previous, name);
   return progress.step(`Container ${record.container} (${engine.name})`, async () => {
     const { record: before } = await ensureVolume(previous);
     const cluster = driverCluster(dataDir, { ...record, mounts, hasVolume: before.hasVolume });
-    await startContainer(cluster, container, { record, isPodman: info.isPodman, image, mounts, ports, variables });
+    await startContainer(
+      cluster,
+      container,
+      { record, isPodman: info.isPodman, image, mounts, ports, variables },
+      ca.certificates,
+    );
     // Only now, so that a flag with which the container cannot start is not stored.
     writeDriverRecord(dataDir, cluster.record);
     return cluster;

@@ -1,0 +1,40 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { scratchDir } from '../data-dir/files.testing.ts';
+import { startContainer } from './container.ts';
+import { Engine } from './engine.ts';
+import { extraCa } from './extra-ca.ts';
+import { newRecord } from './host-dir.ts';
+
+const pem = (label: string) => `-----BEGIN ${label}-----\nAAAA\n-----END ${label}-----\n`;
+
+test('a new container gets the certificates of NODE_EXTRA_CA_CERTS before it starts, without keys', async () => {
+  const dataDir = scratchDir();
+  const file = join(dataDir, 'proxy.pem');
+  writeFileSync(file, pem('PRIVATE KEY') + pem('CERTIFICATE'));
+  const steps: unknown[] = [];
+  class RecordingEngine extends Engine {
+    override async run(args: readonly string[], { env = process.env } = {}) {
+      const [verb, source = '', target] = args;
+      if (verb === 'create') steps.push([args.includes('--env=NODE_EXTRA_CA_CERTS'), env.NODE_EXTRA_CA_CERTS]);
+      if (verb === 'cp') steps.push([readFileSync(source, 'utf8'), target]);
+      if (verb === 'start') steps.push(verb);
+      return '';
+    }
+  }
+  const record = await newRecord('docker', undefined);
+  const { certificates, variables } = extraCa({ NODE_EXTRA_CA_CERTS: file });
+  const spec = { record, isPodman: false, image: { name: 'node', id: 'id' }, mounts: [], ports: [], variables };
+  await startContainer({ dataDir, record, engine: new RecordingEngine('docker') }, undefined, spec, certificates);
+  expect(steps).toEqual([
+    [true, '/var/cache/skiff/extra-ca.crt'],
+    [pem('CERTIFICATE'), `${record.container}:/var/cache/skiff/`],
+    'start',
+  ]);
+});
+
+test('a missing file is named in a warning', () => {
+  const { variables, notes } = extraCa({ NODE_EXTRA_CA_CERTS: join(scratchDir(), 'gone.pem') });
+  expect([variables, notes]).toEqual([{}, [expect.stringMatching(/not passed to the nodes: .*gone\.pem/)]]);
+});
