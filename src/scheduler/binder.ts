@@ -73,9 +73,20 @@ export class Binder {
     else this.start(attempt, cycle);
   }
 
-  start(attempt: Attempt, cycle: BindingCycle): void {
+  /** The members of a pod group share one `deadNode`, so that none is bound if the node of another has died. */
+  start(attempt: Attempt, cycle: BindingCycle, deadNode = this.findDeadNode([cycle])): void {
     this.#bindings++;
-    this.#options.track(this.#bind(attempt, cycle));
+    this.#options.track(this.#bind(attempt, cycle, deadNode));
+  }
+
+  /** A binding is final, so a node that has just died must be noticed first. One known to be silent was the only choice. */
+  findDeadNode(cycles: readonly BindingCycle[]): Promise<string | undefined> | undefined {
+    const { liveness } = this.#options;
+    if (!liveness) return undefined;
+    const names = [...new Set(cycles.map(({ node }) => node.name))].filter((name) => !liveness.isUnresponsive(name));
+    return Promise.all(names.map((name) => liveness.probe(name))).then((responds) =>
+      names.find((_, i) => !responds[i]),
+    );
   }
 
   /** Assumes the pod and runs Reserve and Permit. Rolls back on rejection or error. */
@@ -103,17 +114,17 @@ export class Binder {
     if (cycle.pod.pod.spec.schedulingGroup) this.#options.podGroups.unplace(cycle.pod.pod);
   }
 
-  async #bind(attempt: Attempt, cycle: BindingCycle): Promise<void> {
+  async #bind(attempt: Attempt, cycle: BindingCycle, deadNode: Promise<string | undefined> | undefined): Promise<void> {
     const { item, profile, began } = attempt;
     const { pod } = item;
     const { name, namespace = '', uid } = pod.metadata;
     let binding = performance.now();
+    let dead: string | undefined;
     try {
-      const { liveness } = this.#options;
-      // A binding is final, so a node that has just died must be noticed first. A silent one was the only choice.
-      if (liveness && !pod.spec.schedulingGroup && !liveness.isUnresponsive(cycle.node.name)) {
-        const responds = await liveness.probe(cycle.node.name);
-        if (!responds || this.#stopped.signal.aborted) throw new Error(`node ${cycle.node.name} does not respond`);
+      if (deadNode) {
+        dead = await deadNode;
+        this.#stopped.signal.throwIfAborted();
+        if (dead) throw new Error(`node ${dead} does not respond`);
       }
       const refusal = cycle.isPrepared ? undefined : await this.#prepare(uid, cycle);
       if (refusal) {
@@ -148,7 +159,7 @@ export class Binder {
       else {
         profile.metrics?.point('Bind', performance.now() - binding, 'Error');
         // Other pods of its group are already placed, so nominate the pod to keep its capacity reserved.
-        if (pod.spec.schedulingGroup && this.#options.podGroups.isUnplaced(pod)) {
+        if (!dead && pod.spec.schedulingGroup && this.#options.podGroups.isUnplaced(pod)) {
           this.#options.cache.nominate(cycle.pod, cycle.node.name);
         }
         this.#options.failures.retry(attempt, error);

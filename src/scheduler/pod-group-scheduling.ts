@@ -132,7 +132,8 @@ export class PodGroupScheduling {
     const attempt = (item: QueuedPodInfo): Attempt => ({ ...whole, item });
     const { outcome, placed, refused } = decision;
     if (outcome === 'placed') {
-      yield* writeEach(placed, ({ item, cycle }) => binder.start(attempt(item), cycle));
+      const deadNode = binder.findDeadNode(placed.map(({ cycle }) => cycle));
+      yield* writeEach(placed, ({ item, cycle }) => binder.start(attempt(item), cycle, deadNode));
       yield* writeEach(refused, ({ item, failure, message }) => {
         cache.withdraw(item.pod.metadata.uid);
         failures.refuse(attempt(item), failure, message);

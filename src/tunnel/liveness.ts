@@ -50,6 +50,10 @@ export class TunnelLiveness implements NodeLiveness {
     return this.#peers.get(node)?.isSilent ?? false;
   }
 
+  unresponsive(): string[] {
+    return [...this.#peers].flatMap(([node, { isSilent }]) => (isSilent ? node : []));
+  }
+
   async probe(node: string): Promise<boolean> {
     const peer = this.#peers.get(node);
     if (!peer) return true;

@@ -213,6 +213,7 @@ test('a node is unresponsive after an unanswered probe or a closed tunnel, until
   const probe = liveness.probe('n1');
   await advance(3_000);
   expect([await probe, liveness.isUnresponsive('n1')]).toEqual([false, true]);
+  expect(liveness.unresponsive()).toEqual(['n1']);
   await advance(3_000);
   await expect.poll(() => liveness.isUnresponsive('n1')).toBe(false);
   server.stop();

@@ -4,6 +4,7 @@ import { InformerFactory } from '../../client/informer.ts';
 import { runWhileLeading } from '../../client/leader-election.ts';
 import { createEventRecorder } from '../../client/recorder.ts';
 import { type FeatureFlags, readFeatureFlags, warnOfUnsupportedGates } from '../../component-base/features.ts';
+import { RemoteLiveness } from '../../component-base/remote-liveness.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
 import { connectFromFlag } from '../../pki/connect.ts';
 import { readLeaderElection } from '../../scheduler/config/leader-election.ts';
@@ -51,7 +52,15 @@ export async function startStandaloneScheduler(
   const recorder = createEventRecorder({ client, component: 'default-scheduler', clock, log });
   const configuration = file ?? defaultConfiguration;
   const { securePort: port, bindAddress: address } = options;
-  const parts = { client, clock, log, recorder, configuration, gates };
+  const parts = {
+    client,
+    clock,
+    log,
+    recorder,
+    configuration,
+    gates,
+    liveness: new RemoteLiveness(client, clock, log),
+  };
   const { leaderElect, ...lease } = file?.leaderElection ?? readLeaderElection({}, []);
   const isElected = options.leaderElect ?? leaderElect;
   let metrics = new Registry();

@@ -5,6 +5,7 @@ import type { Connector } from '../../apiserver/http/pipeline.ts';
 import { createHttpServer } from '../../apiserver/http/server.ts';
 import type { NodeConnector } from '../../component-base/node-connector.ts';
 import type { FindPodTunnel, NodeLiveness } from '../../component-base/node-tunnel.ts';
+import { NODE_LIVENESS_PATH } from '../../component-base/remote-liveness.ts';
 import { SECRETS_ENCRYPTION_PATH, secretsEncryptionHandler } from '../../membership/secrets-encryption/api.ts';
 import { TunnelServer } from '../../tunnel/server.ts';
 import { isErrno } from '../../utils/errors/errno.ts';
@@ -14,6 +15,7 @@ import type { ServerHealth } from './health.ts';
 import type { ServerIdentity } from './identity.ts';
 import { kubeletConnector, podTunnels } from './kubelets.ts';
 import { registerServerMetrics } from './metrics.ts';
+import { nodeLivenessHandler } from './node-liveness.ts';
 import type { Runtime } from './runtime.ts';
 import type { Storage } from './storage.ts';
 import { tokenIssuerHandlers } from './token-issuer.ts';
@@ -58,7 +60,7 @@ export async function startApiServer(inputs: Inputs, runtime: Runtime): Promise<
     nodes: kubelets,
     tunnels: { accept: tunnels.accept.bind(tunnels), ofPod },
   });
-  const http = createListener(inputs, runtime, plane, connector);
+  const http = createListener(inputs, runtime, plane, connector, tunnels);
   registerServerMetrics(runtime.registry, { objects: plane.core.objects, storeBytes: storage.bytes });
   await storage.markInitialized();
   const { securePort, bindAddress } = config.flags;
@@ -111,7 +113,13 @@ async function startPlane(
   return plane;
 }
 
-function createListener(inputs: Inputs, runtime: Runtime, plane: ControlPlane, connector: Connector) {
+function createListener(
+  inputs: Inputs,
+  runtime: Runtime,
+  plane: ControlPlane,
+  connector: Connector,
+  tunnels: TunnelServer,
+) {
   const { config, storage, identity, health } = inputs;
   const { manager, clock, registry } = runtime;
   const { flags, paths, limits } = config;
@@ -144,6 +152,7 @@ function createListener(inputs: Inputs, runtime: Runtime, plane: ControlPlane, c
     handlers: {
       ...tokenIssuerHandlers(plane.tokens, () => identity.advertise.current, flags.securePort),
       [SECRETS_ENCRYPTION_PATH]: secretsEncryptionHandler(storage.secrets),
+      ...(storage.shared && { [NODE_LIVENESS_PATH]: nodeLivenessHandler(tunnels.liveness) }),
     },
   });
 }

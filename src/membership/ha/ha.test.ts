@@ -12,6 +12,7 @@ import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
 import { InformerFactory } from '../../client/informer.ts';
 import type { ServerOptions } from '../../cluster/server/config.ts';
 import { type RunningServer, startServer } from '../../cluster/server/server.ts';
+import { NODE_LIVENESS_PATH } from '../../component-base/remote-liveness.ts';
 import { finishRotations } from '../../host/rotate-cas.ts';
 import { hasPreviousKey } from '../../pki/ca.ts';
 import { ensureCertificates } from '../../pki/certificates.ts';
@@ -169,6 +170,10 @@ describe.skipIf(etcdMissing !== undefined)('servers on one etcd', () => {
     expect((await connect('c').resource(secrets).get('default', 'late')).data).toEqual({ key: 'dmFsdWU=' });
     expect(await etcd.ctl('get', '--prefix', '/test/~')).not.toContain('PRIVATE KEY');
   }, 90_000);
+
+  test('a scheduler in another process can ask which nodes do not answer', async () => {
+    expect(await connect('a').raw(`${NODE_LIVENESS_PATH}?probe=unknown`)).toEqual({ unresponsive: [] });
+  });
 
   test('an agent learns all servers, and restarts while its own is down', async () => {
     const known = new KnownServers(path('agent'), log);
