@@ -15,6 +15,7 @@ import {
   rejection,
   reviewFor,
   type WebhookResponse,
+  webhookFault,
 } from './review.ts';
 
 /** The call failed or its response was invalid. The webhook's failure policy applies. */
@@ -84,7 +85,7 @@ async function answerOf(
 }
 
 /** The error for failurePolicy Fail. */
-export const failedClosed = (failure: WebhookCallFailed) => errors.internal(failure.message);
+export const failedClosed = (failure: WebhookCallFailed) => webhookFault(failure.message);
 
 /** Stops calling webhooks once the client has disconnected. */
 export function throwIfAbandoned({ request }: Attributes): void {

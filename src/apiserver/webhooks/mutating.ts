@@ -1,5 +1,4 @@
 import type { MutatingWebhook } from '../../api/admissionregistration/v1.gen.ts';
-import { errors } from '../../api/machinery/errors.ts';
 import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
 import { deepEqual } from '../../schema/json/equal.ts';
 import { cloneJson, isJsonObject, parseExactJson } from '../../schema/json/json.ts';
@@ -15,7 +14,7 @@ import { type Hook, HookSource } from './hooks.ts';
 import { type Invocation, invocationOf } from './invocation.ts';
 import { patchedBy } from './patch.ts';
 import { handlesWebhooks, type WebhookOptions } from './plugins.ts';
-import type { WebhookResponse } from './review.ts';
+import { type WebhookResponse, webhookFault } from './review.ts';
 
 type Changeable = AdmissionRequest & { readonly object: Mutable<KubeObject> | undefined };
 
@@ -124,7 +123,7 @@ async function apply(
   if (operations.length === 0) return false;
   if (!object || !request.object) {
     const what = `admission webhook ${quote(webhook.name)} attempted to modify the object, which is not supported for this operation`;
-    throw errors.internal(what);
+    throw webhookFault(what);
   }
   if (answer.patchType !== 'JSONPatch') {
     throw new WebhookCallFailed(webhook.name, `unsupported patch type ${quote(answer.patchType)}`, 400);

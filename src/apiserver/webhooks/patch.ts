@@ -10,6 +10,7 @@ import type { Model } from '../../schema/resolve.ts';
 import type { Target } from '../interfaces/core.ts';
 import { decodeExpected, type ExpectedKind } from '../registry/body.ts';
 import { expectedKind } from '../registry/targets.ts';
+import { webhookFault } from './review.ts';
 
 /**
  * Applies a webhook's patch, then decodes and defaults the result like a request body. Throws ApiError if the patch
@@ -27,13 +28,13 @@ export function patchedBy(
     const other = otherKind(expected, patched);
     const sameKind = isJsonObject(patched) && patched.kind === expected.kind;
     if (other && target.resource.custom && !sameKind) throw notOfKind(expected, patched);
-    if (other) throw errors.internal(other);
+    if (other) throw webhookFault(other);
     if (object.metadata !== undefined) return decodeExpected(expected, patched).object;
     // CONNECT options have no metadata, which the object decoder requires.
     const { object: bare } = decode(expected.schema, patched, { defaults: true });
     return { ...bare, apiVersion: object.apiVersion, kind: object.kind } as unknown as Mutable<KubeObject>;
   } catch (error) {
-    if (error instanceof PatchError || error instanceof DecodeError) throw errors.internal(error.message);
+    if (error instanceof PatchError || error instanceof DecodeError) throw webhookFault(error.message);
     throw error;
   }
 }

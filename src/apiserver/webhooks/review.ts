@@ -2,10 +2,12 @@
  * AdmissionReview requests and responses.
  * https://kubernetes.io/docs/reference/config-api/apiserver-admission.v1/
  */
+
 import { randomUUID } from 'node:crypto';
 import type { AdmissionResponse } from '../../api/admission/v1.gen.ts';
-import { ApiError, errors } from '../../api/machinery/errors.ts';
+import { type ApiError, errors } from '../../api/machinery/errors.ts';
 import { parseApiVersion } from '../../api/machinery/resource.ts';
+import { AdmissionWebhookError } from '../../api/machinery/webhook-error.ts';
 import type { Status } from '../../api/meta/v1.gen.ts';
 import { model } from '../../api/model.ts';
 import { DecodeError, decode } from '../../schema/decode/decode.ts';
@@ -135,7 +137,7 @@ function wrongKind(value: unknown, version: string): string | undefined {
 export function rejection(name: string, status: Status | undefined): ApiError {
   const by = `admission webhook ${quote(name)} denied the request`;
   const { message, reason } = status ?? {};
-  return new ApiError({
+  return new AdmissionWebhookError({
     ...status,
     kind: 'Status',
     apiVersion: 'v1',
@@ -148,3 +150,5 @@ export function rejection(name: string, status: Status | undefined): ApiError {
 
 export const dryRunUnsupported = (name: string): ApiError =>
   errors.badRequest(`admission webhook ${quote(name)} does not support dry run`);
+
+export const webhookFault = (why: string): ApiError => new AdmissionWebhookError(errors.internal(why).status);

@@ -3,6 +3,7 @@ import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/
 import { type Job, jobs } from '../../api/batch/v1.gen.ts';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import type { Draft } from '../../api/machinery/resource.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { statusSyncInterval } from '../shared/sync-intervals.ts';
 import { startJobController } from './job-controller.ts';
 import { COMPLETION_INDEX, TRACKING_FINALIZER } from './job-pods.ts';
@@ -73,6 +74,19 @@ test('runs up to parallelism pods until completions is reached', async () => {
   expect((await status()).uncountedTerminatedPods).toEqual({});
   for (const pod of await cluster.list(pods)) expect(pod.metadata.finalizers ?? []).toEqual([]);
   expect((await cluster.events()).at(-1)).toBe('Completed: Job completed');
+});
+
+test('a Job that started while the clock was ahead completes at its start time, not before', async () => {
+  const startTime = '2027-01-01T00:00:00Z';
+  const wrongClocks = [new FakeClock(Date.parse(startTime))];
+  await cluster.stop();
+  cluster = await testCluster((context) =>
+    startJobController({ ...context, clock: wrongClocks.pop() ?? context.clock }),
+  );
+  await cluster.create(jobs, work());
+  await cluster.restart();
+  await cluster.finish('Succeeded');
+  expect(await status()).toMatchObject({ succeeded: 1, startTime, completionTime: startTime });
 });
 
 test('retries failed pods with exponential backoff up to backoffLimit', async () => {

@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { configmaps, namespaces, pods, secrets } from '../../api/core/v1.gen.ts';
 import { isNotFound } from '../../api/machinery/errors.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { deleteContent } from './content.ts';
 import { startNamespaceController } from './namespace-controller.ts';
@@ -43,6 +44,18 @@ test('deletes the content after the grace period, and the namespace last', async
   expect(await namespace()).toBeUndefined();
   expect(await cluster.list(secrets)).toEqual([]);
   expect((await cluster.list(configmaps)).map(({ metadata }) => metadata.name)).toEqual(['kept']);
+});
+
+test('a deletion that a clock dated a day ahead does not wait for that date', async () => {
+  await cluster.stop();
+  // The API server's clock stamps the deletion, and the controller's has been set back since.
+  cluster = await testCluster((context) =>
+    startNamespaceController({ ...context, clock: new FakeClock(context.clock.now() - 86_400_000) }),
+  );
+  await cluster.create(secrets, { metadata: { name: 's' } });
+  await remove();
+  await cluster.advance(5000);
+  expect(await namespace()).toBeUndefined();
 });
 
 test('OrderedNamespaceDeletion namespace deletion should delete pod first', async () => {

@@ -2,6 +2,7 @@ import { type Pod, type PodTemplateSpec, pods } from '../../api/core/v1.gen.ts';
 import { ApiError, isNamespaceTerminating, isNotFound } from '../../api/machinery/errors.ts';
 import { newControllerRef } from '../../api/machinery/owner-references.ts';
 import type { Draft, KubeObject } from '../../api/machinery/resource.ts';
+import { AdmissionWebhookError } from '../../api/machinery/webhook-error.ts';
 import type { Client } from '../../client/client.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import { deepFreeze } from '../../schema/json/freeze.ts';
@@ -12,9 +13,8 @@ const MAX_NAME_LENGTH = 253;
 /** Time for the informer to show a pod whose create got no clear answer. An immediate retry would make a second one. */
 const UNKNOWN_OUTCOME_WAIT_MS = 1000;
 
-/** Admission refuses with a 4xx code, or with 500 for an unreachable webhook, before anything is stored. */
 const mayHaveSucceeded = (error: unknown): boolean =>
-  !(error instanceof ApiError) || (error.code >= 500 && !error.message.includes('webhook'));
+  !(error instanceof ApiError) || (error.code >= 500 && !(error instanceof AdmissionWebhookError));
 
 /**
  * A pod from a template, named after and controlled by `owner`. It is frozen so that the API server can reuse most of
