@@ -39,6 +39,7 @@ import { checkClock } from './checks/clock-checks.ts';
 import { checkDisks } from './checks/disk-checks.ts';
 import { checkMountPropagation } from './checks/mount-checks.ts';
 import { checkNetwork } from './checks/network-checks.ts';
+import { checkUpgrade } from './checks/upgrade-check.ts';
 import { checkEncryption } from './checks/wireguard-checks.ts';
 import { checkWorkers } from './checks/worker-checks.ts';
 import { checkUserKubeconfigs } from './kubeconfig/kubeconfig-expiry.ts';
@@ -46,7 +47,6 @@ import { failureMessage, recentLines } from './logs/log-reader.ts';
 import { workersOf } from './nodes/topology.ts';
 import { checkRegistry } from './registry/check.ts';
 import { externalRuntimeSocket } from './teardown/external-runtime.ts';
-import { checkUpgrade } from './upgrade/resume.ts';
 
 const RUNTIME_TIMEOUT_MS = 5000;
 const LIST_TIMEOUT_MS = 30_000;
