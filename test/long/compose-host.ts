@@ -1,0 +1,53 @@
+// A private host on which `compose` is either `docker compose` or `skiff compose`, with the same images.
+import { existsSync, renameSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { shellQuote } from '../../src/data-dir/invocation.ts';
+import { busyboxImage } from '../e2e/busybox-image.ts';
+import { PrivateHost } from '../e2e/private-host.ts';
+import { unpackDebianPackage } from './containerd-packages.ts';
+
+export type ComposeImplementation = 'docker' | 'skiff';
+
+const CACHE = join(process.env.SKIFF_DRIVER_CACHE ?? join(import.meta.dirname, '../../.tools/driver'), 'compose');
+
+/** Debian 13's engine, Compose and Buildx, unpacked once. Returns their /usr. */
+function dockerPrograms(): string {
+  if (!existsSync(CACHE)) {
+    const staging = `${CACHE}.new`;
+    rmSync(staging, { recursive: true, force: true });
+    unpackDebianPackage(['docker.io', 'docker-cli', 'docker-compose', 'docker-buildx', 'tini'], 'trixie', staging);
+    renameSync(staging, CACHE);
+  }
+  return join(CACHE, 'root/usr');
+}
+
+const startDocker = (usr: string) => `
+  ln -s ${usr}/bin/* ${usr}/sbin/* bin/; ln -sf ${usr}/bin/tini-static bin/docker-init
+  mkdir -p home/.docker; ln -s ${usr}/libexec/docker/cli-plugins home/.docker/
+  echo 'nameserver 192.168.77.1' >/etc/resolv.conf
+  setsid dockerd >>dockerd.log 2>&1 </dev/null &
+  timeout 120 sh -c 'until docker version >/dev/null 2>&1; do sleep 0.2; done' || { cat dockerd.log; false; }`;
+
+/** Docker 26 does not load OCI archives. The image has one layer, which is its largest blob. */
+const importIntoDocker = (archive: string) => `
+  mkdir image; tar -xf ${archive} -C image
+  docker import -c 'CMD ["sh"]' "$(ls -S image/blobs/sha256/* | head -1)" busybox:1.36`;
+
+/** The host has the image busybox:1.36. The caller removes it. */
+export async function composeHost(implementation: ComposeImplementation): Promise<PrivateHost> {
+  const start = implementation === 'docker' ? startDocker(shellQuote(dockerPrograms())) : 'skiff up';
+  const image = await busyboxImage();
+  const host = await PrivateHost.create();
+  try {
+    await host.sh('cat >bin/compose; chmod +x bin/compose', `#!/bin/sh\nexec ${implementation} compose "$@"\n`);
+    await host.sh(start);
+    const archive = shellQuote(image);
+    await host.sh(implementation === 'docker' ? importIntoDocker(archive) : `skiff image load ${archive}`);
+    return host;
+  } catch (error) {
+    await host.remove();
+    throw error;
+  } finally {
+    rmSync(dirname(image), { recursive: true });
+  }
+}
