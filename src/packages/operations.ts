@@ -5,23 +5,22 @@ import type { Chart } from './charts.ts';
 import { diffObjects } from './diff.ts';
 import { flags, HelmError } from './helm.ts';
 import { holdsData, isKept, objectsIn } from './objects.ts';
-import {
-  descriptionFor,
-  findHistory,
-  managingHelmChart,
-  neverWorked,
-  releaseHistory,
-  rollbackTarget,
-} from './releases.ts';
+import { isPending, neverWorked, rollbackTarget } from './recovery.ts';
+import { descriptionFor, findHistory, managingHelmChart, releaseHistory } from './releases.ts';
 import { lacksNamespace, type Session } from './session.ts';
 import type { ObjectChange, Revision } from './types.ts';
 import { locateSchemaErrors, type ValuesFile, writeValues } from './values.ts';
-import { protectVolumes, readoptVolumes, releaseObjects } from './volumes.ts';
+import { protectVolumes, readoptObjects, releaseObjects } from './volumes.ts';
 
 export interface Waiting {
   /** Whether to wait until the workloads are ready. Hooks are always awaited. */
   readonly wait: boolean;
   readonly timeoutMs: number;
+}
+
+export interface ApplyOptions extends Waiting {
+  /** Overwrite fields that other clients have changed. Helm 3 always does. */
+  readonly forceConflicts?: boolean;
 }
 
 export interface ReleaseRequest {
@@ -45,6 +44,12 @@ interface HelmRelease {
 
 const waitFlags = ({ wait, timeoutMs }: Waiting) => flags({ wait, timeout: `${timeoutMs}ms` });
 
+/** Helm 4 refuses --force-conflicts alone for a release that Helm 3 made. */
+const applyFlags = ({ helm }: Session, options: ApplyOptions) => [
+  ...waitFlags(options),
+  ...(options.forceConflicts && helm.major > 3 ? ['--server-side=true', '--force-conflicts'] : []),
+];
+
 /** The history of a release that the user may change. */
 async function unmanagedHistory(session: Session, name: string): Promise<Revision[]> {
   const history = await releaseHistory(session, name);
@@ -61,6 +66,8 @@ async function historyBefore(session: Session, { operation, name }: ReleaseReque
   const history = await findHistory(session, name);
   if (history.length === 0) return history;
   if (neverWorked(history)) return unmanagedHistory(session, name);
+  if (history.slice(-1).some(isPending))
+    throw new Error(`Another operation on the release "${name}" has not finished.`);
   throw new Error(
     `The namespace ${session.namespace} has a release "${name}" already. Upgrade it, or choose another name.`,
   );
@@ -89,7 +96,7 @@ async function runOperation(session: Session, request: ReleaseRequest, more: rea
 export async function applyRelease(
   session: Session,
   request: ReleaseRequest,
-  waiting: Waiting,
+  how: ApplyOptions,
 ): Promise<{ readonly revision: number; readonly notes: string }> {
   const isInstall = request.operation === 'install';
   await protectVolumes(session, request.name, await historyBefore(session, request));
@@ -97,7 +104,7 @@ export async function applyRelease(
     'create-namespace': isInstall && (await lacksNamespace(session)),
     description: descriptionFor(isInstall ? 'Install' : 'Upgrade', request.chart.reference),
   });
-  const { version, info } = await runOperation(session, request, [...options, ...waitFlags(waiting)]);
+  const { version, info } = await runOperation(session, request, [...options, ...applyFlags(session, how)]);
   return { revision: version, notes: info.notes?.trim() ?? '' };
 }
 
@@ -134,7 +141,7 @@ export async function rollBackRelease(
   session: Session,
   name: string,
   revision: number | undefined,
-  waiting: Waiting,
+  how: ApplyOptions,
 ): Promise<number> {
   const history = await unmanagedHistory(session, name);
   const target = revision === undefined ? rollbackTarget(history) : history.find((one) => one.revision === revision);
@@ -144,8 +151,8 @@ export async function rollBackRelease(
     throw new Error(`The release ${name} has no ${missing}. Its revisions are ${known}.`);
   }
   await protectVolumes(session, name, history);
-  if (session.helm.major === 3) await readoptVolumes(session, name, history.at(-1)?.revision ?? 0, target.revision);
-  await session.helm.run(['rollback', ...waitFlags(waiting)], [name, String(target.revision)]);
+  if (session.helm.major === 3) await readoptObjects(session, name, history.at(-1) ?? target, target.revision);
+  await session.helm.run(['rollback', ...applyFlags(session, how)], [name, String(target.revision)]);
   return target.revision;
 }
 

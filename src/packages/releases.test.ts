@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { chartReference, checkReleaseName, descriptionFor, rollbackTarget } from './releases.ts';
+import { rollbackTarget, trueStatus } from './recovery.ts';
+import { chartReference, checkReleaseName, descriptionFor } from './releases.ts';
 
 const history = (...revisions: [status: string, description?: string][]) =>
   revisions.map(([status, description = ''], i) => ({
@@ -11,6 +12,23 @@ test('a rollback skips revisions that failed', () => {
   expect(rollbackTarget(history(['superseded'], ['deployed'], ['failed'], ['failed']))?.revision).toBe(2);
   expect(rollbackTarget(history(['superseded'], ['failed'], ['deployed']))?.revision).toBe(1);
   expect(rollbackTarget(history(['failed'], ['deployed']))).toBeUndefined();
+});
+
+test('a rollback that is repeated after a field conflict has the same target', () => {
+  const conflict: [string, string] = ['failed', 'Rollback "web" failed: Apply failed with 1 conflict: .spec.replicas'];
+  expect(rollbackTarget(history(['superseded'], ['superseded'], conflict, conflict))?.revision).toBe(1);
+  expect(
+    rollbackTarget(history(['superseded'], ['superseded'], ['failed', 'Rollback "web" failed: x']))?.revision,
+  ).toBe(2);
+});
+
+test.each([
+  ['Upgrade "web" failed: timed out', 'failed'],
+  ['Preparing upgrade', 'failed'],
+  ['Upgrade complete', 'superseded'],
+  ['Rollback to 1', 'superseded'],
+])('a superseded revision with the description %j counts as %s', (description, status) => {
+  expect(trueStatus({ status: 'superseded', description })).toBe(status);
 });
 
 test("the chart's source is that of the last working revision", () => {

@@ -2,6 +2,7 @@
 import { secrets } from '../api/core/v1.gen.ts';
 import { isReason } from '../api/machinery/errors.ts';
 import { flags, HelmError } from './helm.ts';
+import { trueStatus, worked } from './recovery.ts';
 import type { Session } from './session.ts';
 import type { ReleaseSummary, Revision } from './types.ts';
 
@@ -52,7 +53,7 @@ export async function findHistory({ helm }: Session, name: string): Promise<Revi
     if (error instanceof HelmError && error.message.includes('release: not found')) return [];
     throw error;
   });
-  return listed.map((one) => ({ ...commonFields(one), description: one.description }));
+  return listed.map((one) => ({ ...commonFields(one), status: trueStatus(one), description: one.description }));
 }
 
 export async function releaseHistory(session: Session, name: string): Promise<Revision[]> {
@@ -62,22 +63,12 @@ export async function releaseHistory(session: Session, name: string): Promise<Re
   throw new NoReleaseError(`There is no release "${name}" in the namespace ${session.namespace}. ${remedy}`);
 }
 
-export const worked = ({ status }: Pick<Revision, 'status'>) => status === 'deployed' || status === 'superseded';
-
-export const neverWorked = (history: readonly Pick<Revision, 'status'>[]): boolean =>
-  history.length > 0 && history.every(({ status }) => status === 'failed');
-
 /** Where the chart of the last working revision came from, if Skiff made that revision. */
 export function chartReference(history: readonly Revision[]): string | undefined {
   const description = history.findLast(worked)?.description ?? '';
   const restored = /^Rollback to (\d+)$/.exec(description)?.[1];
   if (restored === undefined) return DESCRIPTION.exec(description)?.[1];
   return chartReference(history.slice(0, -1).filter(({ revision }) => revision <= Number(restored)));
-}
-
-/** The newest earlier revision that worked. Helm's default is the one before, which may have failed too. */
-export function rollbackTarget(history: readonly Revision[]): Revision | undefined {
-  return history.slice(0, -1).findLast(worked);
 }
 
 /** "NAMESPACE/NAME" of the HelmChart that made the latest revision. Helm 3 has no command that prints labels. */

@@ -44,14 +44,20 @@ export async function protectVolumes(
 }
 
 /**
- * Helm 3 refuses to roll back to an object that exists but is not in the latest revision, as a kept volume is. This adds
- * such objects to that revision's stored manifest. Helm 4 adopts them by itself.
+ * Helm 3 refuses to roll back to an object that exists but is not in the latest revision, such as a kept volume, or
+ * one that a failed upgrade did not get to delete. This adds them to that revision's stored manifest.
+ * Helm 4 adopts them by itself.
  */
-export async function readoptVolumes(session: Session, release: string, latest: number, target: number): Promise<void> {
+export async function readoptObjects(
+  session: Session,
+  release: string,
+  { revision: latest, status }: Revision,
+  target: number,
+): Promise<void> {
   const { client, namespace } = session;
   const present = (await releaseObjects(session, release, latest)).map((one) => objectKey(one, namespace));
   const dropped = (await releaseObjects(session, release, target)).filter(
-    (one) => (holdsData(one) || isKept(one)) && !present.includes(objectKey(one, namespace)),
+    (one) => (status !== 'deployed' || holdsData(one) || isKept(one)) && !present.includes(objectKey(one, namespace)),
   );
   if (dropped.length === 0) return;
   const api = client.resource(secrets);

@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { Helm } from '../../src/packages/helm.ts';
 import { findProgram } from '../../src/utils/process/find-program.ts';
 import { type ChartServers, startChartServers } from '../e2e/chart-servers.ts';
 import {
@@ -269,6 +270,27 @@ describe.skipIf(reason !== undefined)('the catalogue in Chromium', () => {
     await click(page, 'Roll back');
     await see(page, 'Rollback to 2');
     expect(await cluster.fetch('http://127.0.0.1:30080/data/starts')).toBe('hi 1.0.0\nhi 2.0.0\n');
+  });
+
+  it('offers to overwrite what kubectl scale has changed', async () => {
+    const hasConflicts = (await Helm.find({ env: process.env })).major > 3;
+    const scale = () => cluster.kubectl(['scale', 'deployment', 'web', '-n', 'shop', '--replicas=0']);
+    await scale();
+    await follow('Upgrade');
+    await see(page, 'web 2.0.0, from oci://');
+    await typeManifest(page, 'greeting: again');
+    await click(page, 'Review changes');
+    await see(page, /^\+ +value: again 2\.0\.0/);
+    await click(page, 'Upgrade');
+    if (hasConflicts) await click(page, 'Overwrite and retry');
+    await see(page, 'web-2.0.0 in the namespace shop');
+    await serves('again 2.0.0');
+    await scale();
+    await click(page, 'Roll back to revision 4');
+    await click(page, 'Roll back');
+    if (hasConflicts) await click(page, 'Overwrite and retry');
+    await see(page, 'Rollback to 4');
+    await serves('hi 2.0.0');
   });
 
   it('lists the release, and removes it after naming its volume', async () => {

@@ -6,17 +6,20 @@ import type { Client } from '../../client/client.ts';
 import type { ClientConfig } from '../../client/http/config.ts';
 import { flags } from '../../packages/helm.ts';
 import { isKept } from '../../packages/objects.ts';
-import { HELM_CHART_LABEL, neverWorked } from '../../packages/releases.ts';
+import { isFieldConflict, neverWorked } from '../../packages/recovery.ts';
+import { HELM_CHART_LABEL } from '../../packages/releases.ts';
 import { lacksNamespace, type Session, withSession } from '../../packages/session.ts';
 import { locateSchemaErrors, writeValues } from '../../packages/values.ts';
 import { protectVolumes, releaseData } from '../../packages/volumes.ts';
 import { parseDuration } from '../../schema/scalars/duration.ts';
 import type { Clock } from '../../utils/async/clock.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { type HelmChart, type HelmChartConfig, targetNamespaceOf } from './api.ts';
 import { nextStep, ownsRelease, type ReleaseRecord } from './decide.ts';
 import { downloadChart, unusedFields } from './download.ts';
 import { gatherInputs, type Inputs, setFlags, totalLength } from './inputs.ts';
 import { INPUTS_LABEL, releaseRecords, storageOf } from './records.ts';
+import { conflictRemedy, holdRemedy } from './remedies.ts';
 import { untrustedMessage } from './revision-trust.ts';
 import { withSandboxedHelm } from './sandbox.ts';
 import { sanitizeChart } from './sanitize.ts';
@@ -109,24 +112,18 @@ export function syncRelease(context: ReleaseContext, request: SyncRequest): Prom
     const revision = latest?.revision ?? 0;
     if (step === 'none') return { state: 'unchanged', revision, message: `Revision ${revision} is deployed.` };
     if (step === 'wait') return { state: 'waiting', revision, message: `Revision ${revision} is ${latest?.status}.` };
-    if (step === 'hold') {
-      const remedy =
-        failurePolicy === 'retry'
-          ? 'change the configuration'
-          : `run "helm rollback -n ${session.namespace} ${name}" or change the policy`;
-      return {
-        state: 'held',
-        revision,
-        message: `With failurePolicy ${failurePolicy} it is not tried again until you ${remedy}.`,
-      };
-    }
+    if (step === 'hold')
+      return { state: 'held', revision, message: holdRemedy(request, inputs.spec, records, session.helm.major) };
     // Helm limits the history only in upgrades, so repeated installs would add revisions without end.
     const obsolete =
       step === 'discard' ? records.splice(-1) : neverWorked(records) ? records.splice(0, records.length - 1) : [];
     for (const { objectName } of obsolete.filter((record) => record.owner === owner))
       await session.client.resource(storageOf(chart)).delete(session.namespace, objectName);
     await request.onStart();
-    return upgrade(session, chart, inputs, records, signal);
+    return upgrade(session, chart, inputs, records, signal).catch((error: unknown) => {
+      const message = messageOf(error);
+      throw isFieldConflict(message) ? new Error(`${message}\n${conflictRemedy(request, inputs.spec)}`) : error;
+    });
   });
 }
 
@@ -147,10 +144,12 @@ async function upgrade(
   const downloaded = await downloadChart(session.client, namespace, spec, signal);
   const { archive, details, droppedSchemas } = await sanitizeChart(downloaded);
   await protectVolumes(session, name, records);
+  // Helm 4 refuses --force-conflicts alone for a release that Helm 3 made.
+  const serverSide = spec.serverSide && spec.serverSide !== 'auto' ? spec.serverSide : spec.forceConflicts && 'true';
   const options = flags({
     'create-namespace': spec.createNamespace && (await lacksNamespace(session)),
     'take-ownership': spec.takeOwnership,
-    'server-side': helm.major > 3 && spec.serverSide !== 'auto' && spec.serverSide,
+    'server-side': helm.major > 3 && serverSide,
     'force-conflicts': spec.forceConflicts,
     timeout: spec.timeout,
     labels: `${HELM_CHART_LABEL}=${namespace},${INPUTS_LABEL}=${hash}`,

@@ -5,17 +5,20 @@ import { printable } from '../../component-base/cli/printable.ts';
 import { consoleProgress } from '../../component-base/cli/progress.ts';
 import { table } from '../../component-base/cli/table.ts';
 import { UsageError } from '../../component-base/cli/usage-error.ts';
+import { clusterSelector, shellQuote, skiffCommand } from '../../data-dir/invocation.ts';
+import { clusterPaths } from '../../data-dir/paths.ts';
+import { type Actions, adviceAfterFailure } from '../../packages/advice.ts';
 import type { Chart } from '../../packages/charts.ts';
 import type { Helm } from '../../packages/helm.ts';
 import {
+  type ApplyOptions,
   applyRelease,
   previewRelease,
   type ReleaseRequest,
   removeRelease,
   rollBackRelease,
-  type Waiting,
 } from '../../packages/operations.ts';
-import { chartReference, findHistory, listReleases, releaseHistory, rollbackTarget } from '../../packages/releases.ts';
+import { chartReference, findHistory, listReleases, releaseHistory } from '../../packages/releases.ts';
 import { type Session, withSession } from '../../packages/session.ts';
 import type { ObjectChange, WorkloadProgress } from '../../packages/types.ts';
 import { type ValuesFile, valuesDocuments } from '../../packages/values.ts';
@@ -37,6 +40,7 @@ interface ClusterFlags {
 interface WaitFlags extends ClusterFlags {
   readonly wait: boolean;
   readonly timeout?: number;
+  readonly forceConflicts?: boolean;
 }
 
 interface ApplyFlags extends WaitFlags, ChartFlags {
@@ -50,7 +54,11 @@ interface ApplyFlags extends WaitFlags, ChartFlags {
 const DEFAULT_TIMEOUT_MS = 5 * 60_000;
 const PROGRESS_INTERVAL_MS = 1000;
 
-const waitingOf = ({ wait, timeout = DEFAULT_TIMEOUT_MS }: WaitFlags): Waiting => ({ wait, timeoutMs: timeout });
+const optionsOf = ({ wait, timeout = DEFAULT_TIMEOUT_MS, forceConflicts }: WaitFlags): ApplyOptions => ({
+  wait,
+  timeoutMs: timeout,
+  forceConflicts,
+});
 
 /** `helm` is for charts: unlike the session's, it keeps the user's working directory. */
 async function onCluster<T>(flags: ClusterFlags, work: (session: Session, helm: Helm) => Promise<T>): Promise<T> {
@@ -110,8 +118,9 @@ async function apply(session: Session, request: ReleaseRequest, flags: ApplyFlag
   const { operation, name } = request;
   if (flags.dryRun) return print(formatChanges(await previewRelease(session, request)));
   const title = `${operation === 'install' ? 'Installing' : 'Upgrading'} ${name} in the namespace ${session.namespace}`;
-  const { revision, notes } = await withProgress(session, name, title, () =>
-    applyRelease(session, request, waitingOf(flags)),
+  const actions = actionsOf(session, name, flags, 'correct the values or the chart, and run the command again');
+  const { revision, notes } = await withProgress(session, name, title, actions, () =>
+    applyRelease(session, request, optionsOf(flags)),
   );
   print([`Revision ${revision} of ${name} is deployed.`, notes].filter(Boolean).join('\n\n'));
 }
@@ -136,7 +145,13 @@ function formatChanges(changes: readonly ObjectChange[]): string {
 const describe = ({ kind, name, ready, desired }: WorkloadProgress) => `${kind} ${name}: ${ready}/${desired} ready`;
 
 /** Shows the workloads while Helm waits. If a revision fails, adds their problems and the way back to Helm's message. */
-async function withProgress<T>(session: Session, name: string, title: string, work: () => Promise<T>): Promise<T> {
+async function withProgress<T>(
+  session: Session,
+  name: string,
+  title: string,
+  actions: Actions,
+  work: () => Promise<T>,
+): Promise<T> {
   // The user may lack the right to list workloads.
   const unready = () =>
     workloadProgress(session.client, session.namespace, name).then(
@@ -159,32 +174,47 @@ async function withProgress<T>(session: Session, name: string, title: string, wo
     });
   } catch (error) {
     const history = await findHistory(session, name).catch(() => []);
-    const latest = history.at(-1);
-    if (!latest || latest.revision === before) throw error;
+    const advice = adviceAfterFailure(messageOf(error), history, before, actions);
+    if (!advice) throw error;
     const problems = (await unready()).map((one) => `  ${describe(one)}${one.problem ? `; ${one.problem}` : ''}`);
-    const command = (verb: string) => `"skiff package ${verb} ${name} -n ${session.namespace}"`;
-    const target = rollbackTarget(history);
-    const remedy = target
-      ? `Correct it with ${command('upgrade')}, or go back to revision ${target.revision} with ${command('rollback')}.`
-      : `Install it again with other values, or give up with ${command('remove')}.`;
-    const state = `Revision ${latest.revision} has the status ${latest.status}, and the release stays. ${remedy}`;
-    throw new Error([messageOf(error), ...problems, state].join('\n'));
+    throw new Error([messageOf(error), ...problems, advice].join('\n'));
   }
+}
+
+/** Commands that can be pasted. They never repeat values, which may be secret. */
+function actionsOf({ namespace }: Session, name: string, flags: WaitFlags, retry: string): Actions {
+  const { kubeconfig, context } = flags;
+  const selector = [
+    kubeconfig && `--kubeconfig ${shellQuote(kubeconfig)}`,
+    context && `--context ${shellQuote(context)}`,
+    !kubeconfig && !context && clusterSelector(clusterPaths(flags.dataDir)),
+    !flags.wait && '--no-wait',
+  ];
+  const command = (words: string) =>
+    `"${[skiffCommand(), 'package', words, '-n', namespace, ...selector].filter(Boolean).join(' ')}"`;
+  return {
+    force: 'run the same command with --force-conflicts',
+    retry,
+    rollBack: (revision, force) =>
+      command(`rollback ${name} ${revision}${force || flags.forceConflicts ? ' --force-conflicts' : ''}`),
+    remove: command(`remove ${name}`),
+  };
 }
 
 export function rollback(name: string, revision: number | undefined, flags: WaitFlags): Promise<void> {
   return onCluster(flags, async (session) => {
-    const work = () => rollBackRelease(session, name, revision, waitingOf(flags));
-    print(
-      `${name} is back at the state of revision ${await withProgress(session, name, `Rolling back ${name}`, work)}.`,
+    const actions = actionsOf(session, name, flags, 'remove the cause and roll back again, naming the revision');
+    const restored = await withProgress(session, name, `Rolling back ${name}`, actions, () =>
+      rollBackRelease(session, name, revision, optionsOf(flags)),
     );
+    print(`${name} is back at the state of revision ${restored}.`);
   });
 }
 
 export function remove(name: string, flags: WaitFlags): Promise<void> {
   return onCluster(flags, async (session) => {
     const volumes = await consoleProgress().step(`Removing ${name}`, () =>
-      removeRelease(session, name, waitingOf(flags)),
+      removeRelease(session, name, optionsOf(flags)),
     );
     print(`Removed ${name}${volumes.length > 0 ? `, and with it ${volumes.join(', ')}` : ''}.`);
   });

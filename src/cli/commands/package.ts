@@ -34,8 +34,14 @@ const withWaiting = (command: Command): Command =>
     .option('--no-wait', 'Do not wait for the workloads')
     .option('--timeout <duration>', 'Time limit for hooks and for waiting (default: 5m)', parseMilliseconds);
 
+const withApplying = (command: Command): Command =>
+  withWaiting(command).option(
+    '--force-conflicts',
+    'Overwrite fields that kubectl or another client has changed, as Helm 3 always does',
+  );
+
 const withValues = (command: Command): Command =>
-  withChart(withWaiting(command))
+  withChart(withApplying(command))
     .addOption(repeatedOption('-f, --values <file>', 'Values file, or - for standard input (repeatable)'))
     .addOption(repeatedOption('--set <key=value>', 'One value, as for helm --set (repeatable)'))
     .addOption(repeatedOption('--set-string <key=value>', 'One value that stays a string (repeatable)'))
@@ -67,7 +73,7 @@ export function packageCommand(): Command {
     .argument('[chart]', 'As for install (default: the chart that it was installed from)')
     .option('--reset-values', 'Forget the values that were given earlier')
     .action(async (name, chart, flags) => (await releases()).upgrade(name, chart, flags));
-  withWaiting(command.command('rollback'))
+  withApplying(command.command('rollback'))
     .description('Go back to an earlier revision of a release')
     .argument('<release>', 'Name of the release')
     .argument('[revision]', 'Number of the revision (default: the last earlier one that worked)', parseCount)

@@ -1,7 +1,9 @@
 // The catalogue page: what "skiff package" does, with the credentials of the page's context.
+import { type Actions, adviceAfterFailure } from '../../../packages/advice.ts';
 import { type Chart, fetchChart, isPath } from '../../../packages/charts.ts';
 import { Helm, HelmError } from '../../../packages/helm.ts';
 import {
+  type ApplyOptions,
   applyRelease,
   checkValues,
   previewRelease,
@@ -9,10 +11,10 @@ import {
   removedVolumes,
   removeRelease,
   rollBackRelease,
-  type Waiting,
 } from '../../../packages/operations.ts';
 import {
   chartReference,
+  findHistory,
   listReleases,
   managingHelmChart,
   NoReleaseError,
@@ -36,6 +38,7 @@ import type { JsonObject } from '../../../schema/json/json.ts';
 import { parseDuration } from '../../../schema/scalars/duration.ts';
 import { parseYaml } from '../../../schema/yaml/parse.ts';
 import { LruMap } from '../../../utils/collections/lru-map.ts';
+import { messageOf } from '../../../utils/errors/message-of.ts';
 import type { Catalogue, ChartView, ReleaseView } from '../../model/packages.ts';
 import { valuesSchemas } from '../../model/values-schema.ts';
 import { HttpError, stringField } from '../http/messages.ts';
@@ -133,11 +136,11 @@ async function addRepo({ body, signal }: RouteCall): Promise<string[]> {
   return addRepository(await findHelm(signal), { name, url, username, password });
 }
 
-function waiting({ body }: RouteCall): Waiting {
+function optionsOf({ body }: RouteCall): ApplyOptions {
   const timeout = stringField(body, 'timeout', '') || '5m';
   if (!/^([1-9]\d*[hms])+$/.test(timeout))
     throw new HttpError(400, `The timeout "${timeout}" is not a duration such as 5m.`);
-  return { wait: true, timeoutMs: Number(parseDuration(timeout)) / 1e6 };
+  return { wait: true, timeoutMs: Number(parseDuration(timeout)) / 1e6, forceConflicts: body.forceConflicts === true };
 }
 
 const reading =
@@ -149,6 +152,23 @@ const changing =
   (work: (session: Session, name: string, call: RouteCall) => Promise<unknown>): Route =>
   (call) =>
     inNamespace(call, undefined, (session) => work(session, stringField(call.body, 'name'), call));
+
+const ACTIONS: Actions = {
+  force: 'choose "Overwrite and retry"',
+  retry: 'correct the cause and try again',
+  rollBack: () => 'choose "Roll back" beside it on the page of the release',
+  remove: 'choose "Remove" on the page of the release',
+};
+
+const withAdvice = (work: (session: Session, name: string, call: RouteCall) => Promise<unknown>): Route =>
+  changing(async (session, name, call) => {
+    const before = (await findHistory(session, name)).at(-1)?.revision;
+    return work(session, name, call).catch(async (error: unknown) => {
+      const history = await findHistory(session, name).catch(() => []);
+      const advice = adviceAfterFailure(messageOf(error), history, before, ACTIONS);
+      throw advice ? new HelmError(`${messageOf(error)}\n${advice}`) : error;
+    });
+  });
 
 const routes: Readonly<Record<string, Route>> = {
   catalogue,
@@ -166,11 +186,11 @@ const routes: Readonly<Record<string, Route>> = {
     cluster.withClient(signal, (client) =>
       workloadProgress(client, stringField(body, 'namespace'), stringField(body, 'name')),
     ),
-  apply: changing(async (session, _, call) => applyRelease(session, await releaseRequest(call), waiting(call))),
-  rollback: changing((session, name, call) =>
-    rollBackRelease(session, name, Number(call.body.revision), waiting(call)),
+  apply: withAdvice(async (session, _, call) => applyRelease(session, await releaseRequest(call), optionsOf(call))),
+  rollback: withAdvice((session, name, call) =>
+    rollBackRelease(session, name, Number(call.body.revision), optionsOf(call)),
   ),
-  remove: changing((session, name, call) => removeRelease(session, name, waiting(call))),
+  remove: changing((session, name, call) => removeRelease(session, name, optionsOf(call))),
 };
 
 export const packageRoutes = Object.entries(routes).map(([name, route]): [string, Route] => [`package/${name}`, route]);

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { isFieldConflict, worked } from '../../../packages/recovery.ts';
 import type { Revision } from '../../../packages/types.ts';
 import type { ReleaseView } from '../../model/packages.ts';
 import { ConfirmDialog } from '../components/dialog.tsx';
@@ -6,6 +7,7 @@ import { Age, Card, ObjectLink, PageHeader, SimpleTable } from '../components/la
 import { FailureState, Loading, Notice } from '../components/states.tsx';
 import { call } from '../data/cluster.ts';
 import { context, navigate, pageHref } from '../data/location.ts';
+import { failureOf } from '../data/session.ts';
 import { useAsync } from '../data/use-async.ts';
 import { Crumbs, type ReleaseName, StatusBadge } from './links.tsx';
 import { Workloads } from './workloads.tsx';
@@ -84,7 +86,7 @@ function Details({ release, view: { history, notes, helmChart }, onRollBack }: D
     </span>,
     <Age key="age" of={one.updated} />,
     one.description,
-    i > 0 && !helmChart && one.status !== 'failed' && (
+    i > 0 && !helmChart && worked(one) && (
       <button type="button" aria-label={`Roll back to revision ${one.revision}`} onClick={() => onRollBack(one)}>
         Roll back
       </button>
@@ -128,11 +130,20 @@ function RollbackDialog({
   target: { revision, chart },
   onClose,
 }: DialogProps & { readonly target: Revision }) {
-  const action = () => call('package/rollback', { ...release, revision }).then(() => `${release.name} rolled back`);
+  const [forceConflicts, setForceConflicts] = useState(false);
+  const action = () =>
+    call('package/rollback', { ...release, revision, forceConflicts }).then(
+      () => `${release.name} rolled back`,
+      (error: unknown) => {
+        if (isFieldConflict(failureOf(error).message)) setForceConflicts(true);
+        throw error;
+      },
+    );
   return (
     <ConfirmDialog
       title={`Roll back to revision ${revision}?`}
-      confirm="Roll back"
+      confirm={forceConflicts ? 'Overwrite and retry' : 'Roll back'}
+      danger={forceConflicts}
       namespace={release.namespace}
       action={action}
       onClose={onClose}

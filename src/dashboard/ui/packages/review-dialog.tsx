@@ -1,3 +1,4 @@
+import { isFieldConflict } from '../../../packages/recovery.ts';
 import type { ObjectChange } from '../../../packages/types.ts';
 import type { Tone } from '../../model/table.ts';
 import { Modal } from '../components/dialog.tsx';
@@ -37,6 +38,8 @@ export function ReviewDialog({ draft, onDone, onClose }: Props) {
   const { busy, failure, run } = useAction();
   const [verb, doing] = draft.upgrade ? ['Upgrade', 'Upgrading'] : ['Install', 'Installing'];
   const hasStarted = busy || !!failure;
+  const apply = (forceConflicts: boolean) =>
+    run(() => call('package/apply', { ...draft, forceConflicts }).then(onDone));
   return (
     <Modal label="Review changes" class="large" onClose={onClose}>
       <div class="dialog-body">
@@ -56,17 +59,17 @@ export function ReviewDialog({ draft, onDone, onClose }: Props) {
           <button type="button" onClick={onClose}>
             Back to the editor
           </button>
+          {failure && isFieldConflict(failure.message) && (
+            <button type="button" class="danger" onClick={() => apply(true)}>
+              Overwrite and retry
+            </button>
+          )}
           {hasStarted ? (
             <a class="button" href={releaseHref(draft)}>
               Show the release
             </a>
           ) : (
-            <button
-              type="button"
-              class="primary"
-              disabled={!preview.value}
-              onClick={() => run(() => call('package/apply', draft).then(onDone))}
-            >
+            <button type="button" class="primary" disabled={!preview.value} onClick={() => apply(false)}>
               {verb}
             </button>
           )}

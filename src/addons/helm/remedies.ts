@@ -1,0 +1,44 @@
+// The commands that a HelmChart's status offers after a failure.
+import { CONFLICT_CAUSE } from '../../packages/recovery.ts';
+import { type HelmChart, type HelmChartConfig, type HelmChartConfigSpec, targetNamespaceOf } from './api.ts';
+import type { ReleaseRecord } from './decide.ts';
+
+interface Objects {
+  readonly chart: HelmChart;
+  readonly config: HelmChartConfig | undefined;
+}
+
+/** A HelmChartConfig overrides the HelmChart, so it is the one to patch if it sets one of the fields. */
+function patchCommand({ chart, config }: Objects, spec: HelmChartConfigSpec): string {
+  const kind = Object.keys(spec).some((field) => field in (config?.spec ?? {})) ? 'helmchartconfig' : 'helmchart';
+  const { namespace, name } = chart.metadata;
+  return `kubectl patch ${kind} -n ${namespace} ${name} --type=merge -p '${JSON.stringify({ spec })}'`;
+}
+
+/** `spec` has the HelmChartConfig's overrides. */
+export function conflictRemedy(objects: Objects, spec: HelmChartConfigSpec): string {
+  const isHeld = spec.failurePolicy === 'abort';
+  const command = patchCommand(objects, { forceConflicts: true, ...(isHeld && { failurePolicy: 'retry' }) });
+  return `${CONFLICT_CAUSE} To overwrite them, set spec.forceConflicts${isHeld ? ' and allow a retry' : ''}:\n${command}`;
+}
+
+export function holdRemedy(
+  objects: Objects,
+  spec: HelmChartConfigSpec,
+  records: readonly ReleaseRecord[],
+  helmMajor: number,
+): string {
+  if (spec.failurePolicy === 'retry')
+    return 'With failurePolicy retry it is not tried again until you change the configuration.';
+  const { chart } = objects;
+  const lines = [
+    'With failurePolicy abort it is not tried again until you change the policy:',
+    patchCommand(objects, { failurePolicy: 'reinstall' }),
+  ];
+  const deployed = records.findLast(({ status }) => status === 'deployed');
+  if (!deployed) return lines.join('\n');
+  const driver = chart.spec.driver === 'configmap' ? 'HELM_DRIVER=configmap ' : '';
+  const force = helmMajor > 3 && spec.serverSide !== 'false' ? ' --server-side=true --force-conflicts' : '';
+  const rollback = `${driver}helm rollback -n ${targetNamespaceOf(chart)} ${chart.metadata.name} ${deployed.revision}${force}`;
+  return [...lines, 'Or correct the HelmChart, and then roll back:', rollback].join('\n');
+}
