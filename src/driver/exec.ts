@@ -21,7 +21,8 @@ export interface ExecOptions {
   readonly output?: number | 'capture';
   readonly errors?: 'capture';
   readonly workdir?: string;
-  readonly passEnvironment?: boolean;
+  /** The user's variables, for Compose files and builds. */
+  readonly env?: NodeJS.ProcessEnv;
 }
 
 /** A path for a file that exists in the container only while a command runs. */
@@ -42,7 +43,7 @@ export async function execInNode(
   args: readonly string[],
   options: ExecOptions = {},
 ) {
-  const { input, output, errors, workdir, passEnvironment } = options;
+  const { input, output, errors, workdir, env = {} } = options;
   const { mounts } = cluster.record;
   // A terminal delivers Ctrl-C itself, and lets the command redraw its progress.
   const isTerminal = [process.stdin, process.stdout, process.stderr].every(({ isTTY }) => isTTY);
@@ -53,7 +54,7 @@ export async function execInNode(
     shared: mounts.map(nodePath),
     mountFlags: mountFlags(mounts),
     home: nodePath(resolveSymlinks(homedir())),
-    env: passEnvironment ? process.env : {},
+    env,
     onInputEnd: tty || input !== undefined ? '' : 'SIGTERM',
   };
   const flags = [...(tty ? ['--tty'] : []), ...(workdir ? [`--workdir=${workdir}`] : [])];

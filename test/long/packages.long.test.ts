@@ -274,7 +274,7 @@ describe.skipIf(reason !== undefined)('the catalogue in Chromium', () => {
 
   it('offers to overwrite what kubectl scale has changed', async () => {
     const hasConflicts = (await Helm.find({ env: process.env })).major > 3;
-    const scale = () => cluster.kubectl(['scale', 'deployment', 'web', '-n', 'shop', '--replicas=0']);
+    const scale = () => cluster.kubectl(['scale', 'deployment', 'web', '-n', 'shop', '--replicas=2']);
     await scale();
     await follow('Upgrade');
     await see(page, 'web 2.0.0, from oci://');

@@ -1,13 +1,12 @@
-import { resolve } from 'node:path';
 import { Command, Option } from 'commander';
 import { table } from '../../component-base/cli/table.ts';
 import { UsageError } from '../../component-base/cli/usage-error.ts';
 import { repeatedOption } from '../../component-base/cli/values.ts';
 import { namedDataDirs } from '../../data-dir/cluster-name.ts';
-import { driverHost } from '../../data-dir/driver-host.ts';
-import { clusterPaths, defaultDataDir } from '../../data-dir/paths.ts';
+import { defaultDataDir } from '../../data-dir/paths.ts';
 import type { ClusterImage, ClusterImages } from '../../host/images/images.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
+import { withBuildFlags } from '../flags/build.ts';
 import { selectCluster } from '../flags/cluster-name.ts';
 
 const dataDirOption = ['--data-dir <dir>', 'Data directory of the node', defaultDataDir] as const;
@@ -16,20 +15,23 @@ export function imageCommand(): Command {
   const image = new Command('image').description(
     'Build, load, list and remove the images of all nodes on this machine',
   );
-  image
-    .command('build')
-    .description('Build an image with buildah, and load it')
+  withBuildFlags(image.command('build'))
+    .description('Build an image with buildah, Docker or Podman, and load it')
     .argument('[context]', 'Directory with the files of the build', '.')
     .requiredOption('-t, --tag <name>', 'NAME:TAG of the image')
     .option('-f, --file <file>', 'Dockerfile (default: CONTEXT/Dockerfile)')
     .option('--target <stage>', 'Stage to build')
     .addOption(
-      repeatedOption('--build-arg <name[=value]>', 'Value of an ARG, by default from the environment (repeatable)'),
+      repeatedOption(
+        '--secret <spec>',
+        'id=ID,src=FILE or id=ID,env=VARIABLE, for RUN --mount=type=secret (repeatable)',
+      ),
     )
-    .option('--no-cache', 'Run every step again')
-    .option('--pull', 'Pull base images even if they are cached')
+    .addOption(
+      repeatedOption('--build-context <name=source>', 'Further directory or docker-image://IMAGE (repeatable)'),
+    )
     .option(...dataDirOption)
-    .action(build);
+    .action(async (context, flags) => (await import('./image-build.ts')).build(context, flags));
   image
     .command('load')
     .description('Load docker or OCI archives (plain, gzip or zstd); loaded images are never garbage collected')
@@ -71,28 +73,6 @@ export function imageCommand(): Command {
       }),
     );
   return image;
-}
-
-interface BuildFlags {
-  readonly dataDir: string;
-  readonly tag: string;
-  readonly file?: string;
-  readonly target?: string;
-  readonly buildArg?: readonly string[];
-  readonly cache: boolean;
-  readonly pull?: boolean;
-}
-
-async function build(context: string, { dataDir, tag, file, target, buildArg = [], cache, pull }: BuildFlags) {
-  const args = new Map<string, string>();
-  for (const [name = '', ...parts] of buildArg.map((text) => text.split('='))) {
-    const value = parts.length > 0 ? parts.join('=') : (driverHost()?.env ?? process.env)[name];
-    if (value !== undefined) args.set(name, value);
-  }
-  const request = { context: resolve(context), dockerfile: file && resolve(file), target, args, noCache: !cache, pull };
-  const { buildImage } = await import('../../host/images/image-build.ts');
-  await withImages(dataDir, (images) => buildImage(clusterPaths(dataDir), images, tag, request));
-  console.log(`Built ${tag}`);
 }
 
 /** --name selects a cluster, as on every command, if one has that name. Any other value names the image. */

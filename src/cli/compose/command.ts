@@ -1,8 +1,10 @@
 import { Command } from 'commander';
+import { addBuild } from './commands/build.ts';
 import { addConvert } from './commands/convert.ts';
 import { addDown } from './commands/down.ts';
 import { addLogs } from './commands/logs.ts';
 import { addPs } from './commands/ps.ts';
+import { addPull } from './commands/pull.ts';
 import { addUp } from './commands/up.ts';
 import { withProjectFlags } from './flags.ts';
 
@@ -12,6 +14,8 @@ const SUBCOMMANDS = [
   addDown,
   addPs,
   addLogs,
+  addBuild,
+  addPull,
   // Needs no cluster.
   addConvert,
 ];

@@ -49,7 +49,7 @@ export const timeoutOption = () =>
 export const subcommand = (compose: Command, name: string, fileFlags?: string): Command =>
   withClusterFlags(withProjectFlags(compose.command(name), fileFlags));
 
-function flagsOf<Flags extends ProjectFlags>(command: Command): Flags {
+export function flagsOf<Flags extends ProjectFlags>(command: Command): Flags {
   const [outer, own] = [command.parent?.opts<Partial<ProjectFlags>>(), command.opts<Flags>()];
   const both = (key: 'file' | 'envFile' | 'profile') =>
     outer?.[key] ? [...outer[key], ...(own[key] ?? [])] : own[key];

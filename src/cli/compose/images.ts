@@ -1,42 +1,111 @@
+// Gets a project's images into the nodes: by the builder on this machine, or from registries.
+import { pods } from '../../api/core/v1.gen.ts';
+import {
+  type BuildTarget,
+  buildsBeforeStart,
+  type ImageFlags,
+  imagesOf,
+  pullsBeforeStart,
+} from '../../compose/images/decide.ts';
+import { lastPullOf } from '../../compose/images/outdated.ts';
+import { pullImages } from '../../compose/images/pull.ts';
+import type { Connection } from '../../compose/images/pull-secret.ts';
 import type { Service } from '../../compose/model/types.ts';
+import { listOwn } from '../../compose/run/inventory.ts';
 import type { LocalImage } from '../../compose/run/plan.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
+import type { BuildRequest } from '../../host/images/build/job.ts';
+import { buildImage, findImage, imageConfiguration } from '../../host/images/image-build.ts';
+import { type ClusterImage, withClusterImages } from '../../host/images/images.ts';
 import type { ProjectFlags } from './flags.ts';
+import { pullFailure, shareLogins } from './logins.ts';
 
+export interface PrepareFlags extends ProjectFlags, ImageFlags {
+  readonly quietPull?: boolean;
+  readonly quietBuild?: boolean;
+}
+
+/** `overrides.args` are added to those of the file. */
+export function buildImages(
+  dataDir: string,
+  targets: readonly BuildTarget[],
+  overrides: Partial<BuildRequest>,
+): Promise<void> {
+  return withClusterImages(dataDir, async (images) => {
+    for (const { name, image, build } of targets) {
+      if (!overrides.quiet) console.error(`${name}: building ${image}`);
+      await buildImage(clusterPaths(dataDir), images, image, {
+        ...build,
+        ...overrides,
+        args: new Map([...build.args, ...(overrides.args ?? [])]),
+        noCache: overrides.noCache || build.noCache,
+        pull: overrides.pull || build.pull,
+        ssh: [...new Set([...build.ssh, ...(overrides.ssh ?? [])])],
+      });
+    }
+  });
+}
+
+/** Without builds, a server that has no node on this machine is fine. */
+async function listLocal({ dataDir, kubeconfig }: ProjectFlags, hasBuilds: boolean): Promise<ClusterImage[]> {
+  let found: ClusterImage[] = [];
+  if (!hasBuilds && kubeconfig !== undefined) return found;
+  await withClusterImages(dataDir, async (images) => {
+    found = await images.list();
+  }).catch((error: unknown) => {
+    if (hasBuilds) throw error;
+  });
+  return found;
+}
+
+/** Pulls and builds what the services need to start. Returns the images that the nodes on this machine have, by name. */
 export async function prepareImages(
-  { dataDir, kubeconfig, build: rebuild }: ProjectFlags & { readonly build?: boolean },
+  connection: Connection,
+  flags: PrepareFlags,
   services: readonly Service[],
 ): Promise<Map<string, LocalImage>> {
-  const local = new Map<string, LocalImage>();
-  const builds = new Map(
-    services.flatMap((service) => (service.build ? [[service.image, { ...service, build: service.build }]] : [])),
+  const hasBuilds = flags.build !== false && services.some(({ build }) => build);
+  const before = await listLocal(flags, hasBuilds);
+  const isPresent = (image: string) => findImage(before, image) !== undefined;
+  const running = services.some(({ imagePolicy }) => imagePolicy.pull === 'refresh')
+    ? await listOwn(connection, pods)
+    : [];
+  const secondsSincePull = (image: string) => (connection.clock.now() - lastPullOf(running, image)) / 1000;
+  const pulls = pullsBeforeStart(services, flags, { isPresent, secondsSincePull });
+  const built = new Set(buildsBeforeStart(services, flags, isPresent).map(({ image }) => image));
+  const unbuilt = services.find(
+    ({ image, imagePolicy }) => !imagePolicy.isNamed && !isPresent(image) && !built.has(image),
   );
-  if (builds.size === 0 && kubeconfig !== undefined) return local;
-  const [{ withClusterImages }, { buildImage, findImage, imageConfiguration }] = await Promise.all([
-    import('../../host/images/images.ts'),
-    import('../../host/images/image-build.ts'),
-  ]);
-  await withClusterImages(dataDir, async (images) => {
-    const before = await images.list();
-    for (const [image, { name, build, alwaysBuild }] of builds) {
-      if (!rebuild && !alwaysBuild && findImage(before, image)) continue;
-      console.error(`${name}: building ${image}`);
-      await buildImage(clusterPaths(dataDir), images, image, build);
-    }
-    const present = await images.list();
-    const loaded = present.filter((image) => image.loaded);
-    for (const { image } of services) {
+  if (unbuilt)
+    throw new Error(
+      `${unbuilt.name}: no node has the image ${unbuilt.image}: run "skiff compose build", or leave out --no-build`,
+    );
+
+  const remote = services.flatMap(imagesOf).filter((image) => !built.has(image) && !findImage(before, image)?.loaded);
+  const hasCredentials = await shareLogins(connection, services, [...remote, ...pulls.map(({ image }) => image)]);
+  const failures = await pullImages(connection, pulls, { hasCredentials, quiet: flags.quietPull });
+  const fatal = [...failures].filter(([{ builtBy }]) => !builtBy);
+  if (fatal.length > 0) throw new Error(fatal.map((failure) => pullFailure(...failure)).join('\n'));
+  for (const failure of failures) console.error(`Warning: ${pullFailure(...failure)}`);
+
+  const pulled = new Set(pulls.flatMap((request) => (failures.has(request) ? [] : request.image)));
+  const builds = buildsBeforeStart(services, flags, (image) => isPresent(image) || pulled.has(image));
+  if (builds.length > 0) await buildImages(flags.dataDir, builds, { quiet: flags.quietBuild });
+  return describe(flags, builds.length + pulls.length > 0 ? await listLocal(flags, hasBuilds) : before, services);
+}
+
+async function describe({ dataDir }: ProjectFlags, present: readonly ClusterImage[], services: readonly Service[]) {
+  const loaded = present.filter((image) => image.loaded);
+  const entries = [...new Set(services.map(({ image }) => image))].map(
+    async (image): Promise<[string, LocalImage][]> => {
       const found = findImage(loaded, image) ?? findImage(present, image);
-      if (!found || local.has(image)) continue;
+      if (!found) return [];
       const configuration = await imageConfiguration(clusterPaths(dataDir), found).catch((error: unknown) => {
         // Only another node may have pulled it. That node reports its volumes.
         if (found.loaded) throw error;
       });
-      local.set(image, { id: found.id, configuration, pulled: !found.loaded });
-    }
-  }).catch((error: unknown) => {
-    // Without builds, a server that has no node on this machine is fine.
-    if (builds.size > 0) throw error;
-  });
-  return local;
+      return [[image, { id: found.id, configuration, pulled: !found.loaded }]];
+    },
+  );
+  return new Map((await Promise.all(entries)).flat());
 }

@@ -3,7 +3,7 @@ import { realHost } from '../../compose/file/host.ts';
 import { checkProjectName, locateProject } from '../../compose/file/locate.ts';
 import { located, type Place, refuse, type Warn } from '../../compose/file/tree.ts';
 import { type LoadOptions, loadProject } from '../../compose/model/project.ts';
-import type { Service } from '../../compose/model/types.ts';
+import type { Project, Service } from '../../compose/model/types.ts';
 import { driverHost } from '../../data-dir/driver-host.ts';
 import { parseImageName } from '../../kubelet/oci/image-name.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
@@ -46,6 +46,13 @@ export function load(flags: ProjectFlags, services: readonly string[], purpose: 
   }
   if (flags.strict && warnings.size > 0) throw new Error('stopped by the warnings above, because of --strict');
   return application;
+}
+
+/** The named services, or all. Their dependencies are left out unless `withDependencies` is set. */
+export function loadServices(flags: ProjectFlags, named: readonly string[], withDependencies = false): Project {
+  const { project } = load(flags, named, 'up');
+  if (named.length === 0 || withDependencies) return project;
+  return { ...project, services: project.services.filter(({ name }) => named.includes(name)) };
 }
 
 /** The API server takes any text as an image, such as "app:" from an unset variable. */

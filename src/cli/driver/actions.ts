@@ -11,6 +11,7 @@ import { volumeTarget } from '../../driver/volume-target.ts';
 import { formatStatus } from '../../host/checks/checks.ts';
 import { commandLine, lineage } from './command-line.ts';
 import { buildImage, loadImages, sharedPath, writeArchive } from './files.ts';
+import { composeEnvironment } from './logins.ts';
 
 type Action = (cluster: DriverCluster, command: Command) => Promise<number | undefined>;
 
@@ -32,6 +33,7 @@ const ownActions: Readonly<Record<string, Action>> = {
   'image load': loadImages,
   'image build': buildImage,
   'compose up': composeUp,
+  'compose build': composeUp,
   'certs rotate': replaceCertificates,
   'certs renew': replaceCertificates,
 };
@@ -57,7 +59,7 @@ async function composeUp(cluster: DriverCluster, command: Command): Promise<numb
   const options = {
     workdir: usesCwd ? sharedPath(cluster, '.') : undefined,
     input: readsInput ? 0 : undefined,
-    passEnvironment: true,
+    env: await composeEnvironment(command),
   };
   const target = await runningTarget(cluster);
   if (!(await forwarderStatus(cluster.dataDir))) await startForwarder(cluster.dataDir);

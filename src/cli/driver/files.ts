@@ -34,6 +34,7 @@ import { fileProblem } from '../../utils/fs/text-file.ts';
 import { checkBackupFile } from '../commands/backup.ts';
 import { readLoadArguments } from '../commands/image.ts';
 import { commandLine } from './command-line.ts';
+import { buildEnvironment } from './logins.ts';
 
 /** The container's path of a file of the host. Throws if it is not shared. */
 export function sharedPath(cluster: DriverCluster, given: string): string {
@@ -176,10 +177,20 @@ export async function buildImage(cluster: DriverCluster, command: Command): Prom
     copies.set(file, copy);
     return copy;
   };
-  const args = commandLine(command, { path, operands: [path(context)] });
+  // A secret is never copied to the container's disk.
+  const embedded = {
+    secret: (text: string) =>
+      text.includes('type=env')
+        ? text
+        : text.replace(/(?<=(?:^|,)(?:src|source)=)[^,]+/, (file) => sharedPath(cluster, file)),
+    ssh: (text: string) => text.replace(/(?<==).+/, (file) => sharedPath(cluster, file)),
+    'build-context': (text: string) => text.replace(/(?<=^[^=]*=)(?![a-z][a-z+-]*:\/\/|git@).+/, path),
+  };
+  const args = commandLine(command, { path, embedded, operands: [path(context)] });
+  const env = await buildEnvironment(command, context);
   try {
     for (const [file, copy] of copies) await engine.run(['cp', file, `${target.container}:${copy}`]);
-    return (await execInNode(cluster, target, ['skiff', ...args], { passEnvironment: true })).code;
+    return (await execInNode(cluster, target, ['skiff', ...args], { env })).code;
   } finally {
     if (copies.size > 0)
       await engine.run(['exec', target.container, 'rm', '-rf', '--one-file-system', ...copies.values()]);

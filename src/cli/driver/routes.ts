@@ -19,6 +19,7 @@ const routes: Readonly<Record<string, Route>> = {
   'image load': 'own',
   'image build': 'own',
   'compose up': 'own',
+  'compose build': 'own',
   'certs rotate': 'own',
   'certs renew': 'own',
   image: 'node',

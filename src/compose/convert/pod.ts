@@ -15,7 +15,7 @@ import { networkLabels } from './networks.ts';
 import { exposureOf, PROTOCOLS } from './services.ts';
 import { type AnonymousClaimName, containerStorage, POPULATE_CONTAINER } from './storage.ts';
 
-const PULL_POLICIES = { always: 'Always', missing: 'IfNotPresent', never: 'Never' } as const;
+export const PULL_POLICIES = { always: 'Always', missing: 'IfNotPresent', never: 'Never' } as const;
 /** A failed startup probe restarts the container, which Compose never does. */
 const NEVER_FAILS = 1_000_000;
 

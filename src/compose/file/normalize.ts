@@ -79,13 +79,16 @@ export function normalize(file: Tree, directories: Directories, warn: Warn): Tre
     extra_hosts: hostList,
     labels: assignments,
     secrets: sources,
+    ssh: (tree) => eachEntry((key) => (key.value === null ? key : path(key)))(assignments(tree)),
   });
+  const watchRule = fields({ path, ignore: asList, include: asList, exec: fields({ environment: assignments }) });
   const service = fields({
     annotations: assignments,
     build: (tree) => build(asMapping(tree, 'context')),
     configs: sources,
     depends_on: listAsMapping((name, { at }) => [name, mappingAt(at, { condition: 'service_started' }).value]),
     deploy: fields({ labels: assignments }),
+    develop: fields({ watch: eachItem(watchRule) }),
     dns_search: asList,
     env_file: (tree) => eachItem((item) => fields({ path })(asMapping(item, 'path')))(asList(tree)),
     environment: assignments,

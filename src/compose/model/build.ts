@@ -1,14 +1,16 @@
-import { ComposeError, type Tree } from '../file/tree.ts';
+import { ComposeError, type Place, type Tree } from '../file/tree.ts';
 import { bytes, Fields, flag, text, UNSUPPORTED } from './fields.ts';
 import { readExtraHost } from './networking.ts';
 import { readVariables } from './process.ts';
 import type { Resources, Surroundings } from './resources.ts';
-import type { Build } from './types.ts';
+import type { Build, Service } from './types.ts';
 
 const UNSUPPORTED_BUILD =
-  'cache_from cache_to entitlements isolation no_cache_filter platforms privileged provenance sbom ssh tags ulimits';
+  'cache_from cache_to entitlements isolation no_cache_filter platforms privileged provenance sbom ulimits';
 
-export function readBuild(tree: Tree, resources: Resources, { lookup, warn }: Surroundings): Build {
+type ReadService = (name: string, from: Place) => Service;
+
+export function readBuild(tree: Tree, resources: Resources, { lookup, warn }: Surroundings, other: ReadService): Build {
   const build = Fields.read(tree, warn, UNSUPPORTED_BUILD, (fields) => ({
     context: fields.require('context', text),
     dockerfile: fields.get('dockerfile', text) || undefined,
@@ -19,7 +21,9 @@ export function readBuild(tree: Tree, resources: Resources, { lookup, warn }: Su
     noCache: fields.get('no_cache', flag),
     pull: fields.get('pull', flag),
     network: fields.get('network', fields.only('host', 'none')),
-    contexts: readContexts(fields),
+    ...readContexts(fields, other),
+    ssh: [...fields.map('ssh', (key, id) => (key.value === null ? id : `${id}=${text(key)}`)).values()],
+    tags: fields.list('tags', text),
     secrets: new Map(fields.list('secrets', (secret) => readSecret(secret, resources, fields)).flat()),
     extraHosts: fields.list('extra_hosts', (line) => readExtraHost(line, fields)).flat(),
     shmSize: fields.get('shm_size', bytes),
@@ -29,13 +33,15 @@ export function readBuild(tree: Tree, resources: Resources, { lookup, warn }: Su
   return build;
 }
 
-function readContexts(fields: Fields): Map<string, string> {
-  const contexts = new Map<string, string>();
-  fields.map('additional_contexts', (tree, name) => {
-    if (!text(tree).startsWith('service:')) contexts.set(name, text(tree));
-    else fields.warn(tree.at, `a service as a context is ${UNSUPPORTED}: name its image in the Dockerfile`);
+function readContexts(fields: Fields, other: ReadService): Pick<Build, 'contexts' | 'needs'> {
+  const needs: Service[] = [];
+  const contexts = fields.map('additional_contexts', (tree) => {
+    if (!text(tree).startsWith('service:')) return text(tree);
+    const service = other(text(tree).slice('service:'.length), tree.at);
+    needs.push(service);
+    return `docker-image://${service.image}`;
   });
-  return contexts;
+  return { contexts, needs };
 }
 
 function readSecret(tree: Tree, resources: Resources, { warn }: Fields): [string, Buffer][] {

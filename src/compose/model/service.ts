@@ -4,8 +4,10 @@ import { displayPath, reading } from '../file/host.ts';
 import { ComposeError, type Place, type Tree } from '../file/tree.ts';
 import { readBuild } from './build.ts';
 import { readDeploy } from './deploy.ts';
+import { readWatchRules } from './develop.ts';
 import { Fields, flag, oneOf, text, UNSUPPORTED } from './fields.ts';
 import { readHealthcheck, resolveHealthcheck } from './healthcheck.ts';
+import { readImagePolicy } from './image-policy.ts';
 import { readFileMounts, readMounts, sharedMounts } from './mounts.ts';
 import { readNetworking, readPorts } from './networking.ts';
 import type { Peers } from './peers.ts';
@@ -14,9 +16,9 @@ import { type Resources, readLabels, type Surroundings } from './resources.ts';
 import type { Dependency, Service } from './types.ts';
 
 const UNSUPPORTED_SERVICE = `attach blkio_config cgroup cgroup_parent cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period
-  cpu_rt_runtime cpu_shares cpuset credential_spec develop device_cgroup_rules dns domainname external_links gpus
+  cpu_rt_runtime cpu_shares cpuset credential_spec device_cgroup_rules dns domainname external_links gpus
   isolation logging mac_address mem_swappiness memswap_limit models oom_kill_disable oom_score_adj pids_limit
-  provider pull_refresh_after storage_opt ulimits use_api_socket userns_mode uts volume_driver`;
+  provider storage_opt ulimits use_api_socket userns_mode uts volume_driver`;
 
 export interface ServiceContext extends Surroundings {
   readonly project: string;
@@ -61,8 +63,9 @@ export function readService(tree: Tree, name: string, context: ServiceContext): 
       name,
       at: tree.at,
       image: fields.get('image', text),
-      build: fields.get('build', (build) => readBuild(build, resources, context)),
-      pullPolicy: fields.get('pull_policy', fields.only('always', 'never', 'missing', 'if_not_present', 'build')),
+      build: fields.get('build', (build) => readBuild(build, resources, context, context.other)),
+      imagePolicy: readImagePolicy(fields),
+      watch: readWatchRules(fields, context),
       process: readProcess(fields, context),
       preStart: readPreStart(fields, context, deploy.replicas),
       security,
@@ -81,9 +84,9 @@ export function readService(tree: Tree, name: string, context: ServiceContext): 
       awaited: peers.isAwaited(name),
     };
   });
-  const { image, build, pullPolicy, healthSettings } = service;
+  const { image, build, imagePolicy, healthSettings } = service;
+  const pullPolicy = imagePolicy.pull;
   if (!image && !build) throw new ComposeError(tree.at, 'needs "image" or "build"');
-  if (build && pullPolicy === 'always') warn(tree.at, 'has "build", so "pull_policy: always" is ignored');
   if (!build && !healthSettings.command && Object.values(healthSettings).some(Boolean))
     warn(tree.at, 'its "healthcheck" has no "test", and the HEALTHCHECK of a pulled image is not run');
   // A built image must not be replaced by a registry's image of the same name.
@@ -93,7 +96,7 @@ export function readService(tree: Tree, name: string, context: ServiceContext): 
     image: image || `${project}-${name.toLowerCase()}`,
     pullPolicy: policy,
     healthcheck: resolveHealthcheck(healthSettings),
-    alwaysBuild: pullPolicy === 'build',
+    imagePolicy: { ...imagePolicy, isNamed: !!image },
   };
 }
 

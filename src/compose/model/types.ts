@@ -1,5 +1,6 @@
 // The part of the Compose specification that Skiff runs. Paths are absolute, durations are seconds and sizes are bytes.
 import type { Place } from '../file/tree.ts';
+import type { ImagePolicy } from './image-policy.ts';
 
 export type Strings = ReadonlyMap<string, string>;
 
@@ -18,10 +19,11 @@ export interface Service {
   readonly at: Place;
   readonly image: string;
   readonly build?: Build;
-  /** Build even if the nodes have the image. */
-  readonly alwaysBuild: boolean;
+  readonly imagePolicy: ImagePolicy;
+  readonly watch: readonly WatchRule[];
   /** Another service waits for it to complete. */
   readonly awaited: boolean;
+  /** That of its containers. */
   readonly pullPolicy: 'always' | 'missing' | 'never';
   readonly process: Process;
   readonly preStart: readonly PreStart[];
@@ -56,8 +58,35 @@ export interface Build {
   readonly contexts?: Strings;
   /** By the ID with which `RUN --mount=type=secret` asks for them. */
   readonly secrets?: ReadonlyMap<string, Buffer>;
+  /** Each is ID, for the SSH agent, or ID=PATH. */
+  readonly ssh: readonly string[];
+  readonly tags: readonly string[];
+  /** The services whose images are among its contexts. */
+  readonly needs: readonly Pick<Service, 'name' | 'image' | 'build'>[];
   readonly extraHosts?: Networking['extraHosts'];
   readonly shmSize?: number;
+}
+
+export interface WatchRule {
+  readonly at: Place;
+  readonly path: string;
+  readonly action: 'sync' | 'rebuild' | 'restart' | 'sync+restart' | 'sync+exec';
+  /** The path in the container. Present exactly if the action syncs. */
+  readonly target?: string;
+  /** Patterns as in .dockerignore, relative to `path`. */
+  readonly ignore: readonly string[];
+  readonly include: readonly string[];
+  readonly initialSync: boolean;
+  /** Present exactly for "sync+exec". */
+  readonly exec?: WatchCommand;
+}
+
+export interface WatchCommand {
+  readonly command: readonly string[];
+  readonly user?: string;
+  readonly workingDir?: string;
+  readonly privileged?: boolean;
+  readonly environment: Strings;
 }
 
 export interface Process {

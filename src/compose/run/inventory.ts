@@ -95,7 +95,7 @@ export async function findOwn(session: Session, types: readonly ResourceType<Kub
   return (await Promise.all(lists)).flat();
 }
 
-export async function listWorkloads(session: Session): Promise<FoundWorkload[]> {
+export async function listWorkloads(session: Pick<Session, 'client' | 'project'>): Promise<FoundWorkload[]> {
   const list = async <T extends KubeObject & { readonly spec: { readonly template: PodTemplateSpec } }>(
     type: ResourceType<T>,
     replicas: (workload: T) => number | undefined,

@@ -1,8 +1,9 @@
 import { declaredVolumes, pathsIn } from '../../api/contracts/declared-volumes.ts';
-import { nodes, type PersistentVolumeClaim, persistentvolumeclaims } from '../../api/core/v1.gen.ts';
+import { nodes, type PersistentVolumeClaim, persistentvolumeclaims, pods } from '../../api/core/v1.gen.ts';
 import { type Application, type ClusterState, convertProject } from '../convert/convert.ts';
 import { groupServices } from '../convert/groups.ts';
 import type { NodeReplicas } from '../convert/replicas.ts';
+import { withPulledImage } from '../images/outdated.ts';
 import { withImageHealthcheck } from '../model/healthcheck.ts';
 import { withImageVolumes } from '../model/image-volumes.ts';
 import type { Project } from '../model/types.ts';
@@ -38,8 +39,9 @@ export class Plan {
   static async create(session: Session, given: Project, images: ReadonlyMap<string, LocalImage>): Promise<Plan> {
     // A pulled image is absent on the first run, so using its HEALTHCHECK would replace the pods on the second.
     const loaded = new Map([...images].filter(([, { pulled }]) => !pulled));
+    const [running, workloads] = await Promise.all([listOwn(session, pods), listWorkloads(session)]);
     const services = given.services.map((service) => ({
-      ...withImageHealthcheck(service, loaded.get(service.image)?.configuration),
+      ...withImageHealthcheck(withPulledImage(service, running, workloads), loaded.get(service.image)?.configuration),
       mounts: service.mounts.filter((mount) => !(mount.type === 'bind' && mount.dispensable)),
     }));
     const project = { ...given, services };
@@ -49,7 +51,7 @@ export class Plan {
       currentClaim: currentClaims(claims),
     });
     for (const [name, { configuration }] of images) plan.learn(name, declaredVolumes(configuration));
-    for (const { template } of await listWorkloads(session))
+    for (const { template } of workloads)
       for (const { name, image = '' } of template.spec?.containers ?? [])
         if (!loaded.has(image))
           plan.learn(image, pathsIn(template.metadata?.annotations?.[imageVolumesAnnotation(name)] ?? ''));

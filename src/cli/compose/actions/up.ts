@@ -20,7 +20,7 @@ export async function up(flags: UpFlags, services: readonly string[]): Promise<v
   }
   await connected(flags, application.project.name, async (session) => {
     await bringUp(session, application, {
-      prepareImages: (all) => prepareImages(flags, all),
+      prepareImages: (all) => prepareImages(session, flags, all),
       wait: flags.wait ?? false,
       recreate: servicesToRecreate(application.project, services, flags),
       renewAnonVolumes: flags.renewAnonVolumes,

@@ -1,6 +1,6 @@
 // The node's registry settings, for buildah.
-import { tomlTable } from '../../kubelet/containerd/config.ts';
-import { parseMirror, parseRegistry, type RegistryFlags } from '../../kubelet/containerd/registry-flags.ts';
+import { tomlTable } from '../../../kubelet/containerd/config.ts';
+import { parseMirror, parseRegistry, type RegistryFlags } from '../../../kubelet/containerd/registry-flags.ts';
 
 const isLoopback = (registry: string) => /^(localhost|127(\.\d+){3}|\[::1\])(:\d+)?$/.test(registry);
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { registriesConf, registryFlagsOf } from './build-registries.ts';
+import { registriesConf, registryFlagsOf } from './registries.ts';
 
 test("builds use the node's mirrors, and skip TLS only for its insecure registries and localhost", () => {
   const flags = registryFlagsOf(['--registry-mirror=https://cache.example/v2/hub/', '--insecure-registry', 'lan:5000']);

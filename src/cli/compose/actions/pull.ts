@@ -1,0 +1,27 @@
+import { explicitPulls } from '../../../compose/images/decide.ts';
+import { pullImages } from '../../../compose/images/pull.ts';
+import type { PullFlags } from '../commands/pull.ts';
+import { pullFailure, shareLogins } from '../logins.ts';
+import { loadServices } from '../project.ts';
+import { connected } from '../session.ts';
+
+export async function pull(flags: PullFlags, named: readonly string[]): Promise<void> {
+  const { name, services } = loadServices(flags, named, flags.includeDeps);
+  const { pulls, skipped } = explicitPulls(services, flags);
+  for (const [service, reason] of flags.quiet ? [] : skipped) console.error(`${service}: skipped, since ${reason}`);
+  if (pulls.length === 0) return;
+  const failures = await connected(flags, name, async (connection) => {
+    const pulling = services.filter((service) => !skipped.has(service.name));
+    const hasCredentials = await shareLogins(
+      connection,
+      pulling,
+      pulls.map(({ image }) => image),
+    );
+    return pullImages(connection, pulls, { hasCredentials, quiet: flags.quiet });
+  });
+  const lines = [...failures].map((failure) => pullFailure(...failure));
+  const buildable = [...failures.keys()].flatMap(({ builtBy }) => builtBy ?? []);
+  if (buildable.length > 0) lines.push(`To build instead, run "skiff compose build ${buildable.join(' ')}".`);
+  if (lines.length > 0 && !flags.ignorePullFailures) throw new Error(lines.join('\n'));
+  for (const line of lines) console.error(`Warning: ${line}`);
+}

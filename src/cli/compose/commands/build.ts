@@ -1,0 +1,35 @@
+import { type Command, Option } from 'commander';
+import { type BuildFlags, withBuildFlags } from '../../flags/build.ts';
+import { lazyAction, type ProjectFlags, subcommand } from '../flags.ts';
+
+export interface ComposeBuildFlags extends ProjectFlags, BuildFlags {
+  readonly withDependencies?: boolean;
+}
+
+const UNSUPPORTED = {
+  '--push': 'images go straight to the nodes; to publish one, use "docker compose build --push"',
+  '--print': 'use "skiff compose config"',
+  '--check': 'use "docker compose build --check"',
+  '--sbom [value]': 'the nodes keep no attestations',
+  '--provenance [value]': 'the nodes keep no attestations',
+  '-m, --memory <bytes>': 'builds have no memory limit, as with BuildKit',
+};
+
+export function addBuild(compose: Command): Command {
+  const build = withBuildFlags(subcommand(compose, 'build'))
+    .description('Build the images of the services, and load them into the nodes on this machine')
+    .argument('[service...]', 'Only these services')
+    .option('--with-dependencies', 'Also build their dependencies')
+    // Docker Compose accepts these too, and they have no effect there either.
+    .addOption(new Option('--parallel').hideHelp())
+    .addOption(new Option('--compress').hideHelp())
+    .addOption(new Option('--force-rm').hideHelp())
+    .action(lazyAction(async () => (await import('../actions/build.ts')).build));
+  for (const [flags, remedy] of Object.entries(UNSUPPORTED)) {
+    const option = new Option(flags).hideHelp();
+    build
+      .addOption(option)
+      .on(`option:${option.name()}`, () => build.error(`error: ${option.long} is not supported: ${remedy}`));
+  }
+  return build;
+}

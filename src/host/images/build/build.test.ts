@@ -1,0 +1,86 @@
+import { expect, test } from 'vitest';
+import { pullFlag, ulimitFlags } from './buildah.ts';
+import { baseImages, featuresOf, withoutLinkFlags } from './dockerfile.ts';
+import type { BuilderName } from './job.ts';
+import { passBuildArgs } from './process.ts';
+import { selectBuilder } from './select.ts';
+
+test('finds base images in FROM with flags or ARG values, and in COPY --from', () => {
+  const dockerfile =
+    'ARG TAG=1\r\nARG BASE="a"\r\nFROM --platform=linux $BASE:$TAG AS x\r\n# FROM no\r\nfrom b\r\nCOPY --from=c:2 / /';
+  expect(baseImages(dockerfile, new Map([['TAG', '3']]))).toEqual(['a:3', 'b', 'c:2']);
+});
+
+test('build arguments stay out of the command line, unless they would configure buildah', () => {
+  expect(passBuildArgs(new Map(Object.entries({ TOKEN: 'secret', PATH: '/x' })))).toEqual({
+    flags: ['--build-arg=TOKEN', '--build-arg=PATH=/x'],
+    env: { TOKEN: 'secret' },
+  });
+});
+
+test('stages are not base images, and mounted images are', () => {
+  const dockerfile = `FROM a AS Base\nFROM base\nCOPY --from=0 / /\nRUN --mount=type=bind,from=b,target=/b x\nFROM \\\n \${C:-c}\nFROM scratch`;
+  expect(baseImages(dockerfile, new Map())).toEqual(['a', 'b', 'c']);
+});
+
+test('selects pull flags by buildah version', () => {
+  expect([pullFlag('1.23.1', false), pullFlag('1.23.1', true)]).toEqual(['--pull=false', '--pull-always']);
+  expect([pullFlag('1.24.0', false), pullFlag('1.39.3', true)]).toEqual(['--pull=missing', '--pull=always']);
+});
+
+test.each([
+  ['RUN <<EOF\necho\nEOF', ['a heredoc', 'a changed heredoc']],
+  ['RUN cat <<-"EOF" >a\r\nEOF', ['a heredoc', 'a changed heredoc']],
+  ['# RUN <<EOF\nRUN echo $((1<<N)) && cat <<< x', []],
+  ['copy --chown=1 \\\n  --link a b', ['COPY --link']],
+  ['RUN cp --link a b', []],
+  ['RUN --mount=type=cache,target=/a --mount=type=secret,id=a x', []],
+  ['RUN --mount=target=. x', ['RUN --mount=type=bind']],
+  ['RUN --mount=type=secret,id=a,env=A x', ['a secret as a variable']],
+  ['# syntax=docker/dockerfile:1', []],
+  ['# syntax=example.com/frontend', ['a custom frontend']],
+])('%j uses %j', (dockerfile, names) => {
+  expect(featuresOf(dockerfile, {}).map(({ name }) => name)).toEqual(names);
+});
+
+test('drops --link from instructions, but not from the body of a heredoc', () => {
+  const heredoc = 'COPY <<EOF /Dockerfile\nCOPY --link a b\nEOF\n';
+  expect(withoutLinkFlags(`COPY --from=a --link=true b c\n${heredoc}ADD --link --chmod=1 d --link\n`)).toBe(
+    `COPY --from=a b c\n${heredoc}ADD --chmod=1 d --link\n`,
+  );
+});
+
+function select(dockerfile: string, has: Partial<Record<BuilderName, string>>, wanted?: BuilderName) {
+  return selectBuilder(featuresOf(dockerfile, { contexts: new Map([['a', 'b']]) }), wanted, {
+    buildahVersion: async (name) => has[name],
+    dockerProblem: async () => (has.docker ? undefined : 'Docker is not installed'),
+  });
+}
+
+test('selects the first builder that has what the Dockerfile uses', async () => {
+  const all = { buildah: '1.28.2', docker: '26', podman: '1.39.3' };
+  expect(await select('RUN a', all)).toMatchObject({ name: 'buildah' });
+  expect(await select('RUN <<EOF', all)).toEqual({ name: 'docker' });
+  expect(await select('RUN <<EOF', { ...all, docker: undefined })).toEqual({
+    name: 'podman',
+    version: '1.39.3',
+    lacking: [],
+  });
+  expect(await select('RUN a', all, 'podman')).toMatchObject({ name: 'podman' });
+});
+
+test('names the cause and the remedy where buildah is too old', async () => {
+  expect(await select('RUN <<EOF', { buildah: '1.23.1' })).toMatchObject({
+    shortfall: expect.stringMatching(
+      /^buildah 1.23.1 is too old for a heredoc and an additional build context.*to 1.35 or later, or use Docker/,
+    ),
+  });
+  await expect(select('', { buildah: '1.19.6' })).rejects.toThrow('buildah 1.19.6 is older than 1.23');
+  await expect(select('', { buildah: '1.43.0' }, 'docker')).rejects.toThrow('but Docker is not installed.');
+});
+
+test('asks buildah for no higher limits than this process has', () => {
+  const limits = 'Max processes   unlimited   unlimited   processes\nMax open files   1024   20000   files\n';
+  expect(ulimitFlags(limits)).toEqual(['--ulimit=nofile=20000:20000']);
+  expect(ulimitFlags(limits.replace('20000', '1048576'))).toEqual([]);
+});

@@ -1,0 +1,60 @@
+import type { ClusterPaths } from '../../../data-dir/paths.ts';
+import type { Credentials } from '../docker-credentials.ts';
+
+export const builderNames = ['buildah', 'docker', 'podman'] as const;
+export type BuilderName = (typeof builderNames)[number];
+
+export interface BuildRequest {
+  /** An absolute path or a URL. */
+  readonly context: string;
+  /** Relative to the context. */
+  readonly dockerfile?: string;
+  readonly dockerfileInline?: string;
+  readonly target?: string;
+  readonly args: ReadonlyMap<string, string>;
+  readonly labels?: ReadonlyMap<string, string>;
+  readonly noCache?: boolean;
+  readonly pull?: boolean;
+  readonly network?: 'host' | 'none';
+  /** Named contexts: absolute paths or URLs, including docker-image://NAME. */
+  readonly contexts?: ReadonlyMap<string, string>;
+  readonly secrets?: ReadonlyMap<string, Buffer>;
+  /** Each is ID, for the SSH agent, or ID=PATH of a key or socket. */
+  readonly ssh?: readonly string[];
+  readonly extraHosts?: readonly { readonly host: string; readonly ip: string }[];
+  readonly shmSize?: number;
+  /** Further names of the image. */
+  readonly tags?: readonly string[];
+  /** Default: the first one that can build the Dockerfile. */
+  readonly builder?: BuilderName;
+  /** Show the builder's output only if it fails. */
+  readonly quiet?: boolean;
+}
+
+/** A request, with what every builder needs to run it. */
+export interface BuildJob {
+  readonly paths: ClusterPaths;
+  /** Fully qualified. */
+  readonly tag: string;
+  readonly request: BuildRequest;
+  /** Its path, or its name in a remote context. */
+  readonly dockerfile: string | undefined;
+  /** Empty for a remote context. */
+  readonly text: string;
+  /** The images that it may refer to, fully qualified. */
+  readonly bases: readonly string[];
+  /** The IDs of those that were loaded into the node, and so may exist in no registry. */
+  readonly loadedBases: ReadonlyMap<string, string>;
+  readonly credentials: Credentials;
+  /** A private directory that is deleted afterwards. */
+  readonly scratch: string;
+}
+
+export interface BuiltImage {
+  /** "sha256:HEX". */
+  readonly id: string;
+  save(archive: string): Promise<void>;
+}
+
+/** Builds, and calls `use` while the image exists in the builder. */
+export type Builder = (job: BuildJob, use: (image: BuiltImage) => Promise<void>) => Promise<void>;

@@ -1,0 +1,83 @@
+// Runs a builder, with the flags that buildah, Podman and Docker have in common.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { BuildJob, BuildRequest } from './job.ts';
+
+const MAX_QUIET_BYTES = 64 << 10;
+/** Variables that would change what the builder itself does. */
+const BUILDER_VARIABLES =
+  /^(_|LD_|GO|BUILD(AH|X|KIT)_|CONTAINERS?_|STORAGE_|REGISTR|XDG_|SS[LH]_|DOCKER_|OTEL_|(PATH|HOME|TMPDIR)$)|_proxy$/i;
+
+export class BuilderFailedError extends Error {
+  override name = 'BuilderFailedError';
+}
+
+/** Any user can read a command line, so values go through the environment where they can. */
+export function passBuildArgs(args: BuildRequest['args']): { flags: string[]; env: Record<string, string> } {
+  const hidden = new Map([...args].filter(([name]) => !BUILDER_VARIABLES.test(name)));
+  const flags = [...args].map(([name, value]) => `--build-arg=${hidden.has(name) ? name : `${name}=${value}`}`);
+  return { flags, env: Object.fromEntries(hidden) };
+}
+
+export const pairFlags = (flag: string, values: BuildRequest['labels']): string[] =>
+  [...(values ?? [])].map(([key, value]) => `${flag}=${key}=${value}`);
+
+/** Writes the secrets into the job's scratch directory. */
+export function commonFlags({ request, scratch }: BuildJob): string[] {
+  const secrets = [...(request.secrets ?? [])].map(([id, data], i) => {
+    writeFileSync(join(scratch, `secret-${i}`), data, { mode: 0o600 });
+    return `--secret=id=${id},src=${join(scratch, `secret-${i}`)}`;
+  });
+  return [
+    ...(request.target ? [`--target=${request.target}`] : []),
+    ...passBuildArgs(request.args).flags,
+    ...secrets,
+    ...(request.ssh ?? []).map((entry) => `--ssh=${entry}`),
+    ...(request.extraHosts ?? []).map(({ host, ip }) => `--add-host=${host}:${ip}`),
+    ...(request.shmSize ? [`--shm-size=${request.shmSize}`] : []),
+    ...pairFlags('--label', request.labels),
+  ];
+}
+
+/** For --pull with a loaded base, which no registry has. The names are only hints, so a failure is not fatal. */
+export async function pullRemoteBases(
+  { bases, loadedBases }: BuildJob,
+  pull: (base: string) => Promise<void>,
+): Promise<void> {
+  for (const base of bases.filter((one) => !loadedBases.has(one)))
+    await pull(base).catch((error: unknown) => {
+      if (!(error instanceof BuilderFailedError)) throw error;
+      console.error(`Warning: cannot pull ${base}, so a cached copy may be used`);
+    });
+}
+
+/** Has no time limit. The output goes to standard error: at once, or with `quiet` its end after a failure. */
+export async function runBuilder(
+  name: string,
+  [program = '', ...args]: readonly string[],
+  { env, quiet }: { readonly env: NodeJS.ProcessEnv; readonly quiet?: boolean },
+): Promise<void> {
+  const output = quiet ? 'pipe' : 2;
+  const child = spawn(program, args, { stdio: ['ignore', output, output], env });
+  let tail = Buffer.alloc(0);
+  for (const stream of [child.stdout, child.stderr])
+    stream?.on('data', (chunk: Buffer) => {
+      tail = Buffer.concat([tail, chunk]).subarray(-MAX_QUIET_BYTES);
+    });
+  // Without these, an interrupt would leave the scratch directory and its secrets behind.
+  let isInterrupted = false;
+  const forward = (signal: NodeJS.Signals) => {
+    isInterrupted = true;
+    child.kill(signal);
+  };
+  process.on('SIGINT', forward).on('SIGTERM', forward);
+  const [code, signal] = await once(child, 'close').finally(() =>
+    process.off('SIGINT', forward).off('SIGTERM', forward),
+  );
+  if (isInterrupted) throw new Error('the build was interrupted');
+  if (code === 0) return;
+  process.stderr.write(tail);
+  throw new BuilderFailedError(`${name} ended with ${signal ?? `code ${code}`}; see its output above`);
+}
