@@ -22,10 +22,7 @@ export function imageCommand(): Command {
     .option('-f, --file <file>', 'Dockerfile (default: CONTEXT/Dockerfile)')
     .option('--target <stage>', 'Stage to build')
     .addOption(
-      repeatedOption(
-        '--secret <spec>',
-        'id=ID,src=FILE or id=ID,env=VARIABLE, for RUN --mount=type=secret (repeatable)',
-      ),
+      repeatedOption('--secret <spec>', 'Secret for RUN --mount: id=ID,src=FILE or id=ID,env=VARIABLE (repeatable)'),
     )
     .addOption(
       repeatedOption('--build-context <name=source>', 'Further directory or docker-image://IMAGE (repeatable)'),

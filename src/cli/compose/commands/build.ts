@@ -20,13 +20,12 @@ export function addBuild(compose: Command): Command {
     .description('Build the images of the services, and load them into the nodes on this machine')
     .argument('[service...]', 'Only these services')
     .option('--with-dependencies', 'Also build their dependencies')
-    // Docker Compose accepts these too, and they have no effect there either.
-    .addOption(new Option('--parallel').hideHelp())
-    .addOption(new Option('--compress').hideHelp())
-    .addOption(new Option('--force-rm').hideHelp())
+    .addOption(new Option('--parallel', 'Has no effect, as in Docker Compose').hideHelp())
+    .addOption(new Option('--compress', 'Has no effect, as in Docker Compose').hideHelp())
+    .addOption(new Option('--force-rm', 'Has no effect, as in Docker Compose').hideHelp())
     .action(lazyAction(async () => (await import('../actions/build.ts')).build));
   for (const [flags, remedy] of Object.entries(UNSUPPORTED)) {
-    const option = new Option(flags).hideHelp();
+    const option = new Option(flags, 'Not supported').hideHelp();
     build
       .addOption(option)
       .on(`option:${option.name()}`, () => build.error(`error: ${option.long} is not supported: ${remedy}`));

@@ -18,7 +18,6 @@ export const addPull = (compose: Command): Command =>
     .option('--ignore-buildable', 'Skip images that can be built')
     .option('--ignore-pull-failures', 'Exit with 0 even if an image cannot be pulled')
     .option('-q, --quiet', 'Print only failures')
-    // Docker Compose accepts these too, and they have no effect there either.
-    .addOption(new Option('--parallel').hideHelp())
-    .addOption(new Option('--no-parallel').hideHelp())
+    .addOption(new Option('--parallel', 'Has no effect, as in Docker Compose').hideHelp())
+    .addOption(new Option('--no-parallel', 'Has no effect, as in Docker Compose').hideHelp())
     .action(lazyAction(async () => (await import('../actions/pull.ts')).pull));
