@@ -160,7 +160,7 @@ describe.skipIf(skip)('CA rotation', () => {
     const curl = (files: string) => `curl -ksSf --cert ${files}.crt --key ${files}.key`;
     const asProxy = `${curl(`${pki}/front-proxy-client`)} -H 'X-Remote-User: x' -H 'X-Remote-Group: system:masters'`;
     // With -k, so that only the server's verdict counts.
-    const asMember = `curl -ksS --cert ${MEMBER}/member.pem`;
+    const asMember = `curl -ksS --http1.1 --cert ${MEMBER}/member.pem`;
     const attempts = [a, b, c].flatMap(({ address }) => [
       `${asMember} https://${address}:2479/version`,
       `${asMember} https://${address}:2480/version`,
@@ -191,7 +191,9 @@ describe.skipIf(skip)('CA rotation', () => {
 
     await c.sh('skiff down; skiff up');
     expect(await c.sh('kubectl get secret kept -o jsonpath={.data.key} | base64 -d')).toBe('value');
-    await gone.sh('skiff reset --yes');
+    // It can no longer ask etcd whether it is a member.
+    expect(await gone.refusal('skiff reset --yes')).toContain('--force');
+    await gone.sh('skiff reset --yes --force');
     await a.sh('skiff up; kubectl delete node gone');
     await gone.join(a, 'server');
     expect(await members(a)).toEqual(healthy(a, b, c, gone));
