@@ -39,8 +39,8 @@ describe.skipIf(process.getuid?.() !== 0 || whyNoProgram('buildah') || whyNoProg
   () => {
     beforeAll(async () => {
       cluster = await SkiffCluster.create('compose-images');
-      registry = await startRegistry(cluster.namespace, { address: '127.0.0.1' });
-      await cluster.up();
+      registry = await startRegistry(cluster.namespace);
+      await cluster.up('--insecure-registry', registry.host);
     });
     afterAll(async () => {
       await registry?.stop();
