@@ -1,5 +1,7 @@
+import { controlOf } from '../../api/contracts/container-control.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { type AnyContainer, isSidecar } from '../../api/helpers/pod-containers.ts';
+import { controlledStart, isStartRequested } from './control.ts';
 import { hasFinished, hasRun, KILLED } from './history.ts';
 import { containerHash } from './labels.ts';
 import { restartsAfterExit, shouldStart } from './pod.ts';
@@ -15,6 +17,8 @@ export interface ContainerToKill {
   /** Text of the Killing event. */
   readonly message: string;
   readonly reason: KillReason;
+  /** Replaces the pod's grace period. */
+  readonly graceSeconds?: number | undefined;
 }
 
 /** The actions that bring the runtime's state in line with the pod's spec. */
@@ -115,9 +119,12 @@ function initPosition(init: readonly Step[]): number {
 function firstInNewSandbox(pod: Pod, runtime: RuntimePod | undefined): readonly AnyContainer[] {
   const { containers, initContainers = [], restartPolicy } = pod.spec;
   const runsOnce = restartPolicy === 'Never' && !containers.some((c) => c.restartPolicy || c.restartPolicyRules);
-  if (runsOnce && (hasRun(pod) || (runtime?.sandboxes.length && runtime.containers.length))) return [];
+  const hasBegun = hasRun(pod) || (runtime?.sandboxes.length && runtime.containers.length);
+  if (runsOnce && hasBegun && !isStartRequested(pod, runtime)) return [];
   const unfinished = containers.filter((container) => {
     const status = findContainer(runtime, container.name);
+    const controlled = controlledStart(pod, container.name, status);
+    if (controlled !== undefined) return controlled;
     if (!status) return !hasFinished(pod, container);
     return status.state !== 'exited' || restartsAfterExit(pod, container, status.exitCode);
   });
@@ -146,6 +153,13 @@ function runningStep(
   resizes: ReadonlySet<string>,
 ): Step {
   const step = { container, status };
+  const control = role === 'main' ? controlOf(pod, container.name) : undefined;
+  const restarts = controlledStart(pod, container.name, status) === true;
+  if (control && (restarts || control.stop === 'now')) {
+    const message = `Container ${container.name} was asked to ${restarts ? 'restart' : 'stop'}`;
+    const { graceSeconds } = control;
+    return { ...step, start: restarts, kill: { container, id: status.id, message, reason: '', graceSeconds } };
+  }
   const kill = reasonToKill(container, status, probes, role === 'main' ? 'Container' : 'Init container');
   if (kill) {
     const isProbeFailure = role === 'main' && kill.reason !== '';

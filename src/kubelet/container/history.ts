@@ -1,5 +1,6 @@
 import type { ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
 import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
+import { controlledStart } from './control.ts';
 import { restartsAfterExit } from './pod.ts';
 import { hasRestartAllRule } from './restart-all.ts';
 
@@ -14,6 +15,8 @@ export function hasFinished(pod: Pod, container: AnyContainer): boolean {
   const { containerStatuses, ephemeralContainerStatuses } = pod.status;
   if (lastExitCode(ephemeralContainerStatuses?.find(named)) !== undefined) return true;
   const exitCode = lastExitCode(containerStatuses?.find(named));
+  const controlled = controlledStart(pod, container.name, undefined);
+  if (controlled !== undefined) return !controlled && exitCode !== undefined;
   // A restart of all containers removes finished ones in order to run them again.
   return exitCode !== undefined && !hasRestartAllRule(pod) && !restartsAfterExit(pod, container, exitCode);
 }

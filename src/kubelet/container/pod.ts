@@ -1,6 +1,7 @@
 import type { AppArmorProfile, ObjectReference, Pod } from '../../api/core/v1.gen.ts';
 import { APPARMOR_PREFIX, profileOfAnnotation } from '../../api/helpers/app-armor.ts';
 import { type AnyContainer, allContainers } from '../../api/helpers/pod-containers.ts';
+import { controlledStart } from './control.ts';
 import { findContainer, type RuntimeContainer, type RuntimePod } from './state.ts';
 import { isStaticPod } from './static-pod.ts';
 
@@ -47,8 +48,10 @@ export function restartsAfterExit(pod: Pod, container: AnyContainer, exitCode: n
 /** Like `restartsAfterExit`, for a container in any state or without an instance. */
 export function shouldStart(pod: Pod, container: AnyContainer, status: RuntimeContainer | undefined): boolean {
   if (pod.metadata.deletionTimestamp) return false;
+  if (status?.state === 'running') return false;
+  const controlled = controlledStart(pod, container.name, status);
+  if (controlled !== undefined) return controlled;
   if (!status) return true;
-  if (status.state === 'running') return false;
   if (status.state !== 'exited') return true;
   return restartsAfterExit(pod, container, status.exitCode);
 }

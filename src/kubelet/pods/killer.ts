@@ -65,7 +65,7 @@ export class PodKiller {
     if (actions.killPod) this.#sandboxEvents.stopping(pod, runtime, 'no container is left to run');
     const kills = actions.killPod
       ? [terminator.killPod(pod, runtime)]
-      : actions.kill.map((kill) => terminator.kill(pod, kill, podIPs));
+      : actions.kill.map((kill) => terminator.kill(pod, kill, podIPs, kill.graceSeconds));
     // A concurrent deletion may shorten the grace period, so the wait is abortable.
     await untilAborted(Promise.all(kills), signal).finally(() => this.#retries.backOff(operation));
     return 0;

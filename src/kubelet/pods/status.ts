@@ -3,6 +3,7 @@ import { type AnyContainer, isSidecar } from '../../api/helpers/pod-containers.t
 import { qosClass } from '../../api/helpers/pod-qos.ts';
 import { formatTime } from '../../schema/scalars/time.ts';
 import type { PodLimits } from '../cgroups/pod-cgroups.ts';
+import { isHeld } from '../container/control.ts';
 import { hasFinished } from '../container/history.ts';
 import { restartsAfterExit, shouldStart } from '../container/pod.ts';
 import { ALL_RESTARTING, hasRestartAllRule, planRestartAll, removedForRestart } from '../container/restart-all.ts';
@@ -64,7 +65,7 @@ export function podStatus(input: StatusInput): PodStatus {
     : // A terminal phase is final.
       old.phase === 'Failed' || old.phase === 'Succeeded'
       ? old.phase
-      : acrossRestarts(input, podPhase(pod, init, containers, input.terminal));
+      : whileHeld(input, acrossRestarts(input, podPhase(pod, init, containers, input.terminal)));
   const podIPs = pod.spec.hostNetwork ? hostIPs : (runtime?.sandboxes.find((s) => s.ready)?.ips ?? []);
   // An ending pod keeps its last address. One that waits for a new sandbox must not: another pod may get it.
   const isEnding = input.failed || pod.metadata.deletionTimestamp || phase === 'Failed' || phase === 'Succeeded';
@@ -235,6 +236,10 @@ type Phase = NonNullable<PodStatus['phase']>;
 function acrossRestarts({ pod, runtime, terminal }: StatusInput, phase: Phase): Phase {
   if (terminal || phase === 'Running' || !hasRestartAllRule(pod)) return phase;
   return phase === 'Pending' || planRestartAll(pod, runtime) ? (pod.status?.phase ?? 'Pending') : phase;
+}
+
+function whileHeld({ pod, runtime, terminal }: StatusInput, phase: Phase): Phase {
+  return !terminal && (phase === 'Failed' || phase === 'Succeeded') && isHeld(pod, runtime) ? 'Running' : phase;
 }
 
 /** A container that was removed for a restart of all counts as one that has yet to run. */

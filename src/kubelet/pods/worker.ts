@@ -6,6 +6,7 @@ import type { Timer } from '../../utils/async/clock.ts';
 import { isEmptyPlan, planResize, type ResizePlan } from '../allocation/resize-plan.ts';
 import type { PodLimits } from '../cgroups/pod-cgroups.ts';
 import { computePodActions, type PodActions } from '../container/actions.ts';
+import { hasControlChanged, isHeld } from '../container/control.ts';
 import { containerSpec, hasStartupProbe, podDescription, podUid } from '../container/pod.ts';
 import { planRestartAll, type RestartAllPlan } from '../container/restart-all.ts';
 import { isStopped, type RuntimePod } from '../container/state.ts';
@@ -55,6 +56,8 @@ export class PodWorker {
   #stopped = false;
   #gone = false;
   #step = new AbortController();
+  /** Set while containers are being stopped, since a later request may have a shorter grace period. */
+  #interruptStop: (() => void) | undefined;
   #cleaned = false;
   /** Set once the node has decided to end the pod. */
   #evicted: Termination | undefined;
@@ -105,6 +108,10 @@ export class PodWorker {
   update(pod: Pod): void {
     // A change of the spec may have removed the cause of a failure.
     if (pod.metadata.generation !== this.#pod.metadata.generation) this.#retries.reset();
+    if (hasControlChanged(this.#pod, pod)) {
+      this.#retries.reset();
+      this.#interruptStop?.();
+    }
     this.#pod = pod;
     if (pod.metadata.deletionTimestamp) this.#step.abort(new Error('the pod is being deleted'));
     this.wake();
@@ -223,6 +230,7 @@ export class PodWorker {
     });
     const needed = computePodActions(pod, runtime, probes, plan.restart);
     if (needed.killPod && !needed.createSandbox && isStopped(runtime)) {
+      if (isHeld(pod, runtime)) return this.#untilDeadline(pod);
       // Nothing runs and nothing may start, yet the phase is not terminal.
       this.#failed ??= SANDBOX_LOST;
       this.#dirty = true;
@@ -236,7 +244,11 @@ export class PodWorker {
 
     let current = runtime;
     if (runtime && ((actions.killPod && !isStopped(runtime)) || actions.kill.length)) {
-      const wait = await this.#killer.kill(pod, runtime, actions, this.#podIPs(runtime), signal);
+      this.#interruptStop = () => this.#step.abort(new Error('the control annotation has changed'));
+      const wait = await this.#killer.kill(pod, runtime, actions, this.#podIPs(runtime), signal).finally(() => {
+        this.#interruptStop = undefined;
+        if (signal.aborted) this.#retries.reset();
+      });
       if (wait > 0) return this.#untilDeadline(pod, wait);
       current = await cache.refresh(this.#uid);
       this.#dirty ||= !actions.createSandbox; // the next actions depend on what was stopped

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { chmod, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { controlOf } from '../../api/contracts/container-control.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
@@ -8,7 +9,7 @@ import type { Clock } from '../../utils/async/clock.ts';
 import { untilAborted } from '../../utils/async/until-aborted.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { removeTree } from '../../utils/fs/remove-tree.ts';
-import { annotations } from '../container/labels.ts';
+import { annotations, containerHash } from '../container/labels.ts';
 import { containerReference, podUid } from '../container/pod.ts';
 import { hostsFile, removeTerminationLog, terminationLogsDir } from '../container/pod-files.ts';
 import { findContainer, type RuntimeContainer, type RuntimePod } from '../container/state.ts';
@@ -20,8 +21,10 @@ import type { ImageManager } from '../images/manager.ts';
 import { ImageError } from '../images/manager.ts';
 import { rpcMessage } from '../util/grpc.ts';
 import type { PodVolumes } from '../volumes/types.ts';
+import { carryLayer, carryLog, layerOf } from './carry-over.ts';
 import { containerConfig, podFileMount } from './container-config.ts';
 import type { CpuPlacement, NodeMemory } from './container-resources.ts';
+import { deferredCommand, IDLE_PROGRAM, writeIdleProgram } from './deferred-command.ts';
 import { runHook } from './hooks.ts';
 import { writeHostsFile } from './hosts-file.ts';
 import type { PodIsolation } from './isolation.ts';
@@ -114,7 +117,10 @@ export class Executor {
     const handler = runtime?.sandboxes.find(({ id }) => id === sandbox.id)?.handler ?? '';
     const isolation = await step('CreateContainerConfigError', () => this.#options.isolation(pod, handler));
     const podSandbox = await this.#sandboxConfig(pod, sandbox.attempt, isolation);
-    const image = await untilAborted(images.ensure(pod, container, podSandbox), signal).catch((error: unknown) => {
+    const earlier = keptInstances(request);
+    const keptImage = earlier[0] && (await cri.imageStatus(earlier[0].imageId));
+    const ensured = keptImage ? Promise.resolve(keptImage) : images.ensure(pod, container, podSandbox);
+    const image = await untilAborted(ensured, signal).catch((error: unknown) => {
       if (error instanceof ImageError) throw new StartError(error.reason, error.message, error.retryAfter);
       throw error;
     });
@@ -132,6 +138,8 @@ export class Executor {
       throw error;
     });
     this.#recordEvent(pod, container.name, 'Normal', 'Created', 'Container created');
+    if (controlOf(pod, container.name))
+      await step('CreateContainerError', () => this.#carryOver(request, id, config, keptImage ? earlier : []));
     await step('RunContainerError', () => cri.startContainer(id));
     this.#recordEvent(pod, container.name, 'Normal', 'Started', 'Container started');
     if (volumes.unenforcedOptions?.length) {
@@ -139,6 +147,21 @@ export class Executor {
       recorder.event(pod, 'Warning', 'MountOptionsNotEnforced', message);
     }
     await this.#postStart(request, id);
+  }
+
+  async #carryOver(request: ContainerStart, id: string, config: ContainerConfig, earlier: readonly RuntimeContainer[]) {
+    const { pod, container, runtime } = request;
+    const { cri, settings } = this.#options;
+    const isKept = earlier.length > 0 && (await carryLayer(earlier, id, (one) => layerOf(cri.endpoint, one)));
+    if (!isKept && (findContainer(runtime, container.name) || config.metadata.attempt > 0))
+      this.#recordEvent(
+        pod,
+        container.name,
+        'Warning',
+        'WritableLayerLost',
+        'The container starts from its image again',
+      );
+    await carryLog(join(podLogDir(settings.logDir, pod), container.name), config.metadata.attempt);
   }
 
   /** Also creates the files and directories that the configuration names. */
@@ -155,13 +178,19 @@ export class Executor {
     const hosts = podFileMount(hostsFile(podsDir, podUid(pod)), '/etc/hosts');
     await mkdir(directory, { recursive: true, mode: 0o750 });
     await writeHostsFile(hosts.hostPath, pod, podIPs, settings.clusterDomain);
+    const control = controlOf(pod, container.name);
+    const idle = control?.deferCommand
+      ? [{ ...podFileMount(await writeIdleProgram(directory), IDLE_PROGRAM), readonly: true }]
+      : [];
+    const ownMounts = mounts.some((mount) => mount.containerPath === hosts.containerPath) ? idle : [hosts, ...idle];
+    const attempts = earlier ? earlier.restartCount + 1 : await attemptsInLogs(logs);
     const config = containerConfig({
       pod,
       container,
-      restartCount: earlier ? earlier.restartCount + 1 : await attemptsInLogs(logs),
+      restartCount: Math.max(attempts, control?.minRestartCount ?? 0),
       image,
       env: edits ? new Map([...Object.entries(edits.env), ...env]) : env,
-      mounts: mounts.some((mount) => mount.containerPath === hosts.containerPath) ? mounts : [...mounts, hosts],
+      mounts: [...mounts, ...ownMounts],
       devices,
       volumeGroups: volumes.groups ?? [],
       memory: memory(),
@@ -170,7 +199,9 @@ export class Executor {
       targetId: 'targetContainerName' in container ? targetOf(runtime, container.targetContainerName) : undefined,
     });
     await mkdir(logs, { recursive: true });
-    return applyEdits(config, edits);
+    const deferred =
+      control?.deferCommand && deferredCommand(config, await this.#options.cri.imageConfiguration(image.id));
+    return applyEdits({ ...config, ...deferred }, edits);
   }
 
   async #postStart({ pod, container, podIPs, signal }: ContainerStart, id: string): Promise<void> {
@@ -245,6 +276,14 @@ export class Executor {
   #recordEvent(pod: Pod, container: string, type: 'Normal' | 'Warning', reason: string, message: string): void {
     this.#options.recorder.event(containerReference(pod, container), type, reason, message);
   }
+}
+
+/** The instances whose image and writable layer the next one continues with, newest first. */
+function keptInstances({ pod, container, runtime }: ContainerStart): RuntimeContainer[] {
+  const instances = controlOf(pod, container.name) ? (runtime?.containers ?? []) : [];
+  const own = instances.filter(({ name }) => name === container.name);
+  const hash = containerHash(container);
+  return own[0]?.hash === hash ? own.filter(({ imageId }) => imageId === own[0]?.imageId) : [];
 }
 
 function targetOf(runtime: RuntimePod | undefined, name: string | undefined): string | undefined {

@@ -1,11 +1,20 @@
 import type { IncomingMessage } from 'node:http';
+import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { createWebSocketStream, type WebSocket } from 'ws';
+import {
+  ELEVATED_PARAMETER,
+  ELEVATED_SUBRESOURCE,
+  EXTENDED_EXEC,
+  type ExecRequest,
+  execRequestOf,
+  isElevated,
+} from '../../api/contracts/extended-exec.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { quote } from '../../schema/messages/quote.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import type { ContainerRef, ServerBackend } from '../backend/types.ts';
-import { containerSpec } from '../container/pod.ts';
+import { containerSpec, podUid } from '../container/pod.ts';
 import { RpcError } from '../util/grpc.ts';
 import { Bridge } from './bridge.ts';
 import { HttpError } from './http-error.ts';
@@ -62,6 +71,8 @@ export async function serveStreams(backend: ServerBackend, of: StreamRequest): P
 async function command(backend: ServerBackend, of: StreamRequest): Promise<void> {
   const { request, path, query, signal } = of;
   const [verb = ''] = path;
+  const extension = verb === 'exec' ? execRequestOf(query.getAll('command')) : undefined;
+  if (extension) return extendedExec(backend, of, extension);
   const { ref, container } = findContainer(backend, path);
   // For attach, the TTY setting was fixed when the container was created.
   const tty = verb === 'attach' ? (container.tty ?? false) : flag(query, 'tty');
@@ -100,6 +111,28 @@ async function command(backend: ServerBackend, of: StreamRequest): Promise<void>
     over.abort();
     runtime.destroy();
   }
+}
+
+async function extendedExec(backend: ServerBackend, of: StreamRequest, request: ExecRequest): Promise<void> {
+  const { path, query, signal } = of;
+  if (isElevated(request) && !flag(query, ELEVATED_PARAMETER))
+    throw new HttpError(403, `the API server has not authorized pods/${ELEVATED_SUBRESOURCE}: upgrade it`);
+  const socket = backend.cri.endpoint;
+  if (!socket || !isWebSocket(of.request))
+    throw new HttpError(400, `${EXTENDED_EXEC} needs containerd and a WebSocket`);
+  const [pod, container] = [findPod(backend, path[1], path[2]), path.at(-1) ?? ''];
+  const mayBeStopped = request.op === 'read' || request.op === 'write';
+  const instance = (mayBeStopped && backend.container(pod, container)) || findContainer(backend, path).ref;
+  const protocol = chosenProtocol(of.request, commandProtocols);
+  const { ClientSession, serveExtendedExec } = await import('./extended/serve.ts');
+  const client = await accept(of, protocol.name);
+  const hangUp = () => client.terminate();
+  signal.addEventListener('abort', hangUp, { once: true });
+  client.once('close', () => signal.removeEventListener('abort', hangUp));
+  const session = new ClientSession(client, protocol.channels);
+  const streams = { session, hasStdin: flag(query, 'input'), tty: flag(query, 'tty') };
+  const target = { pod, container, instance, socket, directory: join(backend.podsDir, podUid(pod)) };
+  await serveExtendedExec({ request, args: query.getAll('command').slice(2), ...target, ...streams, signal });
 }
 
 async function portForward(backend: ServerBackend, of: StreamRequest): Promise<void> {

@@ -1,3 +1,9 @@
+import {
+  ELEVATED_PARAMETER,
+  ELEVATED_SUBRESOURCE,
+  execRequestOf,
+  isElevated,
+} from '../../../api/contracts/extended-exec.ts';
 import type { Pod, Service } from '../../../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../../../api/discovery/v1.gen.ts';
 import { errors, unlessNotFound } from '../../../api/machinery/errors.ts';
@@ -198,6 +204,11 @@ async function session(options: ConnectorOptions, request: Request, pod: Pod, as
     container = chooseContainer(pod, asked.container);
     for (const [theirs, kubelets] of Object.entries(streams)) if (asked[theirs as Stream]) wanted.set(kubelets, '1');
     for (const word of asked.command ?? []) wanted.append('command', word);
+    const extension = execRequestOf(asked.command ?? []);
+    if (extension && isElevated(extension)) {
+      await authorize(options.authorizer, { ...request.attributes('create'), subresource: ELEVATED_SUBRESOURCE });
+      wanted.set(ELEVATED_PARAMETER, '1');
+    }
   }
   const node = pod.spec.nodeName ?? '';
   if (node === '') throw errors.badRequest(`pod ${pod.metadata.name} does not have a host assigned`);

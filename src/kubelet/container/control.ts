@@ -1,0 +1,46 @@
+// What a container's control annotation overrides in its restart policy.
+import { controlAnnotation, controlOf } from '../../api/contracts/container-control.ts';
+import type { Pod } from '../../api/core/v1.gen.ts';
+import { findContainer, type RuntimeContainer, type RuntimePod } from './state.ts';
+
+interface LastRun {
+  readonly restartCount: number;
+  readonly exit?: { readonly exitCode: number; readonly reason?: string } | undefined;
+}
+
+/** The runtime has no instance after `skiff down`, so the pod's status is the fallback. */
+function lastRun(pod: Pod, name: string, instance: RuntimeContainer | undefined): LastRun | undefined {
+  if (instance)
+    return { restartCount: instance.restartCount, exit: instance.state === 'exited' ? instance : undefined };
+  const status = pod.status?.containerStatuses?.find((one) => one.name === name);
+  return status && { restartCount: status.restartCount, exit: status.state.terminated };
+}
+
+/** The reasons for an exit that nobody saw, as after a power failure. */
+const LOST = ['Unknown', 'ContainerStatusUnknown'];
+
+/** Whether a container must start or must not. Undefined leaves it to the restart policy. */
+export function controlledStart(pod: Pod, name: string, instance: RuntimeContainer | undefined): boolean | undefined {
+  const control = controlOf(pod, name);
+  if (!control) return undefined;
+  if (control.stop) return false;
+  const last = lastRun(pod, name, instance);
+  if (last && last.restartCount < (control.minRestartCount ?? 0)) return true;
+  const hasFailed = last?.exit && last.exit.exitCode !== 0 && !LOST.includes(last.exit.reason ?? '');
+  return control.stopOnFailure && hasFailed ? false : undefined;
+}
+
+const decisions = (pod: Pod, runtime: RuntimePod | undefined) =>
+  pod.spec.containers.map(({ name }) => controlledStart(pod, name, findContainer(runtime, name)));
+
+/** Whether the pod stays although nothing runs, because a container may be started again. */
+export const isHeld = (pod: Pod, runtime: RuntimePod | undefined): boolean =>
+  decisions(pod, runtime).some((start) => start !== undefined);
+
+export const isStartRequested = (pod: Pod, runtime: RuntimePod | undefined): boolean =>
+  decisions(pod, runtime).includes(true);
+
+export const hasControlChanged = (before: Pod, after: Pod): boolean =>
+  after.spec.containers
+    .map(({ name }) => controlAnnotation(name))
+    .some((key) => before.metadata.annotations?.[key] !== after.metadata.annotations?.[key]);
