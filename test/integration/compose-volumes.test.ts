@@ -241,8 +241,9 @@ function interceptPods(change: (pod: Pod) => Pod | Pod[]): Client {
     const result = await client.resource(pods).list(...args);
     return { ...result, items: result.items.flatMap(change) };
   };
+  const watch = client.resource(pods).watch.bind(client.resource(pods));
   return Object.assign(Object.create(client), {
-    resource: (type: ResourceType<KubeObject>) => (type === pods ? { list } : client.resource(type)),
+    resource: (type: ResourceType<KubeObject>) => (type === pods ? { list, watch } : client.resource(type)),
   });
 }
 

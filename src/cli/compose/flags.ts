@@ -1,5 +1,7 @@
 // The flags that all Compose subcommands share.
+
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import { UsageError } from '../../component-base/cli/usage-error.ts';
 import { repeatedOption } from '../../component-base/cli/values.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
 
@@ -12,6 +14,8 @@ export interface ProjectFlags {
   readonly dataDir: string;
   readonly kubeconfig?: string;
   readonly strict?: boolean;
+  readonly ansi?: string | false;
+  readonly progress?: string;
 }
 
 export function wholeNumber(text: string): number {
@@ -22,13 +26,14 @@ export function wholeNumber(text: string): number {
 const FILE_HELP = 'Compose file, or "-" for standard input; later files override earlier ones (repeatable)';
 
 /** These may come before the subcommand, as in Docker Compose, or after it. */
-export const withProjectFlags = (command: Command, fileFlags = '-f, --file <file>'): Command =>
+export const withProjectFlags = (
+  command: Command,
+  fileFlags = '-f, --file <file>',
+  nameFlags = '-p, --project-name <name>',
+): Command =>
   command
     .addOption(repeatedOption(fileFlags, FILE_HELP))
-    .option(
-      '-p, --project-name <name>',
-      'Name of the project and its namespace (default: from the file or its directory)',
-    )
+    .option(nameFlags, 'Name of the project and its namespace (default: from the file or its directory)')
     .option(
       '--project-directory <dir>',
       "Base of relative paths and place of .env (default: the first file's directory)",
@@ -46,8 +51,83 @@ export const timeoutOption = () =>
   new Option('--wait-timeout <seconds>', 'Longest wait for the services').argParser(wholeNumber).default(600);
 
 /** A subcommand with the project and cluster flags. */
-export const subcommand = (compose: Command, name: string, fileFlags?: string): Command =>
-  withClusterFlags(withProjectFlags(compose.command(name), fileFlags));
+export const subcommand = (compose: Command, name: string, fileFlags?: string, nameFlags?: string): Command =>
+  withClusterFlags(withProjectFlags(compose.command(name), fileFlags, nameFlags));
+
+export const graceOption = () =>
+  new Option('-t, --timeout <seconds>', 'Wait between SIGTERM and SIGKILL (default: stop_grace_period)').argParser(
+    wholeNumber,
+  );
+export const indexOption = () =>
+  new Option('--index <number>', 'Replica of the service, counted from 1').argParser(wholeNumber);
+export const scaleOption = () =>
+  repeatedOption('--scale <service=count>', 'Number of replicas, instead of that in the file (repeatable)');
+export const formatOption = (...formats: readonly string[]) =>
+  new Option('--format <format>', 'Output format').choices(formats).default(formats[0]);
+
+export interface ImageOptionFlags extends ProjectFlags {
+  readonly build?: boolean;
+  readonly pull?: 'always' | 'missing' | 'never' | 'build';
+  readonly quietPull?: boolean;
+  readonly quietBuild?: boolean;
+}
+
+export const withImageFlags = (command: Command): Command =>
+  command
+    .option('--build', 'Build images even if the nodes have them')
+    .option('--no-build', 'Build no image, even if it is missing')
+    .addOption(
+      new Option('--pull <policy>', 'Use this instead of each pull_policy').choices([
+        'always',
+        'missing',
+        'never',
+        'build',
+      ]),
+    )
+    .option('--quiet-pull', 'Do not report pulls')
+    .option('--quiet-build', "Show the builder's output only if it fails");
+
+/** The flags of `exec` and `run`. The words after the service belong to the command. */
+export interface ProcessFlags extends ProjectFlags {
+  readonly detach?: boolean;
+  readonly env?: readonly string[];
+  readonly user?: string;
+  readonly workdir?: string;
+  /** Undefined: if standard input and output are terminals. */
+  readonly tty?: boolean;
+  readonly interactive?: boolean;
+}
+
+const spelling = (flag: string, values: Partial<ProcessFlags>) =>
+  new Option(flag, 'Another spelling').implies(values).hideHelp();
+
+export const withProcessFlags = (command: Command): Command =>
+  command
+    .passThroughOptions()
+    .option('-d, --detach', 'Run in the background')
+    .addOption(
+      repeatedOption('-e, --env <name=value>', 'Set a variable; a name alone passes its value on (repeatable)'),
+    )
+    .option('-u, --user <user[:group]>', 'Run as this user, by name or ID')
+    .option('-w, --workdir <path>', 'Working directory in the container')
+    .option('-t, --tty', 'Allocate a terminal (default: if standard input and output are terminals)')
+    .option('-T, --no-tty', 'Allocate no terminal')
+    .option('-i, --interactive', 'Pass standard input on, which is the default; --interactive=false does not')
+    .addOption(new Option('--no-TTY', 'Another spelling').hideHelp())
+    .on('option:no-TTY', () => command.setOptionValue('tty', false))
+    .addOption(spelling('--tty=false', { tty: false }))
+    .addOption(spelling('--interactive=false', { interactive: false }));
+
+/** Refuses flags of Docker Compose by name. The values say what to do instead. */
+export function refusing(command: Command, advice: Readonly<Record<string, string>>): Command {
+  for (const [flags, instead] of Object.entries(advice)) {
+    const option = new Option(flags, 'Not supported').hideHelp();
+    command.addOption(option).on(`option:${option.name()}`, () => {
+      throw new UsageError(`${option.long} is not supported: ${instead}`);
+    });
+  }
+  return command;
+}
 
 export function flagsOf<Flags extends ProjectFlags>(command: Command): Flags {
   const [outer, own] = [command.parent?.opts<Partial<ProjectFlags>>(), command.opts<Flags>()];
@@ -56,10 +136,12 @@ export function flagsOf<Flags extends ProjectFlags>(command: Command): Flags {
   return { ...outer, ...own, file: both('file'), envFile: both('envFile'), profile: both('profile') };
 }
 
-type Action<Flags> = (flags: Flags, operands: readonly string[]) => void | Promise<void>;
+/** A number is the exit code. */
+type Action<Flags> = (flags: Flags, operands: readonly string[]) => unknown;
 
 /** A Commander action that loads its implementation on demand, so that other commands start without it. */
 export const lazyAction = <Flags extends ProjectFlags>(load: () => Promise<Action<Flags>>) =>
   async function (this: Command): Promise<void> {
-    await (await load())(flagsOf<Flags>(this), this.args);
+    const code = await (await load())(flagsOf<Flags>(this), this.args);
+    if (typeof code === 'number') process.exitCode = code;
   };

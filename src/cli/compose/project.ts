@@ -1,7 +1,7 @@
 import { type Application, convertProject } from '../../compose/convert/convert.ts';
-import { realHost } from '../../compose/file/host.ts';
+import { type Host, realHost } from '../../compose/file/host.ts';
 import { checkProjectName, locateProject } from '../../compose/file/locate.ts';
-import { located, type Place, refuse, type Warn } from '../../compose/file/tree.ts';
+import { located, type Place, refuse, type Tree, type Warn } from '../../compose/file/tree.ts';
 import { type LoadOptions, loadProject } from '../../compose/model/project.ts';
 import type { Project, Service } from '../../compose/model/types.ts';
 import { driverHost } from '../../data-dir/driver-host.ts';
@@ -18,15 +18,34 @@ export const loadOptions = ({ file, envFile, profile, projectName, projectDirect
   projectDirectory,
 });
 
-export function load(flags: ProjectFlags, services: readonly string[], purpose: 'convert' | 'up'): Application {
+let input: string | undefined;
+
+/** Standard input can be read only once, but a command may load the project twice. */
+export function projectHost(): Host {
+  const real = realHost();
+  const readText = (path: string) => {
+    if (path !== '-') return real.readText(path);
+    input ??= real.readText(path);
+    return input;
+  };
+  const driver = driverHost();
+  return driver ? withDriverHost({ ...real, readText }, driver) : { ...real, readText };
+}
+
+export function load(
+  flags: ProjectFlags,
+  services: readonly string[],
+  purpose: 'convert' | 'config' | 'up',
+  overrides?: readonly Tree[],
+): Application {
   const warnings = new Map<string, Place>();
   const warn: Warn = (at, message) => warnings.set(located(at, message), at);
   let application: Application;
   try {
-    const blocked = purpose === 'convert' ? warn : refuse;
+    const blocked = purpose === 'up' ? refuse : warn;
     const driver = driverHost();
-    const host = driver ? withDriverHost(realHost(), driver) : realHost();
-    const project = loadProject({ ...loadOptions(flags), services }, host, warn, blocked);
+    const host = projectHost();
+    const project = loadProject({ ...loadOptions(flags), services, overrides }, host, warn, blocked);
     if (driver) checkSharedPaths(project.services, host, driver, warn);
     checkImageNames(project.services, blocked);
     if (purpose === 'convert')
@@ -68,5 +87,5 @@ function checkImageNames(services: readonly Service[], blocked: Warn): void {
 
 export const projectNameOf = (flags: ProjectFlags): string =>
   flags.projectName === undefined
-    ? locateProject(loadOptions(flags), realHost(), () => {}).name
+    ? locateProject(loadOptions(flags), projectHost(), () => {}).name
     : checkProjectName(flags.projectName);

@@ -1,5 +1,6 @@
+import type { ClientConfig } from '../../client/http/config.ts';
 import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
-import type { Session } from '../../compose/run/inventory.ts';
+import type { Connection, Session } from '../../compose/run/inventory.ts';
 import { readMountInfo } from '../../compose/run/mount-info.ts';
 import { TransientVolumes } from '../../host/teardown/transient-volumes.ts';
 import { realClock } from '../../utils/async/clock.ts';
@@ -9,7 +10,28 @@ import type { ProjectFlags } from './flags.ts';
 /** The longest delay of a timer. Builds and followed logs have no time limit. */
 const NO_TIMEOUT_MS = 2 ** 31 - 1;
 
+/** Progress such as "web: started". Notices are longer, and --progress quiet keeps them. */
+const STEP = /^\S+: \w+$/;
+
 export const kubeconfigOf = async (flags: ProjectFlags) => flags.kubeconfig ?? requireAdminKubeconfig(flags.dataDir);
+
+export const clientConfigOf = async (flags: ProjectFlags): Promise<ClientConfig> =>
+  loadKubeconfig(await kubeconfigOf(flags));
+
+const DEFAULT_WAIT_SECONDS = 600;
+
+/** Adds the limits of --wait-timeout and --timeout. As in Docker Compose, --wait-timeout 0 means no limit. */
+export const limited = (
+  connection: Connection,
+  flags: { readonly waitTimeout?: number; readonly timeout?: number },
+): Session => ({
+  ...connection,
+  deadline: connection.clock.now() + waitMs(flags),
+  graceSeconds: flags.timeout,
+});
+
+export const waitMs = ({ waitTimeout = DEFAULT_WAIT_SECONDS }: { readonly waitTimeout?: number }): number =>
+  waitTimeout * 1000 || Number.POSITIVE_INFINITY;
 
 export async function connected<T>(
   flags: ProjectFlags,
@@ -25,7 +47,7 @@ export async function connected<T>(
         client,
         project,
         clock: realClock,
-        report: console.error,
+        report: (line) => (flags.progress === 'quiet' && STEP.test(line) ? undefined : console.error(line)),
         nodeFiles: new TransientVolumes(flags.dataDir),
         readMountInfo: (pod, container) => readMountInfo(loadKubeconfig(kubeconfig), pod, container),
       }),

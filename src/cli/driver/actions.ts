@@ -34,6 +34,10 @@ const ownActions: Readonly<Record<string, Action>> = {
   'image build': buildImage,
   'compose up': composeUp,
   'compose build': composeUp,
+  'compose create': composeUp,
+  'compose scale': composeUp,
+  'compose start': composeUp,
+  'compose run': composeUp,
   'certs rotate': replaceCertificates,
   'certs renew': replaceCertificates,
 };
@@ -58,7 +62,7 @@ async function composeUp(cluster: DriverCluster, command: Command): Promise<numb
   const args = inNode(cluster, command);
   const options = {
     workdir: usesCwd ? sharedPath(cluster, '.') : undefined,
-    input: readsInput ? 0 : undefined,
+    input: readsInput || (command.name() === 'run' && !(process.stdin.isTTY && process.stdout.isTTY)) ? 0 : undefined,
     env: await composeEnvironment(command),
   };
   const target = await runningTarget(cluster);

@@ -30,6 +30,9 @@ export interface Rewrite {
   readonly operands?: readonly string[];
 }
 
+/** The --name of `compose run` names a container. */
+const selectsCluster = (option: Option) => option.name() === 'name' && !option.flags.includes('<container>');
+
 export function commandLine(action: Command, { omit = [], path, embedded, operands = action.args }: Rewrite): string[] {
   const word = ({ option, value }: GivenOption) => {
     if (value === undefined) return `--${option.name()}`;
@@ -40,7 +43,7 @@ export function commandLine(action: Command, { omit = [], path, embedded, operan
   const words = lineage(action).flatMap((command) => [
     command.name(),
     ...(given.get(command) ?? [])
-      .filter(({ option }) => !['data-dir', 'name', ...omit].includes(option.name()))
+      .filter(({ option }) => !['data-dir', ...omit].includes(option.name()) && !selectsCluster(option))
       .map(word),
   ]);
   return [...words, '--', ...operands];

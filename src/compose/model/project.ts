@@ -12,13 +12,15 @@ export interface LoadOptions extends ProjectOptions {
   readonly profiles?: readonly string[];
   /** Only these services and what they depend on. Their profiles are enabled. */
   readonly services?: readonly string[];
+  /** Merged after the files. */
+  readonly overrides?: readonly Tree[];
 }
 
 /** Reads and checks a project. Errors and warnings name the file and the line. */
 export function loadProject(options: LoadOptions, host: Host, warn: Warn, blocked: Warn = refuse): Project {
   const source = locateProject(options, host, warn);
   const { name, lookup } = source;
-  const tree = assemble(source, host, warn);
+  const tree = assemble({ ...source, documents: [...source.documents, ...(options.overrides ?? [])] }, host, warn);
   if (!tree) throw new Error('the Compose file is empty: add "services"');
   const surroundings = { host, lookup, warn, blocked };
   const { trees, resources } = Fields.read(tree, warn, 'models', (fields) => {

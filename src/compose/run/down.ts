@@ -2,8 +2,10 @@ import { type PersistentVolumeClaim, persistentvolumeclaims, pods } from '../../
 import { claimNamesOf } from '../../api/helpers/persistent-volumes.ts';
 import { claimAnnotations, claimedVolumes } from '../convert/claims.ts';
 import { declaredExternal, keyOf } from '../convert/convert.ts';
-import { DEPENDS_ON_ANNOTATION, objectName, PROJECT_LABEL, resourceName } from '../convert/manifest.ts';
+import { objectName, PROJECT_LABEL, resourceName } from '../convert/manifest.ts';
 import type { Project } from '../model/types.ts';
+import { stopInstances } from './control.ts';
+import { instancesOf } from './instances.ts';
 import {
   type Found,
   type FoundWorkload,
@@ -11,14 +13,16 @@ import {
   isOriginal,
   isWrittenByUp,
   listWorkloads,
+  podsOf,
   remove,
   type Session,
   SUPPORTING_TYPES,
   serviceOf,
 } from './inventory.ts';
-import { migrate, planMigrations } from './migrate.ts';
+import { type Migration, migrate, planMigrations } from './migrate.ts';
+import { inReverseOrder } from './order.ts';
 import { isReplaced } from './renew-volumes.ts';
-import { isAnonymous, reasonToKeep } from './volume-fates.ts';
+import { isAnonymous, reasonToKeep, type VolumeUse } from './volume-fates.ts';
 
 export interface DownOptions {
   readonly volumes: boolean;
@@ -29,7 +33,6 @@ export interface DownOptions {
   readonly fileMayBeUnrelated?: boolean;
 }
 
-const dependenciesOf = ({ metadata }: Found) => metadata.annotations?.[DEPENDS_ON_ANNOTATION]?.split(',') ?? [];
 const claimsOf = ({ template }: FoundWorkload) =>
   template.spec?.volumes?.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []) ?? [];
 
@@ -50,14 +53,7 @@ export async function down(session: Session, options: DownOptions): Promise<void
   const migrations = await planMigrations(session, (pod) => !(options.volumes && isEnabled(serviceOf(pod))));
 
   if (workloads.length + supporting.length === 0) report(`The project ${project} is not running.`);
-  await inReverseOrder(workloads, async (service, own) => {
-    await migrate(
-      session,
-      migrations.filter((migration) => migration.service === service),
-    );
-    await Promise.all(own.map((workload) => remove(session, workload)));
-    report(`${service}: removed`);
-  });
+  await removeWorkloads(session, workloads, migrations);
   const external = new Set(file ? declaredExternal(file).map(keyOf) : []);
   await Promise.all(supporting.filter((found) => !external.has(keyOf(found))).map((found) => remove(session, found)));
   const copies = [...labelledWorkloads, ...labelled].filter((found) => !isOwn(found));
@@ -75,7 +71,57 @@ export async function down(session: Session, options: DownOptions): Promise<void
     ...spared.flatMap((one) => claimsOf(one).map((name) => [name, `the service ${serviceOf(one)}`] as const)),
     ...(await otherUsers(session, claims)),
   ]);
-  const fates = claims.map((claim) => ({ claim, reason: reasonToKeep(claim, { file, attached, usedBy }) }));
+  await deleteClaims(session, claims, { file, attached, usedBy });
+}
+
+function removeWorkloads(session: Session, workloads: readonly Found[], migrations: readonly Migration[]) {
+  return inReverseOrder(workloads, async (service, own) => {
+    await migrate(
+      session,
+      migrations.filter((migration) => migration.service === service),
+    );
+    if (session.graceSeconds !== undefined)
+      await stopInstances(session, instancesOf(await podsOf(session, service)), session.graceSeconds);
+    await Promise.all(own.map((workload) => remove(session, workload)));
+    session.report(`${service}: removed`);
+  });
+}
+
+/** Removes some services, and leaves shared objects. `volumes` also deletes theirs, unless something else uses them. */
+export async function removeServices(
+  session: Session,
+  services: ReadonlySet<string>,
+  { volumes, file }: { readonly volumes?: 'anonymous' | 'all' | undefined; readonly file?: Project | undefined },
+): Promise<void> {
+  const isNamed = (found: Found) => services.has(serviceOf(found) ?? '') && isOriginal(found);
+  const [all, supporting] = await Promise.all([listWorkloads(session), findOwn(session, SUPPORTING_TYPES)]);
+  const workloads = all.filter(isNamed);
+  const migrations = await planMigrations(session, (pod) => !volumes && services.has(serviceOf(pod) ?? ''));
+  await removeWorkloads(session, workloads, migrations);
+  await Promise.all(supporting.filter(isNamed).map((found) => remove(session, found)));
+  if (!volumes) return;
+  const attached = new Set(workloads.flatMap(claimsOf));
+  const containers = workloads.flatMap(({ template }) => template.spec?.containers.map(({ name }) => name) ?? []);
+  // `volumes_from` mounts the anonymous volumes of another service.
+  const isCovered = (claim: Found) =>
+    isAnonymous(claim)
+      ? containers.includes(claim.metadata.annotations?.[claimAnnotations.container] ?? '')
+      : volumes === 'all';
+  const claims = (await findOwn(session, [persistentvolumeclaims])).filter(
+    (claim) => attached.has(claim.name) && isCovered(claim),
+  );
+  const usedBy = new Map([
+    ...all
+      .filter((one) => !isNamed(one))
+      .flatMap((one) => claimsOf(one).map((name) => [name, `the service ${serviceOf(one)}`] as const)),
+    ...(await otherUsers(session, claims)),
+  ]);
+  await deleteClaims(session, claims, { file, attached, usedBy });
+}
+
+async function deleteClaims(session: Session, claims: readonly Found[], use: VolumeUse): Promise<void> {
+  const { report, project } = session;
+  const fates = claims.map((claim) => ({ claim, reason: reasonToKeep(claim, use) }));
   const deleted = fates.flatMap(({ claim, reason }) => (reason ? [] : claim));
   await Promise.all(deleted.map((claim) => remove(session, claim)));
   if (deleted.length > 0) report(`Deleted volumes: ${namesOf(deleted)}`);
@@ -92,21 +138,6 @@ function describes(file: Project | undefined, workloads: readonly Found[], claim
     workloads.some((workload) => file.declared.includes(serviceOf(workload) ?? '')) ||
     claims.some(({ name }) => volumes.includes(name))
   );
-}
-
-async function inReverseOrder(
-  workloads: readonly Found[],
-  stop: (service: string, own: readonly Found[]) => Promise<void>,
-): Promise<void> {
-  for (let left = workloads; left.length > 0; ) {
-    const needed = new Set(left.flatMap(dependenciesOf));
-    const unneeded = left.filter((workload) => !needed.has(serviceOf(workload) ?? ''));
-    // Services started from different versions of a file can form a cycle.
-    const wave = unneeded.length > 0 ? unneeded : left;
-    const byService = Map.groupBy(wave, (workload) => serviceOf(workload) ?? workload.name);
-    await Promise.all([...byService].map(([service, own]) => stop(service, own)));
-    left = left.filter((workload) => !wave.includes(workload));
-  }
 }
 
 /** The pods that still mount the claims. In Docker, a volume with the same `name` in another project is the same volume. */

@@ -1,4 +1,5 @@
 // A project's objects in the cluster. They are found by label, so no file is needed.
+
 import { daemonsets, deployments } from '../../api/apps/v1.gen.ts';
 import { jobs } from '../../api/batch/v1.gen.ts';
 import { configmaps, type Pod, type PodTemplateSpec, pods, secrets, services } from '../../api/core/v1.gen.ts';
@@ -9,6 +10,7 @@ import type { Client } from '../../client/client.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { keyOf } from '../convert/convert.ts';
 import { objectName, PROJECT_LABEL, SERVICE_LABEL } from '../convert/manifest.ts';
+import { snapshots } from './changes.ts';
 
 export const POLL_MS = 200;
 export const FIELD_MANAGER = 'skiff-compose';
@@ -45,10 +47,16 @@ export interface Session {
   /** The time after which waiting fails. */
   readonly deadline: number;
   readonly report: (line: string) => void;
+  /** Ends all waiting. */
+  readonly signal?: AbortSignal;
+  /** Replaces the services' stop_grace_period. */
+  readonly graceSeconds?: number | undefined;
   readonly nodeFiles?: NodeFiles;
   /** The content of /proc/self/mountinfo in a running container. Undefined if it cannot be read. */
   readonly readMountInfo?: (pod: Pod, container: string) => Promise<string | undefined>;
 }
+
+export type Connection = Omit<Session, 'deadline'>;
 
 export interface Found {
   readonly type: ResourceType<KubeObject>;
@@ -123,16 +131,17 @@ export function workloadNameOf({ metadata }: Pod): string | undefined {
 }
 
 /** Returns once the object is gone, and a workload's pods with it. */
-export async function remove({ client, clock, deadline }: Session, found: Found): Promise<void> {
+export async function remove(session: Session, found: Found): Promise<void> {
+  const { client, clock, deadline } = session;
   const resource = client.resource(found.type);
   const { namespace = '', name, uid } = found.metadata;
   const propagationPolicy = WORKLOAD_TYPES.includes(found.type) ? 'Foreground' : 'Background';
   await resource.delete(namespace, name, { propagationPolicy, preconditions: { uid } }).catch(unlessNotFound);
-  while ((await resource.get(namespace, name).catch(unlessNotFound))?.metadata.uid === uid) {
+  for await (const [current] of snapshots(session, found.type, { fieldSelector: `metadata.name=${name}` })) {
+    if (current?.metadata.uid !== uid) return;
     if (clock.now() > deadline)
       throw new Error(
         `${keyOf(found)} is still terminating: see "kubectl describe -n ${namespace} ${found.type.resource} ${name}"`,
       );
-    await clock.sleep(POLL_MS);
   }
 }

@@ -6,100 +6,138 @@ import { query, resourcePath } from '../../client/http/paths.ts';
 import { Transport } from '../../client/http/transport.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { objectName } from '../convert/manifest.ts';
-import type { Session } from './inventory.ts';
-import { type Instance, selectInstances } from './ps.ts';
+import { podSnapshots } from './changes.ts';
+import { type Instance, instancesOf } from './instances.ts';
+import type { Connection } from './inventory.ts';
 
 /** Longer lines are split. */
 const MAX_LINE_BYTES = 64 * 1024;
-const NEW_CONTAINERS_MS = 1000;
 const NEWLINE = Buffer.from('\n');
 
 export interface LogOptions {
-  readonly services: readonly string[];
-  readonly follow: boolean;
+  readonly select: (instance: Instance) => boolean;
+  /** Follow the logs, also of later containers, until this is true of the selected ones and their logs are printed. */
+  readonly followUntil?: (instances: readonly Instance[]) => boolean;
   readonly timestamps: boolean;
-  readonly tail?: number;
+  readonly tail?: number | undefined;
+  /** Milliseconds since the epoch. */
+  readonly since?: (instance: Instance) => number | undefined;
+  readonly until?: number | undefined;
+  readonly prefix: (instance: Instance, all: readonly Instance[]) => string;
   /** Resolves once the bytes are written. */
   readonly write: (bytes: Buffer) => Promise<void>;
-  /** Stops following the logs. */
-  readonly signal: AbortSignal;
+  /** Called after the last line of each run of a container that was followed. */
+  readonly onExit?: (instance: Instance) => Promise<void>;
 }
 
-/** Prints the containers' logs, each line after its service's name. When following, later containers are included. */
-export async function printLogs(
-  session: Omit<Session, 'deadline'>,
-  config: ClientConfig,
-  options: LogOptions,
-): Promise<void> {
+/** How far a container's log has been printed. A restarted container's log starts with the lines of its earlier runs. */
+interface Cursor {
+  /** The runtime's ID of the last run. */
+  run?: string;
+  time?: string;
+  hasExited?: boolean;
+  printed: Promise<void>;
+}
+
+/** Prints the containers' logs. Throws once the session is aborted. */
+export async function printLogs(session: Connection, config: ClientConfig, options: LogOptions): Promise<void> {
   const { clock, project, report } = session;
-  const { services, follow, timestamps, signal } = options;
+  const { followUntil, timestamps, until } = options;
   const pool = new ConnectionPool(config, clock);
   const transport = new Transport(pool, config, clock);
-  const print = async ({ pod, container }: Instance, prefix: string, tailLines: number | undefined) => {
-    const parameters = query({ container: container.name, follow, timestamps, tailLines });
-    const path = resourcePath(pods, objectName(project), pod.metadata.name, 'log') + parameters;
+  const over = new AbortController();
+  const signal = session.signal ? AbortSignal.any([over.signal, session.signal]) : over.signal;
+  const print = async (instance: Instance, prefix: string, cursor: Cursor, tailLines: number | undefined) => {
+    const since = options.since?.(instance);
+    const after = cursor.time === undefined ? undefined : nanoseconds(cursor.time);
+    const sinceTime = cursor.time ?? (since === undefined ? undefined : new Date(since).toISOString());
+    const follow = followUntil !== undefined;
+    const parameters = query({ container: instance.container.name, follow, timestamps: true, tailLines, sinceTime });
+    const path = resourcePath(pods, objectName(project), instance.pod.metadata.name, 'log') + parameters;
     const stream = await transport
       .open({ method: 'GET', path, userAgent: 'skiff', accept: '*/*', signal })
       .catch(unlessNotFound);
-    if (stream) for await (const lines of prefixLines(stream, prefix)) await options.write(lines);
+    const edit = (line: Buffer) => {
+      const end = line.indexOf(' ');
+      const time = line.toString('latin1', 0, end);
+      if (after !== undefined && nanoseconds(time) <= after) return undefined;
+      if (until !== undefined && Date.parse(time) > until) return undefined;
+      cursor.time = time;
+      return timestamps ? line : line.subarray(end + 1);
+    };
+    if (stream) for await (const lines of prefixLines(stream, prefix, edit)) await options.write(lines);
   };
+  const cursors = new Map<string, Cursor>();
+  let { tail } = options;
   try {
-    let current = await selectInstances(session, services);
-    const missing = services.find((name) => !current.some(({ container }) => container.name === objectName(name)));
-    if (missing !== undefined || current.length === 0)
-      throw new Error(`${missing ?? 'the project'} has no containers: see "skiff compose ps -p ${project}"`);
-    for (let seen = new Set<string>(), tail = options.tail; !signal.aborted; tail = undefined) {
-      const named = prefixes(current);
-      for (const [instance, prefix] of named) {
-        const id = containerOf(instance);
-        if (id === undefined || seen.has(id)) continue;
-        const printed = print(instance, prefix, tail);
-        if (follow) printed.catch((error: unknown) => signal.aborted || report(`${prefix}${messageOf(error)}`));
-        else await printed;
+    for await (const snapshot of podSnapshots(session)) {
+      const current = instancesOf(snapshot).filter(options.select);
+      for (const id of cursors.keys()) if (!current.some((instance) => instance.id === id)) cursors.delete(id);
+      for (const instance of current) {
+        const [run, lines] = [runOf(instance), tail];
+        const cursor = cursors.get(instance.id) ?? { printed: Promise.resolve() };
+        cursors.set(instance.id, cursor);
+        const prefix = options.prefix(instance, current);
+        const queue = (work: () => Promise<void> | undefined) => {
+          cursor.printed = cursor.printed.then(work).catch((error: unknown) => {
+            if (!signal.aborted) report(`${prefix}${messageOf(error)}`);
+          });
+        };
+        if (run !== undefined && !followUntil) await print(instance, prefix, cursor, lines);
+        else if (run !== undefined && run !== cursor.run) {
+          [cursor.run, cursor.hasExited] = [run, false];
+          queue(() => print(instance, prefix, cursor, lines));
+        }
+        if (!followUntil || cursor.hasExited || instance.exitCode === undefined) continue;
+        cursor.hasExited = true;
+        queue(() => options.onExit?.(instance));
       }
-      if (!follow) return;
-      seen = new Set(current.flatMap((instance) => containerOf(instance) ?? []));
-      await clock.sleep(NEW_CONTAINERS_MS, signal);
-      current = await selectInstances(session, services);
+      tail = undefined;
+      if (followUntil && !followUntil(current)) continue;
+      const ended = current.filter(({ state }) => state !== 'running');
+      await Promise.all(ended.map(({ id }) => cursors.get(id)?.printed));
+      return;
     }
   } finally {
+    over.abort();
     pool.close();
   }
 }
 
+const nanoseconds = (time: string): bigint =>
+  BigInt(Math.floor((Date.parse(time) || 0) / 1000)) * 1_000_000_000n +
+  BigInt((/\.(\d{1,9})/.exec(time)?.[1] ?? '').padEnd(9, '0'));
+
 /** The container whose log the pod serves now. */
-function containerOf({ status }: Instance): string | undefined {
+function runOf({ status }: Instance): string | undefined {
   const { state, lastState, containerID } = status ?? {};
   return state?.waiting ? lastState?.terminated?.containerID : containerID;
 }
 
-/** Replicas are told apart by the end of their pod's name. */
-function prefixes(all: readonly Instance[]): [Instance, string][] {
-  const names = [...Map.groupBy(all, ({ service }) => service)].flatMap(([service, own]) =>
-    own.map((instance) => ({
-      instance,
-      name: own.length > 1 ? `${service}-${instance.pod.metadata.name.slice(-5)}` : service,
-    })),
-  );
-  const width = Math.max(...names.map(({ name }) => name.length));
-  return names.map(({ instance, name }) => [instance, `${name.padEnd(width)} | `]);
-}
-
-/** Yields whole lines only, so that the lines of several containers do not mix. */
+/** Yields whole lines only, so that the lines of several containers do not mix. `edit` may change or drop a line. */
 export async function* prefixLines(
   chunks: AsyncIterable<Buffer> | Iterable<Buffer>,
   prefix: string,
+  edit: (line: Buffer) => Buffer | undefined = (line) => line,
 ): AsyncGenerator<Buffer> {
   const head = Buffer.from(prefix);
   let rest: Buffer = Buffer.alloc(0);
+  let [isLineStart, isDropped] = [true, false];
+  const format = (piece: Buffer, isLineEnd: boolean) => {
+    const edited = isLineStart ? edit(piece) : piece;
+    if (isLineStart) isDropped = !edited;
+    isLineStart = isLineEnd;
+    // Without a prefix, a long line stays whole.
+    return edited && !isDropped ? [head, edited, ...(isLineEnd || prefix ? [NEWLINE] : [])] : [];
+  };
   for await (const chunk of chunks) {
     rest = Buffer.concat([rest, chunk]);
     const parts: Buffer[] = [];
     for (let end = rest.indexOf(NEWLINE); end >= 0 || rest.length > MAX_LINE_BYTES; end = rest.indexOf(NEWLINE)) {
-      parts.push(head, rest.subarray(0, end < 0 ? MAX_LINE_BYTES : end), NEWLINE);
+      parts.push(...format(rest.subarray(0, end < 0 ? MAX_LINE_BYTES : end), end >= 0));
       rest = rest.subarray(end < 0 ? MAX_LINE_BYTES : end + 1);
     }
     if (parts.length > 0) yield Buffer.concat(parts);
   }
-  if (rest.length > 0) yield Buffer.concat([head, rest, NEWLINE]);
+  if (rest.length > 0) yield Buffer.concat(format(rest, true));
 }

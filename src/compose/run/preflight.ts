@@ -9,6 +9,7 @@ import { type Manifest, objectName, PROJECT_LABEL } from '../convert/manifest.ts
 import { exposureOf, PROTOCOLS } from '../convert/services.ts';
 import { ComposeError } from '../file/tree.ts';
 import { FIELD_MANAGER, type Session, serviceOf } from './inventory.ts';
+import { inBatches } from './order.ts';
 
 export function apply(
   { client, project }: Session,
@@ -57,15 +58,15 @@ export async function preflight(session: Session, application: Application): Pro
   for (const reference of application.external)
     checkExternal(reference, await existing(session, reference), objectName(project));
   checkPortsAreFree(application, (await client.resource(services).list('')).items);
-  for (const manifest of manifestsOf(application)) {
+  await inBatches(manifestsOf(application), async (manifest) => {
     const current = await existingOwn(session, manifest);
-    if (current && manifest.type === persistentvolumeclaims) continue;
+    if (current && manifest.type === persistentvolumeclaims) return;
     await dryRun(session, manifest, namespace !== undefined).catch((error: unknown) => {
       throw error instanceof ApiError
         ? new ComposeError(manifest.at, `the cluster refuses it: ${error.message}`)
         : error;
     });
-  }
+  });
 }
 
 function checkExternal(reference: Reference, object: KubeObject | undefined, namespace: string): void {
@@ -108,7 +109,9 @@ function checkPortsAreFree({ project }: Application, all: readonly Service[]): v
     );
     if (holder) {
       const { namespace, name, labels } = holder.metadata;
-      const remedy = labels?.[PROJECT_LABEL] ? `run "skiff compose down -p ${labels[PROJECT_LABEL]}"` : 'delete that';
+      const owner = labels?.[PROJECT_LABEL];
+      const command = owner === project.name ? `rm --stop ${serviceOf(holder)}` : `down -p ${owner}`;
+      const remedy = owner ? `run "skiff compose ${command}"` : 'delete that';
       throw new ComposeError(
         port.at,
         `port ${number} is in use by the Service ${namespace}/${name}: choose another port, or ${remedy}`,

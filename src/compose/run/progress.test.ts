@@ -40,3 +40,14 @@ test.each<[Condition, Pod, number, string]>([
 test('a pod in a back-off is stuck, and a running one is not', () => {
   expect([isStuck(pod('Running', crashing(1))), isStuck(pod('Running', running))]).toEqual([true, false]);
 });
+
+test.each([
+  ['NetworkPolicyNotReady', 'the pod was not found', 'waiting'],
+  ['ErrImagePull', 'connection reset by peer', 'waiting'],
+  ['ImagePullBackOff', 'i/o timeout', 'waiting'],
+  ['ErrImagePull', 'app:1: not found', 'failed'],
+  ['InvalidImageName', '', 'failed'],
+])('%s (%s) means %s', (reason, message, expected) => {
+  const given = pod('Pending', { state: { waiting: { reason, message } } });
+  expect(podProgress(given, 'service_started', { name: 'a' }, 0).state).toBe(expected);
+});

@@ -1,11 +1,13 @@
 // Decides from a service's pods whether it meets a `depends_on` condition.
 
+import { controlOf } from '../../api/contracts/container-control.ts';
 import { unmountedVolumesIn } from '../../api/contracts/declared-volumes.ts';
 import type { ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
 import { allContainers } from '../../api/helpers/pod-containers.ts';
 import { objectName } from '../convert/manifest.ts';
 import { POPULATE_CONTAINER } from '../convert/storage.ts';
 import type { Dependency, Service } from '../model/types.ts';
+import { isStartPending, lastExit } from './instances.ts';
 
 export type Condition = Dependency['condition'];
 
@@ -15,23 +17,46 @@ export const GOALS = {
   service_completed_successfully: 'completed',
 } as const;
 
-export type Progress = { readonly state: 'met' | 'waiting' } | { readonly state: 'failed'; readonly reason: string };
+export type Progress =
+  | { readonly state: 'met' }
+  | { readonly state: 'waiting'; readonly retrying?: string }
+  | { readonly state: 'failed'; readonly reason: string };
 
 const STARTING = new Set(['ContainerCreating', 'PodInitializing', 'CrashLoopBackOff']);
+/** The node tries these again, and they often pass by themselves. */
+const RETRIED = new Set([
+  'NetworkPolicyNotReady',
+  'CreateContainerError',
+  'ErrImagePull',
+  'ImagePullBackOff',
+  'RegistryUnavailable',
+  'ImageInspectError',
+]);
+/** Errors of a registry or an image that another attempt would repeat. */
+const PERMANENT =
+  /not found|denied|unauthorized|forbidden|authorization failed|no match for platform|x509|no command specified|no users found|no groups found/i;
 /** A container that has exited this often is not expected to recover. */
 const MAX_RESTARTS = 3;
 
-const lastExit = ({ state, lastState }: ContainerStatus) =>
-  state?.terminated ?? (state?.running ? undefined : lastState?.terminated);
 const statusesOf = ({ status }: Pod) => [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
 const failed = (reason: string): Progress => ({ state: 'failed', reason });
+
+function retried({ state }: ContainerStatus): string | undefined {
+  const { reason = '', message = '' } = state?.waiting ?? {};
+  const isPermanent = reason !== 'NetworkPolicyNotReady' && PERMANENT.test(message);
+  return RETRIED.has(reason) && !isPermanent ? `${reason}: ${message}` : undefined;
+}
 
 /** Why a container of the pod cannot be started. */
 function obstacle(pod: Pod): string | undefined {
   for (const status of statusesOf(pod)) {
     const { reason, message } = status.state?.waiting ?? {};
-    if (reason && !STARTING.has(reason)) return message ? `${reason}: ${message}` : reason;
-    const exit = lastExit(status);
+    // The failure of the last run says nothing about the one that has been requested.
+    const isPending = isStartPending(pod, status);
+    const isPassing =
+      reason === undefined || STARTING.has(reason) || retried(status) || (isPending && reason === 'RunContainerError');
+    if (!isPassing) return message ? `${reason}: ${message}` : reason;
+    const exit = isPending ? undefined : lastExit(status);
     if (exit?.reason === 'StartError') return `cannot be started: ${exit.message}`;
     if (status.name.startsWith(POPULATE_CONTAINER) && exit?.exitCode)
       return 'cannot copy the files of its image into a volume: set "nocopy" on the volume';
@@ -43,7 +68,8 @@ function obstacle(pod: Pod): string | undefined {
 
 /** Whether the pod is blocked or in a back-off, which it would wait out even after the user fixed the cause. */
 export const isStuck = (pod: Pod): boolean =>
-  obstacle(pod) !== undefined || statusesOf(pod).some(({ state }) => state?.waiting?.reason === 'CrashLoopBackOff');
+  obstacle(pod) !== undefined ||
+  statusesOf(pod).some(({ state }) => /BackOff$|^ErrImagePull$/.test(state?.waiting?.reason ?? ''));
 
 export const containerStatusOf = ({ status }: Pod, service: string): ContainerStatus | undefined =>
   status.containerStatuses?.find(({ name }) => name === objectName(service));
@@ -75,6 +101,8 @@ export function podProgress(
   if (reason) return failed(reason);
   const { phase, message, containerStatuses = [] } = pod.status;
   const status = containerStatusOf(pod, name);
+  const retrying = statusesOf(pod).map(retried).find(Boolean);
+  if (retrying || (status && isStartPending(pod, status))) return { state: 'waiting', retrying };
   const exit = status && lastExit(status);
   const running = status?.state?.running;
   if (!exit && !running) return phase === 'Failed' ? failed(message ?? 'its pod failed') : { state: 'waiting' };
@@ -83,7 +111,10 @@ export function podProgress(
   const completed = phase === 'Succeeded' || (containerStatuses.length > 1 && exit?.exitCode === 0);
   if (condition === 'service_completed_successfully' ? completed : status?.ready) return { state: 'met' };
   if (phase === 'Succeeded' && !healthcheck) return { state: 'met' };
-  if (exit && (phase === 'Failed' || phase === 'Succeeded' || (status?.restartCount ?? 0) >= MAX_RESTARTS))
+  const control = controlOf(pod, objectName(name));
+  const isHeld = control?.stop || (control?.stopOnFailure && exit?.exitCode && status?.state?.terminated);
+  const restarts = (status?.restartCount ?? 0) - (control?.minRestartCount ?? 0);
+  if (exit && (isHeld || phase === 'Failed' || phase === 'Succeeded' || restarts >= MAX_RESTARTS))
     return failed(`exited with code ${exit.exitCode}`);
   if (condition === 'service_healthy' && healthcheck && running?.startedAt) {
     const { startPeriod, retries, interval, timeout } = healthcheck;
@@ -98,5 +129,6 @@ export function podProgress(
 export function serviceProgress(pods: readonly Progress[], wanted: number): Progress {
   const met = pods.filter(({ state }) => state === 'met').length;
   if (met >= wanted) return { state: 'met' };
-  return pods.find(({ state }) => state === 'failed') ?? { state: 'waiting' };
+  const retrying = pods.find((pod) => pod.state === 'waiting' && pod.retrying);
+  return pods.find(({ state }) => state === 'failed') ?? retrying ?? { state: 'waiting' };
 }

@@ -1,5 +1,17 @@
+import { pods } from '../../api/core/v1.gen.ts';
+import { isPodActive } from '../../api/helpers/pod-status.ts';
 import { type Application, keyOf, manifestsOf } from '../convert/convert.ts';
-import { findOwn, isOriginal, remove, type Session, SUPPORTING_TYPES, serviceOf, WORKLOAD_TYPES } from './inventory.ts';
+import { isOneOff } from './instances.ts';
+import {
+  findOwn,
+  isOriginal,
+  listOwn,
+  remove,
+  type Session,
+  SUPPORTING_TYPES,
+  serviceOf,
+  WORKLOAD_TYPES,
+} from './inventory.ts';
 
 /** Removes objects that the files no longer describe. Volumes, and services that are merely not selected, stay. */
 export async function prune(session: Session, application: Application, removeOrphans: boolean): Promise<void> {
@@ -9,11 +21,18 @@ export async function prune(session: Session, application: Application, removeOr
   const others = new Set(
     found.flatMap((one) => serviceOf(one) ?? []).filter((owner) => !services.some(({ name }) => name === owner)),
   );
-  const orphans = [...others].filter((owner) => !declared.includes(owner));
+  // As in Docker Compose, a one-off container becomes an orphan when it exits.
+  const active = found.some(isOneOff)
+    ? (await listOwn(session, pods)).filter((pod) => isOneOff(pod) && isPodActive(pod))
+    : [];
+  const orphans = [...others].filter(
+    (owner) => !declared.includes(owner) && !active.some((pod) => serviceOf(pod) === owner),
+  );
   for (const orphan of orphans) {
-    session.report(
-      `${orphan}: no longer in the Compose file, ${removeOrphans ? 'removing' : 'but kept (--remove-orphans removes it)'}`,
-    );
+    const why = found.some((one) => serviceOf(one) === orphan && isOneOff(one))
+      ? 'left by "run"'
+      : 'no longer in the Compose file';
+    session.report(`${orphan}: ${why}, ${removeOrphans ? 'removing' : 'but kept (--remove-orphans removes it)'}`);
     if (removeOrphans) others.delete(orphan);
   }
   for (const one of found) {

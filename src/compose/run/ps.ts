@@ -1,8 +1,8 @@
-import { type Container, type ContainerStatus, type Pod, pods, type Service, services } from '../../api/core/v1.gen.ts';
+import { controlOf } from '../../api/contracts/container-control.ts';
+import { type Container, pods, type Service, services } from '../../api/core/v1.gen.ts';
 import { isPodTerminating } from '../../api/helpers/pod-status.ts';
-import { objectName } from '../convert/manifest.ts';
+import { type Instance, instancesOf } from './instances.ts';
 import { listOwn, type Session, serviceOf } from './inventory.ts';
-import { containerStatusOf } from './progress.ts';
 
 export interface Replica {
   readonly service: string;
@@ -14,28 +14,12 @@ export interface Replica {
   readonly ports: readonly string[];
 }
 
-/** One container of a service. */
-export interface Instance {
-  readonly service: string;
-  readonly pod: Pod;
-  readonly container: Container;
-  readonly status: ContainerStatus | undefined;
-}
-
 /** The project's containers, or those of the named services. */
 export async function selectInstances(
   session: Pick<Session, 'client' | 'project'>,
   names: readonly string[],
 ): Promise<Instance[]> {
-  const all = (await listOwn(session, pods)).flatMap((pod) =>
-    pod.spec.containers.map((container, i) => ({
-      service: (i === 0 && serviceOf(pod)) || container.name,
-      pod,
-      container,
-      status: containerStatusOf(pod, container.name),
-    })),
-  );
-  return all.filter(({ container }) => names.length === 0 || names.map(objectName).includes(container.name));
+  return instancesOf(await listOwn(session, pods), names);
 }
 
 export async function listReplicas(
@@ -51,14 +35,16 @@ export async function listReplicas(
       image: container.image ?? '',
       status: statusOf(instance),
       restarts: status?.restartCount ?? 0,
-      ports: [...all.filter((one) => serviceOf(one) === service).flatMap(publishedPorts), ...hostPorts(container)],
+      ports: publishersOf(instance, all).map(formatPublisher),
     };
   });
 }
 
-function statusOf({ pod, container, status }: Instance): string {
+function statusOf({ pod, container, status, state, exitCode }: Instance): string {
   if (isPodTerminating(pod)) return 'stopping';
   const { running, terminated, waiting } = status?.state ?? {};
+  if (state === 'exited' && exitCode !== undefined) return `exited (${exitCode})`;
+  if (state === 'created' && controlOf(pod, container.name)?.stop) return state;
   if (terminated) return `exited (${terminated.exitCode})`;
   if (!running)
     return `waiting (${waiting?.reason ?? pod.status.conditions?.find(({ reason }) => reason)?.reason ?? 'Pending'})`;
@@ -66,16 +52,37 @@ function statusOf({ pod, container, status }: Instance): string {
   return status?.ready ? 'running (healthy)' : 'running (not healthy)';
 }
 
-function publishedPorts({ spec, status }: Service): string[] {
-  const address = spec.loadBalancerSourceRanges?.length ? '127.0.0.1' : '0.0.0.0';
-  const pending = spec.type === 'LoadBalancer' && !status.loadBalancer?.ingress?.length ? ' (pending)' : '';
-  return (spec.ports ?? []).map(
-    ({ port, nodePort = port, targetPort, protocol = 'TCP' }) =>
-      `${address}:${nodePort}->${targetPort}/${protocol.toLowerCase()}${pending}`,
-  );
+export interface Publisher {
+  readonly address: string;
+  readonly published: number;
+  readonly target: number;
+  readonly protocol: string;
+  readonly isPending?: boolean;
 }
 
-const hostPorts = ({ ports = [] }: Container): string[] =>
-  ports.flatMap(({ hostIP = '0.0.0.0', hostPort, containerPort, protocol = 'TCP' }) =>
-    hostPort ? `${hostIP}:${hostPort}->${containerPort}/${protocol.toLowerCase()}` : [],
+/** `all` are the project's Services. */
+export const publishersOf = ({ pod, container }: Instance, all: readonly Service[]): Publisher[] => [
+  ...all
+    .filter((one) => serviceOf(one) === serviceOf(pod) && pod.spec.containers[0] === container)
+    .flatMap(publishedPorts),
+  ...hostPorts(container),
+];
+
+export const formatPublisher = ({ address, published, target, protocol, isPending }: Publisher): string =>
+  `${address}:${published}->${target}/${protocol}${isPending ? ' (pending)' : ''}`;
+
+function publishedPorts({ spec, status }: Service): Publisher[] {
+  if (spec.type !== 'LoadBalancer' && spec.type !== 'NodePort') return [];
+  return (spec.ports ?? []).map(({ port, nodePort = port, targetPort, protocol = 'TCP' }) => ({
+    address: spec.loadBalancerSourceRanges?.length ? '127.0.0.1' : '0.0.0.0',
+    published: nodePort,
+    target: Number(targetPort),
+    protocol: protocol.toLowerCase(),
+    isPending: spec.type === 'LoadBalancer' && !status.loadBalancer?.ingress?.length,
+  }));
+}
+
+const hostPorts = ({ ports = [] }: Container): Publisher[] =>
+  ports.flatMap(({ hostIP: address = '0.0.0.0', hostPort: published, containerPort: target, protocol = 'TCP' }) =>
+    published ? { address, published, target, protocol: protocol.toLowerCase() } : [],
   );

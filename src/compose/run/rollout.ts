@@ -1,8 +1,9 @@
 import { daemonsets } from '../../api/apps/v1.gen.ts';
 import { jobs } from '../../api/batch/v1.gen.ts';
+import { type ContainerControl, controlAnnotation, controlOf } from '../../api/contracts/container-control.ts';
 import { REQUIRE_MOUNTS_ANNOTATION } from '../../api/contracts/declared-volumes.ts';
-import { events, type Pod, pods } from '../../api/core/v1.gen.ts';
-import { isPodActive, isPodTerminating, podCondition } from '../../api/helpers/pod-status.ts';
+import { events, type Pod, type PodTemplateSpec, pods } from '../../api/core/v1.gen.ts';
+import { isPodActive, isPodTerminal } from '../../api/helpers/pod-status.ts';
 import { runSecondsAnnotation } from '../../api/machinery/annotations.ts';
 import { findCondition } from '../../api/machinery/conditions.ts';
 import { unlessNotFound } from '../../api/machinery/errors.ts';
@@ -12,7 +13,10 @@ import { POPULATE_CONTAINER } from '../convert/storage.ts';
 import { type Workload, workloadManifest } from '../convert/workload.ts';
 import type { Service } from '../model/types.ts';
 import { imageVolumesAnnotation, NO_SHELL_ANNOTATION, REVISION_ANNOTATION } from './annotations.ts';
-import { podsOf, remove, type Session } from './inventory.ts';
+import { podSnapshots } from './changes.ts';
+import { requestStart, rerunJob, rerunNotice, stopInstances } from './control.ts';
+import { type Instance, instancesOf, isLeaving } from './instances.ts';
+import { listWorkloads, podsOf, remove, type Session, workloadNameOf } from './inventory.ts';
 import { apply, existing } from './preflight.ts';
 import {
   type Condition,
@@ -28,6 +32,16 @@ import { seedFromNode } from './seed.ts';
 
 /** Warning events are shown once a wait has lasted this long. */
 const EXPLAIN_AFTER_MS = 5000;
+
+/** A failed pull is retried after 10 and 30 s. */
+const RETRY_FOR_MS = 45_000;
+
+export interface StartMode {
+  /** Replace the containers even if nothing has changed, or keep them even if something has. */
+  readonly recreate?: 'always' | 'never' | undefined;
+  /** Create containers that are missing, but start none. */
+  readonly createOnly?: boolean | undefined;
+}
 
 /** The node refuses a container until the VOLUME paths of its image have mounts. */
 export class UnmountedVolumesError extends Error {
@@ -50,28 +64,40 @@ export class Rollout {
   readonly #waits = new Map<string, Promise<void>>();
   readonly #explained = new Set<string>();
   readonly #workload: Workload;
-  readonly #pollMs: number;
+  #mode: StartMode = {};
+  /** The revision of a workload that stays as it is. */
+  #keptRevision: string | undefined;
   #noShell: readonly string[] = [];
   #hasReplaced = false;
 
   /** `inputs` are the image ID and the resourceVersions of its Secrets and ConfigMaps. */
-  constructor(session: Session, workload: Workload, inputs: readonly unknown[], pollMs: number) {
+  constructor(session: Session, workload: Workload, inputs: readonly unknown[]) {
     this.#session = session;
-    this.#pollMs = pollMs;
     this.#workload = workload;
     this.#inputs = inputs;
     this.#name = workload.service.name;
   }
 
-  async start(recreate: boolean): Promise<void> {
+  async start(mode: StartMode): Promise<void> {
     const session = this.#session;
-    const before = await podsOf(session, this.#name);
-    const earlier = before.find((pod) => revisionOf(pod) === this.revision);
+    const { name, members, service } = this.#workload;
+    this.#mode = mode;
+    const [all, workloads] = await Promise.all([podsOf(session, this.#name), listWorkloads(session)]);
+    const template = workloads.find((one) => one.name === name)?.template;
+    const before = all.filter((pod) => workloadNameOf(pod) === name);
+    const wasCreatedOnly = template && controlOf(template, objectName(this.#name))?.stop !== undefined;
+    if (mode.recreate === 'never' && template && !wasCreatedOnly) this.#keptRevision = revisionOf(template);
+    const earlier = all.find((pod) => revisionOf(pod) === this.revision);
+    const replaces = mode.recreate === 'always' || !earlier;
     this.#noShell = earlier ? noShellOf(earlier) : [];
-    this.#hasReplaced = before.length > 0 && (recreate || !earlier);
-    if (recreate) await this.#remove();
+    this.#hasReplaced = all.length > 0 && replaces;
+    if (mode.createOnly && template && !replaces) return;
+    if (replaces && session.graceSeconds !== undefined && !service.deploy.update)
+      await stopInstances(session, instancesOf(before), session.graceSeconds);
+    if (mode.recreate === 'always' || wasCreatedOnly || mode.createOnly) await this.#remove();
     await this.#apply();
-    for (const { name } of this.#workload.members) await this.until('service_started', name);
+    if (mode.createOnly) await this.#untilCreated();
+    else for (const member of members) await this.until('service_started', member.name);
   }
 
   /** Whether `start` changed a service that was running. */
@@ -90,6 +116,7 @@ export class Rollout {
 
   /** Changes whenever the pods must be replaced. */
   get revision(): string {
+    if (this.#keptRevision) return this.#keptRevision;
     const { template, kind, service, name, replicas } = this.#workload;
     const job = kind === 'Job' && [
       replicas,
@@ -97,14 +124,25 @@ export class Rollout {
       service.deploy.restart?.attempts,
       service.awaited,
     ];
-    return digest(JSON.stringify([template, kind, name, job, this.#inputs]));
+    return digest(JSON.stringify([template, kind, name, job, this.#inputs, controlAnnotations(this.#workload)]));
   }
 
-  async #currentPods(): Promise<Pod[]> {
+  /** Those of the service's pods that this workload should have. */
+  #current(all: readonly Pod[]): Pod[] {
     const { revision } = this;
-    return (await podsOf(this.#session, this.#name)).filter(
+    return all.filter(
       (pod) => revisionOf(pod) === revision && noShellOf(pod).join() === this.#noShell.join() && !isLeaving(pod),
     );
+  }
+
+  async #untilCreated(): Promise<void> {
+    const { clock, deadline } = this.#session;
+    const { kind, replicas } = this.#workload;
+    for await (const all of podSnapshots(this.#session, this.#name)) {
+      if (kind === 'DaemonSet' || this.#current(all).length >= replicas) return;
+      if (clock.now() > deadline) throw new Error(`${this.#name}: not created within --wait-timeout`);
+      await this.#explain([]);
+    }
   }
 
   async #remove(): Promise<void> {
@@ -121,6 +159,7 @@ export class Rollout {
       annotations: {
         // Simulated nodes complete a Job's pods at once.
         ...(kind === 'Job' && mayBeServer(service) && { [runSecondsAnnotation]: 'Infinity' }),
+        ...controlAnnotations(this.#workload, this.#mode.createOnly),
         ...template.metadata?.annotations,
         ...imageVolumeAnnotations(this.#workload),
         [REVISION_ANNOTATION]: this.revision,
@@ -130,25 +169,39 @@ export class Rollout {
     const initContainers = template.spec?.initContainers?.filter(({ name = '' }) => !this.#noShell.includes(name));
     const spec = { ...template.spec, initContainers: initContainers && unlessEmpty(initContainers) };
     const manifest = workloadManifest(session.project, { ...this.#workload, template: { metadata, spec } });
-    const current = await this.#currentPods();
+    const current = this.#current(await podsOf(session, this.#name));
+    // A container that has run is restarted in its pod instead, which keeps its files.
+    const stuck = current.filter((pod) => isStuck(pod) && instancesOf([pod]).every(({ state }) => state === 'created'));
+    const resumable = current.filter((pod) => isPodActive(pod) && !stuck.includes(pod));
     if (manifest.type === jobs) {
       // A Job is immutable. Like an exited container in Compose, a finished one runs again.
-      if (!current.some((pod) => isPodActive(pod) && !isStuck(pod))) await this.#remove();
+      if (resumable.length === 0 && current.some(isPodTerminal) && this.#noShell.length === 0)
+        session.report(rerunNotice(this.#name));
+      if (resumable.length === 0) await (this.#keptRevision ? rerunJob(session, manifest.name) : this.#remove());
     } else {
-      for (const { metadata } of current.filter(isStuck))
+      for (const { metadata } of stuck)
         await session.client
           .resource(pods)
           .delete(objectName(session.project), metadata.name, { preconditions: { uid: metadata.uid } })
           .catch(unlessNotFound);
     }
-    await apply(session, manifest);
+    const isIdle = ({ state, pod, container }: Instance) =>
+      state === 'exited' || state === 'restarting' || (state === 'created' && controlOf(pod, container.name)?.stop);
+    await Promise.all(
+      instancesOf(resumable)
+        .filter(isIdle)
+        .map((instance) => requestStart(session, instance)),
+    );
+    if (!this.#keptRevision) await apply(session, manifest);
   }
 
   async #wait(condition: Condition, member: Service): Promise<void> {
     const { name } = member;
     const { clock, deadline, report, project } = this.#session;
-    for (let explainAt = clock.now() + EXPLAIN_AFTER_MS; ; await clock.sleep(this.#pollMs)) {
-      const current = await this.#currentPods();
+    let explainAt = clock.now() + EXPLAIN_AFTER_MS;
+    let retryUntil: number | undefined;
+    for await (const all of podSnapshots(this.#session, this.#name)) {
+      const current = this.#current(all);
       const [unmounted] = current.flatMap((pod) => unmountedVolumes(pod) ?? []);
       if (unmounted) throw new UnmountedVolumesError(unmounted.image, unmounted.paths);
       const pod = current.find(cannotPopulate);
@@ -167,6 +220,12 @@ export class Rollout {
       if (progress.state === 'met') return;
       const hint = `see "skiff compose logs -p ${project} ${name}" and "kubectl describe pods -n ${objectName(project)}"`;
       if (progress.state === 'failed') throw new Error(`${name}: ${progress.reason}; ${hint}`);
+      const { retrying } = progress;
+      // Only the node's own readiness is worth the whole --wait-timeout.
+      if (retrying && !retrying.startsWith('NetworkPolicyNotReady')) {
+        retryUntil ??= clock.now() + RETRY_FOR_MS;
+        if (clock.now() > retryUntil) throw new Error(`${name}: ${retrying}; ${hint}`);
+      }
       if (clock.now() > deadline) throw new Error(`${name}: not ${GOALS[condition]} within --wait-timeout; ${hint}`);
       if (clock.now() > explainAt) {
         explainAt = clock.now() + EXPLAIN_AFTER_MS;
@@ -179,7 +238,7 @@ export class Rollout {
     const { client, clock, project } = this.#session;
     const { kind, name, node } = this.#workload;
     const namespace = objectName(project);
-    let wanted = this.#workload.replicas;
+    let wanted = this.#keptRevision ? Math.min(this.#workload.replicas, current.length || 1) : this.#workload.replicas;
     if (kind === 'DaemonSet') {
       const { metadata, status } = await client.resource(daemonsets).get(namespace, name);
       if (status.observedGeneration !== metadata.generation) return { state: 'waiting' };
@@ -226,6 +285,21 @@ export class Rollout {
   }
 }
 
+/** Annotations that make the kubelet treat the containers as Docker does, which has no default restart policy. */
+function controlAnnotations({ members, kind, template }: Workload, createOnly = false): Record<string, string> {
+  return Object.fromEntries(
+    members.map((member, i) => {
+      const mayEnd =
+        kind === 'Job' ? members.slice(0, 1).every(mayBeServer) : template.spec?.containers?.[i]?.restartPolicy;
+      const control: ContainerControl = {
+        stopOnFailure: (mayEnd && !member.deploy.restart) || undefined,
+        stop: createOnly ? 'now' : undefined,
+      };
+      return [controlAnnotation(objectName(member.name)), JSON.stringify(control)];
+    }),
+  );
+}
+
 /**
  * Annotations that make the kubelet refuse a container while a VOLUME has no claim, and that list the paths that have
  * one.
@@ -245,8 +319,6 @@ function imageVolumeAnnotations({ members, template }: Workload): Record<string,
   };
 }
 
-/** An evicted pod stays as Failed beside its replacement. */
-const isLeaving = (pod: Pod) =>
-  isPodTerminating(pod) || (pod.status.phase === 'Failed' && podCondition(pod, 'DisruptionTarget')?.status === 'True');
-const revisionOf = ({ metadata }: Pod) => metadata.annotations?.[REVISION_ANNOTATION];
+export const revisionOf = ({ metadata }: PodTemplateSpec): string | undefined =>
+  metadata?.annotations?.[REVISION_ANNOTATION];
 const noShellOf = ({ metadata }: Pod) => metadata.annotations?.[NO_SHELL_ANNOTATION]?.split(',') ?? [];

@@ -2,14 +2,12 @@ import { keyOf } from '../convert/convert.ts';
 import { type Workload, workloadManifest } from '../convert/workload.ts';
 import { ensureClaim } from './claims.ts';
 import { withHostGateway } from './host-gateway.ts';
-import { isWorkloadOf, listWorkloads, POLL_MS, remove, type Session } from './inventory.ts';
+import { isWorkloadOf, listWorkloads, remove, type Session } from './inventory.ts';
+import { allSettled } from './order.ts';
 import type { Plan } from './plan.ts';
 import { existingOwn } from './preflight.ts';
 import { type Condition, GOALS } from './progress.ts';
-import { Rollout, UnmountedVolumesError } from './rollout.ts';
-
-/** Each workload lists the project's pods while it waits, so those of a large service poll less often. */
-const POLLS_PER_INTERVAL = 5;
+import { Rollout, type StartMode, UnmountedVolumesError } from './rollout.ts';
 
 /** Brings up all workloads of one service, and waits for its conditions. */
 export class ServiceRollout {
@@ -33,11 +31,11 @@ export class ServiceRollout {
     return this.#rollouts[0]?.revision;
   }
 
-  async start(recreate: boolean): Promise<void> {
-    for (;;) {
+  async start(mode: StartMode): Promise<void> {
+    for (let attempt = mode; ; attempt = { ...mode, recreate: undefined }) {
       const workloads = this.#workloads();
       try {
-        await this.#start(workloads, recreate);
+        await this.#start(workloads, attempt);
         break;
       } catch (error) {
         if (!(error instanceof UnmountedVolumesError)) throw error;
@@ -45,6 +43,7 @@ export class ServiceRollout {
         if (templatesOf(this.#workloads()) === templatesOf(workloads)) throw error;
       }
     }
+    if (mode.createOnly) return this.#session.report(`${this.#name}: created`);
     const [first] = this.#workloads();
     for (const { name } of first?.members ?? []) await this.until('service_started', name);
     if (first?.node)
@@ -56,7 +55,7 @@ export class ServiceRollout {
     const key = `${name} ${condition}`;
     const wait =
       this.#waits.get(key) ??
-      all(this.#rollouts.map((rollout) => rollout.until(condition, name))).then(() =>
+      allSettled(this.#rollouts.map((rollout) => rollout.until(condition, name))).then(() =>
         this.#session.report(`${name}: ${GOALS[condition]}`),
       );
     this.#waits.set(key, wait);
@@ -67,7 +66,7 @@ export class ServiceRollout {
     return this.#plan.application.workloads.filter(({ service }) => service.name === this.#name);
   }
 
-  async #start(workloads: readonly Workload[], recreate: boolean): Promise<void> {
+  async #start(workloads: readonly Workload[], mode: StartMode): Promise<void> {
     const session = this.#session;
     const manifests = workloads.map((workload) => workloadManifest(session.project, workload));
     for (const manifest of manifests) await existingOwn(session, manifest);
@@ -77,29 +76,24 @@ export class ServiceRollout {
     const stale = (await listWorkloads(session)).filter(
       (one) => isWorkloadOf(one, this.#name) && !wanted.has(keyOf(one)),
     );
-    await all(stale.map((one) => remove(session, one)));
-    const pollMs = POLL_MS * Math.ceil(workloads.length / POLLS_PER_INTERVAL);
+    if (mode.recreate === 'never' && stale.some((one) => workloads.some(({ name }) => name === one.name)))
+      throw new Error(
+        `${this.#name}: its restart policy has changed, which needs a new container: leave out --no-recreate`,
+      );
+    await allSettled(stale.map((one) => remove(session, one)));
     this.#rollouts = await Promise.all(
-      workloads.map(
-        async (workload) => new Rollout(session, await withHostGateway(session, workload), this.#inputs, pollMs),
-      ),
+      workloads.map(async (workload) => new Rollout(session, await withHostGateway(session, workload), this.#inputs)),
     );
     const { parallelism, delay = 0 } = workloads[0]?.service.deploy.update ?? {};
     const step = parallelism || workloads.length;
     for (let i = 0; i < workloads.length; i += step) {
       const batch = this.#rollouts.slice(i, i + step);
-      await all(batch.map((rollout) => rollout.start(recreate)));
-      if (i + step >= workloads.length || !batch.some(({ hasReplaced }) => hasReplaced)) continue;
-      await all(batch.map((rollout) => rollout.until('service_healthy', this.#name)));
+      await allSettled(batch.map((rollout) => rollout.start(mode)));
+      if (i + step >= workloads.length || mode.createOnly || !batch.some(({ hasReplaced }) => hasReplaced)) continue;
+      await allSettled(batch.map((rollout) => rollout.until('service_healthy', this.#name)));
       await session.clock.sleep(delay * 1000);
     }
   }
 }
 
 const templatesOf = (workloads: readonly Workload[]) => JSON.stringify(workloads.map(({ template }) => template));
-
-/** Unlike Promise.all, leaves nothing running when it rejects. */
-async function all(promises: readonly Promise<void>[]): Promise<void> {
-  const failure = (await Promise.allSettled(promises)).find((result) => result.status === 'rejected');
-  if (failure) throw failure.reason;
-}

@@ -7,10 +7,12 @@ import type { Project, Service } from '../model/types.ts';
 import { ensureClaim, releaseExternal } from './claims.ts';
 import { isWorkloadOf, listWorkloads, remove, type Session, serviceOf } from './inventory.ts';
 import { migrate, planMigrations } from './migrate.ts';
+import { inBatches } from './order.ts';
 import { type LocalImage, Plan } from './plan.ts';
 import { apply, existing, preflight } from './preflight.ts';
 import { prune } from './prune.ts';
 import { markReplaced } from './renew-volumes.ts';
+import { revisionOf } from './rollout.ts';
 import { ServiceRollout } from './service-rollout.ts';
 
 export interface UpOptions {
@@ -22,6 +24,9 @@ export interface UpOptions {
   readonly recreate?: readonly string[];
   /** Give the services in `recreate` new anonymous volumes. */
   readonly renewAnonVolumes?: boolean;
+  /** Keep the containers that exist, even if their definition has changed. */
+  readonly noRecreate?: boolean | undefined;
+  readonly noStart?: boolean | undefined;
   readonly removeOrphans: boolean;
   readonly timeoutMs: number;
 }
@@ -61,8 +66,9 @@ export async function up(
   if (!(await existing(session, namespace))) await session.client.resource(namespace.type).create('', namespace.object);
   await releaseExternal(session, application);
   await prune(session, application, options.removeOrphans);
-  for (const manifest of application.supporting)
-    await (manifest.type === persistentvolumeclaims ? ensureClaim(session, manifest) : apply(session, manifest));
+  await inBatches(application.supporting, (manifest) =>
+    manifest.type === persistentvolumeclaims ? ensureClaim(session, manifest) : apply(session, manifest),
+  );
 
   const groups = [...new Map<string, Group>(application.workloads.map((one) => [one.service.name, one])).values()];
   const rollouts = new Map<Group, Promise<ServiceRollout>>();
@@ -79,11 +85,12 @@ export async function up(
       const needed = groups.find((one) => one.members.some(({ name }) => name === other));
       try {
         const rollout = needed && (await rolloutOf(needed));
-        if (restart) inputs.push(rollout?.revision);
+        if (restart) inputs.push(rollout ? rollout.revision : await runningRevision(session, other));
+        if (!rollout || options.noStart) continue;
         const provider = needed?.members.find(({ name }) => name === other);
         if (condition === 'service_healthy' && !provider?.healthcheck)
           session.report(`${other}: has no health check, so it counts as healthy once it runs`);
-        await rollout?.until(condition, other);
+        await rollout.until(condition, other);
       } catch (error) {
         session.report(`${service.name}: ${required ? 'not started, since it needs' : 'starting without'} ${other}`);
         if (required) throw error;
@@ -92,7 +99,12 @@ export async function up(
     for (const { content } of members.flatMap(({ files }) => files))
       inputs.push((await existing(session, contentReference(content)))?.metadata.resourceVersion);
     const rollout = new ServiceRollout(session, plan, service.name, inputs);
-    await rollout.start(members.some(({ name }) => options.recreate?.includes(name)));
+    const isForced = members.some(({ name }) => options.recreate?.includes(name));
+    session.signal?.throwIfAborted();
+    await rollout.start({
+      recreate: isForced ? 'always' : options.noRecreate ? 'never' : undefined,
+      createOnly: options.noStart,
+    });
     return rollout;
   };
   const results = await Promise.allSettled(
@@ -105,6 +117,12 @@ export async function up(
   );
   const failures = new Set(results.flatMap((result) => (result.status === 'rejected' ? messageOf(result.reason) : [])));
   if (failures.size > 0) throw new Error([...failures].join('\n'));
+}
+
+/** For a dependency that --no-deps leaves as it is. */
+async function runningRevision(session: Session, service: string): Promise<string | undefined> {
+  const workload = (await listWorkloads(session)).find(({ name }) => name === objectName(service));
+  return workload && revisionOf(workload.template);
 }
 
 /** An interrupted `up` or `down` leaves workloads whose pods are still stopping. */

@@ -1,8 +1,24 @@
-import { loadKubeconfig } from '../../../client/http/kubeconfig.ts';
+import { parseWait, UsageError } from '../../../component-base/cli/usage-error.ts';
+import type { Instance } from '../../../compose/run/instances.ts';
 import { printLogs } from '../../../compose/run/logs.ts';
 import type { LogsFlags } from '../commands/logs.ts';
-import { projectNameOf } from '../project.ts';
-import { connected, kubeconfigOf } from '../session.ts';
+import { ofServices, withContainers } from '../containers.ts';
+import { containerName, logPrefix, serviceName } from '../log-prefix.ts';
+import { clientConfigOf } from '../session.ts';
+import { writeTo } from '../terminal.ts';
+
+/** Longer than the gap between an old pod and its replacement. */
+const GONE_AFTER_MS = 5000;
+
+/** An RFC 3339 time or date, a Unix time, or an age such as "42m". */
+export function timeOf(text: string, now: number): number {
+  if (/^\d+(\.\d+)?$/.test(text)) return Number(text) * 1000;
+  const time = /^\d{4}-\d\d-\d\d/.test(text)
+    ? Date.parse(text.length === 10 ? `${text}T00:00` : text)
+    : now - parseWait(text);
+  if (Number.isNaN(time)) throw new UsageError(`"${text}" is not a time such as 2026-01-02T13:23:37Z`);
+  return time;
+}
 
 export async function logs(given: LogsFlags, words: readonly string[]): Promise<void> {
   // "-f" is --follow here, as in Docker Compose, but --file on the other subcommands.
@@ -11,25 +27,38 @@ export async function logs(given: LogsFlags, words: readonly string[]): Promise<
   );
   const follow = files.length === 0 ? given.follow : process.argv.includes('--follow');
   const flags = files.length === 0 ? given : { ...given, file: [...(given.file ?? []), ...files] };
+  const [since, until] = [flags.since, flags.until].map((text) => (text ? timeOf(text, Date.now()) : undefined));
   const closed = new AbortController();
-  const write = (bytes: Buffer) =>
-    new Promise<void>((resolve) =>
-      process.stdout.write(bytes, (error) => {
-        if (error) closed.abort();
-        resolve();
-      }),
-    );
-  await connected(flags, projectNameOf(flags), async (session) => {
-    const options = {
-      services,
-      follow: follow ?? false,
-      tail: flags.tail,
-      timestamps: flags.timestamps ?? false,
-      write,
-      signal: closed.signal,
+  const write = (bytes: Buffer) => writeTo(process.stdout)(bytes).catch(() => closed.abort());
+  await withContainers(flags, services, async ({ session, all }) => {
+    const select = (instance: Instance) =>
+      (services.length === 0 || ofServices([instance], services).length > 0) &&
+      (!flags.index || instance.index === flags.index);
+    if (!all.some(select))
+      throw new Error(
+        `${services.join(', ') || 'the project'} has no containers: see "skiff compose ps -p ${session.project}"`,
+      );
+    let lastSeen = 0;
+    const isOver = (instances: readonly Instance[]) => {
+      const now = session.clock.now();
+      if (instances.length > 0) lastSeen = now;
+      if (until !== undefined && now > until) return true;
+      return instances.length > 0 ? instances.every(({ state }) => state === 'exited') : now - lastSeen > GONE_AFTER_MS;
     };
-    await printLogs(session, loadKubeconfig(await kubeconfigOf(flags)), options).catch((error: unknown) => {
-      if (!closed.signal.aborted) throw error;
-    });
+    const options = {
+      select,
+      followUntil: follow && (until === undefined || until > session.clock.now()) ? isOver : undefined,
+      tail: Number.isFinite(flags.tail) ? flags.tail : undefined,
+      since: () => since,
+      until,
+      timestamps: flags.timestamps ?? false,
+      prefix: logPrefix(flags, flags.color === false || flags.index ? containerName : serviceName),
+      write,
+    };
+    await printLogs({ ...session, signal: closed.signal }, await clientConfigOf(flags), options).catch(
+      (error: unknown) => {
+        if (!closed.signal.aborted) throw error;
+      },
+    );
   });
 }

@@ -1,10 +1,56 @@
+import { services } from '../../../api/core/v1.gen.ts';
 import { table } from '../../../component-base/cli/table.ts';
-import { listReplicas, type Replica } from '../../../compose/run/ps.ts';
+import { UsageError } from '../../../component-base/cli/usage-error.ts';
+import type { Instance } from '../../../compose/run/instances.ts';
+import { listOwn } from '../../../compose/run/inventory.ts';
+import type { Replica } from '../../../compose/run/ps.ts';
+import { listReplicas, publishersOf } from '../../../compose/run/ps.ts';
 import type { PsFlags } from '../commands/ps.ts';
+import { containerRow, formatRows } from '../container-list.ts';
+import { ofServices, withContainers } from '../containers.ts';
 import { projectNameOf } from '../project.ts';
 import { connected } from '../session.ts';
 
-export async function ps(flags: PsFlags, services: readonly string[]): Promise<void> {
+const STATES = ['created', 'running', 'restarting', 'exited', 'removing', 'paused', 'dead'];
+
+function statesOf({ status = [], filter }: PsFlags): string[] {
+  if (filter !== undefined && !filter.startsWith('status=')) throw new UsageError('--filter takes only status=STATE');
+  const states = [...status, ...(filter ? [filter.slice('status='.length)] : [])];
+  const unknown = states.find((state) => !STATES.includes(state));
+  if (unknown !== undefined) throw new UsageError(`"${unknown}" is not a state: choose from ${STATES.join(', ')}`);
+  return states;
+}
+
+export async function ps(flags: PsFlags, names: readonly string[]): Promise<void> {
+  const states = statesOf(flags);
+  const usesDockerFormat =
+    flags.format ||
+    flags.quiet ||
+    flags.services ||
+    flags.all ||
+    !flags.trunc ||
+    flags.orphans === false ||
+    states.length > 0;
+  if (!usesDockerFormat) return listPods(flags, names);
+  if (flags.output) throw new UsageError('--output lists all containers: use --format with the other flags');
+  await withContainers(flags, names, async ({ session, file, all, selected }) => {
+    const known = flags.orphans === false && file ? ofServices(all, file.declared) : all;
+    const isActive = ({ state, index }: Instance) => index > 0 && (state === 'running' || state === 'restarting');
+    const shown = (names.length > 0 ? selected : known).filter((one) =>
+      states.length > 0 ? states.includes(one.state) && (flags.all || one.index > 0) : flags.all || isActive(one),
+    );
+    const published = await listOwn(session, services);
+    const rows = shown.map((one) => containerRow(one, publishersOf(one, published), session.clock.now(), flags.trunc));
+    const lines = flags.quiet
+      ? shown.map(({ id }) => id)
+      : flags.services
+        ? new Set(shown.map(({ service }) => service))
+        : formatRows(rows, flags.format ?? 'table');
+    for (const line of lines) console.log(line);
+  });
+}
+
+async function listPods(flags: PsFlags, services: readonly string[]): Promise<void> {
   const project = projectNameOf(flags);
   const replicas = await connected(flags, project, (session) => listReplicas(session, services));
   if (flags.output === 'json') console.log(JSON.stringify(replicas, null, 2));

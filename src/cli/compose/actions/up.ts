@@ -1,15 +1,20 @@
+import { type Application, convertProject } from '../../../compose/convert/convert.ts';
 import { located } from '../../../compose/file/tree.ts';
 import { portsInUse } from '../../../compose/run/host-ports.ts';
 import { listReplicas } from '../../../compose/run/ps.ts';
+import { scaleServices, selectServices } from '../../../compose/run/selection.ts';
 import { up as bringUp, servicesToRecreate } from '../../../compose/run/up.ts';
 import type { UpFlags } from '../commands/up.ts';
 import { prepareImages } from '../images.ts';
 import { load } from '../project.ts';
-import { connected } from '../session.ts';
+import { connected, waitMs } from '../session.ts';
+import { isAttached, replicaCounts } from '../up-options.ts';
 import { replicaTable } from './ps.ts';
 
-export async function up(flags: UpFlags, services: readonly string[]): Promise<void> {
-  const application = load(flags, services, 'up');
+export async function up(flags: UpFlags, services: readonly string[]): Promise<number> {
+  const attached = isAttached(flags, process.stdout.isTTY === true);
+  const application = applicationOf(flags, services);
+  const { project } = application;
   for (const { at, published } of flags.kubeconfig === undefined ? await portsInUse(application.project) : []) {
     const problem = located(
       at,
@@ -18,15 +23,36 @@ export async function up(flags: UpFlags, services: readonly string[]): Promise<v
     if (flags.strict) throw new Error(problem);
     console.error(`Warning: ${problem}`);
   }
-  await connected(flags, application.project.name, async (session) => {
-    await bringUp(session, application, {
-      prepareImages: (all) => prepareImages(session, flags, all),
-      wait: flags.wait ?? false,
-      recreate: servicesToRecreate(application.project, services, flags),
-      renewAnonVolumes: flags.renewAnonVolumes,
-      removeOrphans: flags.removeOrphans ?? false,
-      timeoutMs: flags.waitTimeout * 1000,
-    });
-    console.log(replicaTable(await listReplicas(session, [])));
+  return connected(flags, project.name, async (session) => {
+    const start = (signal?: AbortSignal) =>
+      bringUp({ ...session, signal, graceSeconds: flags.timeout }, application, {
+        prepareImages: (all) => prepareImages(session, flags, all),
+        wait: flags.wait ?? false,
+        recreate: servicesToRecreate(project, services, flags),
+        noRecreate: flags.recreate === false,
+        noStart: flags.start === false,
+        renewAnonVolumes: flags.renewAnonVolumes,
+        removeOrphans: flags.removeOrphans ?? false,
+        timeoutMs: waitMs(flags),
+      });
+    if (attached)
+      return (await import('../attached.ts')).runAttached(session, flags, { project, named: services }, start);
+    await start();
+    // Docker Compose prints nothing to standard output, but Skiff has always printed the list.
+    if (flags.progress !== 'quiet') console.log(replicaTable(await listReplicas(session, [])));
+    return 0;
   });
+
+  function applicationOf(flags: UpFlags, services: readonly string[]): Application {
+    const counts = replicaCounts(flags.scale);
+    const loaded = load(flags, services, 'up');
+    const selected =
+      flags.deps === false && services.length > 0 ? selectServices(loaded.project, services) : loaded.project;
+    const names = selected.services.map(({ name }) => name);
+    const unknown = [flags.exitCodeFrom ?? [], flags.attach ?? []].flat().find((name) => !names.includes(name));
+    if (unknown !== undefined) throw new Error(`"${unknown}" is not among the services to start: ${names.join(', ')}`);
+    return selected === loaded.project && counts.size === 0
+      ? loaded
+      : convertProject(scaleServices(selected, counts), () => {});
+  }
 }

@@ -1,0 +1,35 @@
+import { writeFileSync } from 'node:fs';
+import { stringify } from 'yaml';
+import { assemble } from '../../../compose/file/assemble.ts';
+import { locateProject } from '../../../compose/file/locate.ts';
+import { profilesIn, resolvedFile } from '../../../compose/model/resolved-file.ts';
+import type { ConfigFlags } from '../commands/config.ts';
+import { load, loadOptions, projectHost } from '../project.ts';
+
+export function config(flags: ConfigFlags, services: readonly string[]): void {
+  const { project } = load(flags, services, 'config');
+  if (flags.quiet) return;
+  const host = projectHost();
+  const tree = assemble(
+    locateProject(loadOptions(flags), host, () => {}),
+    host,
+    () => {},
+  );
+  const file = resolvedFile(tree, project);
+  const lists = {
+    services: project.services.map(({ name }) => name),
+    volumes: Object.keys(file.volumes ?? {}),
+    networks: Object.keys(file.networks ?? {}),
+    profiles: profilesIn(tree),
+    images: project.services.map(({ image }) => image),
+  };
+  const list = (['services', 'volumes', 'networks', 'profiles', 'images'] as const).find((name) => flags[name]);
+  const text = list
+    ? lists[list].map((line) => `${line}\n`).join('')
+    : flags.format === 'json'
+      ? `${JSON.stringify(file, null, 2)}\n`
+      : stringify(file, { version: '1.1', lineWidth: 0 });
+  // The variables may be secrets.
+  if (flags.output) writeFileSync(flags.output, text, { mode: 0o600 });
+  else process.stdout.write(text);
+}

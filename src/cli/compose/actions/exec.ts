@@ -1,0 +1,35 @@
+import { extendedCommand } from '../../../api/contracts/extended-exec.ts';
+import { locateProject } from '../../../compose/file/locate.ts';
+import { chooseInstance } from '../../../compose/run/instances.ts';
+import type { ExecFlags } from '../commands/exec.ts';
+import { running, withContainers } from '../containers.ts';
+import { loadOptions, projectHost } from '../project.ts';
+import { clientConfigOf } from '../session.ts';
+import { attach, usesTerminal } from '../terminal.ts';
+
+/** A name alone takes its value from the environment or .env, and is left out without one. */
+function variables(flags: ExecFlags): string[] {
+  const lookup = (name: string) =>
+    process.env[name] ?? locateProject(loadOptions(flags), projectHost(), () => {}).lookup(name);
+  return (flags.env ?? []).flatMap((entry) => {
+    if (entry.includes('=')) return entry;
+    const value = lookup(entry);
+    return value === undefined ? [] : `${entry}=${value}`;
+  });
+}
+
+export function exec(flags: ExecFlags, [service = '', ...words]: readonly string[]): Promise<number> {
+  const { user, workdir, detach } = flags;
+  const args = words[0] === '--' ? words.slice(1) : words;
+  // Kubernetes' own exec also works on other clusters, but sets no TERM.
+  const isExtended = user || workdir || detach || flags.env || (usesTerminal(flags) && flags.kubeconfig === undefined);
+  const command = isExtended ? extendedCommand({ op: 'exec', user, workdir, detach }, args) : args;
+  const start = isExtended ? { env: variables(flags) } : undefined;
+  return withContainers(flags, [service], async ({ selected }) =>
+    attach(await clientConfigOf(flags), chooseInstance(running(selected), service, flags.index), {
+      command,
+      flags,
+      start,
+    }),
+  );
+}

@@ -1,0 +1,11 @@
+import { restartedWith, start } from '../../../compose/run/lifecycle.ts';
+import type { RestartFlags } from '../commands/restart.ts';
+import { ofServices, withContainers } from '../containers.ts';
+import { limited } from '../session.ts';
+
+export const restart = (flags: RestartFlags, services: readonly string[]): Promise<void> =>
+  withContainers(flags, services, ({ session, file, all, selected }) => {
+    const instances =
+      file && flags.deps && services.length > 0 ? ofServices(all, restartedWith(file, services)) : selected;
+    return start(limited(session, flags), instances, { file, restart: true, graceSeconds: flags.timeout });
+  });

@@ -1,0 +1,37 @@
+import { createInterface } from 'node:readline';
+import { removeServices } from '../../../compose/run/down.ts';
+import type { Instance } from '../../../compose/run/instances.ts';
+import { serviceOf } from '../../../compose/run/inventory.ts';
+import { stop } from '../../../compose/run/lifecycle.ts';
+import { selectInstances } from '../../../compose/run/ps.ts';
+import type { RmFlags } from '../commands/rm.ts';
+import { withContainers } from '../containers.ts';
+import { limited } from '../session.ts';
+
+async function confirm(question: string): Promise<boolean> {
+  process.stdout.write(`${question} [y/N] `);
+  const lines = createInterface({ input: process.stdin });
+  const { value } = await lines[Symbol.asyncIterator]().next();
+  lines.close();
+  if (value === undefined) throw new Error('no answer, so nothing was removed: add --force');
+  return /^y(es)?$/i.test(value.trim());
+}
+
+export const rm = (flags: RmFlags, services: readonly string[]): Promise<void> =>
+  withContainers(flags, services, async ({ session, file, selected }) => {
+    const own = selected.filter(({ index }) => index > 0);
+    if (flags.stop) await stop(session, own);
+    const byOwner = Map.groupBy(await selectInstances(session, []), ({ pod }) => serviceOf(pod) ?? '');
+    const isStopped = ({ state }: Instance) => state === 'exited' || state === 'created';
+    const isRemovable = (one: Instance) => isStopped(one) && own.some(({ id }) => id === one.id);
+    const removable = [...byOwner].filter(([, instances]) => instances.every(isRemovable));
+    for (const [owner, instances] of byOwner)
+      if (instances.some(isRemovable) && !instances.every(isRemovable))
+        session.report(`${owner}: kept, since some containers of its pods run or were not named`);
+    if (removable.length === 0) return session.report('No stopped containers');
+    const message = `Going to remove ${removable.flatMap(([, instances]) => instances.map(({ name }) => name)).join(', ')}`;
+    if (flags.force) console.log(message);
+    else if (!(await confirm(message))) return;
+    const volumes = flags.volumes ? 'anonymous' : undefined;
+    await removeServices(limited(session, {}), new Set(removable.map(([owner]) => owner)), { volumes, file });
+  });

@@ -1,0 +1,6 @@
+import type { UpFlags } from '../commands/up.ts';
+import { replicaCounts } from '../up-options.ts';
+import { up } from './up.ts';
+
+export const scale = (flags: UpFlags, counts: readonly string[]): Promise<number> =>
+  up({ ...flags, scale: counts, detach: true }, [...replicaCounts(counts).keys()]);

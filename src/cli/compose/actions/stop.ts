@@ -1,0 +1,12 @@
+import { stop as stopAll } from '../../../compose/run/lifecycle.ts';
+import type { StopFlags } from '../commands/stop.ts';
+import { withContainers } from '../containers.ts';
+
+export const stop = (flags: StopFlags, services: readonly string[]): Promise<void> =>
+  withContainers(flags, services, ({ session, selected }) =>
+    stopAll(
+      session,
+      selected.filter(({ index }) => index > 0),
+      flags.timeout,
+    ),
+  );

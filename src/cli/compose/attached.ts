@@ -1,0 +1,95 @@
+// `up` in the foreground: prints the logs until the containers exit, and stops them on Ctrl-C.
+import { objectName } from '../../compose/convert/manifest.ts';
+import type { Project } from '../../compose/model/types.ts';
+import { podSnapshots } from '../../compose/run/changes.ts';
+import { stopInstances } from '../../compose/run/control.ts';
+import { type Instance, instancesOf, isLeaving } from '../../compose/run/instances.ts';
+import type { Connection } from '../../compose/run/inventory.ts';
+import { stop } from '../../compose/run/lifecycle.ts';
+import { printLogs } from '../../compose/run/logs.ts';
+import { selectInstances } from '../../compose/run/ps.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
+import type { UpFlags } from './commands/up.ts';
+import { ofServices } from './containers.ts';
+import { containerName, logPrefix, shortName } from './log-prefix.ts';
+import { clientConfigOf } from './session.ts';
+import { exitCodeOfSignal, withSignals, writeTo } from './terminal.ts';
+
+/** Returns the exit code. `bringUp` must end when its signal aborts. */
+export async function runAttached(
+  session: Connection,
+  flags: UpFlags,
+  { project, named }: { readonly project: Project; readonly named: readonly string[] },
+  bringUp: (signal: AbortSignal) => Promise<void>,
+): Promise<number> {
+  const services = project.services.map(({ name }) => name);
+  const wanted = flags.attach ?? (named.length > 0 && !flags.attachDependencies ? named : services);
+  const shown = wanted.filter((name) => !flags.detached?.includes(name));
+  const own = (all: readonly Instance[]) =>
+    ofServices(all, services).filter(({ index, pod }) => index > 0 && !isLeaving(pod));
+  const current = async () => own(await selectInstances(session, []));
+  const [began, before] = [session.clock.now(), new Map((await current()).map((one) => [one.id, one]))];
+  const write = writeTo(process.stdout);
+  let isOver = false;
+  const logs = printLogs(session, await clientConfigOf(flags), {
+    select: (instance) => ofServices(own([instance]), shown).length > 0 && !isEarlierRun(instance, before),
+    followUntil: () => isOver,
+    since: ({ id }) => (before.has(id) ? began : undefined),
+    timestamps: flags.timestamps ?? false,
+    prefix: logPrefix(flags, containerName),
+    write,
+    onExit: (instance) => write(Buffer.from(`${shortName(instance)} exited with code ${instance.exitCode}\n`)),
+  }).catch((error: unknown) => session.report(`cannot print the logs: ${messageOf(error)}`));
+
+  const interrupted = new AbortController();
+  const onSignal = () => {
+    if (interrupted.signal.aborted)
+      void current()
+        .then((all) => stopInstances(session, all, 0))
+        .catch(() => {});
+    else session.report('Stopping the services; press Ctrl-C again to kill them');
+    interrupted.abort();
+  };
+  const supervise = async () => {
+    await bringUp(interrupted.signal);
+    for await (const pods of podSnapshots({ ...session, signal: interrupted.signal })) {
+      const all = own(instancesOf(pods));
+      const cause = all.find((instance) => aborts(instance, project, flags));
+      if (cause || ofServices(all, wanted).every(({ state }) => state === 'exited')) return cause;
+    }
+    return undefined;
+  };
+  return withSignals(['SIGINT', 'SIGTERM'], onSignal, async () => {
+    try {
+      const cause = await supervise().catch((error: unknown) => {
+        if (!interrupted.signal.aborted) throw error;
+      });
+      if (cause) session.report(`Stopping the services, since ${shortName(cause)} has exited`);
+      if (cause || interrupted.signal.aborted) await stop(session, await current(), flags.timeout);
+      if (interrupted.signal.aborted) return exitCodeOfSignal('SIGINT');
+      const [source] = flags.exitCodeFrom ? ofServices(await current(), [flags.exitCodeFrom]) : [cause];
+      return source?.exitCode ?? (source ? 1 : 0);
+    } finally {
+      isOver = true;
+      await logs;
+    }
+  });
+}
+
+/** A container that had exited before this command, and has not been started again yet. */
+function isEarlierRun({ id, status }: Instance, before: ReadonlyMap<string, Instance>): boolean {
+  const earlier = before.get(id);
+  return earlier?.exitCode !== undefined && earlier.status?.restartCount === status?.restartCount;
+}
+
+function aborts({ service, exitCode }: Instance, { services }: Project, flags: UpFlags): boolean {
+  if (exitCode === undefined) return false;
+  if (flags.abortOnContainerFailure) return exitCode !== 0;
+  // Others start only once an awaited service has exited.
+  const isExpected =
+    exitCode === 0 &&
+    services.some(
+      ({ name, awaited }) => awaited && name !== flags.exitCodeFrom && objectName(name) === objectName(service),
+    );
+  return (flags.abortOnContainerExit === true || flags.exitCodeFrom !== undefined) && !isExpected;
+}

@@ -1,0 +1,16 @@
+import type { Command } from 'commander';
+import { indexOption, lazyAction, type ProcessFlags, refusing, subcommand, withProcessFlags } from '../flags.ts';
+
+export interface ExecFlags extends ProcessFlags {
+  readonly index?: number;
+}
+
+export const addExec = (compose: Command): Command =>
+  refusing(withProcessFlags(subcommand(compose, 'exec')), {
+    '--privileged': 'use --user root, or set "privileged: true" on the service',
+  })
+    .description('Run a command in a running container')
+    .argument('<service>', 'Service of the container')
+    .argument('<command...>', 'Command and its arguments')
+    .addOption(indexOption())
+    .action(lazyAction(async () => (await import('../actions/exec.ts')).exec));

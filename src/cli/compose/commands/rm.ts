@@ -1,0 +1,17 @@
+import type { Command } from 'commander';
+import { lazyAction, type ProjectFlags, refusing, subcommand } from '../flags.ts';
+
+export interface RmFlags extends ProjectFlags {
+  readonly force?: boolean;
+  readonly stop?: boolean;
+  readonly volumes?: boolean;
+}
+
+export const addRm = (compose: Command): Command =>
+  refusing(subcommand(compose, 'rm', '--file <file>'), { '-a, --all': 'leave it out' })
+    .description('Remove the services that are stopped')
+    .argument('[service...]', 'Only these services')
+    .option('-f, --force', 'Do not ask')
+    .option('-s, --stop', 'Stop them first')
+    .option('-v, --volumes', 'Also delete their anonymous volumes')
+    .action(lazyAction(async () => (await import('../actions/rm.ts')).rm));

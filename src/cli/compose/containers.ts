@@ -1,0 +1,44 @@
+// The containers that a command for a running project means. It needs no Compose file, but follows one that it finds.
+import { objectName } from '../../compose/convert/manifest.ts';
+import { locateForDown } from '../../compose/model/down-project.ts';
+import type { Project } from '../../compose/model/types.ts';
+import type { Instance } from '../../compose/run/instances.ts';
+import type { Connection } from '../../compose/run/inventory.ts';
+import { selectInstances } from '../../compose/run/ps.ts';
+import type { ProjectFlags } from './flags.ts';
+import { loadOptions, projectHost } from './project.ts';
+import { connected } from './session.ts';
+
+export interface Selection {
+  readonly session: Connection;
+  readonly file: Project | undefined;
+  /** All containers of the project. */
+  readonly all: readonly Instance[];
+  /** Those of the named services, or else of the file's enabled services. */
+  readonly selected: readonly Instance[];
+}
+
+export const ofServices = (all: readonly Instance[], services: readonly string[]): Instance[] =>
+  all.filter(({ service }) => services.some((name) => objectName(name) === objectName(service)));
+
+export const running = (all: readonly Instance[]): Instance[] => all.filter(({ state }) => state === 'running');
+
+export function withContainers<T>(
+  flags: ProjectFlags,
+  services: readonly string[],
+  work: (selection: Selection) => Promise<T>,
+): Promise<T> {
+  // Naming a service enables its profile.
+  const options = { ...loadOptions(flags), ...(services.length > 0 && { profiles: ['*'] }) };
+  const found = locateForDown(options, projectHost(), false);
+  return connected(flags, found.name, async (session) => {
+    const all = await selectInstances(session, []);
+    const isUnrelated = found.fileMayBeUnrelated && ofServices(all, found.file?.declared ?? []).length === 0;
+    const file = isUnrelated ? undefined : found.file;
+    const unknown = services.find((name) => !file?.declared.includes(name) && ofServices(all, [name]).length === 0);
+    if (unknown !== undefined)
+      throw new Error(`no such service: ${unknown} has no containers; see "skiff compose ps -p ${found.name}"`);
+    const names = services.length > 0 ? services : file?.services.map(({ name }) => name);
+    return work({ session, file, all, selected: names ? ofServices(all, names) : all });
+  });
+}

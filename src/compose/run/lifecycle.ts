@@ -1,0 +1,126 @@
+// `stop`, `start`, `restart` and `wait`: commands for containers that exist.
+import { isPodTerminal } from '../../api/helpers/pod-status.ts';
+import { objectName } from '../convert/manifest.ts';
+import type { Project, Service } from '../model/types.ts';
+import { podSnapshots } from './changes.ts';
+import { requestStart, rerunJob, rerunNotice, stopInstances } from './control.ts';
+import { type Instance, instancesOf, isLeaving } from './instances.ts';
+import type { Connection } from './inventory.ts';
+import { listWorkloads, type Session, serviceOf, workloadNameOf } from './inventory.ts';
+import { allSettled, inReverseOrder } from './order.ts';
+import { type Condition, GOALS, podProgress, serviceProgress } from './progress.ts';
+
+/** In reverse dependency order. */
+export async function stop(session: Connection, instances: readonly Instance[], graceSeconds?: number): Promise<void> {
+  const byOwner = Map.groupBy(instances, ({ pod }) => serviceOf(pod));
+  const workloads = (await listWorkloads(session)).filter((workload) => byOwner.has(serviceOf(workload)));
+  await inReverseOrder(workloads, async (owner) => {
+    const own = (byOwner.get(owner) ?? []).filter(({ state }) => state !== 'exited');
+    await stopInstances(session, own, graceSeconds);
+    for (const service of new Set(own.map((one) => one.service))) session.report(`${service}: stopped`);
+  });
+}
+
+export interface StartOptions {
+  /** For the order and the conditions. Without it, all start at once. */
+  readonly file: Project | undefined;
+  /** Also stop and start those that run. */
+  readonly restart?: boolean;
+  readonly graceSeconds?: number | undefined;
+  /** Until they are healthy. */
+  readonly wait?: boolean | undefined;
+}
+
+export async function start(session: Session, instances: readonly Instance[], options: StartOptions): Promise<void> {
+  const byService = Map.groupBy(
+    instances.filter(({ pod, index }) => index > 0 && !isLeaving(pod)),
+    ({ service }) => objectName(service),
+  );
+  const definitionOf = (key: string) => options.file?.services.find(({ name }) => objectName(name) === key);
+  const until = (key: string, condition: Condition) =>
+    waitFor(session, definitionOf(key) ?? { name: key }, condition, byService.get(key)?.length ?? 0);
+  const starts = new Map<string, Promise<void>>();
+  const reruns = new Map<string, Promise<void>>();
+  const startOnce = (key: string): Promise<void> => {
+    const started = starts.get(key) ?? startService(key);
+    starts.set(key, started);
+    return started;
+  };
+  const startService = async (key: string) => {
+    for (const { service, condition, required } of definitionOf(key)?.dependsOn ?? []) {
+      const other = objectName(service);
+      if (!byService.has(other)) continue;
+      const met = startOnce(other).then(() => until(other, condition));
+      await (required ? met : met.catch(() => session.report(`${key}: starting without ${service}`)));
+    }
+    const due = (byService.get(key) ?? []).filter(({ state }) => options.restart || state !== 'running');
+    await allSettled(due.map(startInstance));
+    await until(key, 'service_started');
+    if (due[0]) session.report(`${due[0].service}: ${options.restart ? 'restarted' : 'started'}`);
+  };
+  const startInstance = (instance: Instance) => {
+    if (!isPodTerminal(instance.pod)) return requestStart(session, instance, options.graceSeconds);
+    const job = workloadNameOf(instance.pod) ?? '';
+    if (!reruns.has(job)) {
+      session.report(rerunNotice(instance.service));
+      reruns.set(job, rerunJob(session, job));
+    }
+    return reruns.get(job) ?? Promise.resolve();
+  };
+  await allSettled(
+    [...byService.keys()].map(async (key) => {
+      await startOnce(key);
+      if (options.wait && !definitionOf(key)?.awaited) await until(key, 'service_healthy');
+    }),
+  );
+}
+
+async function waitFor(
+  session: Session,
+  service: Pick<Service, 'name' | 'healthcheck'>,
+  condition: Condition,
+  count: number,
+): Promise<void> {
+  const { clock, deadline, project } = session;
+  const hint = `see "skiff compose -p ${project} logs ${service.name}"`;
+  for await (const pods of podSnapshots(session)) {
+    const own = instancesOf(pods, [service.name]).filter(({ pod, index }) => index > 0 && !isLeaving(pod));
+    const progress = serviceProgress(
+      own.map(({ pod }) => podProgress(pod, condition, service, clock.now())),
+      count,
+    );
+    if (progress.state === 'met') return;
+    if (progress.state === 'failed') throw new Error(`${service.name}: ${progress.reason}; ${hint}`);
+    if (clock.now() > deadline) throw new Error(`${service.name}: not ${GOALS[condition]} in time; ${hint}`);
+  }
+}
+
+/** The named services, and those that `depends_on` with `restart: true` ties to them. */
+export function restartedWith({ services }: Project, named: readonly string[]): string[] {
+  const found = new Set(named);
+  for (const { name, dependsOn } of services)
+    if (dependsOn.some(({ service, restart }) => restart && found.has(service))) found.add(name);
+  return [...found];
+}
+
+/** Yields each of the containers when it exits, with its exit code. One that is deleted first counts as killed. */
+export async function* exitsOf(
+  session: Connection,
+  instances: readonly Instance[],
+): AsyncGenerator<[Instance, number]> {
+  const left = new Set(instances);
+  for await (const pods of podSnapshots(session)) {
+    const current = new Map(instancesOf(pods).map((one) => [one.id, one]));
+    for (const first of left) {
+      const now = current.get(first.id);
+      const hasRestarted = (now?.status?.restartCount ?? 0) > (first.status?.restartCount ?? 0);
+      const code = now
+        ? (now.exitCode ?? (hasRestarted ? now.status?.lastState.terminated?.exitCode : undefined))
+        : 137;
+      if (code === undefined && now?.state !== 'exited') continue;
+      left.delete(first);
+      yield [first, code ?? 137];
+    }
+    if (left.size === 0) return;
+  }
+}
