@@ -58,6 +58,7 @@ describe.skipIf(process.getuid?.() !== 0 || whyNoProgram('buildah') || whyNoProg
         code: 1,
         stderr: expect.stringContaining('docker login'),
       });
+      expect(await attempt(...compose, 'up', '-d', '--wait-timeout=10')).toMatchObject({ code: 1 });
       logIn();
       expect(await skiff(...compose, 'up', '-d')).not.toContain(password);
       const stored = await cluster.kubectl(['get', 'secret', '-n', 'private', '-o', 'jsonpath={.items[*].data.*}']);

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { helmcharts } from '../../src/addons/helm/api.ts';
+import { type FailurePolicy, helmcharts } from '../../src/addons/helm/api.ts';
 import { findCondition } from '../../src/api/machinery/conditions.ts';
 import { Helm } from '../../src/packages/helm.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
@@ -119,30 +119,45 @@ describe.skipIf(reason !== undefined)('package recovery', () => {
     expect(await stateOf(namespace)).toBe('1 app:3');
   });
 
-  it.each(['reinstall', 'retry', 'abort'] as const)(
-    'a HelmChart with failurePolicy %s recovers',
-    async (failurePolicy) => {
-      const namespace = await cluster.createNamespace();
-      const api = cluster.client.resource(helmcharts);
-      const status = async () => {
-        const { metadata, status } = await api.get(namespace, 'web');
-        const { reason, message, observedGeneration } = findCondition(status?.conditions, 'Deployed') ?? {};
-        return observedGeneration === metadata.generation ? `${reason}: ${message}` : '';
-      };
-      const reaches = (state: RegExp) => expect.poll(status, { timeout: 60_000 }).toMatch(state);
-      await api.create(namespace, {
-        metadata: { name: 'web' },
-        spec: { chartContent, failurePolicy, set: { tag: 1 } },
-      });
-      await reaches(/^Deployed/);
-      await shell(`kubectl scale deployment web -n ${namespace} --replicas=3`);
-      await api.patch(namespace, 'web', { type: 'merge', body: { spec: { set: { tag: 2 } } } });
-      if (hasConflicts) {
-        await reaches(/^Failed: .*forceConflicts/s);
-        await shell(/^kubectl patch .*/m.exec(await status())?.[0]);
-      }
-      await reaches(/^Deployed/);
-      expect(await stateOf(namespace)).toBe('1 app:2');
-    },
-  );
+  async function helmChart(failurePolicy: FailurePolicy) {
+    const namespace = await cluster.createNamespace();
+    const api = cluster.client.resource(helmcharts);
+    const status = async () => {
+      const { metadata, status } = await api.get(namespace, 'web');
+      const { reason, message, observedGeneration } = findCondition(status?.conditions, 'Deployed') ?? {};
+      return observedGeneration === metadata.generation ? `${reason}: ${message}` : '';
+    };
+    const reaches = (state: RegExp) => expect.poll(status, { timeout: 60_000 }).toMatch(state);
+    await api.create(namespace, { metadata: { name: 'web' }, spec: { chartContent, failurePolicy, set: { tag: 1 } } });
+    await reaches(/^Deployed/);
+    return {
+      namespace,
+      reaches,
+      set: (set: object) => api.patch(namespace, 'web', { type: 'merge', body: { spec: { set } } }),
+      follow: async (command: RegExp) => shell(command.exec(await status())?.[0]),
+    };
+  }
+
+  it.each(['reinstall', 'retry', 'abort'] as const)('a HelmChart with failurePolicy %s recovers', async (policy) => {
+    const { namespace, reaches, set, follow } = await helmChart(policy);
+    await shell(`kubectl scale deployment web -n ${namespace} --replicas=3`);
+    await set({ tag: 2 });
+    if (hasConflicts) {
+      await reaches(/^Failed: .*forceConflicts/s);
+      await follow(/^kubectl patch .*/m);
+    }
+    await reaches(/^Deployed/);
+    expect(await stateOf(namespace)).toBe('1 app:2');
+  });
+
+  it('a HelmChart that failurePolicy abort holds goes on after the offered command', async () => {
+    const { namespace, reaches, set, follow } = await helmChart('abort');
+    await set({ fail: 'true' });
+    await reaches(/^Failed: .*Not_Valid/s);
+    await set({ tag: 2, fail: null });
+    await reaches(/^Failed: .*helm rollback/s);
+    await follow(hasConflicts ? /^helm rollback .*/m : /^kubectl patch .*/m);
+    await reaches(/^Deployed/);
+    expect(await stateOf(namespace)).toBe('1 app:2');
+  });
 });

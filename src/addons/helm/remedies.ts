@@ -37,8 +37,10 @@ export function holdRemedy(
   ];
   const deployed = records.findLast(({ status }) => status === 'deployed');
   if (!deployed) return lines.join('\n');
+  // Helm 3 refuses to roll back to an object that the failed revision lacks.
+  if (helmMajor === 3) return [...lines, 'A successful "helm rollback" allows another attempt too.'].join('\n');
   const driver = chart.spec.driver === 'configmap' ? 'HELM_DRIVER=configmap ' : '';
-  const force = helmMajor > 3 && spec.serverSide !== 'false' ? ' --server-side=true --force-conflicts' : '';
+  const force = spec.serverSide !== 'false' ? ' --server-side=true --force-conflicts' : '';
   const rollback = `${driver}helm rollback -n ${targetNamespaceOf(chart)} ${chart.metadata.name} ${deployed.revision}${force}`;
   return [...lines, 'Or correct the HelmChart, and then roll back:', rollback].join('\n');
 }
