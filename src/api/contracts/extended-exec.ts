@@ -11,6 +11,9 @@ export const ELEVATED_SUBRESOURCE = 'exec-as';
 /** The query parameter with which the API server tells the kubelet that it has checked that. */
 export const ELEVATED_PARAMETER = 'elevated';
 
+/** A PAX header in a "sync" archive. "tree" deletes the entry's path, and "file" does so unless it is a directory. */
+export const SYNC_REMOVE = 'SKIFF.remove';
+
 export const CHANNELS = { stdin: 0, stdout: 1, stderr: 2, status: 3, control: 4, close: 255 } as const;
 
 export type ExecRequest =
@@ -21,6 +24,8 @@ export type ExecRequest =
   | { readonly op: 'signal'; readonly signal: number }
   /** Prints the container's processes as a JSON list of rows. */
   | { readonly op: 'top' }
+  /** Applies the tar archive on stdin: absolute paths to write as the container's user, or with `SYNC_REMOVE` to delete. */
+  | { readonly op: 'sync' }
   /** Prints a tar archive of a path. */
   | { readonly op: 'read'; readonly path: string; readonly followLink?: boolean }
   /** Extracts the tar archive on stdin. `rename`: it has one root, which takes the path's name unless that is a directory. */
@@ -43,7 +48,10 @@ export const extendedCommand = (request: ExecRequest, args: readonly string[] = 
 
 /** Whether the request can do what the container's own user cannot. */
 export const isElevated = (request: ExecRequest): boolean =>
-  request.op === 'read' || request.op === 'write' || (request.op === 'exec' && request.user !== undefined);
+  request.op === 'read' ||
+  request.op === 'write' ||
+  request.op === 'sync' ||
+  (request.op === 'exec' && request.user !== undefined);
 
 const textIn = (value: unknown) => (typeof value === 'string' && value !== '' ? value : undefined);
 const inRange = (value: unknown, max: number) =>
@@ -66,7 +74,7 @@ export function execRequestOf([first, json = '']: readonly string[]): ExecReques
   const [{ op }, path, signal] = [fields, textIn(fields.path), inRange(fields.signal, MAX_SIGNAL)];
   if (op === 'exec')
     return { op, user: textIn(fields.user), workdir: textIn(fields.workdir), detach: fields.detach === true };
-  if (op === 'main' || op === 'top') return { op };
+  if (op === 'main' || op === 'top' || op === 'sync') return { op };
   if (op === 'signal' && signal) return { op, signal };
   if (op === 'read' && path) return { op, path, followLink: fields.followLink === true };
   if (op === 'write' && path) return { op, path, rename: fields.rename === true };

@@ -52,6 +52,7 @@ export async function runAttached(
   };
   const supervise = async () => {
     await bringUp(interrupted.signal);
+    interrupted.signal.throwIfAborted();
     for await (const pods of podSnapshots({ ...session, signal: interrupted.signal })) {
       const all = own(instancesOf(pods));
       const cause = all.find((instance) => aborts(instance, project, flags));

@@ -24,6 +24,7 @@ import { addUnsupported } from './commands/unsupported.ts';
 import { addUp } from './commands/up.ts';
 import { addVersion } from './commands/version.ts';
 import { addWait } from './commands/wait.ts';
+import { addWatch } from './commands/watch.ts';
 import { refusing, withProjectFlags } from './flags.ts';
 
 /** In the order of the help. Each has its flags in commands/ and its implementation in actions/. */
@@ -41,6 +42,7 @@ const SUBCOMMANDS = [
   addRm,
   addBuild,
   addPull,
+  addWatch,
   addCreate,
   addScale,
   addWait,

@@ -72,8 +72,16 @@ export interface ImageOptionFlags extends ProjectFlags {
   readonly quietBuild?: boolean;
 }
 
+/** Commander would let the later of --build and --no-build win. */
+const excludesBuildFlag = (other: boolean) =>
+  function (this: Command): void {
+    if (this.getOptionValue('build') === other) throw new UsageError('--build cannot be combined with --no-build');
+  };
+
 export const withImageFlags = (command: Command): Command =>
   command
+    .on('option:build', excludesBuildFlag(false))
+    .on('option:no-build', excludesBuildFlag(true))
     .option('--build', 'Build images even if the nodes have them')
     .option('--no-build', 'Build no image, even if it is missing')
     .addOption(

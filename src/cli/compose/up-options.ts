@@ -20,6 +20,7 @@ export function isAttached(flags: UpFlags, hasTerminal: boolean): boolean {
     '--abort-on-container-exit': flags.abortOnContainerExit,
     '--abort-on-container-failure': flags.abortOnContainerFailure,
     '--exit-code-from': flags.exitCodeFrom,
+    '--watch': flags.watch,
     '--attach': flags.attach,
     '--attach-dependencies': flags.attachDependencies,
   });
@@ -31,6 +32,7 @@ export function isAttached(flags: UpFlags, hasTerminal: boolean): boolean {
   });
   for (const [one, other] of [
     [needsContainers, detaches],
+    [flags.watch && '--watch', flags.build === false ? '--no-build' : needsContainers !== '--watch' && needsContainers],
     [forces, flags.recreate === false && '--no-recreate'],
     [flags.wait && '--wait', flags.start === false && '--no-start'],
     [

@@ -34,6 +34,7 @@ const ownActions: Readonly<Record<string, Action>> = {
   'image build': buildImage,
   'compose up': composeUp,
   'compose build': composeUp,
+  'compose watch': composeUp,
   'compose create': composeUp,
   'compose scale': composeUp,
   'compose start': composeUp,

@@ -20,6 +20,7 @@ const routes: Readonly<Record<string, Route>> = {
   'image build': 'own',
   'compose up': 'own',
   'compose build': 'own',
+  'compose watch': 'own',
   'compose create': 'own',
   'compose scale': 'own',
   'compose start': 'own',

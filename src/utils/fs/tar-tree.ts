@@ -78,13 +78,7 @@ export interface ExtractOptions extends TreeOptions {
   readonly rootName?: string | undefined;
 }
 
-/** Merges an archive into `directory`. It replaces files, but never a directory with a file or the reverse. */
-export async function extractTree(
-  source: AsyncIterable<Uint8Array>,
-  directory: PinnedFile,
-  options: ExtractOptions,
-): Promise<void> {
-  const { rootName } = options;
+export async function* tarEntries(source: AsyncIterable<Uint8Array>) {
   const archive = extract();
   const fed = (async () => {
     for await (const chunk of source) {
@@ -100,6 +94,17 @@ export async function extractTree(
     }
     archive.end(undefined);
   })().catch((error: Error) => archive.destroy(error));
+  yield* archive;
+  await fed;
+}
+
+/** Merges an archive into `directory`. It replaces files, but never a directory with a file or the reverse. */
+export async function extractTree(
+  source: AsyncIterable<Uint8Array>,
+  directory: PinnedFile,
+  options: ExtractOptions,
+): Promise<void> {
+  const { rootName } = options;
   // A read-only directory gets its mode after its files. Only the current entry's ancestors are remembered.
   const unfinished: { names: readonly string[]; header: Header }[] = [];
   const finishUnless = async (names: readonly string[]) => {
@@ -109,7 +114,7 @@ export async function extractTree(
       unfinished.pop();
     }
   };
-  for await (const entry of archive) {
+  for await (const entry of tarEntries(source)) {
     const { header } = entry;
     const given = header.name.split('/');
     const names = namesOf((rootName ? [rootName, ...given.slice(1)] : given).join('/'));
@@ -127,10 +132,9 @@ export async function extractTree(
     entry.resume();
   }
   await finishUnless([]);
-  await fed;
 }
 
-async function withParents<T>(
+export async function withParents<T>(
   directory: PinnedFile,
   names: readonly string[],
   options: TreeOptions,
@@ -149,7 +153,7 @@ async function withParents<T>(
 }
 
 /** Returns false for a directory that existed, which keeps its owner and mode. */
-async function createEntry(
+export async function createEntry(
   parent: PinnedFile,
   name: string,
   header: Header,
@@ -204,7 +208,11 @@ async function writeFile(path: Buffer, header: Header, content: AsyncIterable<un
   }
 }
 
-async function setAttributes({ path, stats }: PinnedFile, header: Header, { owners }: TreeOptions): Promise<void> {
+export async function setAttributes(
+  { path, stats }: PinnedFile,
+  header: Header,
+  { owners }: TreeOptions,
+): Promise<void> {
   if (!stats.isDirectory()) return;
   if (owners) await chown(path, header.uid, header.gid);
   await chmod(path, header.mode & (owners ? 0o7777 : 0o1777));

@@ -15,6 +15,8 @@ export async function up(flags: UpFlags, services: readonly string[]): Promise<n
   const attached = isAttached(flags, process.stdout.isTTY === true);
   const application = applicationOf(flags, services);
   const { project } = application;
+  const watching = flags.watch ? await import('../watching.ts') : undefined;
+  const triggers = watching?.triggersToWatch(project, flags) ?? [];
   for (const { at, published } of flags.kubeconfig === undefined ? await portsInUse(application.project) : []) {
     const problem = located(
       at,
@@ -35,8 +37,11 @@ export async function up(flags: UpFlags, services: readonly string[]): Promise<n
         removeOrphans: flags.removeOrphans ?? false,
         timeoutMs: waitMs(flags),
       });
+    const run = (signal: AbortSignal) =>
+      watching?.watchProject(session, flags, { project, triggers }, { signal, start: () => start(signal) }) ??
+      start(signal);
     if (attached)
-      return (await import('../attached.ts')).runAttached(session, flags, { project, named: services }, start);
+      return (await import('../attached.ts')).runAttached(session, flags, { project, named: services }, run);
     await start();
     // Docker Compose prints nothing to standard output, but Skiff has always printed the list.
     if (flags.progress !== 'quiet') console.log(replicaTable(await listReplicas(session, [])));

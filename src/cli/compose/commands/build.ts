@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
 import { type BuildFlags, withBuildFlags } from '../../flags/build.ts';
-import { lazyAction, type ProjectFlags, subcommand } from '../flags.ts';
+import { lazyAction, type ProjectFlags, refusing, subcommand } from '../flags.ts';
 
 export interface ComposeBuildFlags extends ProjectFlags, BuildFlags {
   readonly withDependencies?: boolean;
@@ -15,8 +15,8 @@ const UNSUPPORTED = {
   '-m, --memory <bytes>': 'builds have no memory limit, as with BuildKit',
 };
 
-export function addBuild(compose: Command): Command {
-  const build = withBuildFlags(subcommand(compose, 'build'))
+export const addBuild = (compose: Command): Command =>
+  refusing(withBuildFlags(subcommand(compose, 'build')), UNSUPPORTED)
     .description('Build the images of the services, and load them into the nodes on this machine')
     .argument('[service...]', 'Only these services')
     .option('--with-dependencies', 'Also build their dependencies')
@@ -24,11 +24,3 @@ export function addBuild(compose: Command): Command {
     .addOption(new Option('--compress', 'Has no effect, as in Docker Compose').hideHelp())
     .addOption(new Option('--force-rm', 'Has no effect, as in Docker Compose').hideHelp())
     .action(lazyAction(async () => (await import('../actions/build.ts')).build));
-  for (const [flags, remedy] of Object.entries(UNSUPPORTED)) {
-    const option = new Option(flags, 'Not supported').hideHelp();
-    build
-      .addOption(option)
-      .on(`option:${option.name()}`, () => build.error(`error: ${option.long} is not supported: ${remedy}`));
-  }
-  return build;
-}

@@ -32,6 +32,7 @@ export interface UpFlags extends ImageOptionFlags {
   readonly color?: boolean;
   readonly logPrefix?: boolean;
   readonly timestamps?: boolean;
+  readonly watch?: boolean;
   readonly wait?: boolean;
   readonly waitTimeout?: number;
   readonly removeOrphans?: boolean;
@@ -70,6 +71,7 @@ export const addUp = (compose: Command): Command =>
     .option('--timestamps', 'Show the time of each log line')
     .option('-y, --yes', 'Ask no questions, which is always the case')
     .addOption(new Option('--menu=false', 'Show no menu, which is always the case').hideHelp())
+    .option('-w, --watch', 'Apply file changes as "compose watch" does, while printing the logs')
     .option('--wait', 'Wait until the services are healthy')
     .addOption(timeoutOption())
     .option('--remove-orphans', 'Remove services that the files no longer have')

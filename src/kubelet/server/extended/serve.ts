@@ -14,6 +14,7 @@ import { readDatabase, receiveArchive, sendArchive } from './files.ts';
 import { runAttached, runDetached } from './process.ts';
 import { withRunningRoot, withStoppedRoot } from './root.ts';
 import type { ClientSession } from './session.ts';
+import { syncArchive } from './sync.ts';
 import { processRows } from './top.ts';
 import { resolveUser } from './user.ts';
 
@@ -59,6 +60,11 @@ async function perform(task: Task, exec: ExtendedExec): Promise<number> {
     case 'write':
       await withRoot(task, exec, request.path, (root) => receiveArchive(root, request, session));
       return 0;
+    case 'sync': {
+      const { uid = 0, gid = 0 } = (await task.spec()).process.user;
+      await withRoot(task, exec, '/', (root) => syncArchive(root, session.stdin, { uid, gid }));
+      return 0;
+    }
     case 'main': {
       const { process } = await task.spec();
       const [program, ...args] = process.args;
