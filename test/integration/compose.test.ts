@@ -1,7 +1,11 @@
 // "skiff compose up" and "down" against simulated nodes. test/long has the suite with real containers.
+
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { convertProject } from '../../src/compose/convert/convert.ts';
+import { removeAfterExit } from '../../src/compose/run/auto-remove.ts';
 import { down } from '../../src/compose/run/down.ts';
-import { listReplicas } from '../../src/compose/run/ps.ts';
+import { withOneOff } from '../../src/compose/run/one-off.ts';
+import { listReplicas, selectInstances } from '../../src/compose/run/ps.ts';
 import { up } from '../../src/compose/run/up.ts';
 import {
   configmaps,
@@ -116,6 +120,32 @@ test('a volume that becomes external survives down --volumes', async () => {
   await bringUp({ services: { db }, volumes: { data: { external: true } } });
   await down(session(), { volumes: true });
   expect(await names(persistentvolumeclaims)).toEqual(['data']);
+}, 30_000);
+
+test('a detached one-off container with --rm takes its objects and anonymous volumes with it', async () => {
+  const { project } = composeProject(
+    JSON.stringify({ ...file, services: { db: { ...db, volumes: ['data:/data', '/scratch'] } } }),
+  );
+  const options = {
+    name: 'once',
+    isAttached: false,
+    withDependencies: true,
+    useAliases: false,
+    publishes: () => false,
+  };
+  const application = convertProject(withOneOff(project, 'db', options), () => {});
+  await up(session(), application, {
+    prepareImages: async () => new Map(),
+    wait: false,
+    removeOrphans: false,
+    timeoutMs: 20_000,
+  });
+  expect(await names(persistentvolumeclaims)).toHaveLength(2);
+  for (const { pod } of await selectInstances(session(), ['db'])) await removeAfterExit(session(), pod);
+  await cluster.waitFor(
+    async () => (await names(persistentvolumeclaims)).length + (await names(services)).length === 1,
+  );
+  expect([await names(jobs), await names(persistentvolumeclaims)]).toEqual([[], ['data']]);
 }, 30_000);
 
 test('a project that the cluster cannot take changes nothing', async () => {

@@ -96,7 +96,7 @@ export async function listOwn<T extends KubeObject>(
     .items;
 }
 
-export async function findOwn(session: Session, types: readonly ResourceType<KubeObject>[]): Promise<Found[]> {
+export async function findOwn(session: Connection, types: readonly ResourceType<KubeObject>[]): Promise<Found[]> {
   const lists = types.map(async (type) =>
     (await listOwn(session, type)).filter(isTopLevel).map(({ metadata }) => ({ type, name: metadata.name, metadata })),
   );

@@ -5,6 +5,7 @@ import { connect as connectTls } from 'node:tls';
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { type TestKubelet, testKubelet } from '../../../test/support/test-kubelet.ts';
+import { extendedCommand } from '../../api/contracts/extended-exec.ts';
 import type { FakeSession, FakeStream } from './fake-runtime.testing.ts';
 import { dataFrame, HeaderWriter, ping } from './spdy/frames.ts';
 
@@ -92,6 +93,16 @@ function websocket(path: string, protocols: string[], base64 = false): Promise<C
 const message = (channel: number, text: string) => Buffer.concat([Buffer.from([channel]), Buffer.from(text)]);
 
 describe('exec over a WebSocket', () => {
+  it('refuses another user unless the API server has authorized that', async () => {
+    kubelet = await testKubelet(cat(4));
+    const query = new URLSearchParams(
+      extendedCommand({ op: 'exec', user: 'root' }, ['id']).map((word) => ['command', word]),
+    );
+    await expect(websocket(`/exec/default/web/main?${query}&output=1`, ['v5.channel.k8s.io'])).rejects.toThrow(
+      /^403 .*pods\/exec-as/,
+    );
+  });
+
   it('carries input, output and the exit code with v5, whose clients can close their input', async () => {
     kubelet = await testKubelet(cat(4));
     const client = await websocket(`${exec}&input=1&output=1&error=1`, ['v5.channel.k8s.io', 'v4.channel.k8s.io']);

@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { connect } from 'node:tls';
 import { brotliCompressSync, gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { type ExecRequest, extendedCommand } from '../../../api/contracts/extended-exec.ts';
 import type { Pod, Service } from '../../../api/core/v1.gen.ts';
 import type { Endpoint, EndpointSlice } from '../../../api/discovery/v1.gen.ts';
 import type { Authorizer } from '../../interfaces/authorizer.ts';
@@ -220,6 +221,28 @@ test('exec, attach and port-forward require the verb create even with GET; logs 
   }
   expect((await server.http1('GET', path('waiting', 'log'))).status).toBe(204);
   expect((await server.http1('GET', path('one', 'proxy'))).status).toBe(400);
+});
+
+test('another user and copying require pods/exec-as, which the client cannot claim itself', async () => {
+  const url = (request: ExecRequest) =>
+    path(
+      'one',
+      `exec?${new URLSearchParams([['elevated', '1'], ['stdout', '1'], ...extendedCommand(request).map((word) => ['command', word])])}`,
+    );
+  const isElevated = () => new URL(asked.at(-1)?.url ?? '', 'https://kubelet').searchParams.has('elevated');
+  await upgrade(url({ op: 'exec', user: 'root' }), 'hello', 'hello');
+  expect(isElevated()).toBe(true);
+  authorizer = { authorize: ({ subresource }) => ({ allowed: subresource === 'exec', reason: 'no rule' }) };
+  await upgrade(url({ op: 'exec', workdir: '/' }), 'hello', 'hello');
+  expect(isElevated()).toBe(false);
+  for (const request of [
+    { op: 'exec', user: '0' },
+    { op: 'read', path: '/' },
+    { op: 'write', path: '/' },
+  ] as const) {
+    const refused = await server.http1('GET', url(request));
+    expect([refused.status, json(refused).message]).toEqual([403, expect.stringContaining('pods/exec-as')]);
+  }
 });
 
 test('a request that admission rejects is neither looked up nor connected', async () => {

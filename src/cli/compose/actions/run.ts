@@ -2,10 +2,10 @@ import { randomBytes } from 'node:crypto';
 import { extendedCommand } from '../../../api/contracts/extended-exec.ts';
 import { pods } from '../../../api/core/v1.gen.ts';
 import { unlessNotFound } from '../../../api/machinery/errors.ts';
-import { UsageError } from '../../../component-base/cli/usage-error.ts';
 import { convertProject } from '../../../compose/convert/convert.ts';
 import { objectName } from '../../../compose/convert/manifest.ts';
 import { EXIT_CODE_ANNOTATION } from '../../../compose/run/annotations.ts';
+import { removeAfterExit } from '../../../compose/run/auto-remove.ts';
 import { stopInstances } from '../../../compose/run/control.ts';
 import { removeServices } from '../../../compose/run/down.ts';
 import type { Instance } from '../../../compose/run/instances.ts';
@@ -25,10 +25,6 @@ import { attach, exitCodeOfSignal, usesTerminal, withSignals } from '../terminal
 const MAX_NAME_PREFIX_LENGTH = 40;
 
 export async function run(flags: RunFlags, [service = '', ...words]: readonly string[]): Promise<number> {
-  if (flags.rm && flags.detach)
-    throw new UsageError(
-      '--rm with --detach is not supported, since nothing stays to remove the container: leave out --rm, and use "down"',
-    );
   usesTerminal(flags);
   const overrides = runOverrides(service, words[0] === '--' ? words.slice(1) : words, flags, projectHost());
   const loaded = load(flags, [service], 'up', overrides).project;
@@ -64,13 +60,14 @@ export async function run(flags: RunFlags, [service = '', ...words]: readonly st
       );
       const instance = await own();
       if (!instance) throw new Error(`${name} was deleted before its command ran`);
+      if (flags.detach && flags.rm) await removeAfterExit(session, instance.pod);
       code = flags.detach ? announce(instance) : await runCommand(session, instance, flags);
       return code;
     } catch (error) {
       if (interrupted.signal.aborted) return exitCodeOfSignal('SIGINT');
       throw error;
     } finally {
-      if (flags.rm) {
+      if (flags.rm && !(flags.detach && code === 0)) {
         const quiet = { ...session, report: (line: string) => line.endsWith(': removed') || session.report(line) };
         await removeServices(limited(quiet, {}), new Set([name]), { volumes: 'anonymous' });
       } else if (code === undefined) {
