@@ -66,7 +66,7 @@ export function workloadManifest(project: string, workload: Workload): Manifest 
         spec: { ...common, updateStrategy: update && rolling(update), template },
       });
     case 'Job': {
-      // Without `restart`, a container that fails is restarted too, or it would stay down after a cluster restart.
+      // Without `restart`, OnFailure brings a container back after a cluster restart. `up` adds `stopOnFailure`.
       const retries = restart ? restart.when !== 'never' : mayBeServer(service);
       return manifest(jobs, identity, {
         spec: {

@@ -118,7 +118,7 @@ export class Executor {
     const isolation = await step('CreateContainerConfigError', () => this.#options.isolation(pod, handler));
     const podSandbox = await this.#sandboxConfig(pod, sandbox.attempt, isolation);
     const earlier = keptInstances(request);
-    const keptImage = earlier[0] && (await cri.imageStatus(earlier[0].imageId));
+    const keptImage = earlier[0] && (await this.#imageOf(earlier[0]));
     const ensured = keptImage ? Promise.resolve(keptImage) : images.ensure(pod, container, podSandbox);
     const image = await untilAborted(ensured, signal).catch((error: unknown) => {
       if (error instanceof ImageError) throw new StartError(error.reason, error.message, error.retryAfter);
@@ -139,7 +139,7 @@ export class Executor {
     });
     this.#recordEvent(pod, container.name, 'Normal', 'Created', 'Container created');
     if (controlOf(pod, container.name))
-      await step('CreateContainerError', () => this.#carryOver(request, id, config, keptImage ? earlier : []));
+      await step('CreateContainerError', () => this.#carryOver(request, id, config, earlier));
     await step('RunContainerError', () => cri.startContainer(id));
     this.#recordEvent(pod, container.name, 'Normal', 'Started', 'Container started');
     if (volumes.unenforcedOptions?.length) {
@@ -147,6 +147,13 @@ export class Executor {
       recorder.event(pod, 'Warning', 'MountOptionsNotEnforced', message);
     }
     await this.#postStart(request, id);
+  }
+
+  /** The status names the image by a digest, which a later load may have removed. The list has its ID. */
+  async #imageOf({ id, sandboxId }: RuntimeContainer): Promise<Image | undefined> {
+    const { cri } = this.#options;
+    const listed = (await cri.listContainers({ podSandboxId: sandboxId })).find((one) => one.id === id);
+    return listed && cri.imageStatus(listed.imageRef);
   }
 
   async #carryOver(request: ContainerStart, id: string, config: ContainerConfig, earlier: readonly RuntimeContainer[]) {
@@ -282,8 +289,8 @@ export class Executor {
 function keptInstances({ pod, container, runtime }: ContainerStart): RuntimeContainer[] {
   const instances = controlOf(pod, container.name) ? (runtime?.containers ?? []) : [];
   const own = instances.filter(({ name }) => name === container.name);
-  const hash = containerHash(container);
-  return own[0]?.hash === hash ? own.filter(({ imageId }) => imageId === own[0]?.imageId) : [];
+  const changed = own.findIndex(({ hash }) => hash !== containerHash(container));
+  return changed < 0 ? own : own.slice(0, changed);
 }
 
 function targetOf(runtime: RuntimePod | undefined, name: string | undefined): string | undefined {

@@ -1,3 +1,4 @@
+import { controlOf } from '../../../api/contracts/container-control.ts';
 import type {
   Container,
   ContainerStatus,
@@ -7,6 +8,7 @@ import type {
   PodStatus,
   ResourceStatus,
 } from '../../../api/core/v1.gen.ts';
+import { isPodTerminal } from '../../../api/helpers/pod-status.ts';
 import {
   atLeast,
   duplicate,
@@ -76,11 +78,23 @@ const restartsAll = ({ restartPolicyRules }: AnyContainer) =>
 const mayRestartAll = memoized((spec: PodSpec) => someContainer(spec, restartsAll));
 const unterminated = lookupBy<ContainerStatus>(({ name, state }) => (state?.terminated ? undefined : name));
 
+const requestedStarts = memoized((pod: PodUpdate['old']) => {
+  const statuses = isPodTerminal(pod) ? [] : (pod.status.containerStatuses ?? []);
+  const pending = statuses.filter(
+    ({ name, restartCount }) => restartCount < (controlOf(pod, name)?.minRestartCount ?? 0),
+  );
+  return new Set(pending.map(({ name }) => name));
+});
+
 /** A container that has ended for good stays terminated. Ephemeral containers, which have no `kind`, never restart. */
 function staysTerminated(list: StatusList, kind?: Kind): Rule<PodStatus, PodUpdate> {
-  const revived = ({ name, state }: ContainerStatus, status: PodStatus, { old: { spec } }: PodUpdate): boolean => {
+  const revived = ({ name, state }: ContainerStatus, status: PodStatus, { old }: PodUpdate): boolean => {
+    const { spec } = old;
     if (!state?.terminated || !unterminated(status[list], name)) return false;
     if (!kind) return true;
+    // A requested start in a new sandbox also reruns the init containers.
+    const requested = requestedStarts(old);
+    if (kind === 'containers' ? requested.has(name) : requested.size > 0) return false;
     const container = named(spec[kind], name);
     return !mayRestartAll(spec) && !(container && restarts(container, spec, state.terminated.exitCode));
   };
