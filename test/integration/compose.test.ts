@@ -3,7 +3,9 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { convertProject } from '../../src/compose/convert/convert.ts';
 import { removeAfterExit } from '../../src/compose/run/auto-remove.ts';
+import { requestStart } from '../../src/compose/run/control.ts';
 import { down } from '../../src/compose/run/down.ts';
+import { instancesOf } from '../../src/compose/run/instances.ts';
 import { withOneOff } from '../../src/compose/run/one-off.ts';
 import { listReplicas, selectInstances } from '../../src/compose/run/ps.ts';
 import { up } from '../../src/compose/run/up.ts';
@@ -13,6 +15,7 @@ import {
   type KubeObject,
   namespaces,
   persistentvolumeclaims,
+  pods,
   type ResourceType,
   realClock,
   services,
@@ -146,6 +149,30 @@ test('a detached one-off container with --rm takes its objects and anonymous vol
     async () => (await names(persistentvolumeclaims)).length + (await names(services)).length === 1,
   );
   expect([await names(jobs), await names(persistentvolumeclaims)]).toEqual([[], ['data']]);
+}, 30_000);
+
+test('a container that has ended may run again only after a request to start it', async () => {
+  const resource = cluster.client.resource(pods);
+  const containers = [{ name: 'a', image: 'a' }];
+  await resource.create('default', {
+    metadata: { name: 'p' },
+    spec: { restartPolicy: 'Never', schedulerName: 'none', containers },
+  });
+  const report = (restartCount: number, state: object) => {
+    const containerStatuses = [{ name: 'a', image: 'a', imageID: 'a', ready: false, restartCount, state }];
+    return resource.patch(
+      'default',
+      'p',
+      { type: 'merge', body: { status: { containerStatuses } } },
+      { subresource: 'status' },
+    );
+  };
+  const stopped = await report(0, { terminated: { exitCode: 0 } });
+  await expect(report(1, { running: {} })).rejects.toThrow('may not be transitioned');
+  for (const instance of instancesOf([stopped])) await requestStart(session(), instance);
+  expect(instancesOf([await report(1, { running: {} })])).toMatchObject([{ state: 'running' }]);
+  await report(1, { terminated: { exitCode: 0 } });
+  await expect(report(2, { running: {} })).rejects.toThrow('may not be transitioned');
 }, 30_000);
 
 test('a project that the cluster cannot take changes nothing', async () => {

@@ -96,7 +96,7 @@ describe('exec over a WebSocket', () => {
   it('refuses another user unless the API server has authorized that', async () => {
     kubelet = await testKubelet(cat(4));
     const query = new URLSearchParams(
-      extendedCommand({ op: 'exec', user: 'root' }, ['id']).map((word) => ['command', word]),
+      extendedCommand({ op: 'exec', user: 'root' }, ['id']).map((word): [string, string] => ['command', word]),
     );
     await expect(websocket(`/exec/default/web/main?${query}&output=1`, ['v5.channel.k8s.io'])).rejects.toThrow(
       /^403 .*pods\/exec-as/,

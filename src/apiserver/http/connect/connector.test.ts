@@ -227,7 +227,7 @@ test('another user and copying require pods/exec-as, which the client cannot cla
   const url = (request: ExecRequest) =>
     path(
       'one',
-      `exec?${new URLSearchParams([['elevated', '1'], ['stdout', '1'], ...extendedCommand(request).map((word) => ['command', word])])}`,
+      `exec?${new URLSearchParams([['elevated', '1'], ['stdout', '1'], ...extendedCommand(request).map((word): [string, string] => ['command', word])])}`,
     );
   const isElevated = () => new URL(asked.at(-1)?.url ?? '', 'https://kubelet').searchParams.has('elevated');
   await upgrade(url({ op: 'exec', user: 'root' }), 'hello', 'hello');
