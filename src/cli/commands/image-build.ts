@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { UsageError } from '../../component-base/cli/usage-error.ts';
 import { realHost } from '../../compose/file/host.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
-import { buildImage } from '../../host/images/image-build.ts';
+import { buildImage } from '../../host/images/build/build-image.ts';
 import { withClusterImages } from '../../host/images/images.ts';
 import { fileProblem } from '../../utils/fs/text-file.ts';
 import { type BuildFlags, buildOptionsOf, userEnv } from '../flags/build.ts';

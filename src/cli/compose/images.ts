@@ -7,16 +7,16 @@ import {
   imagesOf,
   pullsBeforeStart,
 } from '../../compose/images/decide.ts';
-import { lastPullOf } from '../../compose/images/outdated.ts';
 import { pullImages } from '../../compose/images/pull.ts';
-import type { Connection } from '../../compose/images/pull-secret.ts';
 import type { Service } from '../../compose/model/types.ts';
-import { listOwn } from '../../compose/run/inventory.ts';
+import { type Connection, listOwn } from '../../compose/run/inventory.ts';
+import { lastPullOf } from '../../compose/run/outdated-images.ts';
 import type { LocalImage } from '../../compose/run/plan.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
+import { buildImage } from '../../host/images/build/build-image.ts';
 import type { BuildRequest } from '../../host/images/build/job.ts';
-import { buildImage, findImage, imageConfiguration } from '../../host/images/image-build.ts';
 import { type ClusterImage, withClusterImages } from '../../host/images/images.ts';
+import { findImage, imageConfiguration } from '../../host/images/lookup.ts';
 import type { ProjectFlags } from './flags.ts';
 import { pullFailure, shareLogins } from './logins.ts';
 

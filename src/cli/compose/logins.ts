@@ -1,7 +1,7 @@
 import type { PullRequest } from '../../compose/images/decide.ts';
-import { type Connection, storeLogins } from '../../compose/images/pull-secret.ts';
+import { storeLogins } from '../../compose/images/pull-secret.ts';
 import type { Service } from '../../compose/model/types.ts';
-import { listWorkloads, serviceOf } from '../../compose/run/inventory.ts';
+import { type Connection, listWorkloads, serviceOf } from '../../compose/run/inventory.ts';
 import { findCredentials, registriesOf } from '../../host/images/docker-credentials.ts';
 
 /** Gives the cluster the user's logins for the registries of `images`. Returns whether the project has any. */

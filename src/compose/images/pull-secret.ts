@@ -5,9 +5,7 @@ import { deepEqual } from '../../schema/json/equal.ts';
 import { isJsonObject, type JsonObject } from '../../schema/json/json.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
 import { objectName, PROJECT_LABEL } from '../convert/manifest.ts';
-import type { Session } from '../run/inventory.ts';
-
-export type Connection = Omit<Session, 'deadline'>;
+import type { Connection } from '../run/inventory.ts';
 
 export const PULL_SECRET = 'skiff-registry-logins';
 /** Not the project's label, whose objects `up` prunes. */

@@ -7,9 +7,10 @@ import { findCondition } from '../../api/machinery/conditions.ts';
 import { unlessNotFound } from '../../api/machinery/errors.ts';
 import { objectName } from '../convert/manifest.ts';
 import { PULL_POLICIES } from '../convert/pod.ts';
+import type { Connection } from '../run/inventory.ts';
+import { recordPull } from '../run/outdated-images.ts';
 import type { PullRequest } from './decide.ts';
-import { recordPull } from './outdated.ts';
-import { type Connection, ensureNamespace, PULL_SECRET } from './pull-secret.ts';
+import { ensureNamespace, PULL_SECRET } from './pull-secret.ts';
 
 const PULL_LABEL = 'compose.skiff.dev/pull';
 const POLL_MS = 100;

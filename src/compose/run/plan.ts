@@ -3,13 +3,13 @@ import { nodes, type PersistentVolumeClaim, persistentvolumeclaims, pods } from 
 import { type Application, type ClusterState, convertProject } from '../convert/convert.ts';
 import { groupServices } from '../convert/groups.ts';
 import type { NodeReplicas } from '../convert/replicas.ts';
-import { withPulledImage } from '../images/outdated.ts';
 import { withImageHealthcheck } from '../model/healthcheck.ts';
 import { withImageVolumes } from '../model/image-volumes.ts';
 import type { Project } from '../model/types.ts';
 import { imageVolumesAnnotation } from './annotations.ts';
 import { listOwn, listWorkloads, type Session } from './inventory.ts';
 import { nodeReplicas } from './node-replicas.ts';
+import { withPulledImage } from './outdated-images.ts';
 import { currentClaims } from './renew-volumes.ts';
 
 export interface LocalImage {

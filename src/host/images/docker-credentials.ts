@@ -11,7 +11,7 @@ import { jsonParse } from '../../utils/json-parse.ts';
 import { searchPath } from '../../utils/process/find-program.ts';
 import { runProgram } from '../../utils/process/run.ts';
 import { type Account, asAccount, sudoUser } from '../kubeconfig/sudo-user.ts';
-import { qualify } from './build/names.ts';
+import { qualify } from './lookup.ts';
 
 /** An entry of `auths` in config.json. */
 export type RegistryAuth = { readonly auth: string } | { readonly identitytoken: string };

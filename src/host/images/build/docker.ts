@@ -20,8 +20,8 @@ import { findProgram } from '../../../utils/process/find-program.ts';
 import { runProgram } from '../../../utils/process/run.ts';
 import { exportImages } from '../../nodes/image-sync.ts';
 import { authsOf } from '../docker-credentials.ts';
+import { IMAGE_CONTEXT, qualify } from '../lookup.ts';
 import type { Builder, BuildJob, BuildRequest } from './job.ts';
-import { IMAGE_CONTEXT, qualify } from './names.ts';
 import { commonFlags, pairFlags, passBuildArgs, pullRemoteBases, runBuilder } from './process.ts';
 
 const PROBE_TIMEOUT_MS = 10_000;

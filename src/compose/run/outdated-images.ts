@@ -4,8 +4,7 @@ import { isPodTerminating } from '../../api/helpers/pod-status.ts';
 import { unlessNotFound } from '../../api/machinery/errors.ts';
 import { digest, objectName } from '../convert/manifest.ts';
 import type { Service } from '../model/types.ts';
-import { type FoundWorkload, listOwn } from '../run/inventory.ts';
-import type { Connection } from './pull-secret.ts';
+import { type Connection, type FoundWorkload, listOwn } from './inventory.ts';
 
 /** On a pod: "TIME IMAGE_ID" of the last pull of a container's image on its node. */
 const pulledAnnotation = (container: string) => `pulled.compose.skiff.dev/${container}`;

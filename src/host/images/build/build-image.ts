@@ -2,31 +2,18 @@
 import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { driverHost } from '../../data-dir/driver-host.ts';
-import type { ClusterPaths } from '../../data-dir/paths.ts';
-import { readTextFile } from '../../utils/fs/text-file.ts';
-import { jsonParse } from '../../utils/json-parse.ts';
-import { run } from '../../utils/process/run.ts';
-import { buildahBuilder, buildahVersion } from './build/buildah.ts';
-import { dockerBuilder, dockerProblem } from './build/docker.ts';
-import { baseImages, featuresOf } from './build/dockerfile.ts';
-import { type Builder, type BuildRequest, builderNames } from './build/job.ts';
-import { IMAGE_CONTEXT, qualify } from './build/names.ts';
-import { BuilderFailedError } from './build/process.ts';
-import { selectBuilder, titleOf } from './build/select.ts';
-import { findCredentials, registriesOf } from './docker-credentials.ts';
-import type { ClusterImage, ClusterImages } from './images.ts';
-
-/** The image on the nodes that a pod's image reference `name` resolves to. */
-export function findImage(images: readonly ClusterImage[], name: string): ClusterImage | undefined {
-  const qualified = qualify(name);
-  return images.find(({ repoTags }) => qualified !== undefined && repoTags.includes(qualified));
-}
-
-/** An image's ID is the digest of its configuration. CRI returns only the OCI fields, which lack HEALTHCHECK. */
-export async function imageConfiguration({ containerd }: ClusterPaths, { id }: ClusterImage): Promise<unknown> {
-  return jsonParse(await run('ctr', ['--address', containerd.socket, '--namespace', 'k8s.io', 'content', 'get', id]));
-}
+import { driverHost } from '../../../data-dir/driver-host.ts';
+import type { ClusterPaths } from '../../../data-dir/paths.ts';
+import { readTextFile } from '../../../utils/fs/text-file.ts';
+import { findCredentials, registriesOf } from '../docker-credentials.ts';
+import type { ClusterImage, ClusterImages } from '../images.ts';
+import { findImage, IMAGE_CONTEXT, qualify } from '../lookup.ts';
+import { buildahBuilder, buildahVersion } from './buildah.ts';
+import { dockerBuilder, dockerProblem } from './docker.ts';
+import { baseImages, featuresOf } from './dockerfile.ts';
+import { type Builder, type BuildRequest, builderNames } from './job.ts';
+import { BuilderFailedError } from './process.ts';
+import { selectBuilder, titleOf } from './select.ts';
 
 export async function buildImage(
   paths: ClusterPaths,
