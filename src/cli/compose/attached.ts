@@ -87,10 +87,11 @@ function aborts({ service, exitCode }: Instance, { services }: Project, flags: U
   if (exitCode === undefined) return false;
   if (flags.abortOnContainerFailure) return exitCode !== 0;
   // Others start only once an awaited service has exited.
-  const isExpected =
-    exitCode === 0 &&
-    services.some(
-      ({ name, awaited }) => awaited && name !== flags.exitCodeFrom && objectName(name) === objectName(service),
+  const isAwaited = services
+    .flatMap(({ dependsOn }) => dependsOn)
+    .some(
+      (one) => one.condition === 'service_completed_successfully' && objectName(one.service) === objectName(service),
     );
+  const isExpected = exitCode === 0 && isAwaited && service !== flags.exitCodeFrom;
   return (flags.abortOnContainerExit === true || flags.exitCodeFrom !== undefined) && !isExpected;
 }

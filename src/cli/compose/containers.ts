@@ -18,8 +18,11 @@ export interface Selection {
   readonly selected: readonly Instance[];
 }
 
+/** A one-off container also goes by its own name. */
 export const ofServices = (all: readonly Instance[], services: readonly string[]): Instance[] =>
-  all.filter(({ service }) => services.some((name) => objectName(name) === objectName(service)));
+  all.filter(({ service, index, name }) =>
+    services.some((one) => objectName(one) === objectName(service) || (index === 0 && one === name)),
+  );
 
 export const running = (all: readonly Instance[]): Instance[] => all.filter(({ state }) => state === 'running');
 

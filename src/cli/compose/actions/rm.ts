@@ -19,7 +19,7 @@ async function confirm(question: string): Promise<boolean> {
 
 export const rm = (flags: RmFlags, services: readonly string[]): Promise<void> =>
   withContainers(flags, services, async ({ session, file, selected }) => {
-    const own = selected.filter(({ index }) => index > 0);
+    const own = selected.filter(({ index, name }) => index > 0 || services.includes(name));
     if (flags.stop) await stop(session, own);
     const byOwner = Map.groupBy(await selectInstances(session, []), ({ pod }) => serviceOf(pod) ?? '');
     const isStopped = ({ state }: Instance) => state === 'exited' || state === 'created';

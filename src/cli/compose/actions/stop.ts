@@ -6,7 +6,7 @@ export const stop = (flags: StopFlags, services: readonly string[]): Promise<voi
   withContainers(flags, services, ({ session, selected }) =>
     stopAll(
       session,
-      selected.filter(({ index }) => index > 0),
+      selected.filter(({ index, name }) => index > 0 || services.includes(name)),
       flags.timeout,
     ),
   );
