@@ -15,11 +15,15 @@ export function syncArchiveOf({ removed, copied }: Transfer): Readable {
     for (const [name, path] of copied)
       await addPath(archive, name, path).catch((error: unknown) => isMissing(error) || Promise.reject(error));
   };
-  fill().then(
-    () => archive.finalize(),
-    (error: Error) => archive.destroy(error),
-  );
-  return Readable.from(archive, { objectMode: false });
+  // Nothing is read, and nothing can fail, until the reader listens.
+  async function* chunks() {
+    fill().then(
+      () => archive.finalize(),
+      (error: Error) => archive.destroy(error),
+    );
+    yield* archive;
+  }
+  return Readable.from(chunks(), { objectMode: false });
 }
 
 const addEmpty = (archive: Pack, header: Partial<Header> & { name: string }) =>
