@@ -1,4 +1,5 @@
 import { Command, Option } from 'commander';
+import { versionLine } from '../commands/version.ts';
 import { addBuild } from './commands/build.ts';
 import { addConfig } from './commands/config.ts';
 import { addConvert } from './commands/convert.ts';
@@ -6,6 +7,7 @@ import { addCp } from './commands/cp.ts';
 import { addCreate } from './commands/create.ts';
 import { addDown } from './commands/down.ts';
 import { addExec } from './commands/exec.ts';
+import { flagsOf, type ProjectFlags, refusing, withProjectFlags } from './commands/flags.ts';
 import { addImages } from './commands/images.ts';
 import { addKill } from './commands/kill.ts';
 import { addLogs } from './commands/logs.ts';
@@ -25,34 +27,47 @@ import { addUp } from './commands/up.ts';
 import { addVersion } from './commands/version.ts';
 import { addWait } from './commands/wait.ts';
 import { addWatch } from './commands/watch.ts';
-import { refusing, withProjectFlags } from './flags.ts';
+
+/** A number is the exit code. */
+type Action<Flags> = (flags: Flags, operands: readonly string[]) => unknown;
+
+/** Loads the implementation on demand, so that other commands start without it. */
+const lazy =
+  <Flags extends ProjectFlags>(add: (compose: Command) => Command, load: () => Promise<Action<Flags>>) =>
+  (compose: Command): void => {
+    const command = add(compose);
+    command.action(async () => {
+      const code = await (await load())(flagsOf<Flags>(command), command.args);
+      if (typeof code === 'number') process.exitCode = code;
+    });
+  };
 
 /** In the order of the help. Each has its flags in commands/ and its implementation in actions/. */
 const SUBCOMMANDS = [
-  addUp,
-  addDown,
-  addPs,
-  addLogs,
-  addExec,
-  addRun,
-  addRestart,
-  addStop,
-  addStart,
-  addKill,
-  addRm,
-  addBuild,
-  addPull,
-  addWatch,
-  addCreate,
-  addScale,
-  addWait,
-  addCp,
-  addPort,
-  addTop,
-  addImages,
-  addLs,
-  addConfig,
-  addConvert,
+  lazy(addUp, async () => (await import('./actions/up.ts')).up),
+  lazy(addDown, async () => (await import('./actions/down.ts')).down),
+  lazy(addPs, async () => (await import('./actions/ps.ts')).ps),
+  lazy(addLogs, async () => (await import('./actions/logs.ts')).logs),
+  lazy(addExec, async () => (await import('./actions/exec.ts')).exec),
+  lazy(addRun, async () => (await import('./actions/run.ts')).run),
+  lazy(addRestart, async () => (await import('./actions/restart.ts')).restart),
+  lazy(addStop, async () => (await import('./actions/stop.ts')).stop),
+  lazy(addStart, async () => (await import('./actions/start.ts')).start),
+  lazy(addKill, async () => (await import('./actions/kill.ts')).kill),
+  lazy(addRm, async () => (await import('./actions/rm.ts')).rm),
+  lazy(addBuild, async () => (await import('./actions/build.ts')).build),
+  lazy(addPull, async () => (await import('./actions/pull.ts')).pull),
+  lazy(addWatch, async () => (await import('./actions/watch.ts')).watch),
+  lazy(addCreate, async () => (await import('./actions/create.ts')).create),
+  lazy(addScale, async () => (await import('./actions/scale.ts')).scale),
+  lazy(addWait, async () => (await import('./actions/wait.ts')).wait),
+  lazy(addCp, async () => (await import('./actions/cp.ts')).cp),
+  lazy(addPort, async () => (await import('./actions/port.ts')).port),
+  lazy(addTop, async () => (await import('./actions/top.ts')).top),
+  lazy(addImages, async () => (await import('./actions/images.ts')).images),
+  lazy(addLs, async () => (await import('./actions/ls.ts')).ls),
+  lazy(addConfig, async () => (await import('./actions/config.ts')).config),
+  lazy(addConvert, async () => (await import('./actions/convert.ts')).convert),
   addVersion,
   addUnsupported,
 ];
@@ -65,7 +80,6 @@ const UNSUPPORTED_FLAGS = {
   '--verbose': 'set SKIFF_DEBUG=1',
   '--workdir <dir>': 'use --project-directory',
   '--insecure-registry <host>': 'Compose files are not read from registries',
-  '-v, --version': 'use "skiff compose version"',
 };
 
 export function composeCommand(): Command {
@@ -81,6 +95,7 @@ export function composeCommand(): Command {
         'quiet',
       ]),
     )
+    .version(versionLine, '-v, --version', "Print Skiff's version")
     .enablePositionalOptions()
     .addHelpText(
       'after',

@@ -6,8 +6,8 @@ import { buildOrder, imagesOf } from '../../compose/images/decide.ts';
 import { loadProject } from '../../compose/model/project.ts';
 import { readDockerfile } from '../../host/images/build/build-image.ts';
 import { AUTH_CONFIG_VARIABLE, authsOf, findCredentials, registriesOf } from '../../host/images/docker-credentials.ts';
-import { flagsOf } from '../compose/flags.ts';
-import { loadOptions } from '../compose/project.ts';
+import { flagsOf } from '../compose/commands/flags.ts';
+import { loadOptions } from '../compose/shared/project.ts';
 import { type BuildFlags, buildOptionsOf } from '../flags/build.ts';
 
 /** The user's variables, with the logins for the images' registries. */

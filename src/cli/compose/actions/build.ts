@@ -1,8 +1,8 @@
 import { buildOrder } from '../../../compose/images/decide.ts';
 import { buildOptionsOf } from '../../flags/build.ts';
 import type { ComposeBuildFlags } from '../commands/build.ts';
-import { buildImages } from '../images.ts';
-import { loadServices } from '../project.ts';
+import { buildImages } from '../shared/images.ts';
+import { loadServices } from '../shared/project.ts';
 
 export async function build(flags: ComposeBuildFlags, named: readonly string[]): Promise<void> {
   const targets = buildOrder(loadServices(flags, named, flags.withDependencies).services);

@@ -4,7 +4,7 @@ import { assemble } from '../../../compose/file/assemble.ts';
 import { locateProject } from '../../../compose/file/locate.ts';
 import { profilesIn, resolvedFile } from '../../../compose/model/resolved-file.ts';
 import type { ConfigFlags } from '../commands/config.ts';
-import { load, loadOptions, projectHost } from '../project.ts';
+import { load, loadOptions, projectHost } from '../shared/project.ts';
 
 export function config(flags: ConfigFlags, services: readonly string[]): void {
   const { project } = load(flags, services, 'config');

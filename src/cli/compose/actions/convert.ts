@@ -1,6 +1,6 @@
 import { toYaml } from '../../../compose/convert/convert.ts';
-import type { ProjectFlags } from '../flags.ts';
-import { load } from '../project.ts';
+import type { ProjectFlags } from '../commands/flags.ts';
+import { load } from '../shared/project.ts';
 
 export function convert(flags: ProjectFlags, services: readonly string[]): void {
   const application = load(flags, services, 'convert');

@@ -14,9 +14,9 @@ import { messageOf } from '../../../utils/errors/message-of.ts';
 import { withPinned } from '../../../utils/fs/pinned-file.ts';
 import { extractTree, packTree } from '../../../utils/fs/tar-tree.ts';
 import type { CpFlags } from '../commands/cp.ts';
-import { withContainers } from '../containers.ts';
-import { clientConfigOf } from '../session.ts';
-import { writeTo } from '../terminal.ts';
+import { withContainers } from '../shared/containers.ts';
+import { clientConfigOf } from '../shared/session.ts';
+import { writeTo } from '../shared/terminal.ts';
 
 /** As in Docker, a path that starts with "/" or "." is local even if it has a colon. */
 function endpoint(argument: string): { readonly service?: string; readonly path: string } {

@@ -5,9 +5,9 @@ import { removeServices, down as takeDown } from '../../../compose/run/down.ts';
 import { listWorkloads, serviceOf } from '../../../compose/run/inventory.ts';
 import { withDependents } from '../../../compose/run/order.ts';
 import type { DownFlags } from '../commands/down.ts';
-import { withContainers } from '../containers.ts';
-import { loadOptions, projectHost } from '../project.ts';
-import { connected, limited } from '../session.ts';
+import { withContainers } from '../shared/containers.ts';
+import { loadOptions, projectHost } from '../shared/project.ts';
+import { connected, limited } from '../shared/session.ts';
 
 export async function down(flags: Omit<DownFlags, 'waitTimeout'>, services: readonly string[]): Promise<void> {
   const { volumes = false, removeOrphans } = flags;

@@ -2,10 +2,10 @@ import { extendedCommand } from '../../../api/contracts/extended-exec.ts';
 import { locateProject } from '../../../compose/file/locate.ts';
 import { chooseInstance } from '../../../compose/run/instances.ts';
 import type { ExecFlags } from '../commands/exec.ts';
-import { running, withContainers } from '../containers.ts';
-import { loadOptions, projectHost } from '../project.ts';
-import { clientConfigOf } from '../session.ts';
-import { attach, usesTerminal } from '../terminal.ts';
+import { running, withContainers } from '../shared/containers.ts';
+import { loadOptions, projectHost } from '../shared/project.ts';
+import { clientConfigOf } from '../shared/session.ts';
+import { attach, usesTerminal } from '../shared/terminal.ts';
 
 /** A name alone takes its value from the environment or .env, and is left out without one. */
 function variables(flags: ExecFlags): string[] {

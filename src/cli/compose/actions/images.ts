@@ -1,6 +1,6 @@
 import { table } from '../../../component-base/cli/table.ts';
 import type { ImagesFlags } from '../commands/images.ts';
-import { withContainers } from '../containers.ts';
+import { withContainers } from '../shared/containers.ts';
 
 export const images = (flags: ImagesFlags, services: readonly string[]): Promise<void> =>
   withContainers(flags, services, async ({ all, selected }) => {

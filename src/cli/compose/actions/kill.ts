@@ -3,8 +3,8 @@ import { UsageError } from '../../../component-base/cli/usage-error.ts';
 import { setControl, stopInstances } from '../../../compose/run/control.ts';
 import { outputOfExec } from '../../../compose/run/exec.ts';
 import type { KillFlags } from '../commands/kill.ts';
-import { running, withContainers } from '../containers.ts';
-import { clientConfigOf } from '../session.ts';
+import { running, withContainers } from '../shared/containers.ts';
+import { clientConfigOf } from '../shared/session.ts';
 
 /** Linux's numbers, whatever system this command runs on. */
 const SIGNALS =

@@ -2,10 +2,10 @@ import { parseWait, UsageError } from '../../../component-base/cli/usage-error.t
 import type { Instance } from '../../../compose/run/instances.ts';
 import { printLogs } from '../../../compose/run/logs.ts';
 import type { LogsFlags } from '../commands/logs.ts';
-import { ofServices, withContainers } from '../containers.ts';
-import { containerName, logPrefix, serviceName } from '../log-prefix.ts';
-import { clientConfigOf } from '../session.ts';
-import { writeTo } from '../terminal.ts';
+import { ofServices, withContainers } from '../shared/containers.ts';
+import { containerName, logPrefix, serviceName } from '../shared/log-prefix.ts';
+import { clientConfigOf } from '../shared/session.ts';
+import { writeTo } from '../shared/terminal.ts';
 
 /** Longer than the gap between an old pod and its replacement. */
 const GONE_AFTER_MS = 5000;

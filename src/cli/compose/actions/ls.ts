@@ -4,7 +4,7 @@ import { UsageError } from '../../../component-base/cli/usage-error.ts';
 import { PROJECT_LABEL } from '../../../compose/convert/manifest.ts';
 import { instancesOf } from '../../../compose/run/instances.ts';
 import type { LsFlags } from '../commands/ls.ts';
-import { connected } from '../session.ts';
+import { connected } from '../shared/session.ts';
 
 export async function ls(flags: LsFlags): Promise<void> {
   const { filter = 'name=' } = flags;

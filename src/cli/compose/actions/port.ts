@@ -4,7 +4,7 @@ import { chooseInstance } from '../../../compose/run/instances.ts';
 import { listOwn } from '../../../compose/run/inventory.ts';
 import { publishersOf } from '../../../compose/run/ps.ts';
 import type { PortFlags } from '../commands/port.ts';
-import { running, withContainers } from '../containers.ts';
+import { running, withContainers } from '../shared/containers.ts';
 
 export function port(flags: PortFlags, [service = '', given = '']: readonly string[]): Promise<void> {
   const number = parsePort(given);

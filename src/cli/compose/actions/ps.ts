@@ -6,10 +6,10 @@ import { listOwn } from '../../../compose/run/inventory.ts';
 import type { Replica } from '../../../compose/run/ps.ts';
 import { listReplicas, publishersOf } from '../../../compose/run/ps.ts';
 import type { PsFlags } from '../commands/ps.ts';
-import { containerRow, formatRows } from '../container-list.ts';
-import { ofServices, withContainers } from '../containers.ts';
-import { projectNameOf } from '../project.ts';
-import { connected } from '../session.ts';
+import { containerRow, formatRows } from '../shared/container-list.ts';
+import { ofServices, withContainers } from '../shared/containers.ts';
+import { projectNameOf } from '../shared/project.ts';
+import { connected } from '../shared/session.ts';
 
 const STATES = ['created', 'running', 'restarting', 'exited', 'removing', 'paused', 'dead'];
 

@@ -1,9 +1,9 @@
 import { explicitPulls } from '../../../compose/images/decide.ts';
 import { pullImages } from '../../../compose/images/pull.ts';
 import type { PullFlags } from '../commands/pull.ts';
-import { pullFailure, shareLogins } from '../logins.ts';
-import { loadServices } from '../project.ts';
-import { connected } from '../session.ts';
+import { pullFailure, shareLogins } from '../shared/logins.ts';
+import { loadServices } from '../shared/project.ts';
+import { connected } from '../shared/session.ts';
 
 export async function pull(flags: PullFlags, named: readonly string[]): Promise<void> {
   const { name, services } = loadServices(flags, named, flags.includeDeps);

@@ -1,7 +1,7 @@
 import { restartedWith, start } from '../../../compose/run/lifecycle.ts';
 import type { RestartFlags } from '../commands/restart.ts';
-import { ofServices, withContainers } from '../containers.ts';
-import { limited } from '../session.ts';
+import { ofServices, withContainers } from '../shared/containers.ts';
+import { limited } from '../shared/session.ts';
 
 export const restart = (flags: RestartFlags, services: readonly string[]): Promise<void> =>
   withContainers(flags, services, ({ session, file, all, selected }) => {

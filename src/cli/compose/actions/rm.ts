@@ -5,8 +5,8 @@ import { serviceOf } from '../../../compose/run/inventory.ts';
 import { stop } from '../../../compose/run/lifecycle.ts';
 import { selectInstances } from '../../../compose/run/ps.ts';
 import type { RmFlags } from '../commands/rm.ts';
-import { withContainers } from '../containers.ts';
-import { limited } from '../session.ts';
+import { withContainers } from '../shared/containers.ts';
+import { limited } from '../shared/session.ts';
 
 async function confirm(question: string): Promise<boolean> {
   process.stdout.write(`${question} [y/N] `);

@@ -16,11 +16,11 @@ import { withOneOff } from '../../../compose/run/one-off.ts';
 import { selectInstances } from '../../../compose/run/ps.ts';
 import { up } from '../../../compose/run/up.ts';
 import type { RunFlags } from '../commands/run.ts';
-import { prepareImages } from '../images.ts';
-import { load, projectHost } from '../project.ts';
-import { COMMAND_LINE, runOverrides } from '../run-overrides.ts';
-import { clientConfigOf, connected, limited, waitMs } from '../session.ts';
-import { attach, exitCodeOfSignal, usesTerminal, withSignals } from '../terminal.ts';
+import { prepareImages } from '../shared/images.ts';
+import { load, projectHost } from '../shared/project.ts';
+import { COMMAND_LINE, runOverrides } from '../shared/run-overrides.ts';
+import { clientConfigOf, connected, limited, waitMs } from '../shared/session.ts';
+import { attach, exitCodeOfSignal, usesTerminal, withSignals } from '../shared/terminal.ts';
 
 const MAX_NAME_PREFIX_LENGTH = 40;
 

@@ -1,5 +1,5 @@
 import type { UpFlags } from '../commands/up.ts';
-import { replicaCounts } from '../up-options.ts';
+import { replicaCounts } from '../shared/up-options.ts';
 import { up } from './up.ts';
 
 export const scale = (flags: UpFlags, counts: readonly string[]): Promise<number> =>

@@ -1,7 +1,7 @@
 import { start as startAll } from '../../../compose/run/lifecycle.ts';
 import type { StartFlags } from '../commands/start.ts';
-import { ofServices, withContainers } from '../containers.ts';
-import { limited } from '../session.ts';
+import { ofServices, withContainers } from '../shared/containers.ts';
+import { limited } from '../shared/session.ts';
 
 export const start = (flags: StartFlags, services: readonly string[]): Promise<unknown> =>
   withContainers(flags, services, async ({ session, file, all, selected }) => {

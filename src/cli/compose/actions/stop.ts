@@ -1,6 +1,6 @@
 import { stop as stopAll } from '../../../compose/run/lifecycle.ts';
 import type { StopFlags } from '../commands/stop.ts';
-import { withContainers } from '../containers.ts';
+import { withContainers } from '../shared/containers.ts';
 
 export const stop = (flags: StopFlags, services: readonly string[]): Promise<void> =>
   withContainers(flags, services, ({ session, selected }) =>

@@ -3,9 +3,9 @@ import { printable } from '../../../component-base/cli/printable.ts';
 import { table } from '../../../component-base/cli/table.ts';
 import { outputOfExec } from '../../../compose/run/exec.ts';
 import { jsonParse } from '../../../utils/json-parse.ts';
-import { running, withContainers } from '../containers.ts';
-import type { ProjectFlags } from '../flags.ts';
-import { clientConfigOf } from '../session.ts';
+import type { ProjectFlags } from '../commands/flags.ts';
+import { running, withContainers } from '../shared/containers.ts';
+import { clientConfigOf } from '../shared/session.ts';
 
 const MAX_BYTES = 16 << 20;
 

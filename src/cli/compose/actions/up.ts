@@ -5,17 +5,17 @@ import { listReplicas } from '../../../compose/run/ps.ts';
 import { scaleServices, selectServices } from '../../../compose/run/selection.ts';
 import { up as bringUp, servicesToRecreate } from '../../../compose/run/up.ts';
 import type { UpFlags } from '../commands/up.ts';
-import { prepareImages } from '../images.ts';
-import { load } from '../project.ts';
-import { connected, waitMs } from '../session.ts';
-import { isAttached, replicaCounts } from '../up-options.ts';
+import { prepareImages } from '../shared/images.ts';
+import { load } from '../shared/project.ts';
+import { connected, waitMs } from '../shared/session.ts';
+import { isAttached, replicaCounts } from '../shared/up-options.ts';
 import { replicaTable } from './ps.ts';
 
 export async function up(flags: UpFlags, services: readonly string[]): Promise<number> {
   const attached = isAttached(flags, process.stdout.isTTY === true);
   const application = applicationOf(flags, services);
   const { project } = application;
-  const watching = flags.watch ? await import('../watching.ts') : undefined;
+  const watching = flags.watch ? await import('../shared/watching.ts') : undefined;
   const triggers = watching?.triggersToWatch(project, flags) ?? [];
   for (const { at, published } of flags.kubeconfig === undefined ? await portsInUse(application.project) : []) {
     const problem = located(
@@ -41,7 +41,7 @@ export async function up(flags: UpFlags, services: readonly string[]): Promise<n
       watching?.watchProject(session, flags, { project, triggers }, { signal, start: () => start(signal) }) ??
       start(signal);
     if (attached)
-      return (await import('../attached.ts')).runAttached(session, flags, { project, named: services }, run);
+      return (await import('../shared/attached.ts')).runAttached(session, flags, { project, named: services }, run);
     await start();
     // Docker Compose prints nothing to standard output, but Skiff has always printed the list.
     if (flags.progress !== 'quiet') console.log(replicaTable(await listReplicas(session, [])));

@@ -1,7 +1,7 @@
 import { isLeaving } from '../../../compose/run/instances.ts';
 import { exitsOf } from '../../../compose/run/lifecycle.ts';
 import type { WaitFlags } from '../commands/wait.ts';
-import { withContainers } from '../containers.ts';
+import { withContainers } from '../shared/containers.ts';
 import { down } from './down.ts';
 
 export async function wait(flags: WaitFlags, services: readonly string[]): Promise<number> {

@@ -1,8 +1,8 @@
 import type { WatchFlags } from '../commands/watch.ts';
-import { load } from '../project.ts';
-import { connected } from '../session.ts';
-import { withSignals } from '../terminal.ts';
-import { triggersToWatch, upWithBuilds, watchProject } from '../watching.ts';
+import { load } from '../shared/project.ts';
+import { connected } from '../shared/session.ts';
+import { withSignals } from '../shared/terminal.ts';
+import { triggersToWatch, upWithBuilds, watchProject } from '../shared/watching.ts';
 
 export async function watch(flags: WatchFlags, named: readonly string[]): Promise<void> {
   const { project } = load(flags, named, 'up');

@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
 import { type BuildFlags, withBuildFlags } from '../../flags/build.ts';
-import { lazyAction, type ProjectFlags, refusing, subcommand } from '../flags.ts';
+import { type ProjectFlags, refusing, subcommand } from './flags.ts';
 
 export interface ComposeBuildFlags extends ProjectFlags, BuildFlags {
   readonly withDependencies?: boolean;
@@ -22,5 +22,4 @@ export const addBuild = (compose: Command): Command =>
     .option('--with-dependencies', 'Also build their dependencies')
     .addOption(new Option('--parallel', 'Has no effect, as in Docker Compose').hideHelp())
     .addOption(new Option('--compress', 'Has no effect, as in Docker Compose').hideHelp())
-    .addOption(new Option('--force-rm', 'Has no effect, as in Docker Compose').hideHelp())
-    .action(lazyAction(async () => (await import('../actions/build.ts')).build));
+    .addOption(new Option('--force-rm', 'Has no effect, as in Docker Compose').hideHelp());

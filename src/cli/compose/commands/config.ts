@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { formatOption, lazyAction, type ProjectFlags, refusing, strictOption, subcommand } from '../flags.ts';
+import { formatOption, type ProjectFlags, refusing, strictOption, subcommand } from './flags.ts';
 
 export interface ConfigFlags extends ProjectFlags {
   readonly format: string;
@@ -39,5 +39,4 @@ export const addConfig = (compose: Command): Command =>
     .option('--networks', 'Print the names of the networks')
     .option('--profiles', 'Print the names of the profiles')
     .option('--images', 'Print the names of the images')
-    .addOption(strictOption())
-    .action(lazyAction(async () => (await import('../actions/config.ts')).config));
+    .addOption(strictOption());

@@ -1,9 +1,8 @@
 import type { Command } from 'commander';
-import { lazyAction, strictOption, withProjectFlags } from '../flags.ts';
+import { strictOption, withProjectFlags } from './flags.ts';
 
 export const addConvert = (compose: Command): Command =>
   withProjectFlags(compose.command('convert'))
     .description('Print the Kubernetes manifests; needs no cluster')
     .argument('[service...]', 'Only these services and their dependencies')
-    .addOption(strictOption())
-    .action(lazyAction(async () => (await import('../actions/convert.ts')).convert));
+    .addOption(strictOption());

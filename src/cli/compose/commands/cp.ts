@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { indexOption, lazyAction, type ProjectFlags, subcommand } from '../flags.ts';
+import { indexOption, type ProjectFlags, subcommand } from './flags.ts';
 
 export interface CpFlags extends ProjectFlags {
   readonly index?: number;
@@ -16,5 +16,4 @@ export const addCp = (compose: Command): Command =>
     .addOption(indexOption())
     .option('--all', 'Include the containers of "run"')
     .option('-L, --follow-link', 'Copy what the source points to if it is a symlink')
-    .option('-a, --archive', 'Keep user and group IDs')
-    .action(lazyAction(async () => (await import('../actions/cp.ts')).cp));
+    .option('-a, --archive', 'Keep user and group IDs');

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { lazyAction, scaleOption, subcommand, withImageFlags } from '../flags.ts';
+import { scaleOption, subcommand, withImageFlags } from './flags.ts';
 
 export const addCreate = (compose: Command): Command =>
   withImageFlags(subcommand(compose, 'create'))
@@ -9,5 +9,4 @@ export const addCreate = (compose: Command): Command =>
     .option('--no-recreate', 'Keep the containers that exist, even if the file has changed')
     .addOption(scaleOption())
     .option('--remove-orphans', 'Remove services that the files no longer have')
-    .option('-y, --yes', 'Ask no questions, which is always the case')
-    .action(lazyAction(async () => (await import('../actions/create.ts')).create));
+    .option('-y, --yes', 'Ask no questions, which is always the case');

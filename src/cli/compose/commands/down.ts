@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { graceOption, lazyAction, type ProjectFlags, refusing, subcommand, timeoutOption } from '../flags.ts';
+import { graceOption, type ProjectFlags, refusing, subcommand, timeoutOption } from './flags.ts';
 
 export interface DownFlags extends ProjectFlags {
   readonly volumes?: boolean;
@@ -15,5 +15,4 @@ export const addDown = (compose: Command): Command =>
     .option('-v, --volumes', "Also delete the enabled services' named and anonymous volumes")
     .option('--remove-orphans', 'Orphans are always removed; with --volumes, their use of a volume does not keep it')
     .addOption(graceOption())
-    .addOption(timeoutOption())
-    .action(lazyAction(async () => (await import('../actions/down.ts')).down));
+    .addOption(timeoutOption());

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { indexOption, lazyAction, type ProcessFlags, refusing, subcommand, withProcessFlags } from '../flags.ts';
+import { indexOption, type ProcessFlags, refusing, subcommand, withProcessFlags } from './flags.ts';
 
 export interface ExecFlags extends ProcessFlags {
   readonly index?: number;
@@ -12,5 +12,4 @@ export const addExec = (compose: Command): Command =>
     .description('Run a command in a running container')
     .argument('<service>', 'Service of the container')
     .argument('<command...>', 'Command and its arguments')
-    .addOption(indexOption())
-    .action(lazyAction(async () => (await import('../actions/exec.ts')).exec));
+    .addOption(indexOption());

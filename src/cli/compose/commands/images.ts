@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { formatOption, lazyAction, type ProjectFlags, subcommand } from '../flags.ts';
+import { formatOption, type ProjectFlags, subcommand } from './flags.ts';
 
 export interface ImagesFlags extends ProjectFlags {
   readonly quiet?: boolean;
@@ -11,5 +11,4 @@ export const addImages = (compose: Command): Command =>
     .description('List the images of the containers')
     .argument('[service...]', 'Only these services')
     .option('-q, --quiet', 'Print only the IDs')
-    .addOption(formatOption('table', 'json'))
-    .action(lazyAction(async () => (await import('../actions/images.ts')).images));
+    .addOption(formatOption('table', 'json'));

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { lazyAction, type ProjectFlags, subcommand } from '../flags.ts';
+import { type ProjectFlags, subcommand } from './flags.ts';
 
 export interface KillFlags extends ProjectFlags {
   readonly signal: string;
@@ -11,5 +11,4 @@ export const addKill = (compose: Command): Command =>
     .description('Send a signal to the containers')
     .argument('[service...]', 'Only these services')
     .option('-s, --signal <signal>', 'Name or number of the signal', 'SIGKILL')
-    .option('--remove-orphans', 'Include services that the files no longer have')
-    .action(lazyAction(async () => (await import('../actions/kill.ts')).kill));
+    .option('--remove-orphans', 'Include services that the files no longer have');

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { indexOption, lazyAction, type ProjectFlags, subcommand, wholeNumber } from '../flags.ts';
+import { indexOption, type ProjectFlags, subcommand, wholeNumber } from './flags.ts';
 
 export interface LogsFlags extends ProjectFlags {
   readonly follow?: boolean;
@@ -25,5 +25,4 @@ export const addLogs = (compose: Command): Command =>
     .option('--until <time>', 'Only lines before a time or an age')
     .addOption(indexOption())
     .option('--no-color', "Print no colors, and Docker's names of the containers, such as web-1")
-    .option('--no-log-prefix', "Print the lines without the containers' names")
-    .action(lazyAction(async () => (await import('../actions/logs.ts')).logs));
+    .option('--no-log-prefix', "Print the lines without the containers' names");

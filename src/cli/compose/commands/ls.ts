@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { formatOption, lazyAction, type ProjectFlags, subcommand } from '../flags.ts';
+import { formatOption, type ProjectFlags, subcommand } from './flags.ts';
 
 export interface LsFlags extends ProjectFlags {
   readonly all?: boolean;
@@ -14,5 +14,4 @@ export const addLs = (compose: Command): Command =>
     .option('-a, --all', 'Include stopped projects')
     .option('-q, --quiet', 'Print only the names')
     .option('--filter <name=text>', 'Only projects whose name contains the text')
-    .addOption(formatOption('table', 'json'))
-    .action(lazyAction(async () => (await import('../actions/ls.ts')).ls));
+    .addOption(formatOption('table', 'json'));

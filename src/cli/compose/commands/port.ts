@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { indexOption, lazyAction, type ProjectFlags, subcommand } from '../flags.ts';
+import { indexOption, type ProjectFlags, subcommand } from './flags.ts';
 
 export interface PortFlags extends ProjectFlags {
   readonly protocol: string;
@@ -14,5 +14,4 @@ export const addPort = (compose: Command): Command =>
     .addOption(
       new Option('--protocol <protocol>', 'Protocol of the port').choices(['tcp', 'udp', 'sctp']).default('tcp'),
     )
-    .addOption(indexOption())
-    .action(lazyAction(async () => (await import('../actions/port.ts')).port));
+    .addOption(indexOption());

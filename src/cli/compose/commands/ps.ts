@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
 import { repeatedOption } from '../../../component-base/cli/values.ts';
-import { lazyAction, type ProjectFlags, subcommand } from '../flags.ts';
+import { type ProjectFlags, subcommand } from './flags.ts';
 
 export interface PsFlags extends ProjectFlags {
   readonly output?: string;
@@ -39,5 +39,4 @@ export const addPs = (compose: Command): Command =>
       'Include services that the files no longer have, which is the default; --orphans=false does not',
     )
     .addOption(new Option('--orphans=false', 'Leave orphans out').implies({ orphans: false }).hideHelp())
-    .option('--no-trunc', 'Print whole IDs and commands')
-    .action(lazyAction(async () => (await import('../actions/ps.ts')).ps));
+    .option('--no-trunc', 'Print whole IDs and commands');

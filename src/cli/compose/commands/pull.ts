@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { lazyAction, type ProjectFlags, subcommand } from '../flags.ts';
+import { type ProjectFlags, subcommand } from './flags.ts';
 
 export interface PullFlags extends ProjectFlags {
   readonly policy?: 'always' | 'missing';
@@ -19,5 +19,4 @@ export const addPull = (compose: Command): Command =>
     .option('--ignore-pull-failures', 'Exit with 0 even if an image cannot be pulled')
     .option('-q, --quiet', 'Print only failures')
     .addOption(new Option('--parallel', 'Has no effect, as in Docker Compose').hideHelp())
-    .addOption(new Option('--no-parallel', 'Has no effect, as in Docker Compose').hideHelp())
-    .action(lazyAction(async () => (await import('../actions/pull.ts')).pull));
+    .addOption(new Option('--no-parallel', 'Has no effect, as in Docker Compose').hideHelp());

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { graceOption, lazyAction, type ProjectFlags, subcommand } from '../flags.ts';
+import { graceOption, type ProjectFlags, subcommand } from './flags.ts';
 
 export interface RestartFlags extends ProjectFlags {
   readonly deps: boolean;
@@ -11,5 +11,4 @@ export const addRestart = (compose: Command): Command =>
     .description('Stop and start the containers; changes to the file need "up"')
     .argument('[service...]', 'Only these services')
     .option('--no-deps', 'Do not restart dependents that have "restart: true" in depends_on')
-    .addOption(graceOption())
-    .action(lazyAction(async () => (await import('../actions/restart.ts')).restart));
+    .addOption(graceOption());

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { lazyAction, type ProjectFlags, refusing, subcommand } from '../flags.ts';
+import { type ProjectFlags, refusing, subcommand } from './flags.ts';
 
 export interface RmFlags extends ProjectFlags {
   readonly force?: boolean;
@@ -13,5 +13,4 @@ export const addRm = (compose: Command): Command =>
     .argument('[service...]', 'Only these services')
     .option('-f, --force', 'Do not ask')
     .option('-s, --stop', 'Stop them first')
-    .option('-v, --volumes', 'Also delete their anonymous volumes')
-    .action(lazyAction(async () => (await import('../actions/rm.ts')).rm));
+    .option('-v, --volumes', 'Also delete their anonymous volumes');

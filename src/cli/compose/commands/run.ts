@@ -1,13 +1,6 @@
 import { type Command, Option } from 'commander';
 import { repeatedOption } from '../../../component-base/cli/values.ts';
-import {
-  type ImageOptionFlags,
-  lazyAction,
-  type ProcessFlags,
-  subcommand,
-  withImageFlags,
-  withProcessFlags,
-} from '../flags.ts';
+import { type ImageOptionFlags, type ProcessFlags, subcommand, withImageFlags, withProcessFlags } from './flags.ts';
 
 export interface RunFlags extends ProcessFlags, ImageOptionFlags {
   readonly rm?: boolean;
@@ -44,5 +37,4 @@ export const addRun = (compose: Command): Command =>
     .option('--use-aliases', "Answer to the service's network aliases")
     .option('--no-deps', "Do not start the service's dependencies")
     .option('--remove-orphans', 'Remove services that the files no longer have')
-    .option('-q, --quiet', 'Print no progress')
-    .action(lazyAction(async () => (await import('../actions/run.ts')).run));
+    .option('-q, --quiet', 'Print no progress');

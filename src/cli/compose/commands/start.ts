@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { lazyAction, type ProjectFlags, subcommand, timeoutOption } from '../flags.ts';
+import { type ProjectFlags, subcommand, timeoutOption } from './flags.ts';
 
 export interface StartFlags extends ProjectFlags {
   readonly wait?: boolean;
@@ -11,5 +11,4 @@ export const addStart = (compose: Command): Command =>
     .description('Start the containers that are stopped')
     .argument('[service...]', 'Only these services')
     .option('--wait', 'Wait until the services are healthy')
-    .addOption(timeoutOption())
-    .action(lazyAction(async () => (await import('../actions/start.ts')).start));
+    .addOption(timeoutOption());

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { graceOption, lazyAction, type ProjectFlags, subcommand } from '../flags.ts';
+import { graceOption, type ProjectFlags, subcommand } from './flags.ts';
 
 export interface StopFlags extends ProjectFlags {
   readonly timeout?: number;
@@ -9,5 +9,4 @@ export const addStop = (compose: Command): Command =>
   subcommand(compose, 'stop')
     .description('Stop the containers, and keep their files')
     .argument('[service...]', 'Only these services')
-    .addOption(graceOption())
-    .action(lazyAction(async () => (await import('../actions/stop.ts')).stop));
+    .addOption(graceOption());

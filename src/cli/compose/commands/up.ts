@@ -4,14 +4,13 @@ import { repeatedOption } from '../../../component-base/cli/values.ts';
 import {
   graceOption,
   type ImageOptionFlags,
-  lazyAction,
   refusing,
   scaleOption,
   strictOption,
   subcommand,
   timeoutOption,
   withImageFlags,
-} from '../flags.ts';
+} from './flags.ts';
 
 export interface UpFlags extends ImageOptionFlags {
   readonly forceRecreate?: boolean;
@@ -75,5 +74,4 @@ export const addUp = (compose: Command): Command =>
     .option('--wait', 'Wait until the services are healthy')
     .addOption(timeoutOption())
     .option('--remove-orphans', 'Remove services that the files no longer have')
-    .addOption(strictOption())
-    .action(lazyAction(async () => (await import('../actions/up.ts')).up));
+    .addOption(strictOption());

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { lazyAction, type ProjectFlags, subcommand } from '../flags.ts';
+import { type ProjectFlags, subcommand } from './flags.ts';
 
 export interface WaitFlags extends ProjectFlags {
   readonly downProject?: boolean;
@@ -9,5 +9,4 @@ export const addWait = (compose: Command): Command =>
   subcommand(compose, 'wait')
     .description('Wait until the containers exit, and exit with the code of the last')
     .argument('<service...>', 'Services to wait for')
-    .option('--down-project', 'Then remove the project, as "down" does')
-    .action(lazyAction(async () => (await import('../actions/wait.ts')).wait));
+    .option('--down-project', 'Then remove the project, as "down" does');

@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { lazyAction, type ProjectFlags, strictOption, subcommand, timeoutOption } from '../flags.ts';
+import { type ProjectFlags, strictOption, subcommand, timeoutOption } from './flags.ts';
 
 export interface WatchFlags extends ProjectFlags {
   readonly up: boolean;
@@ -22,5 +22,4 @@ export const addWatch = (compose: Command): Command =>
     )
     .option('--quiet', "Show the builder's output only if it fails")
     .addOption(timeoutOption())
-    .addOption(strictOption())
-    .action(lazyAction(async () => (await import('../actions/watch.ts')).watch));
+    .addOption(strictOption());

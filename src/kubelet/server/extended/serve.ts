@@ -18,8 +18,6 @@ import { syncArchive } from './sync.ts';
 import { processRows } from './top.ts';
 import { resolveUser } from './user.ts';
 
-export { ClientSession } from './session.ts';
-
 export interface ExtendedExec {
   readonly request: ExecRequest;
   readonly args: readonly string[];

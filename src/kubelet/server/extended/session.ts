@@ -1,74 +1,16 @@
-import { PassThrough, type Readable } from 'node:stream';
-import type { WebSocket } from 'ws';
-import { CHANNELS, type ExecControl, execControlOf } from '../../../api/contracts/extended-exec.ts';
-import { type ChannelProtocol, Channels } from '../websocket.ts';
+import type { Readable } from 'node:stream';
+import type { ExecControl } from '../../../api/contracts/extended-exec.ts';
 
-/** A client's WebSocket as streams with backpressure. */
-export class ClientSession {
+/** The client's end of an extended exec. */
+export interface ClientSession {
   readonly stdin: Readable;
   /** The first control message. Empty if the client leaves without one. */
   readonly start: Promise<ExecControl>;
   /** Receives the later ones. */
-  onControl: (control: ExecControl) => void = () => {};
-  readonly #channels: Channels;
-  #writable: Promise<void> | undefined;
-  #resume = () => {};
-  #isClosed = false;
-
-  constructor(socket: WebSocket, protocol: ChannelProtocol) {
-    const stdin = new PassThrough().on('error', () => {});
-    this.stdin = stdin;
-    let begin: ((control: ExecControl) => void) | undefined;
-    this.start = new Promise((resolve) => {
-      begin = resolve;
-    });
-    const data = (channel: number, bytes: Buffer) => {
-      if (channel === CHANNELS.stdin && stdin.writable && !stdin.write(bytes)) this.#channels.pause();
-      if (channel !== CHANNELS.control) return;
-      (begin ?? this.onControl)(execControlOf(bytes.toString()));
-      begin = undefined;
-    };
-    const pause = () => {
-      if (this.#isClosed) return;
-      this.#writable = new Promise((resolve) => {
-        this.#resume = resolve;
-      });
-    };
-    this.#channels = new Channels(
-      socket,
-      protocol,
-      { data, close: (channel) => channel === CHANNELS.stdin && stdin.end() },
-      { pause, resume: () => this.#resume() },
-    );
-    stdin.on('drain', () => this.#channels.resume()).on('close', () => this.#channels.resume());
-    void this.#channels.closed.then(() => {
-      this.#isClosed = true;
-      this.#resume();
-      begin?.({});
-      stdin.end();
-    });
-  }
-
-  get isClosed(): boolean {
-    return this.#isClosed;
-  }
-
+  onControl: (control: ExecControl) => void;
+  readonly isClosed: boolean;
   /** Resolves when the client can take more. Output for a client that has left is dropped. */
-  async write(stream: 'stdout' | 'stderr', bytes: Uint8Array): Promise<void> {
-    this.#channels.send(CHANNELS[stream], bytes);
-    await this.#writable;
-  }
-
-  /** Sends the Status of Kubernetes' exec protocol, for an exit code or an error message. */
-  finish(outcome: number | string): void {
-    const details = { causes: [{ reason: 'ExitCode', message: String(outcome) }] };
-    const failure =
-      typeof outcome === 'string'
-        ? { message: outcome }
-        : { message: `command terminated with exit code ${outcome}`, reason: 'NonZeroExitCode', details };
-    const status = outcome === 0 ? { status: 'Success' } : { status: 'Failure', ...failure };
-    this.#channels.send(CHANNELS.status, Buffer.from(JSON.stringify({ metadata: {}, ...status })));
-    this.stdin.destroy();
-    this.#channels.close();
-  }
+  write(stream: 'stdout' | 'stderr', bytes: Uint8Array): Promise<void>;
+  /** Ends the session with an exit code or an error message. */
+  finish(outcome: number | string): void;
 }

@@ -1,14 +1,14 @@
-import { type Application, convertProject } from '../../compose/convert/convert.ts';
-import { type Host, realHost } from '../../compose/file/host.ts';
-import { checkProjectName, locateProject } from '../../compose/file/locate.ts';
-import { located, type Place, refuse, type Tree, type Warn } from '../../compose/file/tree.ts';
-import { type LoadOptions, loadProject } from '../../compose/model/project.ts';
-import type { Project, Service } from '../../compose/model/types.ts';
-import { driverHost } from '../../data-dir/driver-host.ts';
-import { parseImageName } from '../../kubelet/oci/image-name.ts';
-import { messageOf } from '../../utils/errors/message-of.ts';
+import { type Application, convertProject } from '../../../compose/convert/convert.ts';
+import { type Host, realHost } from '../../../compose/file/host.ts';
+import { checkProjectName, locateProject } from '../../../compose/file/locate.ts';
+import { located, type Place, refuse, type Tree, type Warn } from '../../../compose/file/tree.ts';
+import { type LoadOptions, loadProject } from '../../../compose/model/project.ts';
+import type { Project, Service } from '../../../compose/model/types.ts';
+import { driverHost } from '../../../data-dir/driver-host.ts';
+import { parseImageName } from '../../../kubelet/oci/image-name.ts';
+import { messageOf } from '../../../utils/errors/message-of.ts';
+import type { ProjectFlags } from '../commands/flags.ts';
 import { checkSharedPaths, withDriverHost } from './driver.ts';
-import type { ProjectFlags } from './flags.ts';
 
 export const loadOptions = ({ file, envFile, profile, projectName, projectDirectory }: ProjectFlags): LoadOptions => ({
   files: file,

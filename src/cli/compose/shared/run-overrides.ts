@@ -1,11 +1,11 @@
 // The flags of `run` as a last Compose file, so that they have the syntax and the checks of the file's keys.
 import { resolve } from 'node:path';
-import { UsageError } from '../../component-base/cli/usage-error.ts';
-import { parseEnvFile } from '../../compose/file/env-file.ts';
-import type { Host } from '../../compose/file/host.ts';
-import { reading } from '../../compose/file/host.ts';
-import type { Tree } from '../../compose/file/tree.ts';
-import type { RunFlags } from './commands/run.ts';
+import { UsageError } from '../../../component-base/cli/usage-error.ts';
+import { parseEnvFile } from '../../../compose/file/env-file.ts';
+import type { Host } from '../../../compose/file/host.ts';
+import { reading } from '../../../compose/file/host.ts';
+import type { Tree } from '../../../compose/file/tree.ts';
+import type { RunFlags } from '../commands/run.ts';
 
 export const COMMAND_LINE = 'command line';
 

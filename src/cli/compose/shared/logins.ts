@@ -1,8 +1,8 @@
-import type { PullRequest } from '../../compose/images/decide.ts';
-import { storeLogins } from '../../compose/images/pull-secret.ts';
-import type { Service } from '../../compose/model/types.ts';
-import { type Connection, listWorkloads, serviceOf } from '../../compose/run/inventory.ts';
-import { findCredentials, registriesOf } from '../../host/images/docker-credentials.ts';
+import type { PullRequest } from '../../../compose/images/decide.ts';
+import { storeLogins } from '../../../compose/images/pull-secret.ts';
+import type { Service } from '../../../compose/model/types.ts';
+import { type Connection, listWorkloads, serviceOf } from '../../../compose/run/inventory.ts';
+import { findCredentials, registriesOf } from '../../../host/images/docker-credentials.ts';
 
 /** Gives the cluster the user's logins for the registries of `images`. Returns whether the project has any. */
 export async function shareLogins(

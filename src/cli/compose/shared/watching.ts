@@ -1,16 +1,16 @@
 // Connects `watch` and `up --watch` to the cluster and the builder.
-import { convertProject } from '../../compose/convert/convert.ts';
-import { ComposeError, located } from '../../compose/file/tree.ts';
-import type { Project, Service } from '../../compose/model/types.ts';
-import type { Connection } from '../../compose/run/inventory.ts';
-import { selectServices } from '../../compose/run/selection.ts';
-import { up } from '../../compose/run/up.ts';
-import { containerActions } from '../../compose/watch/containers.ts';
-import { realFiles } from '../../compose/watch/files.ts';
-import { type Trigger, triggersOf } from '../../compose/watch/rules.ts';
-import { type WatchOptions, watchServices } from '../../compose/watch/watch.ts';
-import { withClusterImages } from '../../host/images/images.ts';
-import { findImage } from '../../host/images/lookup.ts';
+import { convertProject } from '../../../compose/convert/convert.ts';
+import { ComposeError, located } from '../../../compose/file/tree.ts';
+import type { Project, Service } from '../../../compose/model/types.ts';
+import type { Connection } from '../../../compose/run/inventory.ts';
+import { selectServices } from '../../../compose/run/selection.ts';
+import { up } from '../../../compose/run/up.ts';
+import { containerActions } from '../../../compose/watch/containers.ts';
+import { realFiles } from '../../../compose/watch/files.ts';
+import { type Trigger, triggersOf } from '../../../compose/watch/rules.ts';
+import { type WatchOptions, watchServices } from '../../../compose/watch/watch.ts';
+import { withClusterImages } from '../../../host/images/images.ts';
+import { findImage } from '../../../host/images/lookup.ts';
 import { type PrepareFlags, prepareImages } from './images.ts';
 import { clientConfigOf, waitMs } from './session.ts';
 import { writeTo } from './terminal.ts';

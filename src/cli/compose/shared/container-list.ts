@@ -1,10 +1,10 @@
 // Containers in the formats of `docker compose ps`.
 
-import { table } from '../../component-base/cli/table.ts';
-import { UsageError } from '../../component-base/cli/usage-error.ts';
-import { PROJECT_LABEL } from '../../compose/convert/manifest.ts';
-import type { Instance } from '../../compose/run/instances.ts';
-import { formatPublisher, type Publisher } from '../../compose/run/ps.ts';
+import { table } from '../../../component-base/cli/table.ts';
+import { UsageError } from '../../../component-base/cli/usage-error.ts';
+import { PROJECT_LABEL } from '../../../compose/convert/manifest.ts';
+import type { Instance } from '../../../compose/run/instances.ts';
+import { formatPublisher, type Publisher } from '../../../compose/run/ps.ts';
 
 const SHORT_ID_LENGTH = 12;
 const SHORT_COMMAND_LENGTH = 20;

@@ -1,11 +1,11 @@
-import type { ClientConfig } from '../../client/http/config.ts';
-import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
-import type { Connection, Session } from '../../compose/run/inventory.ts';
-import { readMountInfo } from '../../compose/run/mount-info.ts';
-import { TransientVolumes } from '../../host/teardown/transient-volumes.ts';
-import { realClock } from '../../utils/async/clock.ts';
-import { requireAdminKubeconfig } from '../commands/admin-kubeconfig.ts';
-import type { ProjectFlags } from './flags.ts';
+import type { ClientConfig } from '../../../client/http/config.ts';
+import { loadKubeconfig } from '../../../client/http/kubeconfig.ts';
+import type { Connection, Session } from '../../../compose/run/inventory.ts';
+import { readMountInfo } from '../../../compose/run/mount-info.ts';
+import { TransientVolumes } from '../../../host/teardown/transient-volumes.ts';
+import { realClock } from '../../../utils/async/clock.ts';
+import { requireAdminKubeconfig } from '../../commands/admin-kubeconfig.ts';
+import type { ProjectFlags } from '../commands/flags.ts';
 
 /** The longest delay of a timer. Builds and followed logs have no time limit. */
 const NO_TIMEOUT_MS = 2 ** 31 - 1;
@@ -38,7 +38,7 @@ export async function connected<T>(
   project: string,
   work: (session: Omit<Session, 'deadline'>) => Promise<T>,
 ): Promise<T> {
-  const { withAdminClient } = await import('../../pki/admin-client.ts');
+  const { withAdminClient } = await import('../../../pki/admin-client.ts');
   const kubeconfig = await kubeconfigOf(flags);
   return withAdminClient(
     kubeconfig,

@@ -1,12 +1,12 @@
 // Connects this process's standard streams and signals to a command in a container.
 import { constants } from 'node:os';
 import type { Writable } from 'node:stream';
-import type { ExecControl } from '../../api/contracts/extended-exec.ts';
-import type { ClientConfig } from '../../client/http/config.ts';
-import { ExecError, exec } from '../../compose/run/exec.ts';
-import type { Instance } from '../../compose/run/instances.ts';
-import { isErrno } from '../../utils/errors/errno.ts';
-import type { ProcessFlags } from './flags.ts';
+import type { ExecControl } from '../../../api/contracts/extended-exec.ts';
+import type { ClientConfig } from '../../../client/http/config.ts';
+import { ExecError, exec } from '../../../compose/run/exec.ts';
+import type { Instance } from '../../../compose/run/instances.ts';
+import { isErrno } from '../../../utils/errors/errno.ts';
+import type { ProcessFlags } from '../commands/flags.ts';
 
 type Signal = keyof typeof constants.signals & NodeJS.Signals;
 

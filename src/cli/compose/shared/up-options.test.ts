@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { UpFlags } from './commands/up.ts';
+import type { UpFlags } from '../commands/up.ts';
 import { isAttached, replicaCounts } from './up-options.ts';
 
 test.each<[Partial<UpFlags>, boolean, boolean]>([

@@ -1,5 +1,5 @@
-import type { Instance } from '../../compose/run/instances.ts';
-import type { ProjectFlags } from './flags.ts';
+import type { Instance } from '../../../compose/run/instances.ts';
+import type { ProjectFlags } from '../commands/flags.ts';
 
 export interface PrefixFlags extends ProjectFlags {
   readonly color?: boolean;

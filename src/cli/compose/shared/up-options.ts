@@ -1,6 +1,6 @@
 // What the flags of `up` mean, and which of them exclude each other.
-import { UsageError } from '../../component-base/cli/usage-error.ts';
-import type { UpFlags } from './commands/up.ts';
+import { UsageError } from '../../../component-base/cli/usage-error.ts';
+import type { UpFlags } from '../commands/up.ts';
 
 export function replicaCounts(assignments: readonly string[] = []): Map<string, number> {
   return new Map(

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import type { Host } from '../../compose/file/host.ts';
-import { refuse } from '../../compose/file/tree.ts';
-import { loadProject } from '../../compose/model/project.ts';
-import type { DriverHost } from '../../data-dir/driver-host.ts';
+import type { Host } from '../../../compose/file/host.ts';
+import { refuse } from '../../../compose/file/tree.ts';
+import { loadProject } from '../../../compose/model/project.ts';
+import type { DriverHost } from '../../../data-dir/driver-host.ts';
 import { checkSharedPaths, withDriverHost } from './driver.ts';
 
 const driver: DriverHost = {

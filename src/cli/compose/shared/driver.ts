@@ -1,11 +1,11 @@
 // `skiff compose up` in the container driver's container, which sees only the shared directories of the user's machine.
 
-import type { Host } from '../../compose/file/host.ts';
-import { refuse, type Warn } from '../../compose/file/tree.ts';
-import type { Service } from '../../compose/model/types.ts';
-import type { DriverHost } from '../../data-dir/driver-host.ts';
-import { resolveSymlinks } from '../../data-dir/files.ts';
-import { isShared, notSharedMessage } from '../../driver/shared-paths.ts';
+import type { Host } from '../../../compose/file/host.ts';
+import { refuse, type Warn } from '../../../compose/file/tree.ts';
+import type { Service } from '../../../compose/model/types.ts';
+import type { DriverHost } from '../../../data-dir/driver-host.ts';
+import { resolveSymlinks } from '../../../data-dir/files.ts';
+import { isShared, notSharedMessage } from '../../../driver/shared-paths.ts';
 
 const sees = ({ shared }: DriverHost, path: string) => path === '-' || isShared(resolveSymlinks(path), shared);
 

@@ -1,9 +1,9 @@
 // The flags that all Compose subcommands share.
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { UsageError } from '../../component-base/cli/usage-error.ts';
-import { repeatedOption } from '../../component-base/cli/values.ts';
-import { defaultDataDir } from '../../data-dir/paths.ts';
+import { UsageError } from '../../../component-base/cli/usage-error.ts';
+import { repeatedOption } from '../../../component-base/cli/values.ts';
+import { defaultDataDir } from '../../../data-dir/paths.ts';
 
 export interface ProjectFlags {
   readonly file?: readonly string[];
@@ -143,13 +143,3 @@ export function flagsOf<Flags extends ProjectFlags>(command: Command): Flags {
     outer?.[key] ? [...outer[key], ...(own[key] ?? [])] : own[key];
   return { ...outer, ...own, file: both('file'), envFile: both('envFile'), profile: both('profile') };
 }
-
-/** A number is the exit code. */
-type Action<Flags> = (flags: Flags, operands: readonly string[]) => unknown;
-
-/** A Commander action that loads its implementation on demand, so that other commands start without it. */
-export const lazyAction = <Flags extends ProjectFlags>(load: () => Promise<Action<Flags>>) =>
-  async function (this: Command): Promise<void> {
-    const code = await (await load())(flagsOf<Flags>(this), this.args);
-    if (typeof code === 'number') process.exitCode = code;
-  };

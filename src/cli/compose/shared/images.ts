@@ -1,23 +1,23 @@
 // Gets a project's images into the nodes: by the builder on this machine, or from registries.
-import { pods } from '../../api/core/v1.gen.ts';
+import { pods } from '../../../api/core/v1.gen.ts';
 import {
   type BuildTarget,
   buildsBeforeStart,
   type ImageFlags,
   imagesOf,
   pullsBeforeStart,
-} from '../../compose/images/decide.ts';
-import { pullImages } from '../../compose/images/pull.ts';
-import type { Service } from '../../compose/model/types.ts';
-import { type Connection, listOwn } from '../../compose/run/inventory.ts';
-import { lastPullOf } from '../../compose/run/outdated-images.ts';
-import type { LocalImage } from '../../compose/run/plan.ts';
-import { clusterPaths } from '../../data-dir/paths.ts';
-import { buildImage } from '../../host/images/build/build-image.ts';
-import type { BuildRequest } from '../../host/images/build/job.ts';
-import { type ClusterImage, withClusterImages } from '../../host/images/images.ts';
-import { findImage, imageConfiguration } from '../../host/images/lookup.ts';
-import type { ProjectFlags } from './flags.ts';
+} from '../../../compose/images/decide.ts';
+import { pullImages } from '../../../compose/images/pull.ts';
+import type { Service } from '../../../compose/model/types.ts';
+import { type Connection, listOwn } from '../../../compose/run/inventory.ts';
+import { lastPullOf } from '../../../compose/run/outdated-images.ts';
+import type { LocalImage } from '../../../compose/run/plan.ts';
+import { clusterPaths } from '../../../data-dir/paths.ts';
+import { buildImage } from '../../../host/images/build/build-image.ts';
+import type { BuildRequest } from '../../../host/images/build/job.ts';
+import { type ClusterImage, withClusterImages } from '../../../host/images/images.ts';
+import { findImage, imageConfiguration } from '../../../host/images/lookup.ts';
+import type { ProjectFlags } from '../commands/flags.ts';
 import { pullFailure, shareLogins } from './logins.ts';
 
 export interface PrepareFlags extends ProjectFlags, ImageFlags {

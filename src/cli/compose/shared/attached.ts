@@ -1,15 +1,15 @@
 // `up` in the foreground: prints the logs until the containers exit, and stops them on Ctrl-C.
-import { objectName } from '../../compose/convert/manifest.ts';
-import type { Project } from '../../compose/model/types.ts';
-import { podSnapshots } from '../../compose/run/changes.ts';
-import { stopInstances } from '../../compose/run/control.ts';
-import { type Instance, instancesOf, isLeaving } from '../../compose/run/instances.ts';
-import type { Connection } from '../../compose/run/inventory.ts';
-import { stop } from '../../compose/run/lifecycle.ts';
-import { printLogs } from '../../compose/run/logs.ts';
-import { selectInstances } from '../../compose/run/ps.ts';
-import { messageOf } from '../../utils/errors/message-of.ts';
-import type { UpFlags } from './commands/up.ts';
+import { objectName } from '../../../compose/convert/manifest.ts';
+import type { Project } from '../../../compose/model/types.ts';
+import { podSnapshots } from '../../../compose/run/changes.ts';
+import { stopInstances } from '../../../compose/run/control.ts';
+import { type Instance, instancesOf, isLeaving } from '../../../compose/run/instances.ts';
+import type { Connection } from '../../../compose/run/inventory.ts';
+import { stop } from '../../../compose/run/lifecycle.ts';
+import { printLogs } from '../../../compose/run/logs.ts';
+import { selectInstances } from '../../../compose/run/ps.ts';
+import { messageOf } from '../../../utils/errors/message-of.ts';
+import type { UpFlags } from '../commands/up.ts';
 import { ofServices } from './containers.ts';
 import { containerName, logPrefix, shortName } from './log-prefix.ts';
 import { clientConfigOf } from './session.ts';
