@@ -1,3 +1,5 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import type { HostAddress } from '../../addressing/addresses.ts';
 import { splitRanges } from '../../addressing/ip-range.ts';
 import type { NetworkSettings } from '../../addressing/network-settings.ts';
@@ -21,7 +23,7 @@ import { startLoadBalancerIPs } from '../../network/load-balancer-ips.ts';
 import { watchHostPorts } from '../../network/pod-host-ports.ts';
 import { PodNetwork } from '../../network/pod-network.ts';
 import { removePortmapLeftovers } from '../../network/portmap-leftovers.ts';
-import { predatesRecord } from '../../network/record.ts';
+import { leasesDir, predatesRecord } from '../../network/record.ts';
 import { startRuleRepair } from '../../network/rule-repair.ts';
 import { vxlanIdentity } from '../../network/vxlan.ts';
 import { WireGuard } from '../../network/wireguard/wireguard.ts';
@@ -36,6 +38,7 @@ import { run } from '../../utils/process/run.ts';
 import { NetworkLoops } from './network-loops.ts';
 import { followNodeIPs } from './node-addresses.ts';
 import { watchPortGrants } from './port-grants.ts';
+import { removeBlankCacheEntries, removeBlankLeases } from './power-cut-repair.ts';
 import { type ProxyFlags, readProxyFlags } from './proxy-flags.ts';
 import { followServerAddresses } from './server-addresses.ts';
 
@@ -88,6 +91,11 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
   const vxlan = vxlanIdentity(clusterCIDRs[0] ?? '', settings.vxlanPort);
   const common = { informers, nodeName, names, clusterCIDRs, externalPodNetwork, externalProxy, run, clock, log };
   const bindAddresses = readProxyFlags(options);
+
+  removeBlankCacheEntries(paths.containerd.dir);
+  // Without the cluster's interface this is the first start since the boot.
+  if (!existsSync(`/proc/sys/net/ipv4/conf/${names.device}`))
+    removeBlankLeases(join(leasesDir(paths.cniStateDir), names.table));
 
   const linkListeners: ((address: string) => void)[] = [];
   const usedPortmap = predatesRecord(paths.cniStateDir);
