@@ -25,6 +25,7 @@ import { stopInstallation } from './down.ts';
 import { trackRenewals } from './kubeconfig/kubeconfig-expiry.ts';
 import { addUserContext } from './kubeconfig/user-kubeconfig.ts';
 import { fileSize } from './logs/log-reader.ts';
+import { networkWarnings } from './network-warnings.ts';
 import { nextSteps } from './next-steps.ts';
 import { workersOf } from './nodes/topology.ts';
 import { StartError, waitUntilReady } from './readiness.ts';
@@ -40,6 +41,8 @@ import { type StartedWorker, startWorkers, waitForWorkers } from './workers.ts';
 const DATA_PATH_TIMEOUT_SECONDS = 15;
 /** For a list of all nodes, and for servers that do not answer. */
 const BUILD_CHECK_TIMEOUT_MS = 30_000;
+/** Includes the wait for agents to switch to WireGuard. */
+const NETWORK_CHECK_TIMEOUT_MS = 60_000;
 
 /** Starts the stopped components, restarts those of another build, and waits until they are ready. Idempotent; concurrent calls are serialized. */
 export const up = (options: UpOptions): Promise<void> =>
@@ -89,6 +92,7 @@ export async function startInstallation(
     `The ${subject} ${started || restarted || renewed.length > 0 ? 'is ready' : 'runs already, nothing was changed'}${access ? `: ${access}` : ''}.`,
   );
   await warnOfOtherBuild(installation, progress);
+  await warnOfNetworkSettings(installation, progress);
   const unreachable = await floatingAddressWarning(paths);
   if (unreachable) progress.say(unreachable);
   if (await hasExternalPodNetwork(paths.cniStateDir)) {
@@ -172,6 +176,17 @@ async function warnOfOtherBuild(installation: Prepared, progress: Progress): Pro
   });
   const remedy = check && (check.healthy ? check.warning : check.remedy);
   if (remedy) progress.say(`Warning: ${check.message}. ${remedy}`);
+}
+
+async function warnOfNetworkSettings({ paths, settings, previous }: Prepared, progress: Progress): Promise<void> {
+  if (!settings) return;
+  const read = withClient(
+    paths.adminKubeconfig,
+    (client) => networkWarnings(client, settings, previous),
+    NETWORK_CHECK_TIMEOUT_MS,
+  );
+  const warnings = await read.catch((error: unknown) => [`cannot check the network settings: ${messageOf(error)}`]);
+  for (const warning of warnings) progress.say(`Warning: ${warning}.`);
 }
 
 /** Leaves no crash loop behind, and no stored flag that would make the next start fail too. */

@@ -1,6 +1,6 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join as joinPath } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { clusterPaths } from '../../src/data-dir/paths.ts';
@@ -63,12 +63,13 @@ describe.skipIf(reason)('three firewalled machines around a router, dual stack',
   const agents = new Map<SkiffCluster, ChildProcess>();
   const kubectl = (line: string) => a.kubectl(line.split(' '));
 
-  const startAgent = (machine: SkiffCluster) => {
+  const startAgent = (machine: SkiffCluster, env = machine.env) => {
     const args = ['agent', ...join, `--node-name=node-${machine === b ? 'b' : 'c'}`, `--data-dir=${machine.dataDir}`];
-    const agent = machine.namespace.spawn(machine.command, args, machine.env);
+    const agent = machine.namespace.spawn(machine.command, args, env);
     agent.stdout?.resume();
     agent.stderr?.resume();
     agents.set(machine, agent);
+    return agent;
   };
   const killAgent = async (machine: SkiffCluster, signal: NodeJS.Signals = 'SIGKILL') => {
     const agent = agents.get(machine);
@@ -138,10 +139,12 @@ describe.skipIf(reason)('three firewalled machines around a router, dual stack',
     expect.poll(() => ask(from, ...podUrls(to)), patiently).toEqual(pods[from]?.map((ip) => `${to} ${ip}`));
   const restartServer = async (...flags: string[]) => {
     expect(await a.skiff('down')).toMatchObject({ code: 0 });
-    expect(await a.skiff('up', ...flags)).toMatchObject({ code: 0 });
+    const up = await a.skiff('up', ...flags);
+    expect(up).toMatchObject({ code: 0 });
     await expect.poll(() => ask('a', urlOf('127.0.0.1', 8080)), patiently).toEqual(['a 127.0.0.1']);
     await kubectl('wait --for=condition=Ready pod/a --timeout=90s');
     pods.a = (await kubectl('get pod a -o jsonpath={.status.podIPs[*].ip}')).split(' ');
+    return up.stdout + up.stderr;
   };
 
   beforeAll(async () => {
@@ -214,7 +217,7 @@ describe.skipIf(reason)('three firewalled machines around a router, dual stack',
 
   test('a running agent follows the flag, and its pods keep running', async () => {
     await killAgent(c);
-    await restartServer('--pod-routing=wireguard');
+    expect(await restartServer('--pod-routing=wireguard')).toContain('may still send clear text: node-c. ');
     await expectReach('b', 'a');
     expect(await kubectl('get pod b -o jsonpath={.status.containerStatuses[0].restartCount}')).toBe('0');
   });
@@ -223,7 +226,23 @@ describe.skipIf(reason)('three firewalled machines around a router, dual stack',
     const urls = [...podUrls('c'), urlOf('192.0.3.10', 8080)];
     await expectNoClearText(async () => expect(new Set(await ask('a', ...urls))).toEqual(new Set(['failed'])));
     expect(await askFrom(inPodOf(c), ...podUrls('b'))).toEqual(['failed', 'failed']);
-    expect(await statusOf(a)).toMatch(/✗ encryption +node node-c has no WireGuard key/);
+    expect(await statusOf(a)).toMatch(/✗ encryption +node node-c has no WireGuard key.*clear text/);
+  });
+
+  test('a restarted agent that cannot start WireGuard stops the clear text, until it can', async () => {
+    const urls = [...podUrls('a'), urlOf('192.0.1.10', 8080), urlOf('fd00:1::10', 8080)];
+    const askAll = async () => new Set(await askFrom(inPodOf(c), ...urls));
+    expect(await clearText(askAll)).toContain('192.0.1.10.8080');
+    writeFileSync(joinPath(c.home, 'wg'), '#!/bin/sh\nexit 1\n', { mode: 0o755 });
+    // The second start finds the rules of the first.
+    for (let start = 0; start < 2; start++) {
+      const [code] = await once(startAgent(c, { ...c.env, PATH: `${c.home}:${c.env.PATH}` }), 'exit');
+      expect(code).not.toBe(0);
+      await expectNoClearText(async () => {
+        expect(await askAll()).toEqual(new Set(['failed']));
+        expect(await askFrom(c.namespace, urlOf('127.0.0.1', 30001))).toEqual(['failed']);
+      });
+    }
     startAgent(c);
     await expectReach('c', 'b');
     const status = await statusOf(a);
@@ -366,10 +385,10 @@ describe.skipIf(reason)('three firewalled machines around a router, dual stack',
 
   test('only an explicit --pod-routing turns encryption off', async () => {
     await shell(router, 'nft flush ruleset');
-    await restartServer('--pod-routing=', '--pod-mtu=1300');
+    expect(await restartServer('--pod-routing=', '--pod-mtu=1300')).toContain('keeps --pod-routing wireguard');
     await expectNoClearText(() => expectReach('b', 'a'));
     expect(await statusOf(b)).toMatch(/✓ wireguard .*MTU 1300/);
-    await restartServer('--pod-routing=auto');
+    expect(await restartServer('--pod-routing=auto', '--pod-mtu=')).toContain('keeps --pod-mtu 1300');
     expect(await clearText(() => expectReach('b', 'a'))).toContain('GET /cgi-bin/who');
     expect(await shell(b.namespace, 'ip link; ip rule; ip -6 rule; nft list tables')).not.toMatch(
       /skiffwg|fwmark|wireguard/,

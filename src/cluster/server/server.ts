@@ -11,7 +11,7 @@ import { announceRegistry } from '../../host/registry/announce.ts';
 import { Membership } from '../../membership/ha/membership.ts';
 import { type ReloadableServer, reloadWhenInvalidated } from '../../membership/ha/reload.ts';
 import { type NetworkConfig, publishNetworkConfig } from '../../membership/join/network-config.ts';
-import { isRoutingFlagNew } from '../../membership/join/routing-flag.ts';
+import { explicitFlags, overriddenFlags } from '../../membership/join/routing-flag.ts';
 import { issueLocalConfig } from '../../pki/local-access.ts';
 import { startCrashGuard } from '../../supervisor/crash-guard/crash-guard.ts';
 import { realClock } from '../../utils/async/clock.ts';
@@ -73,7 +73,8 @@ async function startOnce(config: ServerConfig, runtime: Runtime, ownsProcess: bo
   let port = flags.securePort;
   const own = () => ({ address: identity.advertise.current, port });
   const { serviceAccounts } = config.authentication;
-  const hasRoutingFlag = storage.shared ? isRoutingFlagNew(paths, flags.podRouting) : flags.podRouting !== undefined;
+  const sticky = { 'pod-routing': flags.podRouting, 'wireguard-port': flags.wireguardPort, 'pod-mtu': flags.podMtu };
+  const explicit = explicitFlags(paths, sticky, storage);
   const membership = storage.shared
     ? await Membership.admit({ ...storage, keeper: identity.keeper, paths, flags, serviceAccounts, own, clock, log })
     : undefined;
@@ -94,11 +95,8 @@ async function startOnce(config: ServerConfig, runtime: Runtime, ownsProcess: bo
   const client = api.plane.client('kube-apiserver');
   await Promise.all([
     ensureKubernetesService(client, kubernetesService),
-    publishNetworkConfig(client, networkConfig(config), { hasRoutingFlag }).then((routing) => {
-      if (flags.podRouting === undefined || flags.podRouting === routing) return;
-      log.warn(
-        `pod traffic stays encrypted, because --pod-routing ${flags.podRouting} is unchanged on this server: to turn WireGuard off, start a server with a value that differs from its last one`,
-      );
+    publishNetworkConfig(client, networkConfig(config), explicit).then((published) => {
+      for (const warning of overriddenFlags(sticky, published)) log.warn(warning);
     }),
     announceRegistry(
       client,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { encryptionChecks } from './wireguard-checks.ts';
+import { clearTextWarning, encryptionChecks } from './wireguard-checks.ts';
 
 const KEY = 'jvuThwPrGQQjNdaqUU81hn2dsrRoXUyAf3bpBxx+/1o=';
 
@@ -17,8 +17,19 @@ test('lists each relayed pair once', () => {
   ]);
 });
 
+test('warns of the nodes that have written no guard', () => {
+  const guarded = [node('a'), node('b', { 'public-key': '', error: 'no wg' })];
+  expect(clearTextWarning(guarded)).toBeUndefined();
+  const late = Array.from({ length: 12 }, (_, i) => node(`n${i}`, { 'public-key': '' }));
+  expect(clearTextWarning([...guarded, ...late])).toMatch(/clear text: n0, n1, .*, n9 and 2 more\. /);
+});
+
 test.each([
-  ['public-key', '', 'has no WireGuard key, so the other nodes exchange no pod traffic with it'],
+  [
+    'public-key',
+    '',
+    'has no WireGuard key, so the other nodes exchange no pod traffic with it, and its pods may send clear text',
+  ],
   ['error', 'port\x1b[2Jtaken', 'cannot run WireGuard: port [2Jtaken'],
   ['endpoint', 'example.com:7', 'has an invalid wireguard.skiff.dev/endpoint annotation'],
   ['unreachable-peers', 'a,c', 'has no handshake with a, c'],

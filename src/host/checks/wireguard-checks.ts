@@ -56,6 +56,18 @@ export async function checkEncryption(client: Client): Promise<CheckResult[]> {
   return encryptionChecks(items.filter(memberOf), config['wireguard-port']);
 }
 
+/** A node writes its guard before it reports a key or an error. */
+const isUnguarded = ({ metadata: { annotations = {} } }: Pick<Node, 'metadata'>) =>
+  !annotations[REPORT_ANNOTATIONS.error] && !isPublicKey(annotations[REPORT_ANNOTATIONS.publicKey]);
+
+/** Names the nodes of an encrypted cluster that have not followed the switch to WireGuard. */
+export function clearTextWarning(real: readonly Pick<Node, 'metadata'>[]): string | undefined {
+  const names = real.filter(isUnguarded).map(({ metadata }) => metadata.name);
+  if (names.length === 0) return undefined;
+  const more = names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : '';
+  return `these nodes have not switched to WireGuard, and their pods may still send clear text: ${names.slice(0, MAX_LISTED).join(', ')}${more}. On each, run "skiff up" with this release, or stop its pods with "skiff down"`;
+}
+
 export function encryptionChecks(real: readonly Pick<Node, 'metadata'>[], port: string): CheckResult[] {
   const name = 'encryption';
   const failures = real.flatMap((node) => {
@@ -88,9 +100,10 @@ function problemOf(
       remedy: 'Its agent keeps trying; see "skiff logs agent" there.',
     };
   }
-  if (!isPublicKey(annotations[REPORT_ANNOTATIONS.publicKey])) {
+  if (isUnguarded({ metadata })) {
     return {
-      message: 'has no WireGuard key, so the other nodes exchange no pod traffic with it',
+      message:
+        'has no WireGuard key, so the other nodes exchange no pod traffic with it, and its pods may send clear text',
       remedy:
         'Run an agent of this release there, with the package wireguard-tools; "skiff logs agent" shows why one has stopped.',
     };

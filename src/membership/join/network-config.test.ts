@@ -9,6 +9,7 @@ import { createHttpClient } from '../../client/http/http-client.ts';
 import { realClock } from '../../utils/async/clock.ts';
 import { createLogger } from '../../utils/log.ts';
 import { followNetworkConfig, lastNetworkConfig, loadNetworkConfig, publishNetworkConfig } from './network-config.ts';
+import type { StickyFlag } from './routing-flag.ts';
 
 const published = {
   'cluster-cidr': '10.245.0.0/16',
@@ -71,14 +72,10 @@ it('starts with the last known ranges while the server is down', async () => {
 
 it('keeps encryption on when a server starts without --pod-routing', async () => {
   await publishNetworkConfig(cluster.client, encrypted);
-  await publishNetworkConfig(cluster.client, unset, { hasRoutingFlag: false });
+  await publishNetworkConfig(cluster.client, unset, []);
   expect(await load()).toEqual(encrypted);
   await expect(
-    publishNetworkConfig(
-      cluster.client,
-      { ...unset, disable: 'pod-network,network-policy' },
-      { hasRoutingFlag: false },
-    ),
+    publishNetworkConfig(cluster.client, { ...unset, disable: 'pod-network,network-policy' }, []),
   ).rejects.toThrow('use --pod-routing auto');
   await publishNetworkConfig(cluster.client, unset);
   expect(await load()).toEqual(unset);
@@ -86,8 +83,38 @@ it('keeps encryption on when a server starts without --pod-routing', async () =>
 
 it('keeps encryption on under a server whose older flags are for VXLAN', async () => {
   await publishNetworkConfig(cluster.client, encrypted);
-  expect(await publishNetworkConfig(cluster.client, published, { hasRoutingFlag: false })).toBe('wireguard');
+  expect(await publishNetworkConfig(cluster.client, published, [])).toEqual(encrypted);
   expect(await load()).toEqual(encrypted);
+});
+
+it('changes the MTU only for an explicit --pod-mtu', async () => {
+  const mtuAfter = async (mtu: string, explicit: StickyFlag[], disable = '') => {
+    await publishNetworkConfig(cluster.client, { ...unset, disable, 'pod-mtu': mtu }, explicit);
+    return (await load())['pod-mtu'];
+  };
+  expect(await mtuAfter('1300', [])).toBe('1300');
+  expect(await mtuAfter('auto', [])).toBe('1300');
+  expect(await mtuAfter('1400', ['pod-routing'])).toBe('1300');
+  expect(await mtuAfter('auto', ['pod-mtu'])).toBe('auto');
+  expect(await mtuAfter('1400', ['pod-mtu'])).toBe('1400');
+  expect(await mtuAfter('auto', [], 'pod-network,network-policy')).toBe('auto');
+});
+
+it("changes WireGuard's port only for an explicit flag", async () => {
+  await publishNetworkConfig(cluster.client, encrypted);
+  const moved = { ...encrypted, 'wireguard-port': '51901' };
+  expect(await publishNetworkConfig(cluster.client, moved, [])).toEqual(encrypted);
+  expect(await publishNetworkConfig(cluster.client, unset, ['wireguard-port'])).toEqual(encrypted);
+  expect(await publishNetworkConfig(cluster.client, moved, ['wireguard-port'])).toEqual(moved);
+});
+
+it('keeps an explicit MTU when another server starts at the same time', async () => {
+  await publishNetworkConfig(cluster.client, unset);
+  await Promise.all([
+    publishNetworkConfig(cluster.client, encrypted, ['pod-routing']),
+    publishNetworkConfig(cluster.client, { ...unset, 'pod-mtu': '1300' }, ['pod-mtu']),
+  ]);
+  expect(await load()).toEqual({ ...encrypted, 'pod-mtu': '1300' });
 });
 
 it('keeps encryption on under a server of an earlier release', async () => {

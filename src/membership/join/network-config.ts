@@ -9,10 +9,11 @@ import {
 } from '../../addressing/network-settings.ts';
 import { PORT_GRANTS } from '../../api/contracts/port-grants.ts';
 import { configmaps } from '../../api/core/v1.gen.ts';
-import { isConflict, isNotFound, isReason } from '../../api/machinery/errors.ts';
+import { isNotFound, isReason } from '../../api/machinery/errors.ts';
 import { type PolicyRule, rolebindings, roles } from '../../api/rbac/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
 import { Informer } from '../../client/informer.ts';
+import { retryOnConflict } from '../../client/retry.ts';
 import { SyncLoop } from '../../client/sync-loop.ts';
 import { DEFAULT_CLUSTER_DOMAIN, parseClusterDomain } from '../../component-base/cluster-domain.ts';
 import { readStateFile, stateFileText, unlessErrno } from '../../data-dir/files.ts';
@@ -27,6 +28,7 @@ import { messageOf } from '../../utils/errors/message-of.ts';
 import { replaceFile } from '../../utils/fs/replace-file.ts';
 import type { Logger } from '../../utils/log.ts';
 import { ensure } from './cluster-info.ts';
+import { type StickyFlag, stickyFlags } from './routing-flag.ts';
 
 const namespace = 'kube-system';
 const name = 'skiff-network';
@@ -64,33 +66,33 @@ function keepEncryption<T extends Data>(config: T, previous: Data | undefined): 
   };
 }
 
-/**
- * Creates or updates the ConfigMap, and lets nodes read it and the port grants. Only an explicit --pod-routing turns
- * encryption off: a forgotten flag must not. Returns the cluster's routing.
- */
+/** A forgotten or outdated flag must not turn encryption off, or change its port or the MTU. */
+function keepSticky(config: NetworkConfig, live: Data | undefined, explicit: readonly StickyFlag[]): NetworkConfig {
+  const changesPort = explicit.includes('wireguard-port') && config['pod-routing'] === 'wireguard';
+  const routed = changesPort || explicit.includes('pod-routing') ? config : keepEncryption(config, live);
+  const keepsMtu = !explicit.includes('pod-mtu') && !config.disable.split(',').includes('pod-network');
+  return { ...routed, 'pod-mtu': (keepsMtu ? live?.['pod-mtu'] : undefined) ?? config['pod-mtu'] };
+}
+
+/** Creates or updates the ConfigMap, and lets nodes read it and the port grants. Returns the cluster's settings. */
 export async function publishNetworkConfig(
   client: Client,
   config: NetworkConfig,
-  { hasRoutingFlag }: { readonly hasRoutingFlag: boolean } = { hasRoutingFlag: true },
-): Promise<string> {
+  explicit: readonly StickyFlag[] = stickyFlags,
+): Promise<NetworkConfig> {
   await Promise.all([
     allowNodes(client, 'skiff:network-config', { resourceNames: [name], verbs: ['get'] }),
     allowNodes(client, 'skiff:network-config-watch', { resourceNames: [name], verbs: ['list', 'watch'] }),
     allowNodes(client, 'skiff:port-grants', { resourceNames: [PORT_GRANTS.name], verbs: ['list', 'watch'] }),
     ensure(client, configmaps, namespace, { metadata: { name }, data: config }),
   ]);
-  const live = await client.resource(configmaps).get(namespace, name);
-  const data = hasRoutingFlag ? config : keepEncryption(config, live.data);
-  parseNetworkSettings(data);
-  if (deepEqual(live.data, data)) return data['pod-routing'];
-  await client
-    .resource(configmaps)
-    .update({ ...live, data })
-    .catch((error: unknown) => {
-      // Another server of the cluster has just done the same.
-      if (!isConflict(error)) throw error;
-    });
-  return data['pod-routing'];
+  return retryOnConflict(async () => {
+    const live = await client.resource(configmaps).get(namespace, name);
+    const data = keepSticky(config, live.data, explicit);
+    parseNetworkSettings(data);
+    if (!deepEqual(live.data, data)) await client.resource(configmaps).update({ ...live, data });
+    return data;
+  });
 }
 
 async function allowNodes(

@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { expect, test } from 'vitest';
 import { scratchDirectory } from '../../../test/support/backup-fixture.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
-import { isRoutingFlagNew } from './routing-flag.ts';
+import { explicitFlags } from './routing-flag.ts';
 import { inheritedFlagsFile, sharedFlagsFile, writeFlagsFile } from './shared-flags.ts';
 
 test.each([
@@ -23,6 +23,15 @@ test.each([
     };
     if (last) write(sharedFlagsFile(paths), last);
     if (inherited) write(inheritedFlagsFile(paths), inherited);
-    expect(isRoutingFlagNew(paths, given)).toBe(isNew);
+    expect(explicitFlags(paths, { 'pod-routing': given }, { shared: true })).toEqual(isNew ? ['pod-routing'] : []);
   },
 );
+
+test('an unchanged --pod-mtu is explicit only on the embedded store', () => {
+  const paths = clusterPaths(scratchDirectory());
+  const flags = [{ name: 'pod-mtu', value: '1300' }];
+  writeFlagsFile(sharedFlagsFile(paths), { server: 'https://192.0.2.1:6443', flags });
+  expect(explicitFlags(paths, { 'pod-mtu': '1300' }, { shared: true })).toEqual([]);
+  expect(explicitFlags(paths, { 'pod-mtu': '1400' }, { shared: true })).toEqual(['pod-mtu']);
+  expect(explicitFlags(paths, { 'pod-mtu': '1300' }, { shared: false })).toEqual(['pod-mtu']);
+});

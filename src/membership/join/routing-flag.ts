@@ -1,16 +1,38 @@
-// Whether a server's --pod-routing may turn WireGuard off.
+// Which of a server's network flags change the cluster's settings.
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { inheritedFlagsFile, readFlagsFile, sharedFlagsFile } from './shared-flags.ts';
 
+/** The cluster keeps encryption, its port and the MTU unless a server gives the flag explicitly. */
+export const stickyFlags = ['pod-routing', 'wireguard-port', 'pod-mtu'] as const;
+
+export type StickyFlag = (typeof stickyFlags)[number];
+
 /**
- * Each server on etcd has its own stored or inherited flags, which may be from before another server turned encryption
- * on. So only a value that has changed counts. Call it before this start records its flags.
+ * Each server on etcd has its own stored or inherited flags, which may be from before another server changed a setting.
+ * So there only a value that has changed counts. Call it before this start records its flags.
  */
-export function isRoutingFlagNew(paths: ClusterPaths, value: string | undefined): boolean {
-  if (value === undefined) return false;
+export function explicitFlags(
+  paths: ClusterPaths,
+  values: Readonly<Partial<Record<StickyFlag, string>>>,
+  { shared }: { readonly shared: boolean },
+): StickyFlag[] {
+  const given = stickyFlags.filter((flag) => values[flag] !== undefined);
+  if (!shared || given.length === 0) return given;
   const before = lastFlags(paths) ?? readFlagsFile(inheritedFlagsFile(paths));
-  return before?.flags?.findLast(({ name }) => name === 'pod-routing')?.value !== value;
+  return given.filter((flag) => before?.flags?.findLast(({ name }) => name === flag)?.value !== values[flag]);
 }
+
+/** The warnings for flags that the cluster's settings override. */
+export const overriddenFlags = (
+  values: Readonly<Partial<Record<StickyFlag, string>>>,
+  cluster: Readonly<Record<StickyFlag, string>>,
+): string[] =>
+  stickyFlags
+    .filter((flag) => values[flag] !== undefined && values[flag] !== cluster[flag])
+    .map(
+      (flag) =>
+        `the cluster keeps --${flag} ${cluster[flag]}, not this server's ${values[flag]}: to change it, start a server with a value that differs from that of its last start`,
+    );
 
 function lastFlags(paths: ClusterPaths) {
   try {

@@ -4,12 +4,15 @@ import { familyOf, familyOfRange } from '../../utils/net/ip.ts';
 import { isPodLinkName, type Link } from '../host-state.ts';
 import { BYPASS_MARK, TUNNEL_MARK_MASK, type WireGuardNames } from './names.ts';
 
+/** Exists only while the other nodes' addresses are unknown. */
+export const CLOSED_CHAIN = 'drop-until-listed';
+
 export interface Guard {
   readonly names: WireGuardNames;
   readonly port: number;
   readonly clusterCIDRs: readonly string[];
-  /** The other nodes' addresses. */
-  readonly addresses: readonly string[];
+  /** The other nodes' addresses. Undefined while they are unknown: then any destination may be a node. */
+  readonly addresses: readonly string[] | undefined;
   readonly links: readonly Link[];
   /** The user that the ingress proxy runs as. */
   readonly ingressUid: number | undefined;
@@ -24,7 +27,13 @@ export function renderGuard({ names, port, clusterCIDRs, addresses, links, ingre
   const families = clusterCIDRs.map((pods) => {
     const family = familyOfRange(pods);
     const [ip, type] = family === 'IPv4' ? ['ip', 'ipv4_addr'] : ['ip6', 'ipv6_addr'];
-    return { ip, type, pods, nodes: `@nodes-${ip}`, elements: addresses.filter((one) => familyOf(one) === family) };
+    return {
+      ip,
+      type,
+      pods,
+      nodes: `@nodes-${ip}`,
+      elements: (addresses ?? []).filter((one) => familyOf(one) === family),
+    };
   });
   const perFamily = (rules: (family: (typeof families)[number]) => readonly string[]) => families.flatMap(rules);
   const chain = (name: string, hook: string, rules: readonly string[]) =>
@@ -66,6 +75,15 @@ export function renderGuard({ names, port, clusterCIDRs, addresses, links, ingre
         `${ip} saddr ${pods} ${ip} daddr ${nodes} meta mark and ${BYPASS_MARK} == 0 counter drop`,
       ]),
     ]),
+    ...(addresses
+      ? []
+      : [
+          chain(CLOSED_CHAIN, 'filter hook postrouting priority 91', [
+            ...acceptInternal('oifname'),
+            ...perFamily(({ ip, pods }) => [`${ip} saddr ${pods} counter drop`]),
+            `ct status dnat ct direction original ct mark and ${CLUSTER_TRAFFIC_MARK} == ${CLUSTER_TRAFFIC_MARK} counter drop`,
+          ]),
+        ]),
     // After DNAT.
     chain(
       'mark-forwarded',

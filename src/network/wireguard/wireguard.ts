@@ -5,6 +5,7 @@ import type { Client } from '../../client/client.ts';
 import type { Informer, InformerFactory } from '../../client/informer.ts';
 import { ingressUser } from '../../dataplane/ingress-user.ts';
 import type { KernelNames } from '../../dataplane/names.ts';
+import { createNft } from '../../dataplane/nft.ts';
 import { nftEventReader } from '../../dataplane/nft-events.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { ignoreErrno } from '../../utils/errors/errno.ts';
@@ -15,7 +16,7 @@ import { runBatch } from '../batch.ts';
 import { type HostState, readHostState } from '../host-state.ts';
 import type { Sysctls } from '../sysctl.ts';
 import { WireGuardDevice } from './device.ts';
-import { renderGuard } from './guard.ts';
+import { CLOSED_CHAIN, renderGuard } from './guard.ts';
 import { acceptClaims, type Member, memberOf } from './members.ts';
 import { type WireGuardNames, wireguardNames } from './names.ts';
 import { removeWireGuard } from './remove.ts';
@@ -109,7 +110,7 @@ export class WireGuard {
     const names = this.#names;
     this.#state = 'on';
     const host = await readHostState(run);
-    const addresses = this.#remote()?.addresses ?? routedAddresses(host, names);
+    const addresses = this.#remote()?.addresses ?? (await this.#lastAddresses(host));
     const script = renderGuard({
       names,
       port,
@@ -126,6 +127,15 @@ export class WireGuard {
       throw error;
     });
     return host;
+  }
+
+  /** The other nodes' addresses that an earlier agent left in the kernel. Undefined if none has listed Nodes. */
+  async #lastAddresses(host: HostState): Promise<readonly string[] | undefined> {
+    const routed = routedAddresses(host, this.#names);
+    if (routed.length > 0) return routed;
+    const has = (chain: string) => createNft(this.#options.run).hasRules(`inet ${this.#names.table}`, chain);
+    // The only node of its cluster must keep its egress while its agent restarts.
+    return (await has('drop-inbound')) && !(await has(CLOSED_CHAIN)) ? [] : undefined;
   }
 
   async route({ mtu, gateways }: { readonly mtu: number; readonly gateways: readonly string[] }): Promise<void> {
