@@ -20,6 +20,9 @@ export interface Build {
   readonly broken?: 'server' | 'agent';
 }
 
+export const VERSIONED_BUNDLES = ['program', 'server', 'agent'];
+export const VERSION_IN_BUNDLE = /name:\s*"skiff",\s*version:\s*"[^"]+"/;
+
 export function minorAfter(steps: number): string {
   const [major, minor] = skiffVersion.split('.');
   return `${major}.${Number(minor) + steps}.0`;
@@ -39,8 +42,8 @@ export function install(host: PrivateHost, { command = checkoutCommand, version,
     if (!pattern.test(source)) throw new Error(`${pattern} is not in ${file}`);
     writeFileSync(file, source.replace(pattern, replacement));
   };
-  for (const bundle of version ? ['program', 'server', 'agent'] : [])
-    edit(bundle, /name:\s*"skiff",\s*version:\s*"[^"]+"/, `name:"skiff",version:"${version}"`);
+  for (const bundle of version ? VERSIONED_BUNDLES : [])
+    edit(bundle, VERSION_IN_BUNDLE, `name:"skiff",version:"${version}"`);
   if (broken) edit(broken, /"use strict";/, '$& if (!process.argv.includes("--help")) throw new Error("planted");');
   rmSync(join(host.dir, 'bin/skiff'));
   symlinkSync(join(dir, 'dist/skiff.mjs'), join(host.dir, 'bin/skiff'));
