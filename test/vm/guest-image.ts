@@ -19,7 +19,7 @@ const PACKAGES = [
   'linux-image-cloud-amd64 systemd-sysv udev dbus libpam-systemd kmod procps openssh-server',
   'containerd runc crun containernetworking-plugins nftables iptables iproute2 conntrack haproxy busybox-static',
   'apparmor nfs-kernel-server docker.io docker-cli socat curl',
-  'wireguard-tools tcpdump etcd-server',
+  'wireguard-tools tcpdump etcd-server e2fsprogs',
   'podman uidmap passt netavark aardvark-dns dbus-user-session tini',
 ].flatMap((line) => line.split(' '));
 /** Started by the tests that need them. */
