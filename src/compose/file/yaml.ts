@@ -12,6 +12,7 @@ import {
   visit,
   type YAMLMap,
 } from 'yaml';
+import { CODE_FENCE, NO_BREAK_SPACE } from '../../schema/yaml/pasted.ts';
 import { hasInvalidBytes, INVALID_BYTES } from '../../utils/fs/text-file.ts';
 import { ComposeError, entriesOf, type Place, type Tree } from './tree.ts';
 
@@ -19,8 +20,6 @@ import { ComposeError, entriesOf, type Place, type Tree } from './tree.ts';
 const MAX_DEPTH = 100;
 const MAX_VALUES = 200_000;
 const MAX_CHARACTERS = 16 * 1024 * 1024;
-
-const NO_BREAK_SPACE = 'replace the no-break space (U+00A0) with a space';
 
 /** One tree per document that is not empty, with aliases and merge keys resolved. */
 export function parseTrees(text: string, file: string): Tree[] {
@@ -45,7 +44,7 @@ export function parseTrees(text: string, file: string): Tree[] {
 
 /** Causes that the parser's message would not reveal. */
 function pastingMistake(line: string): string | undefined {
-  if (line.startsWith('```')) return 'remove the Markdown code fence';
+  if (line.startsWith('```')) return CODE_FENCE;
   return line.includes('\u00a0') ? NO_BREAK_SPACE : undefined;
 }
 

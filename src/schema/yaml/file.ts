@@ -4,6 +4,7 @@ import { hasInvalidBytes, INVALID_BYTES, readTextFile } from '../../utils/fs/tex
 import { YamlSyntaxError } from './error.ts';
 import { lineOfScalar } from './locate.ts';
 import { type ParsedYaml, parseYaml, YamlError } from './parse.ts';
+import { causeOfError, misreadSpace } from './pasted.ts';
 
 /**
  * Reads the first document of a YAML or JSON file as Kubernetes does (YAML 1.1); null if it is empty. Duplicate keys
@@ -26,8 +27,12 @@ export function parseYamlFile(text: string): ParsedYaml {
   try {
     parsed = parseYaml(text);
   } catch (error) {
-    throw error instanceof YamlSyntaxError ? new YamlError(`line ${error.line}: invalid YAML: ${error.reason}`) : error;
+    if (!(error instanceof YamlSyntaxError)) throw error;
+    const { line, remedy } = causeOfError(text, error.line) ?? { line: error.line, remedy: error.reason };
+    throw new YamlError(`line ${line}: invalid YAML: ${remedy}`);
   }
+  const misread = misreadSpace(text);
+  if (misread) throw new YamlError(`line ${misread.line}: ${misread.remedy}`);
   const line = hasInvalidBytes(text) ? lineOfScalar(text, hasInvalidBytes) : undefined;
   if (line !== undefined) throw new YamlError(`line ${line}: ${INVALID_BYTES}`);
   return parsed;

@@ -20,6 +20,26 @@ export function lineOfScalar(text: string, matches: (source: string) => boolean)
   return firstLine(text, offsets);
 }
 
+/** The line of the first unquoted key or value that matches. It starts a line if only spaces and dashes precede it. */
+export function lineOfPlainScalar(
+  text: string,
+  matches: (source: string, startsLine: boolean) => boolean,
+): number | undefined {
+  let found: number | undefined;
+  visit(parse(text), {
+    Scalar(_, node) {
+      const start = startOf(node) ?? 0;
+      let before = start;
+      while (text[before - 1] === ' ' || text[before - 1] === '-') before--;
+      const startsLine = /^[\r\n\ufeff]?$/.test(text.charAt(before - 1));
+      if (node.type !== 'PLAIN' || !matches(node.source ?? '', startsLine)) return undefined;
+      found = start;
+      return visit.BREAK;
+    },
+  });
+  return firstLine(text, [found]);
+}
+
 /** The line of a field: "rules[0].level", or "rules.level" as Go names it, unless that is ambiguous. */
 export function lineOfField(text: string, path: string): number | undefined {
   const offsets: (number | undefined)[] = [];
