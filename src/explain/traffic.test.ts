@@ -52,6 +52,9 @@ beforeAll(async () => {
     '10.244.1.3',
   ]);
   await service('shop', 'empty', { ports: [{ port: 80 }] }, { port: 8080 }, []);
+  await service('shop', 'any', { ports: [{ port: 9 }] }, { port: 9 }, ['10.244.2.2']);
+  const allPorts = { metadata: { annotations: { 'skiff.dev/all-ports': 'true' } } };
+  await client.resource(services).patch('shop', 'any', { type: 'merge', body: allPorts });
   const dns = { port: 53, protocol: 'UDP' } as const;
   await service('kube-system', 'kube-dns', { ports: [dns] }, dns, ['10.244.1.1'], {
     'endpointslice.kubernetes.io/managed-by': 'skiff-dns',
@@ -102,6 +105,7 @@ test.each([
   ['web web 8080', 'allowed', 'a pod can always reach itself'],
   ['client 192.0.2.1 30080', 'denied', 'sees the address of node n1'],
   ['198.51.100.1 192.0.2.1 88', 'allowed', '-> pod shop/canary (10.244.1.3), port 8080/TCP'],
+  ['client any 8080', 'allowed', '-> pod shop/web (10.244.2.2), port 8080/TCP'],
   ['client empty 80', 'unreachable', 'no ready endpoint'],
 ])('%s is %s', async (line, verdict, text) => {
   const explanation = await explain(line);

@@ -44,6 +44,7 @@ export function baseFragment(family: IPFamily, node: NodeInfo): Fragment {
       : `${ip} daddr @cluster-ips fib saddr type local jump mark-for-masquerade`,
     `${dispatchKey} vmap @service-ips`,
     `${nodePortKey} vmap @service-nodeports`,
+    `${ip} daddr vmap @all-ports-ips`,
   ]);
   chain('service-endpoints-check', [`${dispatchKey} vmap @no-endpoint-services`]);
   chain('nodeport-endpoints-check', [`${nodePortKey} vmap @no-endpoint-nodeports`]);
@@ -75,6 +76,7 @@ export function baseFragment(family: IPFamily, node: NodeInfo): Fragment {
     ['held-ips', { kind: 'set', body: `type ${address};` }],
     ['hairpin', { kind: 'set', body: `type ${address} . ${address};` }],
     ['service-ips', verdicts(`${address} . inet_proto . inet_service`)],
+    ['all-ports-ips', verdicts(address)],
     ['service-nodeports', verdicts('inet_proto . inet_service')],
     ['no-endpoint-services', verdicts(`${address} . inet_proto . inet_service`)],
     ['no-endpoint-nodeports', verdicts('inet_proto . inet_service')],

@@ -6,15 +6,18 @@ import type { ServicePortInfo } from './service-ports.ts';
 
 /**
  * UDP destinations ("ADDRESS PORT") and the endpoints ("ADDRESS PORT") that their flows may go to. The address "*"
- * stands for all of the host's.
+ * stands for all of the host's, and the port "*" for those that a Service with all ports does not list.
  */
 export type UdpFrontends = Map<string, ReadonlySet<string>>;
 
 export function serviceFrontends(ports: readonly ServicePortInfo[], nodeIPs: readonly string[]): UdpFrontends {
   const frontends: UdpFrontends = new Map();
-  for (const { protocol, endpoints, clusterIP, externalIPs, loadBalancerIPs, balanced, port, nodePort } of ports) {
-    if (protocol !== 'udp') continue;
+  for (const info of ports) {
+    const { protocol, endpoints, clusterIP, externalIPs, loadBalancerIPs, balanced, port, nodePort, allPorts } = info;
+    if (protocol !== 'udp' && !allPorts) continue;
     const serving = endpoints.filter((endpoint) => endpoint.ready || (endpoint.serving && endpoint.terminating));
+    if (allPorts) frontends.set(`${clusterIP} *`, new Set(serving.map(({ ip }) => `${ip} *`)));
+    if (protocol !== 'udp') continue;
     const targets = new Set(serving.map((endpoint) => `${endpoint.ip} ${endpoint.port}`));
     for (const address of [clusterIP, ...externalIPs, ...loadBalancerIPs]) frontends.set(`${address} ${port}`, targets);
     const family = familyOf(clusterIP);
@@ -51,6 +54,9 @@ export function staleFlows(
     const filter = `--orig-dst ${address} --orig-port-dst ${port} --reply-src ${server} --reply-port-src ${serverPort}`;
     const valid = frontends.get(frontend) ?? (host.addresses.has(address) ? frontends.get(`* ${port}`) : undefined);
     if (valid && !valid.has(target) && (valid.size > 0 || target !== frontend)) filters.add(filter);
+    else if (!valid && server !== address && frontends.get(`${address} *`)?.has(`${server} *`) === false)
+      filters.add(`--orig-dst ${address} --reply-src ${server}`);
+    else if (!valid && server === address && frontends.get(`${address} *`)?.size) filters.add(filter);
     else if (flags?.includes('UNREPLIED') && replyTo === client && isPod(client)) {
       if (!isPod(server) && !host.addresses.has(server)) filters.add(`${filter} --reply-dst ${client}`);
     }

@@ -3,8 +3,10 @@ import { type EndpointDraft, makeService, makeSlice } from '../../test/support/p
 import { LOAD_BALANCER_NODE_ANNOTATION } from '../api/contracts/load-balancer.ts';
 import type { Service, ServiceSpec } from '../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../api/discovery/v1.gen.ts';
+import { withAnnotations } from '../api/machinery/annotations.ts';
 import { elementKey, type Fragment } from '../dataplane/fragment.ts';
 import { baseFragment } from './base-rules.ts';
+import { serviceFrontends, staleFlows } from './conntrack.ts';
 import type { NodeInfo } from './node-info.ts';
 import { serviceFragment } from './ruleset.ts';
 import { servicePorts } from './service-ports.ts';
@@ -324,5 +326,28 @@ describe('base rules', () => {
         }
       }
     }
+  });
+});
+
+describe('a Service with all ports', () => {
+  const service = withAnnotations(makeService('web', {}), { 'skiff.dev/all-ports': 'true' });
+
+  test.each([
+    [[here], ['dnat to 10.244.0.5']],
+    [[here, there], ['dnat to numgen random mod 2 map { 0 : 10.244.0.5, 1 : 10.244.1.5 }']],
+    [[here, { ...there, conditions: { ready: true, terminating: true } }], ['dnat to 10.244.0.5']],
+    [[], undefined],
+  ])('translates only the address, for the endpoints %j', (endpoints, rules) => {
+    expect(lead(rulesOf(service, [makeSlice('web', endpoints)]), 'all-ports-ips', '10.96.0.50')).toEqual(rules);
+    expect(lead(make({}, endpoints), 'all-ports-ips', '10.96.0.50')).toBeUndefined();
+  });
+
+  test('loses its UDP flows to a replaced endpoint on any port', () => {
+    const frontends = serviceFrontends(servicePorts(service, [makeSlice('web', [here])], 'IPv4', 'here'), []);
+    const flow = (server: string) =>
+      `udp 17 9 src=10.244.0.9 dst=10.96.0.50 sport=1 dport=514 src=${server} dst=10.244.0.9 sport=514 dport=1\n`;
+    expect(staleFlows(flow(here.ip) + flow(there.ip), frontends, { addresses: new Set(), clusterCIDRs: [] })).toEqual([
+      '--orig-dst 10.96.0.50 --reply-src 10.244.1.5',
+    ]);
   });
 });

@@ -49,6 +49,7 @@ class FragmentBuilder implements ServiceFragment {
     this.#element('cluster-ips', port.clusterIP, '');
     const internal = port.internalLocal ? local : cluster;
     if (internal.length === 0) this.#dispatch(port.clusterIP, port, undefined, any ? DROP : REJECT);
+    else if (port.allPorts) this.#allPorts(port, internal);
 
     // The maps are keyed by the destination, so a port with several destinations gets a chain that they share.
     const fitsMaps = !hasExternal && port.affinitySeconds === 0 && internal.length <= MAX_MAPPED_ENDPOINTS;
@@ -69,6 +70,20 @@ class FragmentBuilder implements ServiceFragment {
       this.#dispatch(port.clusterIP, port, `goto ${port.internalLocal ? localChain : clusterChain}`, undefined);
     }
     if (hasExternal) this.#external(port, { clusterChain, localChain, cluster, local, any });
+  }
+
+  /** Translates only the address, so every port and protocol arrives as it was sent. */
+  #allPorts(port: ServicePortInfo, usable: readonly ProxyEndpoint[]): void {
+    // With publishNotReadyAddresses, a pod that is being deleted counts as ready beside its replacement.
+    const staying = usable.filter(({ terminating }) => !terminating);
+    const endpoints = staying.length > 0 ? staying : usable;
+    const chainName = `all-ports-${chainSuffix(port)}`;
+    const [only] = endpoints;
+    const targets = endpoints.map(({ ip }, i) => `${i} : ${ip}`).join(', ');
+    const target =
+      endpoints.length === 1 && only ? only.ip : `numgen random mod ${endpoints.length} map { ${targets} }`;
+    this.chains.set(chainName, { rules: [`dnat to ${target}`] });
+    this.#element('all-ports-ips', port.clusterIP, `goto ${chainName}`);
   }
 
   #external(

@@ -1,3 +1,4 @@
+import { ALL_PORTS_ANNOTATION } from '../api/contracts/docker-network.ts';
 import { assignedPorts, LOAD_BALANCER_NODE_ANNOTATION } from '../api/contracts/load-balancer.ts';
 import type { Service } from '../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../api/discovery/v1.gen.ts';
@@ -41,6 +42,8 @@ export interface ServicePortInfo {
   /** Seconds; 0: no session affinity. */
   readonly affinitySeconds: number;
   readonly endpoints: readonly ProxyEndpoint[];
+  /** Its endpoints also get the cluster IP's traffic that no port of the Service matches. */
+  readonly allPorts?: boolean;
 }
 
 const HEADLESS_LABEL = 'service.kubernetes.io/headless';
@@ -112,7 +115,7 @@ export function servicePorts(
   const hasNodePorts = spec.type === 'NodePort' || isBalancer;
   const backends = backendsByPort(slices, family);
   const isAssigned = assignedPorts(service);
-  return (spec.ports ?? []).map((port) => {
+  return (spec.ports ?? []).map((port, index) => {
     const loadBalancerIPs = isAssigned(port) ? shared.loadBalancerIPs : [];
     const protocol = port.protocol ?? 'TCP';
     return {
@@ -124,6 +127,7 @@ export function servicePorts(
       port: port.port,
       nodePort: hasNodePorts ? (port.nodePort ?? 0) : 0,
       endpoints: endpointsOf(backends.get(portKey(port)) ?? new Map(), family, nodeName),
+      ...(index === 0 && metadata.annotations?.[ALL_PORTS_ANNOTATION] === 'true' && { allPorts: true }),
     };
   });
 }

@@ -1,3 +1,4 @@
+import { ALL_PORTS_ANNOTATION } from '../../api/contracts/docker-network.ts';
 import type { Service, ServicePort } from '../../api/core/v1.gen.ts';
 import { serviceOfSlice } from '../../api/helpers/service-slices.ts';
 import { hostPortsOf } from '../../dataplane/host-ports.ts';
@@ -63,6 +64,17 @@ export function routesToService(cluster: ClusterSnapshot, source: Host, service:
   const servicePort = ports.find(
     (one) => (one.port === wanted.port || one.name === wanted.port) && (!protocol || one.protocol === protocol),
   );
+  const [first] = ports;
+  const { port } = wanted;
+  if (
+    !servicePort &&
+    first &&
+    typeof port === 'number' &&
+    service.metadata.annotations?.[ALL_PORTS_ANNOTATION] === 'true'
+  ) {
+    const routes = routesToService(cluster, source, service, { port: first.port, protocol: first.protocol });
+    return routes.map((route) => ({ ...route, port, protocol: protocol ?? 'TCP' }));
+  }
   if (!servicePort) {
     const known = ports.map((one) => `${one.port}/${one.protocol}`).join(', ') || 'none';
     throw new Error(
