@@ -1,4 +1,6 @@
 import { join } from 'node:path';
+import { DnsClientWriter } from '../dataplane/dns-clients.ts';
+import { run } from '../utils/process/run.ts';
 import { milliseconds } from './config/setting.ts';
 import type { KubeletCore } from './core.ts';
 import { flushImages } from './images/flush.ts';
@@ -9,6 +11,7 @@ import type { NodeManagers } from './node-managers.ts';
 import type { WorkerContext } from './pods/worker-context.ts';
 import { ProbeManager, runProbe } from './probes/manager.ts';
 import type { NodeMemory } from './runtime/container-resources.ts';
+import { setUpDockerDns } from './runtime/docker-dns.ts';
 import { Executor } from './runtime/executor.ts';
 import { podIsolation } from './runtime/isolation.ts';
 import { resizePod } from './runtime/resizer.ts';
@@ -31,6 +34,7 @@ export async function createWorkerContext(core: KubeletCore, managers: NodeManag
   const { snapshotter } = core.runtime;
   const imageVolumes = new ImageVolumes({ cri, images, mounter: systemMounter, snapshotter, podsDir });
   const terminator = new Terminator({ cri, recorder, clock, hostIPs });
+  const dnsClients = new DnsClientWriter(options.dockerDns?.runDir ?? options.rootDir);
   const maxBackoff = milliseconds(options.config.crashLoopBackOff.maxContainerRestartPeriod);
   return {
     clock,
@@ -46,7 +50,7 @@ export async function createWorkerContext(core: KubeletCore, managers: NodeManag
     metrics: core.metrics,
     support: core.support,
     statuses: core.statuses,
-    executor: await createExecutor(core, managers, images, terminator),
+    executor: await createExecutor(core, managers, images, terminator, dnsClients),
     probes: new ProbeManager({
       run: runProbe(cri, clock),
       recorder,
@@ -63,6 +67,7 @@ export async function createWorkerContext(core: KubeletCore, managers: NodeManag
     cgroupError: () => cgroups.check(core.machine().milliCpu),
     mountImage: (pod, volume) => imageVolumes.mount(pod, volume),
     async unmount(uid) {
+      dnsClients.removePod(uid);
       const mounted = await imageVolumes.mounted(uid);
       await volumes.unmount(uid);
       await imageVolumes.release(uid, mounted);
@@ -105,6 +110,7 @@ async function createExecutor(
   { cpus, devices }: NodeManagers,
   images: ImageManager,
   terminator: Terminator,
+  clients: DnsClientWriter,
 ): Promise<Executor> {
   const { options, cri, recorder, clock, podsDir } = core;
   const userNamespaces = new UserNamespaces(podsDir, hostIdPool, options.config.userNamespaces.idsPerPod);
@@ -116,6 +122,8 @@ async function createExecutor(
     seccompDefault: options.config.seccompDefault,
     userNamespaces,
   };
+  const hasAllPorts = options.dockerDns?.hasAllPorts ?? false;
+  const dockerDns = { cri, recorder, clients, clusterDns: options.clusterDns, hasAllPorts, run };
   return new Executor({
     cri,
     images,
@@ -124,6 +132,7 @@ async function createExecutor(
     terminator,
     podsDir,
     networkPolicy: options.networkPolicy,
+    setUpDockerDns: (pod, sandboxId, podIPs) => setUpDockerDns(dockerDns, pod, sandboxId, podIPs),
     settings: options,
     resolveEnv: options.resolveEnv,
     deviceEdits: (pod, container, signal) => devices.containerEdits(pod, container, signal),

@@ -41,6 +41,9 @@ function fakeRuntime(uids: string[], fail: (call: string) => Error | false) {
       ...{ resources: null, mounts: [], user: null },
     }),
     subscribeEvents: () => () => {},
+    async signalContainer(id, signal) {
+      call(`signalContainer ${id} ${signal}`);
+    },
     async stopContainer(id, grace) {
       graces.push(grace);
       call(`stopContainer ${id}`);

@@ -1,12 +1,13 @@
+import { signalNumber } from '../api/contracts/container-options.ts';
 import type { Clock } from '../utils/async/clock.ts';
 import type { Logger } from '../utils/log.ts';
-import type { RuntimePod } from './container/state.ts';
+import type { RuntimeContainer, RuntimePod } from './container/state.ts';
 import type { CriClient } from './cri/client.ts';
 import { RuntimeCache, type RuntimeCacheOptions } from './runtime/cache.ts';
 import { ignoreNotFound } from './runtime/terminator.ts';
 
 export type DrainClient = RuntimeCacheOptions['cri'] &
-  Pick<CriClient, 'stopContainer' | 'stopPodSandbox' | 'removePodSandbox'>;
+  Pick<CriClient, 'signalContainer' | 'stopContainer' | 'stopPodSandbox' | 'removePodSandbox'>;
 
 /** containerd fails a stop that races with the container's exit ("ttrpc: closed"), so failed pods are retried. */
 const RETRY_DELAYS_MS = [100, 400, 1500, 3000];
@@ -39,9 +40,25 @@ export async function drainRuntime(
 
 async function removePod(cri: DrainClient, pod: RuntimePod, graceSeconds: number): Promise<void> {
   const running = pod.containers.filter(({ state }) => state === 'running');
-  await Promise.all(running.map(({ id }) => cri.stopContainer(id, graceSeconds).catch(ignoreNotFound)));
+  await Promise.all(running.map((container) => stopContainer(cri, container, graceSeconds)));
   for (const { id } of pod.sandboxes) {
     await cri.stopPodSandbox(id).catch(ignoreNotFound);
     await cri.removePodSandbox(id).catch(ignoreNotFound);
   }
+}
+
+async function stopContainer(
+  cri: DrainClient,
+  { id, stopSignal = '' }: RuntimeContainer,
+  seconds: number,
+): Promise<void> {
+  const signal = seconds > 0 ? signalNumber(stopSignal) : undefined;
+  // If the signal cannot be sent, the container gets the image's.
+  const isSignalled =
+    signal !== undefined &&
+    (await cri.signalContainer(id, signal, seconds).then(
+      () => true,
+      () => false,
+    ));
+  await cri.stopContainer(id, isSignalled ? 0 : seconds).catch(ignoreNotFound);
 }

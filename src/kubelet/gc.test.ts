@@ -130,6 +130,19 @@ test.each([
   expect(readFileSync(logPath, 'utf8')).toBe(expected[0]);
 });
 
+test("a container's log limit lowers the node's size and number of files", async () => {
+  const dir = scratch();
+  const logPath = join(dir, '0.log');
+  for (const suffix of ['', '.20200101-000000', '.20200102-000000']) writeFileSync(logPath + suffix, `log${suffix}`);
+  const limited = instance(container('a'), 'running', { logPath, logLimit: '3:3' });
+  await setUp({}, { cache: { pods: () => [runtime([limited])], refresh: vi.fn() } }).collector.rotateLogs();
+  expect(
+    readdirSync(dir)
+      .map((name) => readFileSync(join(dir, name), 'utf8'))
+      .sort(),
+  ).toEqual(['log', 'log.20200102-000000']);
+});
+
 test('with an external runtime, removes only images that the node added', async () => {
   const ownImages = { hasAdded: (id: string) => id === 'pulled', removed: vi.fn(async (_id: string) => {}) };
   const { collector, removeImage } = setUp({ imageMinimumGCAge: '0s' }, { ownImages });

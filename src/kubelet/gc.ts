@@ -195,17 +195,18 @@ export class GarbageCollector {
   async rotateLogs(): Promise<void> {
     const { cache, config } = this.#options;
     const maxBytes = quantityNumber(config.containerLogMaxSize);
-    for (const { id, state, logPath } of cache.pods().flatMap((pod) => pod.containers)) {
-      if (state === 'running' && logPath && sizeOf(logPath) >= maxBytes)
-        await this.#rotate(id, logPath).catch(this.#warn('rotate a log', { logPath }));
+    for (const { id, state, logPath, logLimit = '' } of cache.pods().flatMap((pod) => pod.containers)) {
+      const [bytes, files] = logLimit.split(':').map(Number);
+      const maxFiles = Math.min(files || Number.POSITIVE_INFINITY, config.containerLogMaxFiles);
+      if (state === 'running' && logPath && sizeOf(logPath) >= Math.min(bytes || maxBytes, maxBytes))
+        await this.#rotate(id, logPath, maxFiles).catch(this.#warn('rotate a log', { logPath }));
     }
   }
 
-  async #rotate(id: string, logPath: string): Promise<void> {
-    const { clock, config, cri } = this.#options;
+  async #rotate(id: string, logPath: string, maxFiles: number): Promise<void> {
+    const { clock, cri } = this.#options;
     const rotated = (await rotatedLogs(logPath)).sort();
-    for (const old of rotated.slice(0, Math.max(0, rotated.length - (config.containerLogMaxFiles - 2))))
-      await rm(old, { force: true });
+    for (const old of rotated.slice(0, Math.max(0, rotated.length - (maxFiles - 2)))) await rm(old, { force: true });
     const time = new Date(clock.now()).toISOString().slice(0, 19).replace(/[-:]/g, '').replace('T', '-');
     const aside = `${logPath}.${time}`;
     await rename(logPath, aside);

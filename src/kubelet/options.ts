@@ -46,6 +46,8 @@ export interface KubeletOptions {
   };
   readonly resolveEnv: ResolveEnv;
   readonly networkPolicy?: NetworkPolicyHooks;
+  /** For DOCKER_DNS_ANNOTATION: the DNS server's run directory, and whether Skiff's proxy runs. Default: `rootDir`, and no. */
+  readonly dockerDns?: { readonly runDir: string; readonly hasAllPorts: boolean };
   /** Starts the HTTPS server for logs and streams; its port goes into the Node. */
   readonly startServer?: StartStreamsServer;
   /** Addresses of the cluster's DNS service. */

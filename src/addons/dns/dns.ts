@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { services } from '../../api/core/v1.gen.ts';
 import { endpointslices } from '../../api/discovery/v1.gen.ts';
 import type { InformerFactory } from '../../client/informer.ts';
+import type { DnsClient } from '../../dataplane/dns-clients.ts';
 import type { SocketPair } from '../../dataplane/socket-handover.ts';
 import type { Clock, Timer } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
@@ -32,6 +33,8 @@ export interface DnsOptions {
   readonly serviceIPs?: readonly string[];
   /** The cluster's CIDRs. Reverse lookups in them are not forwarded. */
   readonly ranges?: readonly string[];
+  /** The pod at a source address, if it has DOCKER_DNS_ANNOTATION. */
+  readonly clientAt?: (address: string) => DnsClient | undefined;
   readonly clock: Clock;
   readonly log: Logger;
   readonly metrics?: Registry;
@@ -75,7 +78,7 @@ export async function startDns(options: DnsOptions): Promise<DnsServer> {
     new ClusterZone({ ...zoneOptions, clusterDomain: 'clusterset.local', imports: true }),
   ] as const;
   const zone: Pick<ClusterZone, 'answer'> = {
-    answer: (labels, type) => zones[0].answer(labels, type) ?? zones[1].answer(labels, type),
+    answer: (labels, type, client) => zones[0].answer(labels, type, client) ?? zones[1].answer(labels, type),
   };
   const listeners: Listener[] = [];
   const isSelf = (upstream: Upstream) =>
@@ -83,8 +86,10 @@ export async function startDns(options: DnsOptions): Promise<DnsServer> {
     listeners.some(({ address, port }) => address === upstream.address && port === upstream.port);
   const upstreams = new Upstreams({ ...options, random, isSelf });
   const resolver = new Resolver(zone, upstreams, log, upstreams.noteUnknownName);
+  resolver.clientAt = options.clientAt;
   const metrics = new DnsMetrics(options.metrics ?? new Registry());
-  const respond: Resolver['respond'] = (message, transport) => metrics.count(resolver.respond(message, transport));
+  const respond: Resolver['respond'] = (message, transport, source) =>
+    metrics.count(resolver.respond(message, transport, source));
   let following: Timer | undefined;
   const stop = async (successor?: SocketPair) => {
     await Promise.all(listeners.map((listener) => listener.close(successor)));

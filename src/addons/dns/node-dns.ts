@@ -1,6 +1,7 @@
 import type { NodeAddonContext } from '../../component-base/addon.ts';
 import type { Running } from '../../component-base/component.ts';
 import { dnsServiceIP, NODE_DNS_PORT } from '../../component-base/service-addresses.ts';
+import { dnsClientReader } from '../../dataplane/dns-clients.ts';
 import { addressOfPair, offeredSockets, type SocketPair } from '../../dataplane/socket-handover.ts';
 import { isErrno } from '../../utils/errors/errno.ts';
 import { type DnsConfig, emptyConfig, parseDnsConfig } from './config.ts';
@@ -21,8 +22,9 @@ export async function startNodeDns(context: NodeAddonContext): Promise<Running> 
   } = context;
   const serviceIPs = [dnsServiceIP(serviceClusterIpRange)];
   const ranges = `${serviceClusterIpRange},${clusterCidr}`.split(',');
+  const clientAt = dnsClientReader(context.runDir);
   const server: NodeDns = new NodeDns(
-    { informers, clock, log, resolvConf, clusterDomain, serviceIPs, ranges, metrics },
+    { informers, clock, log, resolvConf, clusterDomain, serviceIPs, ranges, metrics, clientAt },
     { offered: () => offeredSockets(context.runDir), configSynced: () => configMap.hasSynced },
   );
   const configMap = watchDnsConfigMap(informers, (map) => {

@@ -1,4 +1,5 @@
 import { decode } from 'dns-packet';
+import type { DnsClient } from '../../dataplane/dns-clients.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Forwarder } from './forwarder.ts';
 import { encodeRefusal, encodeResponse, type ResourceRecord, type Response } from './response.ts';
@@ -9,6 +10,7 @@ import type { ClusterZone, ZoneAnswer } from './zone.ts';
 /** Turns a query message into its response message, without I/O of its own. */
 export class Resolver {
   hosts = new StaticHosts(new Map());
+  clientAt: ((address: string) => DnsClient | undefined) | undefined;
   readonly #zone: Pick<ClusterZone, 'answer'>;
   readonly #forwarder: Pick<Forwarder, 'resolve'>;
   readonly #log: Logger;
@@ -31,7 +33,7 @@ export class Resolver {
    * Never throws or rejects. Returns a Buffer for an immediate response, a promise for a forwarded query, and undefined
    * if the message gets no response.
    */
-  respond(message: Buffer, transport: 'udp' | 'tcp'): Buffer | Promise<Buffer> | undefined {
+  respond(message: Buffer, transport: 'udp' | 'tcp', source?: string): Buffer | Promise<Buffer> | undefined {
     const parsed = parseQuery(message);
     if (!parsed) return undefined;
     if ('refusal' in parsed) return encodeRefusal(parsed.refusal);
@@ -43,7 +45,7 @@ export class Resolver {
     if (query.type >= 251 && query.type <= 255) return this.#plain(query, RCODE.NOTIMP, limit);
     const configured = this.hosts.answer(query.labels, query.type);
     if (configured) return encodeResponse(query, configured, limit);
-    const own = this.#zone.answer(query.labels, query.type);
+    const own = this.#zone.answer(query.labels, query.type, source === undefined ? undefined : this.clientAt?.(source));
     if (!own) return this.#forward(query, limit);
     if (own.rcode === RCODE.NXDOMAIN) this.#onProbe(query.labels[0] ?? '');
     if (own.alias !== undefined) return this.#follow(query, own, own.alias, limit);

@@ -119,7 +119,7 @@ async function listenUdp(resolver: Responder, address: string, port: number, log
   };
   udp.on('message', (message, from) => {
     if (from.port === 0) return;
-    const answer = resolver.respond(message, 'udp');
+    const answer = resolver.respond(message, 'udp', from.address);
     if (!answer) return;
     if (Buffer.isBuffer(answer)) {
       send(answer, from);
@@ -156,7 +156,7 @@ function serveConnection(socket: Socket, resolver: Responder): void {
       if (received.length < 2 + length) break;
       const message = Buffer.from(received.subarray(2, 2 + length));
       received = received.subarray(2 + length);
-      const answer = resolver.respond(message, 'tcp');
+      const answer = resolver.respond(message, 'tcp', socket.remoteAddress);
       if (!answer) {
         socket.destroy();
         return;

@@ -1,9 +1,12 @@
+import { ALL_PORTS_ANNOTATION, MAX_RESOLVE_TO, RESOLVE_TO_ANNOTATION } from '../../api/contracts/docker-network.ts';
 import { IMPORT_NAME_LABEL, SOURCE_CLUSTER_LABEL } from '../../api/contracts/multicluster-services.ts';
 import type { Service } from '../../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../../api/discovery/v1.gen.ts';
 import { SERVICE_INDEX, serviceOfSlice } from '../../api/helpers/service-slices.ts';
 import { DNS_ALIASES_ANNOTATION } from '../../api/machinery/annotations.ts';
+import { labelSet, type Selector } from '../../api/machinery/labels.ts';
 import type { Informer } from '../../client/informer.ts';
+import type { DnsClient } from '../../dataplane/dns-clients.ts';
 import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import { canonicalAddress, familyOf, rangeContains } from '../../utils/net/ip.ts';
 import type { ResourceRecord, Response } from './response.ts';
@@ -62,6 +65,11 @@ interface ServiceView {
   readonly clusterIPs: readonly string[];
   readonly ports: readonly PortView[];
   readonly endpoints: readonly EndpointView[];
+  readonly selector?: Selector;
+  readonly publishesNotReady: boolean;
+  readonly allPorts: boolean;
+  /** The Services of its RESOLVE_TO_ANNOTATION. */
+  readonly resolveTo: readonly string[];
 }
 
 /**
@@ -114,14 +122,15 @@ export class ClusterZone {
   }
 
   /** Undefined for a name outside the cluster, which is forwarded. `labels` are lowercase, most specific first. */
-  answer(labels: readonly string[], type: number): ZoneAnswer | undefined {
+  answer(labels: readonly string[], type: number, client?: DnsClient): ZoneAnswer | undefined {
     const inside = this.#inside(labels);
     const { imports, services } = this.#options;
     // Without imports, a stub domain may send the zone to another implementation.
     if (imports && (!inside || services.store.countByIndex(IMPORT_INDEX, '') === 0)) return undefined;
-    if (!inside) return this.#reverse(labels, type);
+    const local = inside ?? (client && this.#bareName(labels, type, client));
+    if (!local) return this.#reverse(labels, type);
     const answers: ResourceRecord[] = [];
-    let found = this.#forward(inside, labels.join('.'), type);
+    let found = this.#forward(local, labels.join('.'), type, client);
     let alias: string | undefined;
     for (let i = 0; found.alias !== undefined && i < MAX_ALIAS_CHAIN; i++) {
       answers.push(...found.answers);
@@ -129,9 +138,18 @@ export class ClusterZone {
       const target = alias.split('.');
       const next = type === TYPE.CNAME ? undefined : this.#inside(target);
       if (!next) return { ...found, answers, ...(type !== TYPE.CNAME ? { alias } : { alias: undefined }) };
-      found = this.#forward(next, alias, type);
+      found = this.#forward(next, alias, type, client);
     }
     return { ...found, answers: [...answers, ...found.answers], alias: undefined };
+  }
+
+  /** The labels in front of the cluster's domain, if the name exists in the client's namespace. */
+  #bareName(labels: readonly string[], type: number, client: DnsClient): readonly string[] | undefined {
+    if (labels.length === 0) return undefined;
+    const inside = [...labels, client.namespace, 'svc'];
+    // A Service without endpoints does not exist either, but its name must not go to an upstream server.
+    const isService = labels.length === 1 && this.#view(client.namespace, labels[0] ?? '') !== undefined;
+    return isService || this.#forward(inside, '', type, client).rcode !== RCODE.NXDOMAIN ? inside : undefined;
   }
 
   /** The labels in front of the cluster's domain. */
@@ -141,13 +159,13 @@ export class ClusterZone {
     return labels.slice(0, start);
   }
 
-  #forward(inside: readonly string[], name: string, type: number): ZoneAnswer {
+  #forward(inside: readonly string[], name: string, type: number, client?: DnsClient): ZoneAnswer {
     const [kind, ...path] = inside.toReversed();
     switch (kind) {
       case undefined:
         return this.#apex(name, type);
       case 'svc':
-        return this.#service(path, name, type);
+        return this.#service(path, name, type, client);
       case 'pod':
         return this.#pod(path, name, type);
       case 'dns-version':
@@ -173,7 +191,7 @@ export class ClusterZone {
   }
 
   /** `path` is the namespace and Service, optionally followed by a hostname, or by a protocol and port. */
-  #service(path: readonly string[], name: string, type: number): ZoneAnswer {
+  #service(path: readonly string[], name: string, type: number, client?: DnsClient): ZoneAnswer {
     const [namespace, service, third, fourth] = path;
     if (namespace === undefined) return this.#negative();
     if (service === undefined) {
@@ -184,7 +202,7 @@ export class ClusterZone {
       const alias = `${namespace}/${path.slice(1).reverse().join('.')}`;
       const [owner] = this.#options.services.store.byIndex(ALIAS_INDEX, alias);
       if (owner && !view?.endpoints.some(({ host }) => host === third))
-        return this.#service([namespace, owner.metadata.name], name, type);
+        return this.#service([namespace, owner.metadata.name], name, type, client);
     }
     if (!view || path.length > 4) return this.#negative(RCODE.NXDOMAIN);
     if (view.externalName !== undefined) {
@@ -195,16 +213,10 @@ export class ClusterZone {
       };
     }
     if (third === undefined) {
-      if (view.headless && view.endpoints.length === 0) return this.#negative(RCODE.NXDOMAIN);
+      const addresses = view.headless ? this.#headlessAddresses(namespace, view, client) : view.clusterIPs;
+      if (view.headless && addresses.length === 0) return this.#negative(RCODE.NXDOMAIN);
       if (type === TYPE.SRV) return this.#ports(view, name, () => true);
-      return view.headless
-        ? this.#addresses(
-            name,
-            view.endpoints.map(({ address }) => address),
-            type,
-            SHORT_TTL,
-          )
-        : this.#addresses(name, view.clusterIPs, type, TTL);
+      return this.#addresses(name, addresses, type, view.headless ? SHORT_TTL : TTL);
     }
     if (!third.startsWith('_')) {
       const wanted = fourth === undefined ? third : `${fourth}.${third}`;
@@ -224,6 +236,27 @@ export class ClusterZone {
       `_${port.protocol}` === third && port.name !== '' && `_${port.name}` === fourth;
     if (!ports.some(isPort)) return this.#negative(RCODE.NXDOMAIN);
     return type === TYPE.SRV ? this.#ports(view, name, isPort) : this.#negative();
+  }
+
+  /**
+   * A client gets its own address for a Service that selects it, so that it can bind to the name. That does not wait for
+   * the EndpointSlice, which may come after the container's first query.
+   */
+  #headlessAddresses(namespace: string, view: ServiceView, client: DnsClient | undefined): readonly string[] {
+    const endpoints = view.endpoints.map(({ address }) => address);
+    if (!client) return endpoints;
+    const selects = ({ selector }: ServiceView) => client.namespace === namespace && selector?.matches(client.labels);
+    const targets = view.resolveTo.flatMap((name) => this.#view(namespace, name) ?? []);
+    const isStable =
+      client.hasAllPorts &&
+      targets.length > 0 &&
+      targets.length === view.resolveTo.length &&
+      targets.every(({ allPorts, clusterIPs }) => allPorts && clusterIPs.length > 0);
+    if (!isStable) return view.publishesNotReady && selects(view) ? [...endpoints, ...client.addresses] : endpoints;
+    return targets.flatMap((target) => {
+      if (selects(target)) return client.addresses;
+      return target.endpoints.length > 0 ? target.clusterIPs : [];
+    });
   }
 
   #ports(
@@ -331,7 +364,8 @@ export class ClusterZone {
     const key = `${namespace}/${service.metadata.name}`;
     const known = this.#views.get(key);
     if (known) return known;
-    const { spec } = service;
+    const { spec, metadata } = service;
+    const resolveTo = metadata.annotations?.[RESOLVE_TO_ANNOTATION]?.split(',', MAX_RESOLVE_TO + 1) ?? [];
     const view: ServiceView = {
       name: `${name}.${namespace}.svc.${this.#domain}`,
       headless: spec.clusterIP === 'None',
@@ -342,6 +376,10 @@ export class ClusterZone {
         port: port.port,
       })),
       endpoints: endpointsOf(this.#options.slices.store.byIndex(SERVICE_INDEX, key), imports),
+      selector: Object.keys(spec.selector ?? {}).length > 0 ? labelSet(spec.selector) : undefined,
+      publishesNotReady: spec.publishNotReadyAddresses === true,
+      allPorts: metadata.annotations?.[ALL_PORTS_ANNOTATION] === 'true',
+      resolveTo: resolveTo.length > MAX_RESOLVE_TO ? [] : resolveTo.map((one) => one.trim()),
       ...(spec.type === 'ExternalName' && { externalName: (spec.externalName ?? '').toLowerCase().replace(/\.$/, '') }),
     };
     this.#views.set(key, view);

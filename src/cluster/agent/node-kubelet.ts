@@ -150,6 +150,7 @@ export async function startNodeKubelet(
       }),
     }),
     networkPolicy,
+    dockerDns: { runDir: paths.runDir, hasAllPorts: !context.networkSettings.disabled.includes('proxy') },
     clusterDns: config.clusterDNS,
     clusterDomain: config.clusterDomain,
     clock,

@@ -19,6 +19,8 @@ export const annotations = {
   hostIds: 'skiff.dev/host-ids',
   /** Where on the node the container's termination message is written. */
   terminationMessageFile: 'skiff.dev/termination-message-file',
+  stopSignal: 'skiff.dev/stop-signal',
+  logLimit: 'skiff.dev/log-limit',
 } as const;
 
 export function podLabels(pod: Pod): Record<string, string> {

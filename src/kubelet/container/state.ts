@@ -50,6 +50,9 @@ export interface RuntimeContainer {
   readonly terminationLog?: string | undefined;
   /** The pod's grace period when the container was created. */
   readonly graceSeconds: number | undefined;
+  /** See `stopSignalAnnotation` and `logLimitAnnotation`. */
+  readonly stopSignal?: string | undefined;
+  readonly logLimit?: string | undefined;
   /** The user and groups of its first process, if the runtime reports them. */
   readonly user?: ContainerUser;
   /** Container paths of its recursive read-only mounts. */

@@ -1,14 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import {
-  closeSync,
-  existsSync,
-  type FSWatcher,
-  openSync,
-  readFileSync,
-  readlinkSync,
-  watch,
-  writeFileSync,
-} from 'node:fs';
+import { closeSync, existsSync, type FSWatcher, openSync, readlinkSync, watch, writeFileSync } from 'node:fs';
 import { chmod, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2';
 import { connect } from 'node:net';
@@ -25,6 +16,7 @@ import type { Logger } from '../../utils/log.ts';
 import { allowCoreDumps } from '../../utils/process/core-dumps.ts';
 import { searchPath } from '../../utils/process/find-program.ts';
 import { killAll } from '../../utils/process/kill-all.ts';
+import { hasSysResourceCapability } from '../util/sys-resource.ts';
 import { containerdConfig } from './config.ts';
 import { releaseReserve } from './disk-reserve.ts';
 import { type DropIn, handlerNames, mergeDropIns, readDropIns, verifyDropIns } from './drop-ins.ts';
@@ -378,14 +370,6 @@ class Supervisor implements Containerd {
       this.#launch().then(this.#restartListener, (error: unknown) => this.#onExit(String(error)));
     });
   }
-}
-
-function hasSysResourceCapability(): boolean {
-  // CAP_SYS_RESOURCE in a user namespace, as in a rootless container, does not allow lowering OOM scores.
-  if (existsSync('/proc/self/uid_map') && !/^\s*0\s+0\s+4294967295$/m.test(readFileSync('/proc/self/uid_map', 'utf8')))
-    return false;
-  const effective = /^CapEff:\s*([0-9a-f]+)$/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1];
-  return (BigInt(`0x${effective ?? '0'}`) & (1n << 24n)) !== 0n;
 }
 
 /** Whether something accepts connections on a UNIX socket. */

@@ -3,7 +3,13 @@ import type { MethodDefinition } from '@grpc/proto-loader';
 import { jsonParse } from '../../utils/json-parse.ts';
 import { loadProto } from '../../utils/proto.ts';
 import { callUnary, containerdNamespace, type Methods, methods, openChannel, RpcError } from '../util/grpc.ts';
-import { containerdEventsProto, containerdSnapshotsProto, criProto } from './schema.ts';
+import {
+  containerdContainersProto,
+  containerdEventsProto,
+  containerdSnapshotsProto,
+  containerdTasksProto,
+  criProto,
+} from './schema.ts';
 import type {
   AuthConfig,
   Container,
@@ -36,6 +42,16 @@ const CALL_TIMEOUT = 120_000;
 const PULL_TIMEOUT = 3_600_000;
 /** 68 years. Much longer ones overflow Go's time.Duration, and the runtime then kills at once. */
 const MAX_GRACE_SECONDS = 2 ** 31 - 1;
+
+interface VerboseSandbox {
+  readonly pid?: number;
+  readonly runtimeSpec?: { readonly linux?: { readonly namespaces?: readonly { type: string; path?: string }[] } };
+}
+
+function containerdService(name: string, service: string, proto: string): Methods {
+  const packageName = `containerd.services.${name}.v1`;
+  return methods(loadProto(packageName, proto), `${packageName}.${service}`);
+}
 
 /** A gRPC client for a container runtime (CRI v1) on a UNIX socket. Connects lazily and reconnects. */
 export class CriClient {
@@ -115,6 +131,33 @@ export class CriClient {
     });
     if (!answer.status) throw new RpcError('Unknown', `PodSandboxStatus of sandbox "${podSandboxId}" is empty`);
     return answer.status;
+  }
+
+  /** From the runtime's verbose status, which CRI does not specify. */
+  async sandboxInfo(podSandboxId: string): Promise<{ readonly pid?: number; readonly netns?: string }> {
+    const request = { podSandboxId, verbose: true };
+    const { info } = await this.#call<{ info: Record<string, string> }>(this.#runtime, 'PodSandboxStatus', request);
+    const { pid, runtimeSpec }: VerboseSandbox = jsonParse(info.info ?? '{}');
+    return { pid, netns: runtimeSpec?.linux?.namespaces?.find(({ type }) => type === 'network')?.path };
+  }
+
+  /** Changes the OCI spec (JSON) of a created container. containerd reads it at the start, and for each exec. */
+  async editSpec(id: string, edit: (spec: string) => string): Promise<void> {
+    type Answer = { container: { spec: { typeUrl: string; value: Buffer } } };
+    const service = containerdService('containers', 'Containers', containerdContainersProto);
+    const { spec } = (await this.#containerd<Answer>('Get', { id }, service)).container;
+    const container = { id, spec: { ...spec, value: Buffer.from(edit(spec.value.toString())) } };
+    await this.#containerd('Update', { container, updateMask: { paths: ['spec'] } }, service);
+  }
+
+  /** Signals a container's first process, and waits up to `seconds` for its exit. */
+  async signalContainer(containerId: string, signal: number, seconds: number): Promise<void> {
+    const service = containerdService('tasks', 'Tasks', containerdTasksProto);
+    await this.#containerd('Kill', { containerId, signal }, service);
+    const timeoutMs = Math.min(seconds, MAX_GRACE_SECONDS) * 1000;
+    await this.#containerd('Wait', { containerId }, service, timeoutMs).catch((error: unknown) => {
+      if (!(error instanceof RpcError && error.code === 'DeadlineExceeded')) throw error;
+    });
   }
 
   async listPodSandbox(filter: LabelFilter = {}): Promise<readonly PodSandbox[]> {
@@ -303,9 +346,9 @@ export class CriClient {
     return () => stream.cancel();
   }
 
-  /** Calls the snapshots service in the CRI plugin's namespace. */
-  #containerd<R>(name: string, request: object): Promise<R> {
-    return this.#call(this.#snapshots, name, request, CALL_TIMEOUT, containerdNamespace());
+  /** Calls a service of containerd in the CRI plugin's namespace. */
+  #containerd<R>(name: string, request: object, service = this.#snapshots, timeoutMs = CALL_TIMEOUT): Promise<R> {
+    return this.#call(service, name, request, timeoutMs, containerdNamespace());
   }
 
   /** The types in cri/types.ts mirror the decoded responses. */
@@ -320,7 +363,7 @@ export class CriClient {
     const started = performance.now();
     const finished = (failed: boolean) => () => this.onCall?.(name, performance.now() - started, failed);
     const call = callUnary<R>(this.#channel, service, name, request, timeoutMs, metadata, signal);
-    if (service !== this.#snapshots) call.then(finished(false), finished(true));
+    if (service === this.#runtime || service === this.#image) call.then(finished(false), finished(true));
     return call;
   }
 }

@@ -6,7 +6,7 @@ service RuntimeService {
   rpc RunPodSandbox(RunPodSandboxRequest) returns (RunPodSandboxResponse);
   rpc StopPodSandbox(SandboxIdRequest) returns (Empty);
   rpc RemovePodSandbox(SandboxIdRequest) returns (Empty);
-  rpc PodSandboxStatus(SandboxIdRequest) returns (PodSandboxStatusResponse);
+  rpc PodSandboxStatus(PodSandboxStatusRequest) returns (PodSandboxStatusResponse);
   rpc ListPodSandbox(ListPodSandboxRequest) returns (ListPodSandboxResponse);
   rpc CreateContainer(CreateContainerRequest) returns (CreateContainerResponse);
   rpc StartContainer(ContainerIdRequest) returns (Empty);
@@ -94,7 +94,8 @@ message PodSandboxStatus {
   string id = 1; PodSandboxMetadata metadata = 2; PodSandboxState state = 3; int64 created_at = 4;
   PodSandboxNetworkStatus network = 5; map<string, string> labels = 7; map<string, string> annotations = 8;
 }
-message PodSandboxStatusResponse { PodSandboxStatus status = 1; }
+message PodSandboxStatusRequest { string pod_sandbox_id = 1; bool verbose = 2; }
+message PodSandboxStatusResponse { PodSandboxStatus status = 1; map<string, string> info = 2; }
 message PodSandboxStateValue { PodSandboxState state = 1; }
 message PodSandboxFilter { string id = 1; PodSandboxStateValue state = 2; map<string, string> label_selector = 3; }
 message ListPodSandboxRequest { PodSandboxFilter filter = 1; }
@@ -227,4 +228,29 @@ message ViewSnapshotRequest { string snapshotter = 1; string key = 2; string par
 message SnapshotRequest { string snapshotter = 1; string key = 2; }
 message Mount { string type = 1; string source = 2; string target = 3; repeated string options = 4; }
 message MountsResponse { repeated Mount mounts = 1; }
+`;
+
+/** containerd's containers service (containerd.services.containers.v1), for settings that CRI has no field for. */
+export const containerdContainersProto = `
+service Containers {
+  rpc Get(GetContainerRequest) returns (ContainerResponse);
+  rpc Update(UpdateContainerRequest) returns (ContainerResponse);
+}
+message Any { string type_url = 1; bytes value = 2; }
+message Container { string id = 1; Any spec = 5; }
+message FieldMask { repeated string paths = 1; }
+message GetContainerRequest { string id = 1; }
+message UpdateContainerRequest { Container container = 1; FieldMask update_mask = 2; }
+message ContainerResponse { Container container = 1; }
+`;
+
+/** containerd's tasks service (containerd.services.tasks.v1), since CRI sends only the image's stop signal. */
+export const containerdTasksProto = `
+service Tasks {
+  rpc Kill(KillRequest) returns (Empty);
+  rpc Wait(WaitRequest) returns (Empty);
+}
+message Empty {}
+message KillRequest { string container_id = 1; uint32 signal = 3; }
+message WaitRequest { string container_id = 1; }
 `;

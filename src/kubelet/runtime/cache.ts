@@ -280,6 +280,8 @@ export class RuntimeCache {
       imageId: status.imageRef,
       logPath: status.logPath,
       terminationLog: status.annotations[annotations.terminationMessageFile],
+      stopSignal: status.annotations[annotations.stopSignal],
+      logLimit: status.annotations[annotations.logLimit],
       graceSeconds: grace === undefined ? undefined : Number(grace),
       ...(resources && { resources }),
       ...isolationOf(status),

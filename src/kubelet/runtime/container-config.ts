@@ -1,3 +1,4 @@
+import { logLimitAnnotation, signalNumber, stopSignalAnnotation } from '../../api/contracts/container-options.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
 import { imageUserAnnotation } from '../../api/machinery/annotations.ts';
@@ -80,6 +81,7 @@ export function containerConfig(input: ContainerInput): ContainerConfig {
       [annotations.terminationMessagePolicy]: container.terminationMessagePolicy ?? 'File',
       ...(grace !== undefined && { [annotations.terminationGracePeriod]: String(grace) }),
       ...(input.terminationMessageFile && { [annotations.terminationMessageFile]: input.terminationMessageFile }),
+      ...optionAnnotations(pod, container.name),
     },
     logPath: logPath(container.name, restartCount),
     stdin: container.stdin ?? false,
@@ -90,6 +92,17 @@ export function containerConfig(input: ContainerInput): ContainerConfig {
       securityContext: securityContext(withAnnotatedUser(input)),
     },
   };
+}
+
+/** Copied to the container for log rotation and for `drainAll`, which do not have the pod. */
+function optionAnnotations(pod: Pod, name: string): Record<string, string> {
+  const [signalKey, logKey] = [stopSignalAnnotation(name), logLimitAnnotation(name)];
+  const { [signalKey]: signal, [logKey]: log } = pod.metadata.annotations ?? {};
+  if (signal !== undefined && signalNumber(signal) === undefined)
+    throw new ContainerConfigError(`the annotation ${signalKey} must be a signal, such as SIGINT`);
+  if (log !== undefined && !/^([1-9]\d*)?:([1-9]\d*)?$/.test(log))
+    throw new ContainerConfigError(`the annotation ${logKey} must be BYTES:FILES, such as "1048576:3"`);
+  return { ...(signal && { [annotations.stopSignal]: signal }), ...(log && { [annotations.logLimit]: log }) };
 }
 
 /** The runtime looks names up in the image. `runAsUser` and `runAsNonRoot` apply as they do to any image's user. */

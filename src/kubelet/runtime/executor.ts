@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { chmod, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { controlOf } from '../../api/contracts/container-control.ts';
+import { ULIMIT_CAPPED_REASON } from '../../api/contracts/container-options.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
@@ -29,6 +30,7 @@ import { runHook } from './hooks.ts';
 import { writeHostsFile } from './hosts-file.ts';
 import type { PodIsolation } from './isolation.ts';
 import type { NetworkPolicyHooks } from './network-policy-hooks.ts';
+import { applyProcessLimits, type ProcessLimits, processLimits } from './process-limits.ts';
 import { checkRequiredMounts } from './required-mounts.ts';
 import { recordResolvConf } from './resolv-conf-sync.ts';
 import { podLogDir, type SandboxSettings, sandboxConfig } from './sandbox-config.ts';
@@ -58,6 +60,7 @@ export interface ExecutorOptions {
   readonly terminator: Terminator;
   readonly ensureSandboxImage?: () => Promise<void>;
   readonly networkPolicy?: NetworkPolicyHooks;
+  readonly setUpDockerDns: (pod: Pod, sandboxId: string, podIPs: readonly string[]) => Promise<void>;
   readonly settings: SandboxSettings;
   /** `<podsDir>/<uid>`: hosts file and termination messages; volumes are beside them. */
   readonly podsDir: string;
@@ -124,14 +127,25 @@ export class Executor {
       if (error instanceof ImageError) throw new StartError(error.reason, error.message, error.retryAfter);
       throw error;
     });
-    if (!pod.spec.hostNetwork && !runtime?.containers.some(({ sandboxId }) => sandboxId === sandbox.id))
-      await this.#prepareNetwork(pod, container, podIPs, signal);
+    if (!pod.spec.hostNetwork && !runtime?.containers.some(({ sandboxId }) => sandboxId === sandbox.id)) {
+      await Promise.all([
+        this.#prepareNetwork(pod, container, podIPs, signal),
+        step('DockerDNSNotReady', () => this.#options.setUpDockerDns(pod, sandbox.id, podIPs)),
+      ]);
+    }
+    const limits = await step('CreateContainerConfigError', async () => processLimits(pod, container));
     const config = await step('CreateContainerConfigError', () => this.#containerConfig(request, image, isolation));
     if (signal.aborted) throw signal.reason;
 
     const id = await step('CreateContainerError', async () => {
       const resources = cpus.confine(podUid(pod), container.name, config.linux.resources);
-      return cri.createContainer(sandbox.id, { ...config, linux: { ...config.linux, resources } }, podSandbox);
+      const created = await cri.createContainer(
+        sandbox.id,
+        { ...config, linux: { ...config.linux, resources } },
+        podSandbox,
+      );
+      if (limits) await this.#limit(request, created, limits);
+      return created;
     }).catch(async (error: unknown) => {
       const file = config.annotations[annotations.terminationMessageFile];
       await removeTerminationLog(this.#options.podsDir, podUid(pod), container.name, file);
@@ -169,6 +183,17 @@ export class Executor {
         'The container starts from its image again',
       );
     await carryLog(join(podLogDir(settings.logDir, pod), container.name), config.metadata.attempt);
+  }
+
+  async #limit({ pod, container, sandbox }: ContainerStart, id: string, limits: ProcessLimits): Promise<void> {
+    const { cri } = this.#options;
+    try {
+      const warning = await applyProcessLimits(cri, { sandbox: sandbox.id, container: id }, limits);
+      if (warning) this.#recordEvent(pod, container.name, 'Warning', ULIMIT_CAPPED_REASON, warning);
+    } catch (error) {
+      await cri.removeContainer(id).catch(ignoreNotFound);
+      throw new Error(`cannot set ulimits or the PID limit, which need containerd: ${messageOf(error)}`);
+    }
   }
 
   /** Also creates the files and directories that the configuration names. */

@@ -10,6 +10,10 @@ function setUp(exitAfter: number) {
   const note = (what: string) => void calls.push(`${(clock.now() - START) / 1000}s ${what}`);
   const cri = {
     execSync: () => Promise.reject(new Error('unused')),
+    signalContainer(id: string, signal: number, grace: number) {
+      note(`${id} signal ${signal}`);
+      return clock.sleep(Math.min(grace, exitAfter) * 1000);
+    },
     stopPodSandbox: async (id: string) => note(id),
     stopContainer(id: string, grace: number) {
       note(`${id} grace ${grace}`);
@@ -41,4 +45,19 @@ it('stops each dead sandbox once, unless a container still runs in it', async ()
   await terminator.releaseDeadSandboxes(state);
   await terminator.releaseDeadSandboxes(state);
   expect(calls).toEqual(['0s dead']);
+});
+
+it.each([
+  ['SIGQUIT', 3],
+  ['rtmin+3', 37],
+])('sends the annotated signal %s, and kills after the grace period', async (name, number) => {
+  const { clock, calls, terminator } = setUp(99);
+  const containers = [container('main')];
+  const annotated = pod(
+    { containers, terminationGracePeriodSeconds: 8 },
+    { annotations: { 'stop-signal.skiff.dev/main': name } },
+  );
+  void terminator.killPod(annotated, runtime(containers.map((c) => instance(c, 'running', { id: c.name }))));
+  await clock.advance(60_000);
+  expect(calls).toEqual([`0s main signal ${number}`, '8s main grace 0', '8s s0']);
 });

@@ -1,3 +1,4 @@
+import { signalNumber, stopSignalAnnotation } from '../../api/contracts/container-options.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { type AnyContainer, isSidecar } from '../../api/helpers/pod-containers.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
@@ -11,7 +12,7 @@ import { type CriClient, isCriNotFound } from '../cri/client.ts';
 import { runHook } from './hooks.ts';
 
 export interface TerminatorOptions {
-  readonly cri: Pick<CriClient, 'execSync' | 'stopContainer' | 'stopPodSandbox'>;
+  readonly cri: Pick<CriClient, 'execSync' | 'signalContainer' | 'stopContainer' | 'stopPodSandbox'>;
   readonly recorder: Pick<EventRecorder, 'event'>;
   readonly clock: Clock;
   readonly hostIPs: () => readonly string[];
@@ -65,7 +66,24 @@ export class Terminator {
       over.abort();
     }
     const left = grace - Math.max(0, Math.floor((clock.now() - started) / 1000));
-    await cri.stopContainer(id, override === 0 ? 0 : Math.max(left, MINIMUM_GRACE)).catch(ignoreNotFound);
+    const seconds = override === 0 ? 0 : Math.max(left, MINIMUM_GRACE);
+    const isSignalled = seconds > 0 && (await this.#sendStopSignal(pod, name, id, seconds));
+    await cri.stopContainer(id, isSignalled ? 0 : seconds).catch(ignoreNotFound);
+  }
+
+  /** Sends the signal of the pod's annotation, and waits for the exit. False if the image's signal must do. */
+  async #sendStopSignal(pod: Pod, name: string, id: string, seconds: number): Promise<boolean> {
+    const { cri, recorder } = this.#options;
+    const signal = signalNumber(pod.metadata.annotations?.[stopSignalAnnotation(name)] ?? '');
+    if (signal === undefined) return false;
+    try {
+      await cri.signalContainer(id, signal, seconds);
+      return true;
+    } catch (error) {
+      if (!isCriNotFound(error))
+        recorder.event(containerReference(pod, name), 'Warning', 'FailedStopSignal', messageOf(error));
+      return false;
+    }
   }
 
   /** Stops every running container within the pod's grace period, sidecars last and in reverse order, then the sandboxes. */
