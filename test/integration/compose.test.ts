@@ -90,7 +90,7 @@ test('a second up replaces only what changed, and removes services only when ask
   expect(await podNames()).toEqual([dbPod, webPod]);
   await bringUp({ ...file, services: { db, web: { ...web, ports: [] } }, configs: { c: { content: 'two' } } });
   expect(await podNames()).toEqual([dbPod, expect.not.stringContaining(webPod ?? '')]);
-  expect(await names(services)).toEqual(['db', 'web']);
+  expect(await names(services)).toEqual(['db', 'db--vip', 'web', 'web--vip']);
   await bringUp({ ...file, services: { db } });
   expect(await names(configmaps)).toContain('c');
   expect(await names(jobs)).toEqual(['db', 'web']);

@@ -1,5 +1,6 @@
 // The PersistentVolumeClaims of named and anonymous volumes.
 import { persistentvolumeclaims } from '../../api/core/v1.gen.ts';
+import { volumeAnnotations } from '../../api/helpers/persistent-volumes.ts';
 import type { Place } from '../file/tree.ts';
 import type { Resource, Service, Volume } from '../model/types.ts';
 import { digest, type Identity, type Manifest, manifest, objectName, resourceName } from './manifest.ts';
@@ -47,6 +48,14 @@ export const namedClaim = (project: string, volume: Volume): Manifest =>
     labels: volume.labels,
     annotations: { [claimAnnotations.volume]: dockerVolumeName(project, volume) },
   });
+
+/** Has the volume provisioned on `node`, where the scheduler then places its pods. */
+export function claimOnNode(claim: Manifest, node: string | undefined): Manifest {
+  if (node === undefined) return claim;
+  const { metadata } = claim.object;
+  const annotations = { ...metadata?.annotations, [volumeAnnotations.selectedNode]: node };
+  return { ...claim, object: { ...claim.object, metadata: { ...metadata, annotations } } };
+}
 
 export const renamedClaim = ({ object, ...claim }: Manifest, name: string): Manifest => ({
   ...claim,

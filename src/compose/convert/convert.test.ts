@@ -14,6 +14,7 @@ test('a service without ports still gets a Service, and the YAML has no empty fi
     'Namespace app',
     'NetworkPolicy network-default',
     'Service web',
+    'Service web--vip',
     'Job web',
   ]);
   const selector = { 'compose.skiff.dev/project': 'app', 'compose.skiff.dev/service': 'web' };
@@ -28,7 +29,10 @@ test('aliases become Services, or annotations if they are not valid DNS labels',
     my_db: { image: 'a', container_name: 'pg', networks: { default: { aliases: ['db.local', 'both'] } } },
     web: { image: 'a', links: ['my_db:store'], networks: { default: { aliases: ['both'] } } },
   });
-  expect(object('Service', 'my-db').metadata.annotations).toEqual({ 'skiff.dev/dns-aliases': 'my_db,db.local' });
+  expect(object('Service', 'my-db').metadata.annotations).toEqual({
+    'skiff.dev/dns-aliases': 'my_db,db.local',
+    'skiff.dev/resolve-to': 'my-db--vip',
+  });
   const selected = (alias: string) =>
     ['my-db', 'web'].filter((name) =>
       Object.entries(object('Service', alias).spec.selector).every(
@@ -227,7 +231,10 @@ test.each([
   ['www-data:33', undefined, { 'image-user.skiff.dev/web': 'www-data:33' }],
 ])('converts the user %s', (user, securityContext, annotations) => {
   const { metadata, spec } = web({ user }).object('Job', 'web').spec.template;
-  expect([spec.containers[0].securityContext, metadata.annotations]).toEqual([securityContext, annotations]);
+  expect([spec.containers[0].securityContext, metadata.annotations]).toEqual([
+    securityContext,
+    { 'skiff.dev/docker-dns': 'true', ...annotations },
+  ]);
 });
 
 test('a command ends at an unquoted shell operator, with a warning', () => {
@@ -324,13 +331,12 @@ test('settings that Kubernetes would refuse are adjusted, with a warning', () =>
   expect([privileged, shared, twice].map(({ warnings }) => warnings.length)).toEqual([1, 1, 1]);
 });
 
-test('conversion can report a bad mount, a missing secret or a port conflict and continue', () => {
+test('conversion can report a missing secret or a port conflict and continue', () => {
   const problems: string[] = [];
-  const service = { image: 'a', ports: ['80:80'], secrets: ['s'], volumes: ['relative'] };
+  const service = { image: 'a', ports: ['80:80'], secrets: ['s'] };
   const file = JSON.stringify({ services: { a: service, b: service }, secrets: { s: { file: 'gone' } } });
   const { object } = composeProject(file, { blocked: (_, message) => problems.push(message) });
   expect([...new Set(problems)]).toEqual([
-    'expected an absolute path in the container',
     expect.stringContaining('gone does not exist'),
     expect.stringContaining('already published'),
   ]);

@@ -1,8 +1,8 @@
 import { stringify } from 'yaml';
 import { configmaps, namespaces, persistentvolumeclaims, secrets } from '../../api/core/v1.gen.ts';
 import { ComposeError, refuse, type Warn } from '../file/tree.ts';
-import type { Content, Project, Service } from '../model/types.ts';
-import { anonymousClaim, claimedVolumes, namedClaim, renamedClaim } from './claims.ts';
+import type { Content, Project, Service, Volume } from '../model/types.ts';
+import { anonymousClaim, claimedVolumes, claimOnNode, namedClaim, renamedClaim } from './claims.ts';
 import { type Group, groupServices } from './groups.ts';
 import { type Manifest, manifest, objectName, resourceName } from './manifest.ts';
 import { networkManifest, servicePolicies } from './networks.ts';
@@ -40,6 +40,8 @@ export interface ClusterState {
   readonly nodes: ReadonlyMap<string, NodeReplicas>;
   /** Maps the name of an anonymous volume's first claim to that of its current claim. */
   readonly currentClaim: (name: string) => string;
+  /** The node for a service's new volumes, if they must be beside those of other services. */
+  readonly volumeNodes: ReadonlyMap<string, string>;
 }
 
 export function convertProject(
@@ -55,6 +57,8 @@ export function convertProject(
   const all = <T>(of: (service: Service) => readonly T[]) => [...new Set(services.flatMap(of))];
   const volumes = all(claimedVolumes);
   const contents = all(({ files }) => files.map(({ content }) => content));
+  const nodeOf = (volume: Volume) =>
+    services.flatMap((one) => (claimedVolumes(one).includes(volume) && cluster?.volumeNodes.get(one.name)) || [])[0];
   const application = {
     project,
     namespace: manifest(
@@ -63,14 +67,16 @@ export function convertProject(
       {},
     ),
     supporting: [
-      ...volumes.filter(({ external }) => !external).map((volume) => namedClaim(name, volume)),
+      ...volumes
+        .filter(({ external }) => !external)
+        .map((volume) => claimOnNode(namedClaim(name, volume), nodeOf(volume))),
       ...contents.flatMap((content) => (content.data ? contentManifest(name, content, content.data) : [])),
       ...all(({ networking }) => networking.networks).map((network) => networkManifest(name, network)),
       ...groups.flatMap(({ service }) => servicePolicies(name, service)),
       ...groups.flatMap((group) => serviceManifests(name, group, aliases)),
       ...aliasManifests(name, aliases),
     ],
-    workloads: groups.flatMap((group) => workloadsOf(name, group, aliases, cluster, warn)),
+    workloads: groups.flatMap((group) => workloadsOf(project, group, aliases, cluster, warn)),
     external: [
       ...volumes
         .filter(({ external }) => external)
@@ -83,13 +89,18 @@ export function convertProject(
 }
 
 function workloadsOf(
-  project: string,
+  { name: project, volumeGroups }: Project,
   group: Group,
   aliases: Aliases,
   cluster: ClusterState | undefined,
   warn: Warn,
 ): Workload[] {
   const kind = workloadKind(group, warn);
+  const connected = volumeGroups.find(({ services }) => services.includes(group.service.name))?.services;
+  const needsAffinity =
+    connected?.some((name) => !group.members.some((member) => member.name === name)) && kind !== 'DaemonSet';
+  // `up` places the volumes instead: pod affinity would strand a service whose volume is on another node already.
+  const volumeGroup = !cluster && needsAffinity ? connected?.[0] : undefined;
   return replicaSlots(group, kind, cluster?.nodes.get(group.service.name)).map((slot) => {
     const claims: Manifest[] = [];
     const claimName = (owner: string, target: string) => {
@@ -98,10 +109,14 @@ function workloadsOf(
       if (replica === undefined) return undefined;
       const first = anonymousClaim(project, { owner, target, replica }, group.service.at);
       const claim = cluster ? renamedClaim(first, cluster.currentClaim(first.name)) : first;
-      claims.push(claim);
+      claims.push(claimOnNode(claim, cluster?.volumeNodes.get(owner)));
       return claim.name;
     };
-    const template = podTemplate(project, group, aliasLabels(group.service, aliases), { claimName, node: slot.node });
+    const template = podTemplate(project, group, aliasLabels(group.service, aliases), {
+      claimName,
+      node: slot.node,
+      volumeGroup,
+    });
     return { ...group, ...slot, kind, template, claims };
   });
 }

@@ -25,6 +25,7 @@ const POD_SETTINGS: Readonly<Record<string, (service: Service) => unknown>> = {
   ipc: ({ security }) => security.hostIpc,
   runtime: ({ runtime }) => runtime,
   hostname: ({ networking }) => networking.hostname,
+  domainname: ({ networking }) => networking.domainname,
   dns_search: ({ networking }) => networking.dnsSearch.join(),
   dns_opt: ({ networking }) => networking.dnsOptions.join(),
 };

@@ -1,3 +1,4 @@
+import { DOCKER_DNS_ANNOTATION } from '../../api/contracts/docker-network.ts';
 import type {
   Affinity,
   Container,
@@ -6,10 +7,11 @@ import type {
   ResourceRequirements,
   Volume,
 } from '../../api/core/v1.gen.ts';
-import { imageUserAnnotation } from '../../api/machinery/annotations.ts';
 import type { Draft } from '../../api/machinery/resource.ts';
 import type { Deploy, Healthcheck, Service } from '../model/types.ts';
+import { capabilitiesOf, optionAnnotations } from './container-options.ts';
 import type { Group } from './groups.ts';
+import { hostnameOf, withExtraHosts } from './hosts.ts';
 import { objectName, quantity, selectorOf, splitLabels, unlessEmpty } from './manifest.ts';
 import { networkLabels } from './networks.ts';
 import { exposureOf, PROTOCOLS } from './services.ts';
@@ -28,11 +30,20 @@ export const isInitContainerName = (name: string): boolean =>
 const literal = (text: string) => text.replace(/\$(?=[$(])/g, '$$$$');
 const literals = (words: readonly string[] | undefined) => words && unlessEmpty(words.map(literal));
 
+const VOLUME_GROUP_LABEL = 'compose.skiff.dev/volume-group';
+
+interface Placement {
+  readonly claimName: AnonymousClaimName;
+  readonly node?: string;
+  /** Pods with the same value run on one node. */
+  readonly volumeGroup?: string;
+}
+
 export function podTemplate(
   project: string,
   { service, members }: Group,
   extraLabels: Record<string, string>,
-  { claimName, node }: { readonly claimName: AnonymousClaimName; readonly node?: string },
+  { claimName, node, volumeGroup }: Placement,
 ): Draft<PodTemplateSpec> {
   const { process, security, networking, deploy } = service;
   const { labels, annotations } = splitLabels(new Map(members.flatMap((member) => [...member.labels])));
@@ -55,22 +66,19 @@ export function podTemplate(
       init: [...(copy ? [copy] : []), ...preStartSteps(member).map(mounted)],
     };
   });
-  const hosts = Map.groupBy(
-    members.flatMap((member) => member.networking.extraHosts),
-    ({ ip }) => ip,
-  );
+  const hostname = hostnameOf(networking);
+  const together = volumeGroup === undefined ? undefined : { [VOLUME_GROUP_LABEL]: volumeGroup };
   const sysctls = new Map(members.flatMap((member) => [...member.security.sysctls]));
   const spec: Draft<PodSpec> = {
     initContainers: unlessEmpty(parts.flatMap(({ init }) => init)),
     containers: parts.map(({ main }) => main),
     volumes: unlessEmpty([...volumes.values()]),
-    hostname: networking.hostname,
+    ...hostname.spec,
     hostNetwork: networking.mode === 'host' || undefined,
     hostPID: security.hostPid || undefined,
     hostIPC: security.hostIpc || undefined,
     // The sandbox's pause process then is PID 1, and reaps orphans.
     shareProcessNamespace: (process.init && !security.hostPid) || undefined,
-    hostAliases: unlessEmpty([...hosts].map(([ip, lines]) => ({ ip, hostnames: lines.map(({ host }) => host) }))),
     dnsConfig: unlessEmpty({
       searches: unlessEmpty(networking.dnsSearch),
       options: unlessEmpty(
@@ -84,7 +92,7 @@ export function podTemplate(
       sysctls: unlessEmpty([...sysctls].map(([name, value]) => ({ name, value }))),
     },
     runtimeClassName: service.runtime,
-    affinity: affinity(deploy, selector, node),
+    affinity: affinity(deploy, selector, node, together),
     topologySpreadConstraints: unlessEmpty(
       deploy.spread.map((topologyKey) => ({
         topologyKey,
@@ -98,16 +106,22 @@ export function podTemplate(
     automountServiceAccountToken: false,
     enableServiceLinks: false,
   };
-  return {
+  const template = {
     metadata: {
-      labels: { ...labels, ...selector.matchLabels, ...networkLabels(service), ...extraLabels },
-      annotations: unlessEmpty({
+      labels: { ...labels, ...selector.matchLabels, ...networkLabels(service), ...extraLabels, ...together },
+      annotations: {
+        ...(!networking.mode && { [DOCKER_DNS_ANNOTATION]: 'true' }),
+        ...hostname.annotations,
         ...annotations,
         ...Object.fromEntries(members.flatMap((member) => [member, ...preStartSteps(member)]).flatMap(annotationsOf)),
-      }),
+      },
     },
     spec,
   };
+  return withExtraHosts(
+    template,
+    members.flatMap((member) => member.networking.extraHosts),
+  );
 }
 
 const imageOf = ({ image, pullPolicy }: Service) => ({ image, imagePullPolicy: PULL_POLICIES[pullPolicy] });
@@ -146,13 +160,12 @@ function preStartSteps(service: Service): Service[] {
   );
 }
 
-function annotationsOf({ name, annotations, security: { userName } }: Service): [string, string][] {
-  return userName ? [...annotations, [imageUserAnnotation(objectName(name)), userName]] : [...annotations];
-}
+const annotationsOf = (service: Service): [string, string][] => [...service.annotations, ...optionAnnotations(service)];
 
 function container(service: Service): Draft<Container> {
   const { process, security, healthcheck } = service;
   const [command, args] = process.entrypoint?.length === 0 ? [process.command] : [process.entrypoint, process.command];
+  const { add, drop } = capabilitiesOf(service);
   const hook = (words: readonly string[] | undefined) => words && { exec: { command: words } };
   return {
     name: objectName(service.name),
@@ -173,7 +186,7 @@ function container(service: Service): Draft<Container> {
       seccompProfile: security.options.includes('seccomp=unconfined') ? { type: 'Unconfined' as const } : undefined,
       appArmorProfile: security.options.includes('apparmor=unconfined') ? { type: 'Unconfined' as const } : undefined,
       allowPrivilegeEscalation: security.options.includes('no-new-privileges') ? false : undefined,
-      capabilities: unlessEmpty({ add: unlessEmpty(security.capAdd), drop: unlessEmpty(security.capDrop) }),
+      capabilities: unlessEmpty({ add: unlessEmpty(add), drop: unlessEmpty(drop) }),
     }),
     stdin: process.stdinOpen,
     tty: process.tty,
@@ -227,6 +240,7 @@ function affinity(
   { constraints, onePerNode }: Deploy,
   labelSelector: { matchLabels: Record<string, string> },
   node: string | undefined,
+  together: Record<string, string> | undefined,
 ): Draft<Affinity> | undefined {
   const matchExpressions = constraints.map(({ label, equals, value }) => ({
     key: label,
@@ -239,6 +253,11 @@ function affinity(
   });
   return unlessEmpty({
     nodeAffinity: term && { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [term] } },
+    podAffinity: together && {
+      requiredDuringSchedulingIgnoredDuringExecution: [
+        { topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels: together } },
+      ],
+    },
     podAntiAffinity: onePerNode
       ? { requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: 'kubernetes.io/hostname', labelSelector }] }
       : undefined,

@@ -1,5 +1,6 @@
 // Kubernetes Services: DNS names and published ports.
 
+import { ALL_PORTS_ANNOTATION, MAX_RESOLVE_TO, RESOLVE_TO_ANNOTATION } from '../../api/contracts/docker-network.ts';
 import { type ServiceSpec, services } from '../../api/core/v1.gen.ts';
 import { DNS_ALIASES_ANNOTATION } from '../../api/machinery/annotations.ts';
 import { dns1123LabelProblems } from '../../api/machinery/names.ts';
@@ -46,11 +47,30 @@ const headless = (selector: Record<string, string>): Draft<ServiceSpec> => ({
   selector,
 });
 
+const vipName = ({ name }: Service) => objectName(`${name}--vip`);
+/** A cluster IP needs a port, so this is the discard protocol's. */
+const VIP_PORT = { name: 'all', port: 9, protocol: 'TCP' } as const;
+
+/** Replicas resolve to their own addresses, as in Docker Compose, unless `endpoint_mode` asks for Swarm's virtual IP. */
+const resolvesToVip = ({ networking, deploy }: Service): boolean =>
+  !networking.mode &&
+  (deploy.endpointMode ? deploy.endpointMode === 'vip' : deploy.mode !== 'global' && deploy.replicas <= 1);
+
+const resolveTo = (owners: readonly Service[]) => ({
+  [RESOLVE_TO_ANNOTATION]:
+    owners.length <= MAX_RESOLVE_TO && owners.every(resolvesToVip) ? owners.map(vipName).join() : undefined,
+});
+
 export function aliasManifests(project: string, aliases: Aliases): Manifest[] {
-  return [...aliases].flatMap(([name, [first]]) => {
+  return [...aliases].flatMap(([name, owners]) => {
+    const [first] = owners;
     if (!first || !isLabel(name)) return [];
     const selector = { [PROJECT_LABEL]: project, [aliasLabel(name)]: 'true' };
-    return manifest(services, { project, name, at: first.at }, { spec: headless(selector) });
+    return manifest(
+      services,
+      { project, name, at: first.at, annotations: resolveTo(owners) },
+      { spec: headless(selector) },
+    );
   });
 }
 
@@ -78,7 +98,12 @@ export function serviceManifests(project: string, { service, members }: Group, a
   const selector = selectorOf(project, service);
   const own = [...aliases].filter(([, owners]) => owners.includes(service)).map(([alias]) => alias);
   const irregular = [service.name.toLowerCase(), ...own].filter((name) => !isLabel(name));
-  const annotations = { [DNS_ALIASES_ANNOTATION]: irregular.join(',') || undefined };
+  // Swarm's name for the replicas themselves.
+  const tasks = irregular.find((name) => name === `tasks.${service.name.toLowerCase()}` && resolvesToVip(service));
+  const annotations = {
+    [DNS_ALIASES_ANNOTATION]: irregular.filter((name) => name !== tasks).join(',') || undefined,
+    ...resolveTo([service]),
+  };
   const isChecked = members.some(({ healthcheck }) => healthcheck);
   const published = Object.entries(EXPOSURES).flatMap(([exposure, spec]) => {
     const exposed = service.ports.filter((port) => exposureOf(port) === exposure);
@@ -109,7 +134,20 @@ export function serviceManifests(project: string, { service, members }: Group, a
   });
   // During a rolling update, the name must not lead to replicas that are starting or stopping.
   const spec = { ...headless(selector), ...(service.deploy.update && { publishNotReadyAddresses: undefined }) };
-  return [manifest(services, { ...identity, name: objectName(service.name), annotations }, { spec }), ...published];
+  const vip = { ...identity, name: vipName(service), annotations: { [ALL_PORTS_ANNOTATION]: 'true' } };
+  const replicas = {
+    ...identity,
+    name: objectName(`${service.name}--tasks`),
+    annotations: { [DNS_ALIASES_ANNOTATION]: tasks },
+  };
+  // A scaled service keeps its virtual IP, which clients may have resolved while it had one replica.
+  const hasVip = !service.networking.mode && service.deploy.endpointMode !== 'dnsrr';
+  return [
+    manifest(services, { ...identity, name: objectName(service.name), annotations }, { spec }),
+    ...(hasVip ? [manifest(services, vip, { spec: { ...spec, clusterIP: undefined, ports: [VIP_PORT] } })] : []),
+    ...(tasks ? [manifest(services, replicas, { spec })] : []),
+    ...published,
+  ];
 }
 
 /** Refuses a port that two services, or two entries with different targets, publish through a load balancer. */

@@ -1,6 +1,7 @@
 // Swarm's `deploy`, and the equivalent service-level keys.
 import { ComposeError, type Tree } from '../file/tree.ts';
-import { bytes, count, decimal, Fields, oneOf, parsed, seconds, text } from './fields.ts';
+import { bytes, count, decimal, Fields, oneOf, parseBytes, parsed, seconds, text, UNSUPPORTED } from './fields.ts';
+import { pidsLimit } from './limits.ts';
 import { readLabels } from './resources.ts';
 import type { Amounts, Constraint, Deploy } from './types.ts';
 
@@ -26,14 +27,15 @@ const RESTART = {
 export function readDeploy(service: Fields): Deploy {
   const scale = service.get('scale', count);
   const restart = service.get('restart', readRestart);
-  const limits = { cpus: service.get('cpus', decimal), memory: service.get('mem_limit', bytes) };
+  const quota = readCpuQuota(service);
+  const swap = service.get('memswap_limit', (given) => given);
+  const limits = { cpus: service.get('cpus', decimal) ?? quota, memory: service.get('mem_limit', bytes) };
   const memory = service.get('mem_reservation', bytes);
   const platform = service.get('platform', platformConstraints) ?? [];
   const tree = service.get('deploy', (given) => given) ?? { at: service.at, value: null };
   return Fields.read(tree, service.warn, 'rollback_config', (deploy): Deploy => {
-    deploy.get('endpoint_mode', deploy.only('dnsrr'));
     const resources = deploy.section('resources', '', (fields) => ({
-      limits: fields.section('limits', 'pids', readAmounts),
+      limits: fields.section('limits', '', (more) => ({ ...readAmounts(more), pids: more.get('pids', pidsLimit) })),
       reservations: fields.section('reservations', 'devices generic_resources', readAmounts),
     }));
     const placement = deploy.section('placement', '', readPlacement);
@@ -43,11 +45,15 @@ export function readDeploy(service: Fields): Deploy {
       throw new ComposeError(deploy.at, 'a global service has no "replicas": remove one of the two');
     if (scale !== undefined && replicas !== undefined && scale !== replicas)
       throw new ComposeError(deploy.at, '"replicas" differs from "scale": remove one of the two');
+    const memoryLimit = resources?.limits?.memory ?? limits.memory;
+    if (swap && (memoryLimit === undefined || parseBytes(text(swap)) !== memoryLimit))
+      service.warn(swap.at, `${UNSUPPORTED}, unless it equals the memory limit: a container gets no swap`);
     return {
       mode,
+      endpointMode: deploy.get('endpoint_mode', oneOf('vip', 'dnsrr')),
       replicas: replicas ?? scale ?? 1,
       restart: deploy.section('restart_policy', 'delay window', readRestartPolicy) ?? restart,
-      limits: { cpus: resources?.limits?.cpus ?? limits.cpus, memory: resources?.limits?.memory ?? limits.memory },
+      limits: { cpus: resources?.limits?.cpus ?? limits.cpus, memory: memoryLimit, pids: resources?.limits?.pids },
       reservations: { cpus: resources?.reservations?.cpus, memory: resources?.reservations?.memory ?? memory },
       update: deploy.section('update_config', 'monitor max_failure_ratio', readUpdate),
       constraints: [...platform, ...(placement?.constraints ?? [])],
@@ -56,6 +62,14 @@ export function readDeploy(service: Fields): Deploy {
       labels: readLabels(deploy, 'labels'),
     };
   });
+}
+
+/** In microseconds. */
+const DEFAULT_CPU_PERIOD = 100_000;
+
+function readCpuQuota(service: Fields): number | undefined {
+  const period = service.get('cpu_period', count) || DEFAULT_CPU_PERIOD;
+  return service.get('cpu_quota', (tree) => (text(tree) === '-1' ? undefined : count(tree) / period));
 }
 
 function readMode(tree: Tree, { warn }: Fields): Deploy['mode'] {

@@ -1,13 +1,21 @@
 import { posix } from 'node:path';
 import type { Host } from '../file/host.ts';
-import { ComposeError, entriesOf, type Tree } from '../file/tree.ts';
+import { ComposeError, type Tree, type Warn } from '../file/tree.ts';
 import { bytes, Fields, flag, oneOf, parseBytes, parsed, text, UNSUPPORTED } from './fields.ts';
 import { sharedMount } from './image-volumes.ts';
 import type { Resources, Surroundings } from './resources.ts';
 import type { Content, FileMount, Mount, Service } from './types.ts';
 
-const ABSOLUTE_PATH = 'an absolute path in the container';
-const containerPath = parsed(ABSOLUTE_PATH, (path) => (path.startsWith('/') ? posix.resolve(path) : undefined));
+const belowRoot = parsed('a path in the container other than "/"', (path) =>
+  posix.resolve('/', path) === '/' ? undefined : posix.resolve('/', path),
+);
+
+/** Runtimes resolve a relative path against the root, not the working directory. */
+function containerPath(tree: Tree, warn: Warn): string {
+  const path = belowRoot(tree);
+  if (!text(tree).startsWith('/')) warn(tree.at, `the path is relative, so it is mounted at ${path}`);
+  return path;
+}
 
 const fileMode = parsed('a file mode, such as 0440', (given) => {
   // 644 without a leading zero is still read as octal, while 420 is read as the decimal form of 0644.
@@ -18,7 +26,7 @@ const fileMode = parsed('a file mode, such as 0440', (given) => {
 export function readMounts(
   service: Fields,
   resources: Resources,
-  { host, blocked }: Surroundings,
+  { host }: Surroundings,
   privileged: boolean,
 ): Mount[] {
   const shm = service.get('shm_size', (tree): Mount => ({ type: 'tmpfs', target: '/dev/shm', size: bytes(tree) }));
@@ -26,17 +34,20 @@ export function readMounts(
     shm,
     ...service.list('tmpfs', (tree) => readTmpfs(tree, service)),
     ...service.list('devices', (tree) => readDevice(tree, service, privileged)),
-    ...service.list('volumes', (tree) => {
-      const target = entriesOf(tree).get('target');
-      if (target && !text(target).startsWith('/')) return void blocked(target.at, `expected ${ABSOLUTE_PATH}`);
-      return Fields.read(tree, service.warn, 'consistency', (fields) => readMount(fields, resources, host, privileged));
-    }),
+    ...service.list('volumes', (tree) =>
+      Fields.read(tree, service.warn, '', (fields) => readMount(fields, resources, host, privileged)),
+    ),
   ].filter((mount) => mount !== undefined);
 }
 
 function readMount(fields: Fields, resources: Resources, host: Host, privileged: boolean): Mount {
   const type = fields.require('type', oneOf('volume', 'bind', 'tmpfs', 'image'));
-  const common = { target: fields.require('target', containerPath), readOnly: fields.get('read_only', flag) };
+  // Only Docker Desktop acts on it.
+  fields.get('consistency', text);
+  const common = {
+    target: fields.require('target', (tree) => containerPath(tree, fields.warn)),
+    readOnly: fields.get('read_only', flag),
+  };
   switch (type) {
     case 'volume': {
       const volume = fields.get('source', (tree) => resources.volume(text(tree), tree.at));
@@ -115,9 +126,9 @@ function readTmpfs(tree: Tree, { warn }: Fields): Mount {
   for (const option of options?.split(',') ?? []) {
     const given = option.startsWith('size=') ? parseBytes(option.slice('size='.length)) : undefined;
     if (given !== undefined) size = given;
-    else if (option !== 'rw') warn(tree.at, `"${option}" is ${UNSUPPORTED}`);
+    else if (option !== 'rw' && option !== 'exec') warn(tree.at, `"${option}" is ${UNSUPPORTED}`);
   }
-  return { type: 'tmpfs', target: containerPath({ ...tree, value: path }), size };
+  return { type: 'tmpfs', target: containerPath({ ...tree, value: path }, warn), size };
 }
 
 export function readFileMounts(service: Fields, resources: Resources): FileMount[] {

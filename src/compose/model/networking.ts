@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { dns1123LabelProblems } from '../../api/machinery/names.ts';
+import { DOCKER_RESOLVER, isHostsFileName, MAX_HOSTNAME } from '../../api/contracts/docker-network.ts';
 import { portRange } from '../file/short-syntax.ts';
 import { ComposeError, type Tree } from '../file/tree.ts';
 import { Fields, oneOf, parsed, text, UNSUPPORTED } from './fields.ts';
@@ -14,6 +14,10 @@ const protocol = oneOf('tcp', 'udp', 'sctp');
 const unbracketed = (address: string) => address.replace(/^\[(.*)\]$/, '$1');
 const address = parsed('an IP address', (given) => (isIP(unbracketed(given)) ? unbracketed(given) : undefined));
 
+const hostName = parsed('a host name of letters, digits, "_", "-" and "."', (given) =>
+  isHostsFileName(given.trim()) ? given.trim().toLowerCase() : undefined,
+);
+
 export function readNetworking(service: Fields, resources: Resources, name: string, peers: Peers): Networking {
   const { mode, joins } = service.get('network_mode', (tree) => readMode(tree, service, peers)) ?? {};
   const isolated = mode ?? joins;
@@ -24,15 +28,15 @@ export function readNetworking(service: Fields, resources: Resources, name: stri
   if (isolated && attachments.size > 0)
     throw new ComposeError(service.at, 'has both "network_mode" and "networks": remove one');
   const attached = [...attachments.values()];
-  const hostname = service.get('hostname', (tree) => {
-    if (text(tree) === '') return undefined;
-    if (text(tree).includes('{{')) return void service.warn(tree.at, `a template is ${UNSUPPORTED}`);
-    if (dns1123LabelProblems(text(tree)).length > 0)
-      service.warn(tree.at, 'not a DNS label, so it resolves but the container has another hostname');
-    return text(tree);
+  const [hostname, domainname] = ['hostname', 'domainname'].map((key) =>
+    service.get(key, (tree) => readHostname(tree, service, mode)),
+  );
+  service.list('dns', (tree) => {
+    if (text(tree) !== '' && text(tree) !== DOCKER_RESOLVER)
+      service.warn(tree.at, `${UNSUPPORTED}: set upstreamNameservers in the ConfigMap kube-system/skiff-dns`);
   });
   const names = [service.get('container_name', text), hostname].flatMap((one) => one || []);
-  const hosts = service.list('extra_hosts', (tree) => tree);
+  const hosts = service.list('extra_hosts', (tree) => tree).filter((tree) => text(tree) !== '');
   const isGateway = (tree: Tree) => /[=:]host-gateway$/.test(text(tree));
   const networks = attached.map(({ network }) => network);
   return {
@@ -41,18 +45,29 @@ export function readNetworking(service: Fields, resources: Resources, name: stri
     networks: isolated || networks.length > 0 ? networks : [resources.network('default', service.at)],
     aliases: [...names, ...attached.flatMap(({ aliases }) => aliases), ...peers.aliasesOf(name)],
     links: service.list('links', (tree) => ({ service: text(tree).split(':')[0] ?? '', at: tree.at })),
-    hostname: hostname !== undefined && dns1123LabelProblems(hostname).length === 0 ? hostname : undefined,
+    hostname,
+    domainname,
     extraHosts: hosts.flatMap((tree) => (isGateway(tree) ? [] : readExtraHost(tree, service))),
     gatewayHosts: hosts.filter(isGateway).map((tree) => ({
-      host: text(tree)
-        .replace(/[=:].*/, '')
-        .toLowerCase(),
+      host: hostName({ ...tree, value: text(tree).replace(/[=:].*/, '') }),
       at: tree.at,
     })),
-    dnsSearch: service.list('dns_search', text),
-    dnsOptions: service.list('dns_opt', text),
+    // Docker takes "." for an empty list.
+    dnsSearch: service
+      .list('dns_search', (tree) => text(tree).trim().toLowerCase())
+      .filter((one) => one !== '' && one !== '.'),
+    dnsOptions: service.list('dns_opt', (tree) => text(tree).trim()).filter((one) => one !== ''),
     expose: service.list('expose', readExposed).flat(),
   };
+}
+
+function readHostname(tree: Tree, { warn }: Fields, mode: Networking['mode']): string | undefined {
+  const name = text(tree);
+  if (name === '') return undefined;
+  if (name.includes('{{')) return void warn(tree.at, `a template is ${UNSUPPORTED}`);
+  if (mode === 'host') return void warn(tree.at, 'ignored with "network_mode: host", which has the names of the node');
+  if (isHostsFileName(name) && name.length <= MAX_HOSTNAME) return name;
+  return void warn(tree.at, `${UNSUPPORTED}: use up to ${MAX_HOSTNAME} letters, digits, "_", "-" and "."`);
 }
 
 function readMode(tree: Tree, service: Fields, peers: Peers): Pick<Networking, 'mode' | 'joins'> {
@@ -69,11 +84,13 @@ function readMode(tree: Tree, service: Fields, peers: Peers): Pick<Networking, '
 }
 
 export const readExtraHost = (tree: Tree, fields: Fields): Networking['extraHosts'] =>
-  [fields.partly(extraHost, 'give an IP address')(tree)].filter((one) => one !== undefined);
+  [fields.partly(extraHost, 'give an IP address')(tree)].flatMap((one) =>
+    one ? { ...one, host: hostName({ ...tree, value: one.host }) } : [],
+  );
 
 function extraHost(line: string): Networking['extraHosts'][number] | undefined {
   const [, host, ip = ''] = /^([^=:]+)[=:](.*)$/.exec(line) ?? [];
-  return host && isIP(unbracketed(ip)) ? { host: host.toLowerCase(), ip: unbracketed(ip) } : undefined;
+  return host && isIP(unbracketed(ip)) ? { host, ip: unbracketed(ip) } : undefined;
 }
 
 function readExposed(tree: Tree): Networking['expose'] {

@@ -1,19 +1,21 @@
 // What runs in a service's container, and with which privileges.
+import { signalNumber } from '../../api/contracts/container-options.ts';
 import { safeSysctls } from '../../api/helpers/sysctls.ts';
 import { parseEnvFile } from '../file/env-file.ts';
 import { displayPath, reading } from '../file/host.ts';
 import type { Lookup } from '../file/interpolate.ts';
 import { ComposeError, type Tree } from '../file/tree.ts';
-import { Fields, flag, oneOf, seconds, text, UNSUPPORTED, words } from './fields.ts';
+import { Fields, flag, oneOf, parsed, seconds, text, UNSUPPORTED, words } from './fields.ts';
 import type { Surroundings } from './resources.ts';
 import type { PreStart, Process, Security, Strings } from './types.ts';
+
+const signal = parsed('a signal, such as SIGINT', (given) => (signalNumber(given) === undefined ? undefined : given));
 
 export function readProcess(service: Fields, surroundings: Surroundings): Process {
   const entrypoint = service.get('entrypoint', words(service.warn));
   const command = service.get('command', words(service.warn));
   if ((entrypoint?.length === 0 || command?.length === 0) && !entrypoint?.length && !command?.length)
     service.warn(service.at, `an empty command or entrypoint on its own is ${UNSUPPORTED}: give the whole command`);
-  service.get('stop_signal', service.only('SIGTERM', 'TERM', '15'));
   return {
     entrypoint,
     command,
@@ -23,6 +25,7 @@ export function readProcess(service: Fields, surroundings: Surroundings): Proces
     stdinOpen: service.get('stdin_open', flag),
     tty: service.get('tty', flag),
     stopGracePeriod: service.get('stop_grace_period', seconds) ?? 10,
+    stopSignal: service.get('stop_signal', (tree) => (text(tree) === '' ? undefined : signal(tree))),
     postStart: readHook(service, 'post_start'),
     preStop: readHook(service, 'pre_stop'),
   };

@@ -156,13 +156,14 @@ test('profiles and named services select what runs, in dependency order', () => 
 
 test('warns of unsupported keys and values with their file and line', () => {
   const { warnings } = composeProject({
-    'compose.yaml': web('ulimits: { nofile: 1 }\n    x-note: fine\n    stop_signal: SIGINT'),
-    'compose.override.yaml': 'services:\n  web:\n    deploy:\n      resources:\n        limits:\n          pids: 5',
+    'compose.yaml': web('cpuset: 0-1\n    x-note: fine\n    ipc: shareable'),
+    'compose.override.yaml':
+      'services:\n  web:\n    deploy:\n      resources:\n        reservations:\n          devices: []',
   });
   expect(warnings.toSorted()).toEqual([
-    'compose.override.yaml:6: services.web.deploy.resources.limits.pids: not supported, so it is ignored',
-    'compose.yaml:4: services.web.ulimits: not supported, so it is ignored',
-    'compose.yaml:6: services.web.stop_signal: "SIGINT" is not supported, so it is ignored',
+    'compose.override.yaml:6: services.web.deploy.resources.reservations.devices: not supported, so it is ignored',
+    'compose.yaml:4: services.web.cpuset: not supported, so it is ignored',
+    'compose.yaml:6: services.web.ipc: "shareable" is not supported, so it is ignored',
   ]);
 });
 
@@ -181,7 +182,12 @@ test.each([
   [web('environment:\n      - A: b'), ':5: services.web.environment: expected a single value'],
   [web('command: echo "a'), 'expected a command with balanced quotes'],
   [web('volumes: [data:/data]'), '"data" is not defined: add it to the top-level "volumes"'],
-  [web('volumes: [./a:b]'), 'expected an absolute path'],
+  [web('volumes: [./a:/]'), 'expected a path in the container other than "/"'],
+  [web('ulimits: { files: 1 }'), 'unknown limit: choose from as, core'],
+  [web('ulimits: { nofile: { soft: 2, hard: 1 } }'), 'the soft limit is above the hard limit'],
+  [web('ulimits: { nofile: many }'), 'expected a whole number, or -1'],
+  [web('stop_signal: SIGNOTHING'), 'expected a signal'],
+  [web('extra_hosts: ["a b:192.0.2.1"]'), 'expected a host name'],
   [web('secrets: [s]', 'secrets: { s: { file: gone } }'), ':5: secrets.s.file: gone does not exist'],
   [web('healthcheck: { test: x, interval: 5 }'), 'expected a duration'],
   [web('depends_on: [db]'), 'there is no service "db"'],

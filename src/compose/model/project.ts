@@ -7,6 +7,7 @@ import { Peers } from './peers.ts';
 import { readResources } from './resources.ts';
 import { readService, type ServiceContext } from './service.ts';
 import type { Project, Service } from './types.ts';
+import { volumeGroups } from './volume-groups.ts';
 
 export interface LoadOptions extends ProjectOptions {
   readonly profiles?: readonly string[];
@@ -81,7 +82,13 @@ export function loadProject(options: LoadOptions, host: Host, warn: Warn, blocke
       const service = enabled.get(other);
       if (service) visit(other, service, []);
     }
-  return { name, services: [...ordered.values()], declared: [...trees.keys()], external: resources.external };
+  return {
+    name,
+    services: [...ordered.values()],
+    declared: [...trees.keys()],
+    external: resources.external,
+    volumeGroups: volumeGroups(trees, entriesOf(tree).get('volumes'), peers),
+  };
 }
 
 /** Reads each service once, although `volumes_from` may ask for it again. */

@@ -8,6 +8,7 @@ import { readWatchRules } from './develop.ts';
 import { Fields, flag, oneOf, text, UNSUPPORTED } from './fields.ts';
 import { readHealthcheck, resolveHealthcheck } from './healthcheck.ts';
 import { readImagePolicy } from './image-policy.ts';
+import { readLimits } from './limits.ts';
 import { readFileMounts, readMounts, sharedMounts } from './mounts.ts';
 import { readNetworking, readPorts } from './networking.ts';
 import type { Peers } from './peers.ts';
@@ -15,10 +16,9 @@ import { readPreStart, readProcess, readSecurity } from './process.ts';
 import { type Resources, readLabels, type Surroundings } from './resources.ts';
 import type { Dependency, Service } from './types.ts';
 
-const UNSUPPORTED_SERVICE = `attach blkio_config cgroup cgroup_parent cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period
-  cpu_rt_runtime cpu_shares cpuset credential_spec device_cgroup_rules dns domainname external_links gpus
-  isolation logging mac_address mem_swappiness memswap_limit models oom_kill_disable oom_score_adj pids_limit
-  provider storage_opt ulimits use_api_socket userns_mode uts volume_driver`;
+const UNSUPPORTED_SERVICE = `attach blkio_config cgroup cgroup_parent cpu_count cpu_percent cpu_rt_period cpu_rt_runtime
+  cpu_shares cpuset credential_spec device_cgroup_rules external_links gpus mac_address mem_swappiness
+  models oom_score_adj provider storage_opt use_api_socket uts`;
 
 export interface ServiceContext extends Surroundings {
   readonly project: string;
@@ -38,6 +38,7 @@ export function readService(tree: Tree, name: string, context: ServiceContext): 
   const service = Fields.read(tree, warn, UNSUPPORTED_SERVICE, (fields) => {
     // Only marks the key as read: the project has already selected services by profile.
     fields.list('profiles', text);
+    readDefaults(fields);
     const networking = readNetworking(fields, resources, name, peers);
     const security = readSecurity(fields);
     const deploy = readDeploy(fields);
@@ -69,6 +70,7 @@ export function readService(tree: Tree, name: string, context: ServiceContext): 
       process: readProcess(fields, context),
       preStart: readPreStart(fields, context, deploy.replicas),
       security,
+      limits: readLimits(fields, deploy),
       networking,
       ports: readPorts(fields, networking),
       mounts: [...new Map(mounts.map((mount) => [mount.target, mount])).values()],
@@ -98,6 +100,14 @@ export function readService(tree: Tree, name: string, context: ServiceContext): 
     healthcheck: resolveHealthcheck(healthSettings),
     imagePolicy: { ...imagePolicy, isNamed: !!image },
   };
+}
+
+/** Keys of which one value describes what nodes do anyway. */
+function readDefaults(fields: Fields): void {
+  fields.get('isolation', fields.only('default'));
+  fields.get('oom_kill_disable', fields.only('false'));
+  fields.get('userns_mode', fields.only('host', ''));
+  fields.get('volume_driver', fields.only('local'));
 }
 
 function readLabelFiles(fields: Fields, { host, lookup, warn }: Surroundings): Map<string, Tree> {

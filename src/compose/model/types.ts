@@ -1,4 +1,5 @@
 // The part of the Compose specification that Skiff runs. Paths are absolute, durations are seconds and sizes are bytes.
+import type { Ulimit } from '../../api/contracts/container-options.ts';
 import type { Place } from '../file/tree.ts';
 import type { ImagePolicy } from './image-policy.ts';
 
@@ -12,6 +13,15 @@ export interface Project {
   readonly declared: readonly string[];
   /** All volumes, secrets and configs that the files call external, whether or not an enabled service uses them. */
   readonly external: readonly ExternalResource[];
+  readonly volumeGroups: readonly VolumeGroup[];
+}
+
+/** Services that are connected through volumes, directly or through others, including those that are not enabled. */
+export interface VolumeGroup {
+  /** Sorted. */
+  readonly services: readonly string[];
+  /** The names of its named volumes. */
+  readonly volumes: readonly string[];
 }
 
 export interface Service {
@@ -28,6 +38,7 @@ export interface Service {
   readonly process: Process;
   readonly preStart: readonly PreStart[];
   readonly security: Security;
+  readonly limits: ProcessLimits;
   readonly networking: Networking;
   readonly ports: readonly Port[];
   readonly mounts: readonly Mount[];
@@ -98,6 +109,7 @@ export interface Process {
   readonly stdinOpen?: boolean;
   readonly tty?: boolean;
   readonly stopGracePeriod: number;
+  readonly stopSignal?: string;
   readonly postStart?: readonly string[];
   readonly preStop?: readonly string[];
 }
@@ -124,6 +136,14 @@ export interface Security {
   readonly hostIpc: boolean;
 }
 
+export interface ProcessLimits {
+  readonly ulimits: readonly Ulimit[];
+  readonly pids?: number;
+  /** The size at which the log is rotated, and the number of files. */
+  readonly logBytes?: number;
+  readonly logFiles?: number;
+}
+
 export interface Networking {
   readonly mode?: 'host' | 'none';
   /** The service whose network namespace, and so whose pod, this one joins. */
@@ -133,6 +153,7 @@ export interface Networking {
   readonly aliases: readonly string[];
   readonly links: readonly { readonly service: string; readonly at: Place }[];
   readonly hostname?: string;
+  readonly domainname?: string;
   readonly extraHosts: readonly { readonly host: string; readonly ip: string }[];
   /** Names for the address of the host, which only `up` knows. */
   readonly gatewayHosts: readonly { readonly host: string; readonly at: Place }[];
@@ -252,7 +273,8 @@ export interface Deploy {
     readonly attempts?: number;
     readonly at: Place;
   };
-  readonly limits: Amounts;
+  readonly endpointMode?: 'vip' | 'dnsrr';
+  readonly limits: Amounts & { readonly pids?: number };
   readonly reservations: Amounts;
   readonly update?: {
     readonly at: Place;

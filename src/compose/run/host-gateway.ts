@@ -1,4 +1,5 @@
 import { nodes } from '../../api/core/v1.gen.ts';
+import { withExtraHosts } from '../convert/hosts.ts';
 import type { Workload } from '../convert/workload.ts';
 import { ComposeError } from '../file/tree.ts';
 import type { Session } from './inventory.ts';
@@ -12,10 +13,11 @@ export async function withHostGateway({ client }: Session, workload: Workload): 
   );
   const ip = node?.status.addresses?.find(({ type }) => type === 'InternalIP')?.address;
   if (!ip) throw new ComposeError(hosts[0].at, 'no node has an address yet: see "skiff status"');
-  const { template } = workload;
-  const hostAliases = template.spec?.hostAliases ?? [];
-  const same = hostAliases.find((alias) => alias.ip === ip);
-  const hostnames = [...(same?.hostnames ?? []), ...hosts.map(({ host }) => host)];
-  const spec = { ...template.spec, hostAliases: [...hostAliases.filter((alias) => alias !== same), { ip, hostnames }] };
-  return { ...workload, template: { ...template, spec } };
+  return {
+    ...workload,
+    template: withExtraHosts(
+      workload.template,
+      hosts.map(({ host }) => ({ host, ip })),
+    ),
+  };
 }

@@ -2,6 +2,7 @@ import { declaredVolumes, pathsIn } from '../../api/contracts/declared-volumes.t
 import { nodes, type PersistentVolumeClaim, persistentvolumeclaims, pods } from '../../api/core/v1.gen.ts';
 import { type Application, type ClusterState, convertProject } from '../convert/convert.ts';
 import { groupServices } from '../convert/groups.ts';
+import { objectName } from '../convert/manifest.ts';
 import type { NodeReplicas } from '../convert/replicas.ts';
 import { withImageHealthcheck } from '../model/healthcheck.ts';
 import { withImageVolumes } from '../model/image-volumes.ts';
@@ -11,6 +12,7 @@ import { listOwn, listWorkloads, type Session } from './inventory.ts';
 import { nodeReplicas } from './node-replicas.ts';
 import { withPulledImage } from './outdated-images.ts';
 import { currentClaims } from './renew-volumes.ts';
+import { volumeNodes } from './volume-nodes.ts';
 
 export interface LocalImage {
   readonly id: string;
@@ -49,6 +51,7 @@ export class Plan {
     const plan = new Plan(project, {
       nodes: await globalReplicas(session, project, claims),
       currentClaim: currentClaims(claims),
+      volumeNodes: await sharedVolumeNodes(session, project),
     });
     for (const [name, { configuration }] of images) plan.learn(name, declaredVolumes(configuration));
     for (const { template } of workloads)
@@ -86,4 +89,11 @@ async function globalReplicas(
   if (groups.length === 0) return new Map();
   const { items } = await session.client.resource(nodes).list('');
   return new Map(groups.map(({ service, members }) => [service.name, nodeReplicas(members, items, claims)]));
+}
+
+async function sharedVolumeNodes({ client, report }: Session, project: Project): Promise<Map<string, string>> {
+  if (project.volumeGroups.length === 0) return new Map();
+  // External volumes count too.
+  const claims = await client.resource(persistentvolumeclaims).list(objectName(project.name));
+  return volumeNodes(project, (await client.resource(nodes).list('')).items, claims.items, report);
 }

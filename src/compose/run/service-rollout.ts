@@ -1,5 +1,6 @@
 import { keyOf } from '../convert/convert.ts';
 import { type Workload, workloadManifest } from '../convert/workload.ts';
+import { reportCappedUlimits } from './capped-ulimits.ts';
 import { ensureClaim } from './claims.ts';
 import { withHostGateway } from './host-gateway.ts';
 import { isWorkloadOf, listWorkloads, remove, type Session } from './inventory.ts';
@@ -46,6 +47,7 @@ export class ServiceRollout {
     if (mode.createOnly) return this.#session.report(`${this.#name}: created`);
     const [first] = this.#workloads();
     for (const { name } of first?.members ?? []) await this.until('service_started', name);
+    if (first) await reportCappedUlimits(this.#session, first);
     if (first?.node)
       this.#session.report(`${this.#name}: has a volume on each node, so a new node runs it only after the next "up"`);
   }

@@ -1,4 +1,5 @@
 import { toYaml } from '../../../compose/convert/convert.ts';
+import { portabilityNotes } from '../../../compose/convert/portability.ts';
 import type { ProjectFlags } from '../commands/flags.ts';
 import { load } from '../shared/project.ts';
 
@@ -10,6 +11,7 @@ export function convert(flags: ProjectFlags, services: readonly string[]): void 
       console.error(`Note: the nodes need the image ${image}; "skiff compose up" or "skiff image build" builds it.`);
   for (const { name, security } of application.project.services)
     if (security.userName) console.error(`Note: ${name} has a user name, which only Skiff's nodes look up.`);
+  for (const note of portabilityNotes(application)) console.error(`Note: ${note}`);
   console.error(
     'Note: only "skiff compose up" keeps the VOLUME paths of images; with "kubectl apply", list them in "volumes".',
   );
