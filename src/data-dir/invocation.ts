@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs';
 import { delimiter, dirname, join, relative } from 'node:path';
+import { shellQuote } from '../utils/shell-quote.ts';
 import { namedDataDirs } from './cluster-name.ts';
 import { driverHost } from './driver-host.ts';
 import { readIfPresent, resolveSymlinks } from './files.ts';
 import { type ClusterPaths, defaultDataDir } from './paths.ts';
 
-export const shellQuote = (word: string): string =>
-  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
+export { shellQuote };
 
 export interface Invocation {
   readonly node: string;

@@ -2,13 +2,13 @@ import { daemonsets, deployments, replicasets, statefulsets } from '../../api/ap
 import { type NodeSystemInfo, nodes, type Pod, pods, services } from '../../api/core/v1.gen.ts';
 import { podTotals } from '../../api/helpers/pod-resources.ts';
 import { isPodReady, isPodTerminal } from '../../api/helpers/pod-status.ts';
+import { isKind, type ObjectRef, refOf } from '../../api/machinery/object-ref.ts';
 import type { KubeObject } from '../../api/machinery/resource.ts';
 import { quantityNumber } from '../../schema/scalars/quantity.ts';
 import { type Amounts, amountsOf } from './amounts.ts';
 import { objectProblem } from './object-problem.ts';
 import type { Problem } from './problem.ts';
 import { ownersOf, type Route, routeOf } from './references.ts';
-import { isKind, type ObjectRef, refOf } from './resources.ts';
 
 /** What the overview and the map need of an object. It is small, because a tab holds one for every pod. */
 export interface Digest extends ObjectRef {

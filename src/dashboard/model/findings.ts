@@ -1,7 +1,7 @@
+import { type ObjectRef, refKey } from '../../api/machinery/object-ref.ts';
 import type { Digest } from './digest.ts';
 import { count } from './format.ts';
 import { isCurrent, LAYERS, type Problem } from './problem.ts';
-import { type ObjectRef, refKey } from './resources.ts';
 import type { Topology } from './topology.ts';
 
 /** A problem of an object, or the same problem of several pods of one workload. */

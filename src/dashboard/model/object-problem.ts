@@ -1,12 +1,12 @@
 import { deployments, replicasets } from '../../api/apps/v1.gen.ts';
 import { jobs } from '../../api/batch/v1.gen.ts';
 import { type Node, nodes, persistentvolumeclaims, pods, services } from '../../api/core/v1.gen.ts';
+import { isKind } from '../../api/machinery/object-ref.ts';
 import type { KubeObject } from '../../api/machinery/resource.ts';
+import { fieldOf, listAt } from '../../schema/json/fields.ts';
 import { isJsonObject } from '../../schema/json/json.ts';
-import { fieldOf, listAt } from './fields.ts';
 import { podProblem } from './pod-problem.ts';
 import { afterGrace, type Layer, type Problem } from './problem.ts';
-import { isKind } from './resources.ts';
 
 export interface Condition {
   readonly type: string;

@@ -1,6 +1,6 @@
+import { groupOf, type ObjectRef, refKey } from '../../api/machinery/object-ref.ts';
 import type { KubeObject } from '../../api/machinery/resource.ts';
-import { fieldOf, listAt, textAt } from './fields.ts';
-import { groupOf, type ObjectRef, refKey } from './resources.ts';
+import { fieldOf, listAt, textAt } from '../../schema/json/fields.ts';
 
 const GATEWAY_GROUP = 'gateway.networking.k8s.io';
 

@@ -1,7 +1,7 @@
+import { type ObjectRef, refKey } from '../../api/machinery/object-ref.ts';
 import type { Digest } from './digest.ts';
 import { problemOf } from './findings.ts';
 import { count } from './format.ts';
-import { type ObjectRef, refKey } from './resources.ts';
 import type { Tone } from './table.ts';
 import type { Topology } from './topology.ts';
 

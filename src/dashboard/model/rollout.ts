@@ -1,7 +1,7 @@
 import { controllerrevisions, replicasets } from '../../api/apps/v1.gen.ts';
+import { isKind } from '../../api/machinery/object-ref.ts';
 import type { KubeObject } from '../../api/machinery/resource.ts';
-import { fieldOf, listAt, textAt } from './fields.ts';
-import { isKind } from './resources.ts';
+import { fieldOf, listAt, textAt } from '../../schema/json/fields.ts';
 
 export interface Revision {
   readonly number: number;

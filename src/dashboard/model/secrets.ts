@@ -1,6 +1,6 @@
 import { secrets } from '../../api/core/v1.gen.ts';
+import { isKind } from '../../api/machinery/object-ref.ts';
 import type { KubeObject } from '../../api/machinery/resource.ts';
-import { isKind } from './resources.ts';
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 const HIDDEN = '(hidden)';

@@ -1,6 +1,6 @@
+import { type ObjectRef, refKey } from '../../api/machinery/object-ref.ts';
 import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import type { Digest } from './digest.ts';
-import { type ObjectRef, refKey } from './resources.ts';
 
 /** Owner chains are short; the limit ends a cycle. */
 const MAX_OWNERS = 5;

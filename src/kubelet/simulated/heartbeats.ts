@@ -7,9 +7,9 @@ import type { Client } from '../../client/client.ts';
 import type { Lister } from '../../client/store.ts';
 import { formatMicroTime } from '../../schema/scalars/time.ts';
 import type { Clock, Timer } from '../../utils/async/clock.ts';
+import { inParallel } from '../../utils/async/in-parallel.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
-import { inParallel } from './in-parallel.ts';
 import { conditionsOf, isSilenced, leaseOf, type NodeSpec, simulatedNode } from './simulated-node.ts';
 
 /** Half as often as a kubelet; one may still fail within the node lifecycle controller's grace period of 50 s. */

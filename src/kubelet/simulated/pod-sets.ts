@@ -1,7 +1,7 @@
 import { pods } from '../../api/core/v1.gen.ts';
 import { isAlreadyExists } from '../../api/machinery/errors.ts';
 import type { Client } from '../../client/client.ts';
-import { inParallel } from './in-parallel.ts';
+import { inParallel } from '../../utils/async/in-parallel.ts';
 import { simulatedLabels } from './simulated-node.ts';
 import type { PodSet } from './simulation.ts';
 

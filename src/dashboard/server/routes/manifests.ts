@@ -1,13 +1,13 @@
 import { isConflict, isNotFound } from '../../../api/machinery/errors.ts';
 import { isManifest } from '../../../api/machinery/manifests.ts';
+import { groupOf, refKey, refOf } from '../../../api/machinery/object-ref.ts';
 import { apiVersionOf, groupResourceName, type KubeObject } from '../../../api/machinery/resource.ts';
 import { yamlText } from '../../../apiserver/http/encoding/yaml-text.ts';
 import { query, resourcePath, writeQuery } from '../../../client/http/paths.ts';
 import { retryOnConflict } from '../../../client/retry.ts';
-import { textAt } from '../../model/fields.ts';
+import { textAt } from '../../../schema/json/fields.ts';
 import { type Conflict, mergeEdit } from '../../model/merge.ts';
 import type { Resource, WriteResult } from '../../model/protocol.ts';
-import { groupOf, refKey, refOf } from '../../model/resources.ts';
 import { hideSecretValues, withoutManagedFields } from '../../model/secrets.ts';
 import { failureOf, HttpError, stringField } from '../http/messages.ts';
 import { checkedApiPath } from '../kube/api-path.ts';

@@ -1,7 +1,7 @@
 import { Ban, LogOut, type LucideIcon, Pencil, RotateCw, Scaling, Trash2, Undo2 } from 'lucide-preact';
 import type { ComponentType } from 'preact';
 import { useState } from 'preact/hooks';
-import { fieldOf } from '../../model/fields.ts';
+import { fieldOf } from '../../../schema/json/fields.ts';
 import { ActionButton } from '../components/controls.tsx';
 import type { Access } from '../data/access.ts';
 import { navigate, withParams } from '../data/location.ts';

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { Scale } from '../../../api/autoscaling/v1.gen.ts';
-import { fieldOf } from '../../model/fields.ts';
+import { fieldOf } from '../../../schema/json/fields.ts';
 import { count } from '../../model/format.ts';
 import { ConfirmDialog } from '../components/dialog.tsx';
 import { api, listHref, patch } from '../data/cluster.ts';

@@ -1,6 +1,6 @@
 import { useMemo } from 'preact/hooks';
 import type { Event } from '../../../api/core/v1.gen.ts';
-import { groupOf } from '../../model/resources.ts';
+import { groupOf } from '../../../api/machinery/object-ref.ts';
 import type { Objects } from '../data/use-watch.ts';
 import { Age, ObjectLink } from './layout.tsx';
 import { FailureState, Loading } from './states.tsx';

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect } from 'preact/hooks';
+import type { ObjectRef } from '../../../api/machinery/object-ref.ts';
 import { formatAge } from '../../model/format.ts';
-import type { ObjectRef } from '../../model/resources.ts';
 import type { Tone } from '../../model/table.ts';
 import { now, objectHref } from '../data/cluster.ts';
 import { context } from '../data/location.ts';

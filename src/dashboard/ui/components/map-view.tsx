@@ -1,8 +1,8 @@
 import { Network } from 'lucide-preact';
 import { useMemo, useState } from 'preact/hooks';
+import type { ObjectRef } from '../../../api/machinery/object-ref.ts';
 import { count } from '../../model/format.ts';
 import { buildMap, MAP_COLUMNS, type MapBox, type ResourceMap } from '../../model/resource-map.ts';
-import type { ObjectRef } from '../../model/resources.ts';
 import { objectHref } from '../data/cluster.ts';
 import { useTopology } from '../data/use-topology.ts';
 import { Scroller } from './layout.tsx';

@@ -1,7 +1,7 @@
 import { computed, signal } from '@preact/signals';
+import type { ObjectRef } from '../../../api/machinery/object-ref.ts';
 import { groupResourceName } from '../../../api/machinery/resource.ts';
 import type { ClusterInfo, Contexts, Failure, Resource } from '../../model/protocol.ts';
-import type { ObjectRef } from '../../model/resources.ts';
 import { context, pageHref, param } from './location.ts';
 import { failureOf, type RequestOptions, request, sessionPath } from './session.ts';
 

@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals';
+import { textAt } from '../../../schema/json/fields.ts';
 import { messageOf } from '../../../utils/errors/message-of.ts';
 import { jsonParse } from '../../../utils/json-parse.ts';
-import { textAt } from '../../model/fields.ts';
 import { type Failure, REQUEST_HEADER } from '../../model/protocol.ts';
 
 /** The stored path is no credential. It says where the browser sends the HttpOnly session cookie. */

@@ -1,7 +1,7 @@
 import { useLayoutEffect, useMemo, useReducer } from 'preact/hooks';
+import { isKind } from '../../../api/machinery/object-ref.ts';
 import type { KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
 import type { Column, Failure, Views, WatchUpdate } from '../../model/protocol.ts';
-import { isKind } from '../../model/resources.ts';
 import { resourcePath } from './cluster.ts';
 import { context } from './location.ts';
 import { subscribe } from './streams.ts';

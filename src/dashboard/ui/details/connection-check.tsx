@@ -1,7 +1,7 @@
 import { pods, services } from '../../../api/core/v1.gen.ts';
+import { isKind } from '../../../api/machinery/object-ref.ts';
 import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { networkpolicies } from '../../../api/networking/v1.gen.ts';
-import { isKind } from '../../model/resources.ts';
 import { Card } from '../components/layout.tsx';
 import { type Field, QuestionForm, trafficFields } from '../components/question-form.tsx';
 

@@ -1,7 +1,7 @@
 import { cronjobs } from '../../../api/batch/v1.gen.ts';
 import { type Container, type ContainerStatus, type PodSpec, pods } from '../../../api/core/v1.gen.ts';
+import { isKind } from '../../../api/machinery/object-ref.ts';
 import type { KubeObject } from '../../../api/machinery/resource.ts';
-import { isKind } from '../../model/resources.ts';
 import { toneOf } from '../../model/table.ts';
 import { Card, SimpleTable } from '../components/layout.tsx';
 import { isWorkload } from './selectors.ts';

@@ -1,8 +1,8 @@
 import { Eye, EyeOff } from 'lucide-preact';
 import { useState } from 'preact/hooks';
 import { configmaps, type Secret, secrets } from '../../../api/core/v1.gen.ts';
+import { isKind } from '../../../api/machinery/object-ref.ts';
 import type { KubeObject } from '../../../api/machinery/resource.ts';
-import { isKind } from '../../model/resources.ts';
 import { Card, Scroller } from '../components/layout.tsx';
 import { FailureNotice } from '../components/states.tsx';
 import { api, resourcePath } from '../data/cluster.ts';

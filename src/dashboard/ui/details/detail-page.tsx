@@ -1,11 +1,11 @@
 import { SearchX } from 'lucide-preact';
 import type { ComponentChild } from 'preact';
+import { refKey } from '../../../api/machinery/object-ref.ts';
 import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { digestOf } from '../../model/digest.ts';
 import { pluralKind } from '../../model/format.ts';
 import { isCurrent } from '../../model/problem.ts';
 import type { Resource } from '../../model/protocol.ts';
-import { refKey } from '../../model/resources.ts';
 import { hideSecretValues } from '../../model/secrets.ts';
 import { toneOf } from '../../model/table.ts';
 import { ActionBar } from '../actions/action-bar.tsx';

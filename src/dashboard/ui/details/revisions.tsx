@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { fieldOf } from '../../model/fields.ts';
+import { fieldOf } from '../../../schema/json/fields.ts';
 import { type Revision, revisionsOf } from '../../model/rollout.ts';
 import { accessTo, pathOf, type Target, titleOf } from '../actions/target.ts';
 import { ActionButton } from '../components/controls.tsx';

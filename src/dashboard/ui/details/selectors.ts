@@ -10,11 +10,11 @@ import {
 } from '../../../api/apps/v1.gen.ts';
 import { type Job, jobs } from '../../../api/batch/v1.gen.ts';
 import { namespaces, nodes, pods, replicationcontrollers, services } from '../../../api/core/v1.gen.ts';
+import { isKind } from '../../../api/machinery/object-ref.ts';
 import type { KubeObject } from '../../../api/machinery/resource.ts';
+import { selectorText } from '../../../api/machinery/selector-text.ts';
 import { networkpolicies } from '../../../api/networking/v1.gen.ts';
 import { poddisruptionbudgets } from '../../../api/policy/v1.gen.ts';
-import { isKind } from '../../model/resources.ts';
-import { selectorText } from '../../model/selector.ts';
 import type { UsageTarget } from '../charts/use-usage.ts';
 import { type Filter, fieldIs } from '../data/use-watch.ts';
 

@@ -1,8 +1,8 @@
 import { events, nodes } from '../../../api/core/v1.gen.ts';
+import { isKind, type ObjectRef, refKey, refOf } from '../../../api/machinery/object-ref.ts';
 import { conditionsOf, isBadCondition } from '../../model/object-problem.ts';
 import type { Resource } from '../../model/protocol.ts';
 import { ownersOf, referencesOf } from '../../model/references.ts';
-import { isKind, type ObjectRef, refKey, refOf } from '../../model/resources.ts';
 import { cellText } from '../../model/table.ts';
 import type { Target } from '../actions/target.ts';
 import { EventList } from '../components/events.tsx';

@@ -1,5 +1,5 @@
 // Reads fields of objects whose kind has no type here.
-import { isJsonObject } from '../../schema/json/json.ts';
+import { isJsonObject } from './json.ts';
 
 export const fieldOf = (value: unknown, ...path: readonly string[]): unknown =>
   path.reduce((at, key) => (isJsonObject(at) && Object.hasOwn(at, key) ? at[key] : undefined), value);

@@ -1,4 +1,4 @@
-import type { LabelSelector } from '../../api/meta/v1.gen.ts';
+import type { LabelSelector } from '../meta/v1.gen.ts';
 
 /** The text form of a selector that the API server has validated. src/api/machinery/labels.ts needs Node. */
 export function selectorText({ matchLabels = {}, matchExpressions = [] }: LabelSelector = {}): string {

@@ -1,4 +1,4 @@
-import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
+import type { KubeObject, ResourceType } from './resource.ts';
 
 /** Narrows an object by its group and kind. */
 export const isKind = <T extends KubeObject>(object: KubeObject, type: ResourceType<T>): object is T =>
