@@ -7,6 +7,7 @@ import { printScale, printWorkloads } from './scheduler.ts';
 const programs = [
   'rollouts',
   'compose',
+  'diagnosis',
   'driver',
   'failover',
   'federation',

@@ -13,6 +13,14 @@ const hostFor = (addon: string): CommandHost => ({
   enable: async (client) =>
     (await import('../addon-manager/commands.ts')).setAddon(client, addon, 'enabled', realClock),
   explainPod: (name, flags) => printPod(name, { ...flags, extenders: true }),
+  diagnoseRoute: async (flags, question) => {
+    const [{ targetOf, withTarget }, { diagnoseRoute }] = await Promise.all([
+      import('./commands/explain-target.ts'),
+      import('../diagnosis/collect/route.ts'),
+    ]);
+    const target = await targetOf(flags);
+    return withTarget(target, (client) => diagnoseRoute(client, question, target.kubectlFlags, realClock.now()));
+  },
 });
 
 /** Adds the add-ons' commands. Those that extend a command need it to be there already. */

@@ -8,8 +8,8 @@ export interface Client {
   resource<T extends KubeObject>(type: ResourceType<T>): ResourceClient<T>;
   /** A client with the same connection and another User-Agent, which shows in managedFields and audit logs. */
   as(userAgent: string): Client;
-  /** GETs a non-resource path such as "/version" or "/apis". Parses a JSON response. */
-  raw(path: string, signal?: AbortSignal): Promise<unknown>;
+  /** GETs a non-resource path such as "/version" or "/apis". Parses a JSON response. Over HTTP, a response above `maxBytes` is an error. */
+  raw(path: string, signal?: AbortSignal, maxBytes?: number): Promise<unknown>;
   close(): Promise<void>;
 }
 

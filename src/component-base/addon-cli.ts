@@ -55,6 +55,26 @@ export interface CommandHost {
   enable(client: Client): Promise<void>;
   /** Runs `skiff explain POD`. A subcommand of `explain` without operands may be the name of a pod. */
   explainPod(name: string, flags: ClusterFlags & { readonly namespace: string }): Promise<void>;
+  /** Diagnoses the way of a request, as `skiff explain URL` does. */
+  diagnoseRoute(flags: ClusterFlags, question: RouteQuestion): Promise<RouteDiagnosis>;
+}
+
+export interface RouteQuestion {
+  readonly hostname: string;
+  readonly pathname: string;
+  /** The route whose rule matches, and the rule's backends as NAME:PORT. */
+  readonly servedBy?: {
+    readonly kind: string;
+    readonly namespace: string;
+    readonly name: string;
+    readonly backends: readonly string[];
+  };
+}
+
+export interface RouteDiagnosis {
+  readonly problems: readonly { readonly reason: string; readonly cause: string }[];
+  /** The problems with their remedies, and what could not be checked. */
+  readonly text: string;
 }
 
 /** Returns a JSON value. The browser gets the code and message of a thrown ApiError. */
@@ -65,5 +85,6 @@ export interface AddonRouteCall {
   field(key: string, fallback?: string): string;
   /** Runs `work` with the user's credentials, until the browser stops waiting. */
   withClient<T>(work: (client: Client) => Promise<T>): Promise<T>;
+  diagnoseRoute(question: RouteQuestion): Promise<RouteDiagnosis>;
   readonly clock: Clock;
 }

@@ -5,6 +5,8 @@ import type { Event, Node } from '../api/core/v1.gen.ts';
 import type { KubeObject } from '../api/machinery/resource.ts';
 import type { Client } from '../client/client.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
+import { diagnoseCluster } from '../diagnosis/collect/collect.ts';
+import { objectText } from '../diagnosis/format.ts';
 import { formatStatus } from '../host/checks/checks.ts';
 import { runOn } from '../host/nodes/namespaces.ts';
 import { workersOf } from '../host/nodes/topology.ts';
@@ -35,8 +37,6 @@ const NODES_AT_ONCE = 8;
 
 export interface DiagnosticsOptions extends Included {
   readonly dataDir: string;
-  /** What is wrong with an object, if anything. */
-  problemOf(object: KubeObject): string | undefined;
 }
 
 /** Writes the archive, and returns its summary. An existing file is never replaced. */
@@ -105,10 +105,8 @@ async function collect(installation: Installation, options: DiagnosticsOptions):
   else {
     const remote: string[] = [];
     const onObject = (object: KubeObject) => {
-      const { namespace, name } = object.metadata;
+      const { name } = object.metadata;
       if (isNode(object) && !local.has(name) && !isSimulated(object)) remote.push(name);
-      const problem = options.problemOf(object);
-      if (problem) problems.add(`${object.kind} ${namespace ? `${namespace}/` : ''}${name}: ${problem}`);
       if (isWarning(object))
         warnings.add(
           `${object.involvedObject.kind} ${object.involvedObject.name}: ${object.reason}: ${object.message?.replaceAll('\n', ' ')}`,
@@ -121,6 +119,7 @@ async function collect(installation: Installation, options: DiagnosticsOptions):
     );
     if (!objects) gaps.add(`API objects: not listed within ${OBJECTS_TIMEOUT_MS / 1000} s`);
     for (const [name, text] of Object.entries(objects ?? {})) files[`objects/${name}`] = text;
+    await reviewObjects(api, problems, gaps);
     const queue = remote.values();
     const work = async () => {
       for (const name of queue) {
@@ -152,6 +151,23 @@ async function collect(installation: Installation, options: DiagnosticsOptions):
     'summary.txt': summary,
     ...Object.fromEntries(Object.entries(files).map(([name, text]) => [name, redact(text)])),
   };
+}
+
+/** Reasons whose cause quotes no label, annotation or command. */
+const NAMES_ONLY =
+  /^(?!Command)\w+NotFound$|^(Node|Image|Registry|Quota|Insufficient|OOMKilled|CrashLoop|Untolerated)|Pressure$/;
+
+/** Without logs, evidence and commands, which hold what the archive leaves out. */
+async function reviewObjects(client: Client, problems: Section, gaps: Section): Promise<void> {
+  try {
+    const diagnosing = diagnoseCluster(client, { namespace: '' }, { logs: 'none', ports: false }, Date.now());
+    const diagnosis = await within(realClock, OBJECTS_TIMEOUT_MS / 4, diagnosing);
+    if (!diagnosis) throw new Error('timeout');
+    for (const { subject, reason, cause } of diagnosis.problems)
+      problems.add(`${objectText(subject)}: ${reason}${NAMES_ONLY.test(reason) ? `: ${cause}` : ''}`);
+  } catch (error) {
+    gaps.add(`the problems of objects: ${messageOf(error)}`);
+  }
 }
 
 async function localNodes(installation: Installation): Promise<ReadonlyMap<string, Files>> {

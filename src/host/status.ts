@@ -42,6 +42,7 @@ import { checkNetwork } from './checks/network-checks.ts';
 import { checkUpgrade } from './checks/upgrade-check.ts';
 import { checkEncryption } from './checks/wireguard-checks.ts';
 import { checkWorkers } from './checks/worker-checks.ts';
+import { checkWorkloads } from './checks/workload-check.ts';
 import { checkUserKubeconfigs } from './kubeconfig/kubeconfig-expiry.ts';
 import { failureMessage, recentLines } from './logs/log-reader.ts';
 import { workersOf } from './nodes/topology.ts';
@@ -142,6 +143,7 @@ async function checkApi(installation: Installation): Promise<readonly CheckResul
       ...summarizeNodes([...own, ...checks]),
       ...(await checkEncryption(client)),
       await countPods(client, isServer ? undefined : node?.name),
+      ...(isServer ? [await checkWorkloads(client, commandFor(paths, 'explain -A'), Date.now())] : []),
       ...addonChecks,
       ...(isServer ? [...(await checkSecretsEncryption(client)), ...(await checkFloatingAddress(client, paths))] : []),
     ];

@@ -1,5 +1,4 @@
 import { Command } from 'commander';
-import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { DiagnosticsOptions } from '../../diagnostics/diagnostics.ts';
 import { dataDirOption } from './lifecycle.ts';
 
@@ -13,19 +12,9 @@ export function diagnosticsCommand(): Command {
       'Keep the commands and arguments of containers, probes and hooks, which may hold passwords',
     )
     .option('--include-annotations', 'Keep the values of all annotations and labels, which may hold passwords')
-    .action(async (file: string, flags: Omit<DiagnosticsOptions, 'problemOf'>) => {
-      const [{ writeDiagnostics }, { objectProblem }, { isCurrent }] = await Promise.all([
-        import('../../diagnostics/diagnostics.ts'),
-        import('../../dashboard/model/object-problem.ts'),
-        import('../../dashboard/model/problem.ts'),
-      ]);
-      const problemOf = (object: KubeObject) => {
-        const problem = objectProblem(object);
-        return problem && isCurrent(problem, Date.now())
-          ? `${problem.reason}: ${problem.cause} ${problem.remedy ?? ''}`
-          : undefined;
-      };
-      const summary = await writeDiagnostics(file, { ...flags, problemOf });
+    .action(async (file: string, flags: DiagnosticsOptions) => {
+      const { writeDiagnostics } = await import('../../diagnostics/diagnostics.ts');
+      const summary = await writeDiagnostics(file, flags);
       // A connection to a frozen server or runtime would keep the process alive.
       process.stdout.write(`${summary}Wrote ${file}. Look through it before you share it.\n`, () => process.exit(0));
     });

@@ -1,24 +1,15 @@
 import { Argument, Command, Option } from 'commander';
-import { addons } from '../../addons/catalog.ts';
 import { parseCount, UsageError } from '../../component-base/cli/usage-error.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
+import type { PodFlags } from './explain-problems.ts';
 
 interface DeniedFlags {
   readonly dataDir: string;
   readonly last: number;
   readonly user?: string;
   readonly auditLog?: string;
-}
-
-interface PodFlags {
-  readonly namespace: string;
-  readonly config?: string;
-  readonly extenders: boolean;
-  readonly all?: boolean;
-  readonly kubeconfig?: string;
-  readonly dataDir: string;
 }
 
 type Operand = string | undefined;
@@ -30,25 +21,8 @@ interface TrafficFlags {
   readonly dataDir: string;
 }
 
-export async function printPod(name: string, flags: PodFlags): Promise<void> {
-  const { namespace, kubeconfig, dataDir } = flags;
-  const [{ explainPod, schedulerConfigurationOf }, { connect }, { realClock }] = await Promise.all([
-    import('../../explain/pod.ts'),
-    import('../../pki/connect.ts'),
-    import('../../utils/async/clock.ts'),
-  ]);
-  const options = { ...flags, configuration: schedulerConfigurationOf(flags) };
-  const client = connect(kubeconfig ?? (await requireAdminKubeconfig(dataDir)), 'skiff');
-  try {
-    for (const { cli } of addons) {
-      const text = await cli?.explainPod?.(client, namespace, name);
-      if (text !== undefined) console.log(`${text}\n`);
-    }
-    for (const line of await explainPod(client, realClock, namespace, name, options)) console.log(line);
-  } finally {
-    await client.close();
-  }
-}
+export const printPod = async (name: string, flags: PodFlags): Promise<void> =>
+  (await import('./explain-problems.ts')).printPod(name, flags);
 
 async function printTraffic(source: string, destination: string, port: string, flags: TrafficFlags): Promise<void> {
   const [{ explainClusterTraffic }, { describeTraffic }, { parseQuery }, { withClient }] = await Promise.all([
@@ -96,8 +70,68 @@ function trafficCommand(): Command {
       const usage = new UsageError('"skiff explain traffic" needs a source, a destination and a port.');
       if (source !== undefined) throw usage;
       // "skiff explain POD" must keep working for a pod with this name.
-      await printPod('traffic', { ...flags, extenders: true }).catch(() => Promise.reject(usage));
+      await printPod('traffic', { ...flags, output: 'text', extenders: true }).catch(() => Promise.reject(usage));
     });
+}
+
+const HELP = `
+Examples:
+  skiff explain                      # what is wrong in the context's namespace; -n names another
+  skiff explain -A -o json           # in the whole cluster, as JSON
+  skiff explain deployment/web       # any kind, also with --kubeconfig or --context
+  skiff explain http://shop.localhost/cart
+
+These exit with 1 if they find an error. "skiff explain POD" also shows the pod's scheduling, and exits with 0.`;
+
+const withDiagnosisOptions = (command: Command): Command =>
+  command
+    .option('-n, --namespace <name>', "Namespace (default: the context's)")
+    .addOption(new Option('-o, --output <format>', 'Output format').choices(['text', 'json']).default('text'))
+    .option('--no-port-check', "Send no request to a pod's port to see whether it is open")
+    .option(
+      '--config <file>',
+      'KubeSchedulerConfiguration of the pod\'s scheduler (default: the one given to "skiff up")',
+    )
+    .option('--no-extenders', 'Do not call extenders, which may reserve resources')
+    .option('--all', 'List all nodes instead of the first 20')
+    .option('--kubeconfig <file>', 'Kubeconfig to use (default: DATA_DIR/admin.kubeconfig)')
+    .option('--context <name>', "Context in that kubeconfig, or else in kubectl's")
+    .option('--data-dir <dir>', 'Data directory', defaultDataDir);
+
+function refuseSchedulingFlags({ config, extenders, all }: PodFlags, why: string): void {
+  const flag = config ? '--config' : all ? '--all' : extenders ? undefined : '--no-extenders';
+  if (flag)
+    throw new UsageError(
+      `${flag} is about the scheduling of a pod, ${why}.${all ? ' For all namespaces, use -A.' : ''}`,
+    );
+}
+
+function explainPod(name: string, flags: PodFlags): Promise<void> {
+  if (flags.output === 'json') refuseSchedulingFlags(flags, 'which -o json leaves out');
+  return printPod(name, flags);
+}
+
+async function explainTarget(first: Operand, second: Operand, flags: PodFlags): Promise<void> {
+  if (first !== undefined && flags.allNamespaces)
+    throw new UsageError(`-A examines the whole cluster. Leave out -A or "${first}".`);
+  if (first !== undefined && second === undefined && !first.includes('/')) return explainPod(first, flags);
+  if (second !== undefined && `${first}${second}`.includes('/'))
+    throw new UsageError(`"${first}" is no command of "skiff explain". Give one KIND/NAME or URL, or see --help.`);
+  refuseSchedulingFlags(flags, 'as in "skiff explain pod NAME"');
+  const { printProblems } = await import('./explain-problems.ts');
+  await printProblems(second === undefined ? first : `${first}/${second}`, flags);
+}
+
+/** Gives every subcommand with -n the context's namespace, unless the user named one. */
+async function useContextNamespace(action: Command): Promise<void> {
+  if (!action.options.some(({ long }) => long === '--namespace') || action.getOptionValueSource('namespace') === 'cli')
+    return;
+  const { targetOf } = await import('./explain-target.ts');
+  // The action reports a missing cluster, after its own usage errors.
+  const target = await targetOf(action.opts<PodFlags>()).catch(() => undefined);
+  if (!target || target.namespace === 'default') return;
+  action.setOptionValue('namespace', target.namespace);
+  action.setOptionValue('namespaceFromContext', true);
 }
 
 export function explainCommand(): Command {
@@ -112,19 +146,24 @@ export function explainCommand(): Command {
       const { explainDenied } = await import('../../explain/denied.ts');
       for (const line of await explainDenied({ ...options, auditID, file: auditLog })) console.log(line);
     });
-  const pod = new Command('pod')
-    .description('Show why a pod was scheduled on its node, or is Pending')
+  const pod = withDiagnosisOptions(new Command('pod'))
+    .description('Show what is wrong with a pod, and why it was scheduled on its node or is Pending')
     .argument('<name>', 'Name of the pod')
-    .option('-n, --namespace <name>', 'Namespace of the pod', 'default')
-    .option('--config <file>', 'KubeSchedulerConfiguration of its scheduler (default: the one given to "skiff up")')
-    .option('--no-extenders', 'Do not call extenders, which may reserve resources')
-    .option('--all', 'List all nodes instead of the first 20')
-    .option('--kubeconfig <file>', 'Kubeconfig to use (default: DATA_DIR/admin.kubeconfig)')
-    .option('--data-dir <dir>', 'Data directory', defaultDataDir)
-    .action(printPod);
+    .action((name: string, flags: PodFlags) => explainPod(name, flags));
+  // No pod can have this command's name, so it hides none.
+  const problems = withDiagnosisOptions(new Command('KIND/NAME'))
+    .description('Show what is wrong with an object, a URL or, without either, the namespace')
+    .argument('[target]', 'KIND/NAME, a URL, or the name of a pod')
+    .argument('[name]', 'The name, if the target is only a kind')
+    .addOption(new Option('-A, --all-namespaces', 'Examine the whole cluster').conflicts('namespace'))
+    .addHelpText('after', HELP)
+    .action(explainTarget);
   return new Command('explain')
-    .description('Explain scheduling decisions, queued Jobs, denied requests, NetworkPolicy verdicts and HTTP routing')
+    .description('Show what is wrong and how to fix it; explain scheduling, denied requests, NetworkPolicy and routing')
+    .addHelpText('after', HELP)
+    .hook('preAction', (_, action) => useContextNamespace(action))
+    .addCommand(problems.exitOverride(), { isDefault: true })
     .addCommand(denied.exitOverride())
     .addCommand(trafficCommand().exitOverride())
-    .addCommand(pod.exitOverride(), { isDefault: true });
+    .addCommand(pod.exitOverride());
 }

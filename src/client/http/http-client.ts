@@ -48,7 +48,7 @@ export function createHttpClient(options: HttpClientOptions): Client {
   const clientFor = (userAgent: string): Client => ({
     resource: (type) => new HttpResourceClient(type, transport, userAgent),
     as: clientFor,
-    raw: (path, signal) => transport.request({ method: 'GET', path, userAgent, signal }),
+    raw: (path, signal, maxBytes) => transport.request({ method: 'GET', path, userAgent, signal, maxBytes }),
     async close() {
       pool.close();
     },

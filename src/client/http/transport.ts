@@ -16,6 +16,7 @@ export interface RequestOptions {
   readonly contentType?: string | undefined;
   readonly accept?: string | undefined;
   readonly signal?: AbortSignal | undefined;
+  readonly maxBytes?: number | undefined;
 }
 
 /** Longer than the server's own 60 s request timeout. */
@@ -74,7 +75,7 @@ export class Transport {
     const signal = options.signal ? AbortSignal.any([options.signal, deadline.signal]) : deadline.signal;
     try {
       const { stream, status, headers } = await this.#send({ ...options, signal });
-      const bytes = await read(stream);
+      const bytes = await read(stream, options.maxBytes);
       if (signal.aborted) throw signal.reason;
       if (status < 200 || status >= 300) throw toError(status, headers, bytes);
       const text = bytes.toString('utf8');
@@ -116,14 +117,14 @@ export class Transport {
 }
 
 /** Rejects if the stream ends early. */
-function read(stream: http2.ClientHttp2Stream): Promise<Buffer> {
+function read(stream: http2.ClientHttp2Stream, maxBytes = MAX_RESPONSE_BYTES): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     let length = 0;
     stream.on('data', (chunk: Buffer) => {
       chunks.push(chunk);
       length += chunk.length;
-      if (length > MAX_RESPONSE_BYTES) stream.destroy(new Error(`the response exceeds ${MAX_RESPONSE_BYTES} bytes`));
+      if (length > maxBytes) stream.destroy(new Error(`the response exceeds ${maxBytes} bytes`));
     });
     stream.once('end', () => {
       // A reset stream also emits 'end'.

@@ -6,14 +6,11 @@ import { isKind, type ObjectRef, refOf } from '../../api/machinery/object-ref.ts
 import type { KubeObject } from '../../api/machinery/resource.ts';
 import { quantityNumber } from '../../schema/scalars/quantity.ts';
 import { type Amounts, amountsOf } from './amounts.ts';
-import { objectProblem } from './object-problem.ts';
-import type { Problem } from './problem.ts';
 import { ownersOf, type Route, routeOf } from './references.ts';
 
 /** What the overview and the map need of an object. It is small, because a tab holds one for every pod. */
 export interface Digest extends ObjectRef {
   readonly owner?: ObjectRef;
-  readonly problem?: Problem;
   readonly replicas?: { readonly ready: number; readonly desired: number };
   readonly pod?: {
     readonly labels: Readonly<Record<string, string>>;
@@ -37,7 +34,7 @@ export interface Digest extends ObjectRef {
 }
 
 export function digestOf(object: KubeObject): Digest {
-  return { ...refOf(object), owner: ownersOf(object, true)[0], problem: objectProblem(object), ...details(object) };
+  return { ...refOf(object), owner: ownersOf(object, true)[0], ...details(object) };
 }
 
 function details(object: KubeObject): Partial<Digest> {

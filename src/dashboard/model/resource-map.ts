@@ -1,6 +1,7 @@
 import { type ObjectRef, refKey } from '../../api/machinery/object-ref.ts';
+import type { Problem } from '../../diagnosis/model/problem.ts';
 import type { Digest } from './digest.ts';
-import { problemOf } from './findings.ts';
+import { problemsByObject } from './findings.ts';
 import { count } from './format.ts';
 import type { Tone } from './table.ts';
 import type { Topology } from './topology.ts';
@@ -34,10 +35,12 @@ export function buildMap(
   topology: Topology,
   loaded: ReadonlySet<string>,
   matches: (ref: ObjectRef) => boolean,
-  now: number,
+  problems: readonly Problem[],
 ): ResourceMap {
+  const byObject = problemsByObject(problems);
   const all = pathsOf(topology).filter((path) => path.some((ref) => ref && matches(ref)));
-  const step = (ref: ObjectRef | Digest | undefined): Step => ref && describe(ref, topology, loaded, now);
+  const step = (ref: ObjectRef | Digest | undefined): Step =>
+    ref && describe(ref, topology, loaded, byObject.get(refKey(ref)));
   const paths: Step[][] = [];
   let omitted = 0;
   const groups = Map.groupBy(all, (path) =>
@@ -53,8 +56,8 @@ export function buildMap(
       omitted += group.length;
       continue;
     }
-    // Pods with problems are the ones to look at.
-    const sorted = group.toSorted((a, b) => Number(!!b[3]?.problem) - Number(!!a[3]?.problem));
+    // Pods that are not ready are the ones to look at.
+    const sorted = group.toSorted((a, b) => Number(!!a[3]?.pod?.ready) - Number(!!b[3]?.pod?.ready));
     const [route, service, workload] = group[0] ?? [];
     const limit = workload ? MAX_PODS_PER_WORKLOAD : MAX_PATHS - paths.length;
     paths.push(...sorted.slice(0, limit).map((path) => path.map(step)));
@@ -113,7 +116,7 @@ function pathsOf(topology: Topology): Path[] {
   return paths;
 }
 
-function describe(one: Digest, topology: Topology, loaded: ReadonlySet<string>, now: number): Step {
+function describe(one: Digest, topology: Topology, loaded: ReadonlySet<string>, problem: Problem | undefined): Step {
   const { pod, node, replicas, service, route, kind, name } = one;
   // The pods of a workload differ in their last characters.
   const title = pod && name.length > 20 ? `${name.slice(0, 11)}…${name.slice(-6)}` : name;
@@ -123,13 +126,12 @@ function describe(one: Digest, topology: Topology, loaded: ReadonlySet<string>, 
       kind === 'Service' && loaded.has(kind) && topology.all.some(({ namespace }) => namespace === one.namespace);
     return { ...base, detail: missing ? 'Service not found' : kind, tone: missing ? 'error' : 'neutral' };
   }
-  const problem = problemOf(one, topology, loaded, now);
   const healthy = pod ? pod.ready : node ? node.ready : !replicas || replicas.ready >= replicas.desired;
   const state =
     (replicas && `${replicas.ready}/${replicas.desired} ready`) ??
     problem?.reason ??
     pod?.status ??
-    (node && 'Ready') ??
+    (node && (node.ready ? 'Ready' : 'NotReady')) ??
     service?.ports ??
     route?.hosts.join(', ');
   const detail = pod || node ? (state ?? '') : [kind, state].filter(Boolean).join(' · ');

@@ -41,24 +41,30 @@ async function printRoute(
   { method, header: headers = [], output, kubeconfig, dataDir }: RouteFlags,
 ): Promise<void> {
   const url = parseUrl(text, headers);
-  const [{ explainRoute }, { formatExplanation }, { loadRoutingState }, { silent }] = await Promise.all([
-    import('./explain-route.ts'),
-    import('./format.ts'),
-    import('./load-state.ts'),
-    import('../../../utils/log.ts'),
-  ]);
+  const [{ explainRoute }, { formatExplanation }, { loadRoutingState }, { silent }, { withProblems }] =
+    await Promise.all([
+      import('./explain-route.ts'),
+      import('./format.ts'),
+      import('./load-state.ts'),
+      import('../../../utils/log.ts'),
+      import('./with-problems.ts'),
+    ]);
   const cluster = { dataDir, kubeconfig: kubeconfig ?? (await host.adminKubeconfig(dataDir)) };
   const state = await host.withClient(
     cluster,
     (client) => loadRoutingState({ client, clock: realClock, log: silent }, sources),
     TIMEOUT_MS,
   );
-  const explanations = explainRoute(state, { url, method: method.toUpperCase(), headers }, parseUrl(text, []).hostname);
-  if (output) console.log(JSON.stringify(explanations, null, 2));
-  else if (explanations.length > 0) console.log(explanations.map(formatExplanation).join('\n\n'));
+  const routed = explainRoute(state, { url, method: method.toUpperCase(), headers }, parseUrl(text, []).hostname);
+  const { explanations, paragraphs } = await withProblems(routed, url, (question) =>
+    host.diagnoseRoute({ dataDir, kubeconfig }, question),
+  );
+  if (output) return console.log(JSON.stringify(explanations, null, 2));
+  if (explanations.length > 0) console.log(explanations.map(formatExplanation).join('\n\n'));
   else if (state.listeners.length > 0)
     console.log(`No Ingress or Gateway listens on the scheme and port of ${url.origin}.`);
   else console.log('There is no Ingress or Gateway of Skiff\'s class, or the add-on "ingress" is disabled.');
+  for (const paragraph of paragraphs) console.log(`\n${paragraph}`);
 }
 
 export function defineExplainRoute(command: Command, host: CommandHost, sources: readonly SourceDefinition[]): void {

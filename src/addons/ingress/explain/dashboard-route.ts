@@ -5,10 +5,11 @@ import type { SourceDefinition } from '../model/source.ts';
 import { explainRoute } from './explain-route.ts';
 import { formatExplanation } from './format.ts';
 import { loadRoutingState } from './load-state.ts';
+import { withProblems } from './with-problems.ts';
 
 /** The dashboard's version of "skiff explain route", as lines of text. */
 export async function explainHttpRoute(
-  { field, withClient, clock }: AddonRouteCall,
+  { field, withClient, clock, diagnoseRoute }: AddonRouteCall,
   sources: readonly SourceDefinition[],
 ): Promise<string[]> {
   const text = field('url').trim();
@@ -26,8 +27,10 @@ export async function explainHttpRoute(
   url.hostname = headers.find(([name]) => name.toLowerCase() === 'host')?.[1].replace(/:\d+$/, '') ?? target;
   const method = field('method', '').toUpperCase() || 'GET';
   const state = await withClient((client) => loadRoutingState({ client, clock, log: silent }, sources));
-  const explanations = explainRoute(state, { url, method, headers }, target);
-  if (explanations.length === 0)
-    return [`No Ingress or Gateway of Skiff's class listens on the scheme and port of ${url.origin}.`];
-  return explanations.map(formatExplanation).join('\n\n').split('\n');
+  const routed = explainRoute(state, { url, method, headers }, target);
+  const { explanations, paragraphs } = await withProblems(routed, url, diagnoseRoute);
+  const none = `No Ingress or Gateway of Skiff's class listens on the scheme and port of ${url.origin}.`;
+  return [...(routed.length > 0 ? explanations.map(formatExplanation) : [none]), ...paragraphs]
+    .join('\n\n')
+    .split('\n');
 }

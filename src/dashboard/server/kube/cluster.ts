@@ -31,10 +31,13 @@ const MAX_RESPONSE_BYTES = 256 << 20;
 /** The API server of one kubeconfig context, reached with the user's credentials. HTTP/1.1 passes through any proxy. */
 export class Cluster {
   readonly clock: Clock;
+  /** What kubectl needs to reach this context, for the commands of remedies. */
+  readonly kubectlFlags: readonly string[];
   readonly #load: () => ClientConfig;
   #current: { readonly config: ClientConfig; readonly agent: Agent } | undefined;
 
-  constructor(load: () => ClientConfig, clock: Clock) {
+  constructor(load: () => ClientConfig, clock: Clock, kubectlFlags: readonly string[] = []) {
+    this.kubectlFlags = kubectlFlags;
     this.#load = load;
     this.clock = clock;
   }

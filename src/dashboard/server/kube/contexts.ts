@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import { kubeconfigContexts, type LoadConfigOptions, loadConfig } from '../../../client/http/load-config.ts';
 import type { Clock } from '../../../utils/async/clock.ts';
 import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
@@ -34,7 +35,9 @@ export class KubeContexts {
   cluster(context: string): Cluster {
     return getOrCreate(this.#clusters, context, () => {
       if (!this.list().names.includes(context)) throw new HttpError(404, `The kubeconfig has no context "${context}".`);
-      return new Cluster(() => loadConfig({ ...this.#options, context }), this.#clock);
+      const { kubeconfig } = this.#options;
+      const flags = [...(kubeconfig ? [`--kubeconfig=${resolve(kubeconfig)}`] : []), `--context=${context}`];
+      return new Cluster(() => loadConfig({ ...this.#options, context }), this.#clock, flags);
     });
   }
 

@@ -1,6 +1,8 @@
 import { addons } from '../../../addons/catalog.ts';
+import { diagnoseRoute } from '../../../diagnosis/collect/route.ts';
 import { stringField } from '../http/messages.ts';
 import { clusterInfo } from './cluster-info.ts';
+import { diagnosis } from './diagnosis.ts';
 import { explainScheduling, explainTraffic } from './explain.ts';
 import { explainDenial } from './explain-denied.ts';
 import { applyManifests, editManifest, readManifest } from './manifests.ts';
@@ -15,6 +17,10 @@ const addonRoutes = addons
       route({
         field: (key, fallback) => stringField(body, key, fallback),
         withClient: (work) => cluster.withClient(signal, work),
+        diagnoseRoute: (question) =>
+          cluster.withClient(signal, (client) =>
+            diagnoseRoute(client, question, cluster.kubectlFlags, cluster.clock.now()),
+          ),
         clock: cluster.clock,
       }),
   ]);
@@ -34,6 +40,7 @@ export const routes = routeTable([
   ['manifest/read', readManifest],
   ['manifest/edit', editManifest],
   ['manifest/apply', applyManifests],
+  ['diagnosis', diagnosis],
   ['explain/pod', explainScheduling],
   ['explain/denied', explainDenial],
   ['explain/traffic', explainTraffic],

@@ -177,3 +177,15 @@ test.each([
 ])('suggests no command for %s', async (message) => {
   expect(await ui.call('explain/denied', { message })).toEqual([]);
 });
+
+test('the diagnosis of a namespace and of an object has commands for the context of the page', async () => {
+  await apply(
+    '{apiVersion: v1, kind: Service, metadata: {name: lonely}, spec: {selector: {app: none}, ports: [{port: 80}]}}',
+  );
+  const service = { name: 'lonely', version: 'v1', resource: 'services', kind: 'Service' };
+  const notes = [{ reason: 'SelectorMatchesNoPods', remedy: { commands: [expect.stringContaining(' --context=')] } }];
+  expect(await ui.call('diagnosis', { namespace: 'default', ...service })).toMatchObject({ notes, gaps: [] });
+  expect((await ui.call('diagnosis', {})).notes).toContainEqual(
+    expect.objectContaining({ reason: 'SelectorMatchesNoPods' }),
+  );
+});

@@ -1,30 +1,88 @@
+import { refKey } from '../../../api/machinery/object-ref.ts';
 import type { Finding } from '../../model/findings.ts';
 import { count } from '../../model/format.ts';
 import { Badge, ObjectLink } from './layout.tsx';
 
 const MAX_SHOWN = 50;
+const MAX_AFFECTED_SHOWN = 6;
 
-export function Findings({ findings }: { readonly findings: readonly Finding[] }) {
+function Affected({ finding: { subject, affects, affectedPods } }: { readonly finding: Finding }) {
+  const pod = affects.find(({ kind }) => kind === 'Pod');
+  const others = affects.filter(({ kind }) => kind !== 'Pod').slice(0, MAX_AFFECTED_SHOWN);
+  if (!pod && others.length === 0) return null;
+  const isWorkload = subject && /^(Deployment|(Stateful|Daemon|Replica)Set|(Cron)?Job)$/.test(subject.kind);
+  return (
+    <p class="muted affected">
+      Affects{' '}
+      {[...others, ...(pod ? [pod] : [])].map((ref, i) => (
+        <span key={refKey(ref)}>
+          {i > 0 && ', '}
+          {ref.kind} <ObjectLink to={ref} />
+        </span>
+      ))}
+      {affectedPods > 1 &&
+        ` and ${count(affectedPods - 1, 'more Pod')}${isWorkload ? ` of ${subject.kind} ${subject.name}` : ''}`}
+    </p>
+  );
+}
+
+function Details({ finding: { evidence, remedy } }: { readonly finding: Finding }) {
+  const inputs = Object.entries(remedy.inputs).map(([name, meaning]) => `# First set ${name} to ${meaning}.`);
+  return (
+    <>
+      {evidence.map((line) => (
+        <p key={line} class="muted">
+          {line}
+        </p>
+      ))}
+      {remedy.commands.length > 0 && <pre class="answer">{[...inputs, ...remedy.commands].join('\n')}</pre>}
+    </>
+  );
+}
+
+/** With `expanded`, the evidence and the commands are shown at once. */
+export function Findings({
+  findings,
+  expanded,
+}: {
+  readonly findings: readonly Finding[];
+  readonly expanded?: boolean;
+}) {
   return (
     <ul class="findings">
-      {findings.slice(0, MAX_SHOWN).map(({ subject, workload, severity, reason, cause, remedy, count: amount }) => (
-        <li key={`${subject?.kind} ${subject?.namespace} ${subject?.name ?? cause}`}>
-          <div class="row">
-            <Badge tone={severity}>{reason}</Badge>
-            {subject ? <ObjectLink to={subject} /> : <strong>Control plane</strong>}
-            {subject && (
-              <span class="muted">
-                {amount > 1 ? `and ${count(amount - 1, `more ${subject.kind}`)}` : subject.kind}
-                {workload && ` of ${workload.kind} ${workload.name}`}
-                {subject.namespace && ` in ${subject.namespace}`}
-              </span>
+      {findings.slice(0, MAX_SHOWN).map((finding) => {
+        const { subject, severity, reason, cause, known, remedy, evidence } = finding;
+        return (
+          <li key={`${subject && refKey(subject)} ${cause}`}>
+            <div class="row">
+              <Badge tone={severity}>{reason}</Badge>
+              {subject ? <ObjectLink to={subject} /> : <strong>Control plane</strong>}
+              {subject && (
+                <span class="muted">
+                  {subject.kind}
+                  {subject.namespace && ` in ${subject.namespace}`}
+                </span>
+              )}
+            </div>
+            <p>
+              {cause}
+              {!known && ' The cause is not known.'}
+            </p>
+            <Affected finding={finding} />
+            <p>{remedy.text}</p>
+            {expanded ? (
+              <Details finding={finding} />
+            ) : (
+              evidence.length + remedy.commands.length > 0 && (
+                <details>
+                  <summary>Evidence and commands</summary>
+                  <Details finding={finding} />
+                </details>
+              )
             )}
-          </div>
-          <p>
-            {cause} {remedy && <span class="muted">{remedy}</span>}
-          </p>
-        </li>
-      ))}
+          </li>
+        );
+      })}
       {findings.length > MAX_SHOWN && (
         <li class="muted">And {findings.length - MAX_SHOWN} more. Select a namespace to see fewer.</li>
       )}

@@ -4,6 +4,7 @@ import type { ObjectRef } from '../../../api/machinery/object-ref.ts';
 import { count } from '../../model/format.ts';
 import { buildMap, MAP_COLUMNS, type MapBox, type ResourceMap } from '../../model/resource-map.ts';
 import { objectHref } from '../data/cluster.ts';
+import { useDiagnosis } from '../data/use-diagnosis.ts';
 import { useTopology } from '../data/use-topology.ts';
 import { Scroller } from './layout.tsx';
 import { Empty, FailureState, Loading } from './states.tsx';
@@ -39,7 +40,11 @@ interface Props {
 
 export function MapView({ namespace, matches, filterKey }: Props) {
   const live = useTopology(namespace);
-  const map = useMemo(() => buildMap(live.topology, live.loaded, matches, Date.now()), [live, filterKey]);
+  const { value: diagnosis } = useDiagnosis(live.settled ? { namespace } : undefined);
+  const map = useMemo(
+    () => buildMap(live.topology, live.loaded, matches, diagnosis?.problems ?? []),
+    [live, diagnosis, filterKey],
+  );
   const [active, setActive] = useState<string>();
   const denied = live.failures.get('Pod');
   if (denied) return <FailureState failure={denied} />;

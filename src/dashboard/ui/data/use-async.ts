@@ -13,7 +13,7 @@ const RETRY_MS = 3000;
 export function useAsync<T>(
   load: (signal: AbortSignal) => Promise<T>,
   inputs: readonly unknown[],
-  refreshMs?: number,
+  refreshMs?: number | ((tookMs: number) => number),
 ): Loaded<T> {
   const run = useMemo(() => ({}), inputs);
   const [state, setState] = useState<Loaded<T> & { readonly run?: object }>({});
@@ -23,6 +23,7 @@ export function useAsync<T>(
     let value: T | undefined;
     const attempt = async () => {
       let failure: Failure | undefined;
+      const started = Date.now();
       try {
         value = await load(stopped.signal);
       } catch (error) {
@@ -31,7 +32,8 @@ export function useAsync<T>(
       }
       if (stopped.signal.aborted) return;
       setState({ value, failure, run });
-      const delay = failure?.code === 0 ? RETRY_MS : refreshMs;
+      const delay =
+        failure?.code === 0 ? RETRY_MS : typeof refreshMs === 'function' ? refreshMs(Date.now() - started) : refreshMs;
       if (delay) timer = setTimeout(attempt, delay);
     };
     void attempt();

@@ -1,10 +1,11 @@
 import { useMemo } from 'preact/hooks';
-import { type Finding, findProblems, type HealthCheck, parseHealthChecks } from '../../model/findings.ts';
+import { controlPlaneFindings, type Finding, type HealthCheck, parseHealthChecks } from '../../model/findings.ts';
 import type { Failure } from '../../model/protocol.ts';
 import { Topology } from '../../model/topology.ts';
-import { api, findResource, now } from './cluster.ts';
+import { api, findResource } from './cluster.ts';
 import { failureOf } from './session.ts';
 import { useAsync } from './use-async.ts';
+import { useDiagnosis } from './use-diagnosis.ts';
 import { useWatches } from './use-watch.ts';
 
 const RESOURCES = [
@@ -55,6 +56,10 @@ export interface Health extends LiveTopology {
   /** Empty if the user may not read /readyz. */
   readonly checks: readonly HealthCheck[];
   readonly findings: readonly Finding[];
+  /** Whether `findings` has the diagnosis, which comes after the lists. */
+  readonly diagnosed: boolean;
+  /** What the diagnosis could not check. */
+  readonly gaps: readonly string[];
 }
 
 export function useHealth(namespace: string): Health {
@@ -62,10 +67,9 @@ export function useHealth(namespace: string): Health {
   // A server that is not ready lists its checks with status 500.
   const read = () => api<string>('/readyz?verbose').catch((error: unknown) => failureOf(error).message);
   const { value: checks } = useAsync(async () => parseHealthChecks(await read()), [], 10_000);
-  const tick = Math.floor(now.value / 5000);
-  const findings = useMemo(
-    () => findProblems(live.topology, live.loaded, checks ?? [], Date.now()),
-    [live, checks, tick],
-  );
-  return { ...live, checks: checks ?? [], findings };
+  // It waits for the lists, so that it does not delay the first paint.
+  const { value, failure } = useDiagnosis(live.settled ? { namespace } : undefined);
+  const findings = [...controlPlaneFindings(checks ?? []), ...(value?.problems ?? [])];
+  const gaps = value?.gaps ?? (failure ? [failure.message] : []);
+  return { ...live, checks: checks ?? [], findings, diagnosed: !!value, gaps };
 }

@@ -1,10 +1,11 @@
 import { SearchX } from 'lucide-preact';
 import type { ComponentChild } from 'preact';
-import { refKey } from '../../../api/machinery/object-ref.ts';
+import { refKey, refOf } from '../../../api/machinery/object-ref.ts';
 import type { KubeObject } from '../../../api/machinery/resource.ts';
+import type { Problem } from '../../../diagnosis/model/problem.ts';
 import { digestOf } from '../../model/digest.ts';
+import { problemsByObject } from '../../model/findings.ts';
 import { pluralKind } from '../../model/format.ts';
-import { isCurrent } from '../../model/problem.ts';
 import type { Resource } from '../../model/protocol.ts';
 import { hideSecretValues } from '../../model/secrets.ts';
 import { toneOf } from '../../model/table.ts';
@@ -16,9 +17,10 @@ import { Badge, PageHeader, Tabs } from '../components/layout.tsx';
 import { lazy } from '../components/lazy.tsx';
 import { MapView } from '../components/map-view.tsx';
 import { Empty, FailureState, Loading } from '../components/states.tsx';
-import { api, listHref, now, objectHref, resourcePath } from '../data/cluster.ts';
+import { api, listHref, objectHref, resourcePath } from '../data/cluster.ts';
 import { param } from '../data/location.ts';
 import { useAsync } from '../data/use-async.ts';
+import { ObjectDiagnosis, useDiagnosis } from '../data/use-diagnosis.ts';
 import { fieldIs, useWatch } from '../data/use-watch.ts';
 import { LogsTab } from '../logs/logs-tab.tsx';
 import { RevisionsTab } from './revisions.tsx';
@@ -67,12 +69,12 @@ function tabsOf(target: Target): Map<string, ComponentChild> {
   return tabs.set('YAML', <YamlTab {...target} />);
 }
 
-function StatusBadge({ object }: { readonly object: KubeObject }) {
-  const { problem, pod, node, replicas } = digestOf(object);
+function StatusBadge({ object, problem }: { readonly object: KubeObject; readonly problem: Problem | undefined }) {
+  const { pod, node, replicas } = digestOf(object);
   if (object.metadata.deletionTimestamp) return <Badge tone="warning">Terminating</Badge>;
-  if (problem && isCurrent(problem, now.value)) return <Badge tone={problem.severity}>{problem.reason}</Badge>;
+  if (problem) return <Badge tone={problem.severity}>{problem.reason}</Badge>;
   if (pod) return <Badge tone={toneOf(pod.status)}>{pod.status}</Badge>;
-  if (node) return <Badge tone="good">Ready</Badge>;
+  if (node) return <Badge tone={node.ready ? 'good' : 'error'}>{node.ready ? 'Ready' : 'NotReady'}</Badge>;
   return replicas ? (
     <Badge
       tone={replicas.ready >= replicas.desired ? 'good' : 'warning'}
@@ -83,6 +85,8 @@ function StatusBadge({ object }: { readonly object: KubeObject }) {
 export function DetailPage(props: Props) {
   const { resource, namespace, name } = props;
   const { object, failure, loaded } = useObject(props);
+  const diagnosis = useDiagnosis(object && { namespace, object: { resource, name } });
+  const problem = object && problemsByObject(diagnosis.value?.problems ?? []).get(refKey(refOf(object)));
   const tabs = object ? tabsOf({ resource, object }) : new Map<string, ComponentChild>();
   const current = [...tabs.keys()].find((title) => title.toLowerCase() === param('tab')) ?? 'Summary';
   const crumbs = (
@@ -95,7 +99,7 @@ export function DetailPage(props: Props) {
     objectHref({ ...resource, namespace, name }, { tab: title === 'Summary' ? '' : title.toLowerCase() }) ?? '';
   return (
     <div class={['Logs', 'Terminal', 'YAML'].includes(current) ? 'fill' : 'stack'}>
-      <PageHeader title={name} above={crumbs} beside={object && <StatusBadge object={object} />}>
+      <PageHeader title={name} above={crumbs} beside={object && <StatusBadge object={object} problem={problem} />}>
         {object && <ActionBar resource={resource} object={object} />}
       </PageHeader>
       {object ? (
@@ -104,7 +108,7 @@ export function DetailPage(props: Props) {
             label="Sections"
             tabs={[...tabs.keys()].map((title) => ({ title, href: hrefOf(title), current: title === current }))}
           />
-          {tabs.get(current)}
+          <ObjectDiagnosis.Provider value={diagnosis}>{tabs.get(current)}</ObjectDiagnosis.Provider>
         </>
       ) : (
         <div class="card">

@@ -1,6 +1,6 @@
 import { events, nodes } from '../../../api/core/v1.gen.ts';
 import { isKind, type ObjectRef, refKey, refOf } from '../../../api/machinery/object-ref.ts';
-import { conditionsOf, isBadCondition } from '../../model/object-problem.ts';
+import { conditionsOf, isBadCondition } from '../../../diagnosis/model/conditions.ts';
 import type { Resource } from '../../model/protocol.ts';
 import { ownersOf, referencesOf } from '../../model/references.ts';
 import { cellText } from '../../model/table.ts';

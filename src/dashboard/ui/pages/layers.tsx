@@ -9,13 +9,13 @@ import {
   Workflow,
 } from 'lucide-preact';
 import { type Lease, leases } from '../../../api/coordination/v1.gen.ts';
+import { LAYERS, type Layer } from '../../../diagnosis/model/problem.ts';
 import type { Finding } from '../../model/findings.ts';
 import { count, formatBytes, formatCores } from '../../model/format.ts';
-import { LAYERS, type Layer } from '../../model/problem.ts';
 import { type Readiness, totalsOf } from '../../model/totals.ts';
 import { Findings } from '../components/findings.tsx';
 import { Badge, Facts, PageHeader } from '../components/layout.tsx';
-import { Loading } from '../components/states.tsx';
+import { Loading, Notice } from '../components/states.tsx';
 import { info, namespace } from '../data/cluster.ts';
 import { type Health, useHealth } from '../data/use-topology.ts';
 import { useObjects } from '../data/use-watch.ts';
@@ -148,13 +148,14 @@ export function LayersPage() {
         title="Layers"
         subtitle="Each layer rests on those below it. Start with the lowest one that has a problem."
       />
-      {health.settled ? (
+      {health.gaps.length > 0 && <Notice tone="neutral">Not checked: {health.gaps.join(' ')}</Notice>}
+      {health.settled && (health.diagnosed || health.gaps.length > 0) ? (
         <ol class="layers" reversed>
           {LAYERS.map((layer, i) => (
             <LayerCard
               key={layer}
               number={i + 1}
-              view={views[layer]}
+              view={{ ...views[layer], known: views[layer].known && health.diagnosed }}
               findings={health.findings.filter((one) => one.layer === layer)}
             />
           )).reverse()}

@@ -19,7 +19,7 @@ import { useObjects } from '../data/use-watch.ts';
 
 export function OverviewPage() {
   const scope = namespace.value;
-  const { topology, settled, findings, failures } = useHealth(scope);
+  const { topology, settled, findings, diagnosed, gaps, failures } = useHealth(scope);
   const warnings = useObjects(events, { namespace: scope, fieldSelector: 'type=Warning' });
   const target: UsageTarget = { kind: scope ? 'namespace' : 'cluster', namespace: scope, name: scope || 'cluster' };
   const used = useLiveUsage(target).value?.at(-1);
@@ -32,7 +32,7 @@ export function OverviewPage() {
       <PageHeader
         title="Overview"
         beside={
-          settled &&
+          diagnosed &&
           !denied && (
             <Badge tone={findings[0]?.severity ?? 'good'}>
               {findings.length > 0 ? count(findings.length, 'problem') : 'Healthy'}
@@ -63,16 +63,17 @@ export function OverviewPage() {
           <div class="columns">
             <div class="stack">
               <Card title="Problems" flush actions={<a href={pageHref(['layers'])}>By layer</a>}>
-                {!settled ? (
-                  <Loading />
-                ) : findings.length > 0 ? (
+                {findings.length > 0 ? (
                   <Findings findings={findings} />
+                ) : !diagnosed ? (
+                  gaps.length === 0 && <Loading />
                 ) : (
                   <Empty title="No problems" icon={CircleCheck} tone="good">
                     <p>No node, workload, volume claim or route reports a fault.</p>
                   </Empty>
                 )}
               </Card>
+              {gaps.length > 0 && <Notice tone="neutral">Not checked: {gaps.join(' ')}</Notice>}
               <UsagePanel target={target} optional />
             </div>
             <div class="stack">

@@ -1,0 +1,46 @@
+// node bench/diagnosis.ts [PODS]: `skiff explain -A` on a simulated cluster, and the rules alone on failing pods.
+import { execFile, spawn } from 'node:child_process';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { app, crashing, diagnoseObjects, READY, service } from '../src/diagnosis/collect/fixtures.testing.ts';
+import { nodeFlags } from '../src/supervisor/process.ts';
+import { Client } from './load.ts';
+import { PROGRAM, Server, stopProcess } from './server.ts';
+import { median, printTable } from './table.ts';
+
+const PODS = Number(process.argv[2] ?? 20_000);
+const REPLICAS = 10;
+const RUNS = 5;
+
+async function timed(work: () => unknown): Promise<string> {
+  const times: number[] = [];
+  for (let i = 0; i < RUNS; i++) {
+    const start = performance.now();
+    await work();
+    times.push(performance.now() - start);
+  }
+  return `${Math.round(median(times))} ms`;
+}
+
+function rules(status: object): Promise<string> {
+  const names = Array.from({ length: PODS / REPLICAS }, (_, i) => `app${i}`);
+  const objects = names.flatMap((name) => [service(name), ...app(status, { name, replicas: REPLICAS })]);
+  return timed(() => diagnoseObjects(objects, { question: { namespace: '' } }));
+}
+
+const rows = [
+  ['Rules, all pods ready', await rules(READY)],
+  ['Rules, all pods crashing', await rules(crashing())],
+];
+await using cleanup = new AsyncDisposableStack();
+const server = cleanup.adopt(await Server.start(), (one) => one.stop());
+const skiff = (...args: string[]) => [...nodeFlags, PROGRAM, ...args, '--data-dir', server.dataDir];
+const simulate = skiff('simulate', '--nodes', String(Math.ceil(PODS / 100)), '--pods', String(PODS));
+cleanup.adopt(spawn(process.execPath, simulate, { stdio: 'ignore' }), (child) => stopProcess(child, 'SIGTERM'));
+const client = cleanup.adopt(new Client(server.url), (one) => one.close());
+for (let running = 0; running < PODS; await sleep(2000)) {
+  const { body } = await client.request('GET', '/api/v1/pods?fieldSelector=status.phase=Running');
+  running = JSON.parse(body.toString()).items.length;
+}
+rows.push(['skiff explain -A', await timed(() => promisify(execFile)(process.execPath, skiff('explain', '-A')))]);
+printTable([[`${PODS} pods`, `Median of ${RUNS}`], ...rows]);

@@ -1,0 +1,74 @@
+import { describe, expect, test } from 'vitest';
+import { digestOf } from './digest.ts';
+import { buildMap } from './resource-map.ts';
+import { Topology } from './topology.ts';
+
+const CREATED = '2026-01-01T00:00:00Z';
+const LOADED = new Set(['Pod', 'Service']);
+
+function digest(apiVersion: string, kind: string, name: string, fields: object, owner?: string) {
+  const [ownerKind = '', ownerName = ''] = owner?.split('/') ?? [];
+  const ownerReferences = owner
+    ? [{ apiVersion: 'apps/v1', kind: ownerKind, name: ownerName, uid: '', controller: true }]
+    : [];
+  const namespace = kind === 'Node' ? undefined : 'shop';
+  const metadata = {
+    name,
+    namespace,
+    uid: '',
+    resourceVersion: '',
+    creationTimestamp: CREATED,
+    labels: { app: 'web' },
+    ownerReferences,
+  };
+  return digestOf({ apiVersion, kind, metadata, ...{ spec: {}, status: {} }, ...fields });
+}
+const READY = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
+const pod = (name: string, status: object, owner?: string) =>
+  digest('v1', 'Pod', name, { spec: { nodeName: 'n', containers: [{ name: 'c' }] }, status }, owner);
+const waiting = (reason: string, terminated?: object) => ({
+  phase: 'Running',
+  containerStatuses: [
+    { name: 'c', restartCount: 1, state: { waiting: { reason, message: 'detail' } }, lastState: { terminated } },
+  ],
+});
+const service = (name: string, app: string) => digest('v1', 'Service', name, { spec: { selector: { app } } });
+const ingress = (name: string) =>
+  digest('networking.k8s.io/v1', 'Ingress', 'i', { spec: { defaultBackend: { service: { name } } } });
+const workload = [
+  digest('apps/v1', 'Deployment', 'web', {}),
+  digest('apps/v1', 'ReplicaSet', 'web-1', {}, 'Deployment/web'),
+];
+
+describe('map', () => {
+  const map = (all: ReturnType<typeof digest>[], name = '') =>
+    buildMap(new Topology(all), LOADED, (ref) => ref.name.includes(name), []);
+  const application = [ingress('s'), service('s', 'web'), ...workload];
+
+  test('a path runs from the route to the node in one row', () => {
+    const { boxes, edges } = map([...application, pod('p', READY, 'ReplicaSet/web-1'), service('other', 'x')], 'p');
+    expect(boxes.map(({ ref, row, column }) => `${ref.kind} ${row} ${column}`)).toEqual([
+      'Ingress 0 0',
+      'Service 0 1',
+      'Deployment 0 2',
+      'Pod 0 3',
+      'Node 0 4',
+    ]);
+    expect(edges).toHaveLength(4);
+  });
+
+  test('a large workload shows its failing pods first, and counts the rest', () => {
+    const pods = Array.from({ length: 100 }, (_, i) =>
+      pod(`p${i}`, i === 99 ? waiting('ErrImagePull') : READY, 'ReplicaSet/web-1'),
+    );
+    const titles = map([...application, ...pods]).boxes.flatMap(({ column, title }) => (column === 3 ? title : []));
+    expect(titles).toEqual(['p99', 'p0', 'p1', 'p2', 'p3', '95 more pods']);
+  });
+
+  test('its size is bounded', () => {
+    expect(map(Array.from({ length: 1000 }, (_, i) => pod(`p${i}`, READY)))).toMatchObject({
+      boxes: { length: 151 },
+      omitted: 850,
+    });
+  });
+});

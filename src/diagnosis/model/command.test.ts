@@ -1,0 +1,42 @@
+import { execFileSync } from 'node:child_process';
+import { expect, test } from 'vitest';
+import { create, Input, kubectl, patch, refTo, renderFix } from './command.ts';
+
+const HOSTILE = `a'b"; $(touch x) \`id\` \n\u001b[2J\u202e`;
+
+/** The arguments and input that kubectl gets. */
+const run = (command: string | undefined, env = {}) =>
+  execFileSync('sh', ['-c', `kubectl() { printf '%s\\0' "$@"; cat; }; ${command}`], {
+    env,
+    input: '',
+    encoding: 'utf8',
+    stdio: 'pipe',
+  }).split('\0');
+
+test("other people's text reaches kubectl unchanged, and is printable", () => {
+  const manifest = { apiVersion: 'v1', kind: 'ConfigMap', data: { [HOSTILE]: HOSTILE } };
+  const commands = [patch(refTo('v1', 'Pod', 'shop', 'web'), { args: [HOSTILE] }), create(manifest)];
+  const [first, second] = renderFix({ text: '', commands }, ["--context=it's mine"]).commands;
+  expect(`${first}${second}`).toMatch(/^[ -~]+$/);
+  const [, , , , body = '', context] = run(first);
+  expect([context, JSON.parse(body.replace('--patch=', ''))]).toEqual(["--context=it's mine", { args: [HOSTILE] }]);
+  expect(JSON.parse(run(second).at(-1) ?? '')).toEqual(manifest);
+});
+
+test('an input is a shell variable, and the command fails while it is unset', () => {
+  const { commands, inputs } = renderFix(
+    { text: '', commands: [kubectl(['--from-literal=a=', new Input('VALUE', 'its value')])] },
+    [],
+  );
+  expect(inputs).toEqual({ VALUE: 'its value' });
+  expect(run(commands[0], { VALUE: 'x $y' })[0]).toBe('--from-literal=a=x $y');
+  expect(() => run(commands[0])).toThrow('VALUE');
+});
+
+test('a name is never taken for a flag', () => {
+  const [command] = renderFix(
+    { text: '', commands: [patch(refTo('rbac.authorization.k8s.io/v1', 'Role', 'shop', '--all'), {})] },
+    [],
+  ).commands;
+  expect(command).toContain(' role/--all ');
+});

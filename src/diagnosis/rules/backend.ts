@@ -1,0 +1,188 @@
+// The step from a route to a Service.
+import { nodes, type Pod, type Service, services } from '../../api/core/v1.gen.ts';
+import { isPodReady } from '../../api/helpers/pod-status.ts';
+import { refOf } from '../../api/machinery/object-ref.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
+import { networkpolicies } from '../../api/networking/v1.gen.ts';
+import { APPLY_MS, type Cause, since } from '../model/cause.ts';
+import type { Cluster } from '../model/cluster.ts';
+import { type Command, edit, type Fix, Input, inNamespace, kubectl, patch } from '../model/command.ts';
+import { closest, listed, title } from '../model/text.ts';
+import { allow, blocked, connectionBlocked, isolationKey } from './network-policy.ts';
+import { declaredPorts } from './ports.ts';
+import { portCause, samplesOf, targetPortOf } from './service.ts';
+
+export interface Backend {
+  readonly namespace: string;
+  readonly name: string;
+  readonly port: number | string | undefined;
+  /** The JSON pointer of the reference, which has the fields name and port. */
+  readonly at: string;
+}
+
+const MAX_BACKENDS = 100;
+const MAX_PROXIES = 50;
+
+/** `controller` is the name of the route's controller, if its class is known. */
+export function backendCauses(
+  route: KubeObject,
+  backends: readonly Backend[],
+  controller: string | undefined,
+  cluster: Cluster,
+): Cause[] {
+  const groups = [...Map.groupBy(backends, ({ namespace, name, port }) => `${namespace}/${name}:${port}`).values()];
+  if (groups.length > MAX_BACKENDS)
+    cluster.gaps.add(`Only the first ${MAX_BACKENDS} backends of ${title(refOf(route))} were checked.`);
+  return groups.slice(0, MAX_BACKENDS).flatMap((uses) => {
+    const [backend] = uses;
+    if (!backend) return [];
+    const subject = refOf(route);
+    const { namespace, name, port } = backend;
+    const set = (field: string, value: unknown): Command =>
+      patch(
+        subject,
+        uses.map(({ at }) => ({ op: 'add', path: `${at}/${field}`, value })),
+        'json',
+      );
+    const found = (reason: string, cause: string, fix: Fix): Cause => ({
+      reason,
+      layer: 'applications',
+      subject,
+      cause,
+      fix,
+      after: since(route.metadata.creationTimestamp, APPLY_MS),
+    });
+    const service = cluster.get(services, namespace, name);
+    if (!service) {
+      if (!cluster.lacks(services, namespace, name)) return [];
+      return [
+        found(
+          'BackendNotFound',
+          `Its backend Service ${name} does not exist in namespace ${namespace}.`,
+          missingServiceFix(route, backend, (to) => set('name', to), cluster),
+        ),
+      ];
+    }
+    const { ports = [], selector, type } = service.spec;
+    const servicePort =
+      ports.find((one) => (one.port === port || one.name === port) && (one.protocol ?? 'TCP') === 'TCP') ??
+      ports.find((one) => one.port === port);
+    if (!servicePort && type !== 'ExternalName') {
+      const meant = (ports.find(({ targetPort }) => targetPort === port) ?? ports[0])?.port;
+      const fix = meant
+        ? { text: `Use port ${meant}.`, commands: [set('port', route.kind === 'Ingress' ? { number: meant } : meant)] }
+        : { text: 'Give the Service a port.', commands: [edit(refOf(service))] };
+      return [
+        found(
+          'BackendPortNotFound',
+          `Its backend Service ${name} has no port ${port} (it has: ${listed(ports.map((one) => one.port))}).`,
+          fix,
+        ),
+      ];
+    }
+    const samples = samplesOf(selector ? cluster.podsWith(namespace, selector) : []);
+    const direct = samples.flatMap((pod) => {
+      const target = servicePort && targetPortOf(servicePort, pod);
+      const closed = servicePort && portCause(service, servicePort, pod, samples, true, cluster);
+      return closed ?? (target ? proxyBlocked(pod, target, service, controller, cluster) : undefined) ?? [];
+    });
+    return [...direct, ...cluster.causesOf(service)];
+  });
+}
+
+function missingServiceFix(
+  route: KubeObject,
+  { namespace, name, port }: Backend,
+  rename: (to: string) => Command,
+  cluster: Cluster,
+): Fix {
+  const all = cluster.names(services, namespace).filter((one) => one !== 'kubernetes');
+  const meant = closest(name, all);
+  if (meant) return { text: `Use Service ${meant}, which exists.`, commands: [rename(meant)] };
+  const workload = cluster
+    .workloads(namespace)
+    .find(({ kind, metadata }) => metadata.name === name && /^(Deployment|Pod)$/.test(kind));
+  if (workload && typeof port === 'number') {
+    const pod = cluster.podsWith(namespace, {}).find((one) => cluster.workloadOf(one) === workload);
+    const target = (pod && declaredPorts(pod)[0]?.containerPort) ?? port;
+    const expose = kubectl(
+      'expose',
+      workload.kind.toLowerCase(),
+      name,
+      ...inNamespace(namespace),
+      `--port=${port}`,
+      `--target-port=${target}`,
+    );
+    return { text: `Create it for ${title(refOf(workload))}.`, commands: [expose] };
+  }
+  const text = `Create it, or name a Service of this namespace (${listed(all)}).${route.kind === 'Ingress' ? ' An Ingress cannot reach another namespace.' : ''}`;
+  const [only] = all.length === 1 ? all : [];
+  return { text, commands: [only ? rename(only) : edit(refOf(route))] };
+}
+
+/** The app.kubernetes.io/name of the pods of well-known controllers. */
+const CONTROLLER_PODS = new Map([
+  ['k8s.io/ingress-nginx', 'ingress-nginx'],
+  ['traefik.io/ingress-controller', 'traefik'],
+  ['traefik.io/gateway-controller', 'traefik'],
+]);
+
+/** 10.244.1.0/24 gives 10.244.1.1, and fd00:1::/64 gives fd00:1::1. */
+const firstAddress = (cidr: string): string =>
+  cidr.includes(':')
+    ? cidr.replace(/([\da-f]*)\/\d+$/, (_, last: string) => (Number.parseInt(last || '0', 16) + 1).toString(16))
+    : cidr.replace(/(\d+)\/\d+$/, (_, last: string) => String(Number(last) + 1));
+
+function proxyBlocked(
+  sample: Pod,
+  port: number,
+  service: Service,
+  controller: string | undefined,
+  cluster: Cluster,
+): Cause | undefined {
+  if (cluster.all(networkpolicies, sample.metadata.namespace).length === 0 || !controller) return undefined;
+  const name = CONTROLLER_PODS.get(controller);
+  if (name) {
+    const proxy = cluster.podsWith('', { 'app.kubernetes.io/name': name }).find(isPodReady);
+    return proxy && connectionBlocked(proxy, sample, port, cluster);
+  }
+  if (!controller.startsWith('skiff.dev/')) return undefined;
+  // Skiff's proxy runs on every node. Through an overlay, its source is the first address of the node's pod range.
+  const proxies = cluster
+    .all(nodes)
+    .slice(0, MAX_PROXIES)
+    .map(({ metadata, spec, status }) => ({
+      node: metadata.name,
+      addresses: [
+        ...(status.addresses ?? []).flatMap(({ type, address }) => (type === 'InternalIP' ? address : [])),
+        ...(spec.podCIDRs ?? []).map(firstAddress),
+      ],
+    }));
+  const denied = proxies.flatMap(({ node, addresses }) => {
+    const [denial] =
+      (node !== sample.spec.nodeName &&
+        cluster.source.denials({ from: { addresses }, to: sample, protocol: 'TCP', port })) ||
+      [];
+    return denial ? [{ node, denial }] : [];
+  });
+  const [first] = denied;
+  if (!first) return undefined;
+  const from = proxies.flatMap(({ addresses }) =>
+    addresses.map((address) => ({ ipBlock: { cidr: `${address}/${address.includes(':') ? 128 : 32}` } })),
+  );
+  const what = `connections from the ingress proxy of node ${listed(denied.map(({ node }) => node))} to port ${port} of pod ${sample.metadata.name}, behind Service ${service.metadata.name}`;
+  const command = allow(sample, 'from-ingress', 'ingress', { from, ports: [{ protocol: 'TCP', port }] }, cluster);
+  return { ...blocked(sample, first.denial, what, [command]), key: isolationKey(sample, port, cluster) };
+}
+
+/** The remedy for a certificate that does not exist. */
+export const createTlsSecret = (namespace: string, name: string): Command =>
+  kubectl(
+    'create',
+    'secret',
+    'tls',
+    name,
+    ...inNamespace(namespace),
+    ['--cert=', new Input('CERT_FILE', 'the certificate, as a PEM file')],
+    ['--key=', new Input('KEY_FILE', 'its private key, as a PEM file')],
+  );

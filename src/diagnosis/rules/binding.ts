@@ -1,0 +1,63 @@
+import { serviceaccounts } from '../../api/core/v1.gen.ts';
+import { refOf } from '../../api/machinery/object-ref.ts';
+import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
+import { type ClusterRoleBinding, clusterroles, type RoleBinding, roles } from '../../api/rbac/v1.gen.ts';
+import { type Cause, SETTLE_MS, since } from '../model/cause.ts';
+import type { Cluster } from '../model/cluster.ts';
+import { recreate, setField } from '../model/command.ts';
+import { closest } from '../model/text.ts';
+
+export function bindingCauses(binding: RoleBinding | ClusterRoleBinding, cluster: Cluster): Cause[] {
+  const subject = refOf(binding);
+  const { roleRef, subjects = [], metadata } = binding;
+  // Kubernetes' own bindings name accounts that a cluster need not have.
+  if (metadata.labels?.['kubernetes.io/bootstrapping']) return [];
+  const base = {
+    layer: 'applications',
+    severity: 'warning',
+    subject,
+    after: since(metadata.creationTimestamp, SETTLE_MS),
+  } as const;
+  const type: ResourceType = roleRef.kind === 'Role' ? roles : clusterroles;
+  if (cluster.lacks(type, subject.namespace, roleRef.name)) {
+    const otherKind =
+      subject.namespace &&
+      cluster.get<KubeObject>(type === roles ? clusterroles : roles, subject.namespace, roleRef.name)?.kind;
+    const name = closest(roleRef.name, cluster.names(type, subject.namespace));
+    const meant = otherKind ? { ...roleRef, kind: otherKind } : name && { ...roleRef, name };
+    const fix = meant
+      ? {
+          text: `If its subjects should have ${meant.kind} ${meant.name}, bind that.`,
+          commands: [recreate(subject, { roleRef: meant })],
+        }
+      : { text: 'Create the role, or delete the binding.' };
+    return [
+      {
+        ...base,
+        reason: 'RoleNotFound',
+        cause: `Its ${roleRef.kind} ${roleRef.name} does not exist, so it grants nothing.`,
+        fix,
+      },
+    ];
+  }
+  // Binding an account before it exists is common, so only a near miss is reported.
+  return subjects.slice(0, 20).flatMap(({ kind, name, namespace = subject.namespace }, i) => {
+    const meant =
+      kind === 'ServiceAccount' &&
+      cluster.lacks(serviceaccounts, namespace, name) &&
+      closest(name, cluster.names(serviceaccounts, namespace));
+    if (!meant) return [];
+    const fix = {
+      text: `If it is meant for ${meant}, bind that.`,
+      commands: [setField(subject, `/subjects/${i}/name`, meant)],
+    };
+    return [
+      {
+        ...base,
+        reason: 'ServiceAccountNotFound',
+        cause: `Its ServiceAccount ${name} does not exist in namespace ${namespace}.`,
+        fix,
+      },
+    ];
+  });
+}

@@ -1,0 +1,190 @@
+// Containers that have started: they exit, are killed, or do not become ready.
+import type { Container, ContainerStateTerminated, ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
+import { type Cause, SLOW_MS, START_MS, since, timeOf } from '../model/cause.ts';
+import { type Cluster, eventText, eventTime } from '../model/cluster.ts';
+import { inNamespace, kubectl } from '../model/command.ts';
+import { dependencyCauses } from './dependency.ts';
+import { forbiddenCause, logCause } from './log-causes.ts';
+import { probeCause, probeFailure } from './probe.ts';
+import { correctCommand, outOfMemory, START_REASONS, startCause } from './start.ts';
+import { Template } from './template-fix.ts';
+
+const QUOTED_LINES = 3;
+const SIGNALS = new Map([
+  [132, 'SIGILL'],
+  [134, 'SIGABRT'],
+  [137, 'SIGKILL'],
+  [139, 'SIGSEGV'],
+  [143, 'SIGTERM'],
+]);
+
+const quoted = (lines: readonly string[]) => lines.slice(-QUOTED_LINES).map((line) => `Log: ${line}`);
+
+/** What the lines say, if it is a cause. */
+function fromLog(pod: Pod, container: Container, lines: readonly string[], cluster: Cluster): readonly Cause[] {
+  const forbidden = forbiddenCause(pod, lines);
+  if (forbidden) return [forbidden];
+  const dependencies = dependencyCauses(pod, container, lines, true, cluster);
+  const own = dependencies.length === 0 ? logCause(pod, container, lines, cluster) : undefined;
+  return own ? [own] : dependencies;
+}
+
+/** Whether a running container has been restarted repeatedly, and has not yet outlived its last run by much. */
+export function isFlapping({ restartCount, state, lastState }: ContainerStatus, now: number): boolean {
+  const last = lastState?.terminated;
+  if (
+    !last ||
+    !state?.running ||
+    restartCount < (last.reason === 'OOMKilled' ? 1 : 2) ||
+    /Unknown/.test(last.reason ?? '')
+  )
+    return false;
+  const lived = timeOf(last.startedAt) ? timeOf(last.finishedAt) - timeOf(last.startedAt) : 0;
+  return now - timeOf(state.running.startedAt) < Math.min(2 * lived + 10_000, 2 * SLOW_MS);
+}
+
+export function exitCauses(
+  pod: Pod,
+  container: Container,
+  status: ContainerStatus,
+  exit: ContainerStateTerminated,
+  cluster: Cluster,
+): readonly Cause[] {
+  const template = new Template(cluster, pod);
+  const { name } = container;
+  const { exitCode, reason = '', message = '' } = exit;
+  const restarts = `Exit code ${exitCode}${reason ? ` (${reason})` : ''}${status.restartCount > 0 ? `, after ${status.restartCount} restarts` : ''}`;
+  if (START_REASONS.test(reason)) return [startCause(pod, container, message, cluster)];
+  if (reason === 'OOMKilled') return [{ ...outOfMemory(pod, container, template), evidence: [restarts] }];
+  const [hook] = container.lifecycle?.postStart ? cluster.warnings(pod, /^FailedPostStartHook$/) : [];
+  if (hook) return [startCause(pod, container, eventText(hook), cluster)];
+  const lines = [
+    ...cluster.log(pod, name, status.state?.terminated ? 'current' : 'previous'),
+    ...(cluster
+      .output(pod, message)
+      ?.split('\n')
+      .filter((line) => line.trim()) ?? []),
+  ];
+  const probe = probeFailure(pod, name, ['liveness', 'startup'], cluster);
+  // A program that crashes by itself fails its probes too, but is not killed by a signal.
+  const wasKilled =
+    probe && [0, 137, 143].includes(exitCode) && eventTime(probe.event) >= timeOf(exit.startedAt) - SLOW_MS;
+  if (wasKilled) {
+    const dependencies = dependencyCauses(pod, container, lines, false, cluster);
+    return dependencies.length > 0 ? dependencies : [probeCause(pod, container, probe, cluster)];
+  }
+  const logged = fromLog(pod, container, lines, cluster);
+  if (logged.length > 0) return logged;
+  const base = { layer: 'containers', subject: template.ref, evidence: [restarts, ...quoted(lines)] } as const;
+  if (exitCode === 0) {
+    const text = 'A server must stay in the foreground. A task that ends belongs in a Job';
+    const fix =
+      template.workload === pod
+        ? template.change(`${text}, or in a pod that is not restarted.`, { restartPolicy: 'OnFailure' })
+        : template.rollBackOr(template.byHand(`${text}.`));
+    return [
+      {
+        ...base,
+        reason: 'ContainerExits',
+        cause: `The command of container ${name} ends with code 0, and the container is restarted each time.`,
+        fix,
+      },
+    ];
+  }
+  if (exitCode === 127)
+    return [
+      {
+        ...base,
+        reason: 'CommandNotFound',
+        cause: `A command or library does not exist in container ${name} (exit code 127).`,
+        fix: correctCommand(template, name),
+      },
+    ];
+  if (exitCode === 126) {
+    const fix = template.rollBackOr(template.byHand('Make the file executable, or run it through its interpreter.'));
+    return [
+      {
+        ...base,
+        reason: 'CommandNotExecutable',
+        cause: `A command in container ${name} is not executable (exit code 126).`,
+        fix,
+      },
+    ];
+  }
+  const signal = SIGNALS.get(exitCode);
+  const logs = kubectl(
+    'logs',
+    pod.metadata.name,
+    ...inNamespace(pod.metadata.namespace),
+    `--container=${name}`,
+    ...(status.state?.terminated ? [] : ['--previous']),
+  );
+  return [
+    {
+      ...base,
+      reason: pod.spec.restartPolicy === 'Never' ? 'ContainerFailed' : 'CrashLoopBackOff',
+      known: false,
+      cause: `Container ${name} exited with code ${exitCode}${signal ? ` (${signal})` : ''}.`,
+      fix: template.rollBackOr({
+        text: 'The fault is in the application or its configuration: read its log.',
+        commands: [logs],
+      }),
+    },
+  ];
+}
+
+/** A container that runs, but is not ready or, as an init container, does not finish. */
+export function waitingCauses(
+  pod: Pod,
+  container: Container,
+  status: ContainerStatus,
+  blocksStart: boolean,
+  cluster: Cluster,
+): readonly Cause[] {
+  const { name, readinessProbe, startupProbe } = container;
+  const started = status.state?.running?.startedAt;
+  const isStarting = status.started === false && startupProbe;
+  const {
+    initialDelaySeconds = 0,
+    periodSeconds = 10,
+    failureThreshold = 3,
+  } = (isStarting ? startupProbe : readinessProbe) ?? {};
+  const after = since(started, Math.max(START_MS, (initialDelaySeconds + periodSeconds * failureThreshold) * 1000));
+  const lines = cluster.log(pod, name, 'current');
+  const forbidden = forbiddenCause(pod, lines);
+  const dependencies = forbidden ? [forbidden] : dependencyCauses(pod, container, lines, false, cluster);
+  if (dependencies.length > 0) return dependencies;
+  const probe = probeFailure(pod, name, isStarting ? ['startup'] : ['readiness'], cluster);
+  if (probe && !blocksStart) return [{ ...probeCause(pod, container, probe, cluster), after }];
+  const [logged] = fromLog(pod, container, lines, cluster);
+  if (logged) return [{ ...logged, after }];
+  const template = new Template(cluster, pod);
+  const base = { layer: 'applications', subject: template.ref, evidence: quoted(lines), known: false } as const;
+  if (blocksStart) {
+    const fix = template.byHand(
+      'See what it waits for. An init container that is meant to keep running needs restartPolicy: Always.',
+    );
+    const cause = `Init container ${name} has not finished, so the other containers do not start.`;
+    return [
+      { ...base, reason: 'InitContainerRunning', severity: 'warning', cause, fix, after: since(started, SLOW_MS) },
+    ];
+  }
+  const fix = { text: 'No event reports a failed probe. Check its readinessProbe and its log.' };
+  return [
+    {
+      ...base,
+      reason: 'NotReady',
+      cause: `Container ${name} runs, but is not ready.`,
+      fix,
+      after: after + periodSeconds * 1000,
+    },
+  ];
+}
+
+/** A ready container may still fail at its work. Only what the cluster's objects can confirm is taken from its log. */
+export function quietCauses(pod: Pod, container: Container, cluster: Cluster): readonly Cause[] {
+  const lines = cluster.log(pod, container.name, 'recent');
+  if (lines.length === 0) return [];
+  const forbidden = forbiddenCause(pod, lines.slice(-QUOTED_LINES));
+  return forbidden ? [forbidden] : dependencyCauses(pod, container, lines, false, cluster);
+}

@@ -1,0 +1,297 @@
+// Causes that programs commonly name in their last lines.
+import type { Container, Pod } from '../../api/core/v1.gen.ts';
+import type { Cause } from '../model/cause.ts';
+import type { Cluster } from '../model/cluster.ts';
+import { type Fix, Input, inNamespace, kubectl, refTo } from '../model/command.ts';
+import { closest, listed } from '../model/text.ts';
+import { correctCommand } from './start.ts';
+import { containersOf, Template } from './template-fix.ts';
+
+interface Subject {
+  readonly pod: Pod;
+  readonly container: Container;
+  readonly template: Template;
+}
+
+type Match = readonly [reason: string, cause: string, fix: Fix] | undefined;
+type Pattern = (line: string, subject: Subject) => Match;
+
+const pathIn = (line: string) => /(?:^|[\s'"`(:=])(\/[\w.@+-][\w./@+-]*)/.exec(line.replace(/^\/\S+: /, ''))?.[1];
+const directoryOf = (path: string) => path.replace(/\/[^/]*$/, '') || path;
+
+const mountOf = ({ volumeMounts = [] }: Container, path: string) =>
+  volumeMounts
+    .filter(({ mountPath }) => `${path}/`.startsWith(`${mountPath.replace(/\/$/, '')}/`))
+    .sort((a, b) => b.mountPath.length - a.mountPath.length)[0];
+
+function scratchVolume({ container, template }: Subject, line: string, path: string): Fix {
+  const mountPath = /mkdir|create directory/.test(line) ? path : directoryOf(path);
+  if (/^\/(etc|bin|sbin|lib|usr|usr\/\w+)$/.test(mountPath))
+    return template.byHand(`Write to another directory, with an emptyDir volume there.`);
+  const name = `writable${mountPath.toLowerCase().replace(/[^a-z0-9]+/g, '-')}`.slice(0, 60).replace(/-$/, '');
+  const text = `Mount an emptyDir volume at ${mountPath}. It hides the image's files there, and lasts as long as the pod.`;
+  return template.changeContainer(
+    text,
+    container.name,
+    { volumeMounts: [{ name, mountPath }] },
+    { volumes: [{ name, emptyDir: {} }] },
+  );
+}
+
+const readOnly: Pattern = (line, subject) => {
+  const { container, template } = subject;
+  const path = /read-only file system|EROFS/i.test(line) && pathIn(line);
+  if (!path) return undefined;
+  const mount = mountOf(container, path);
+  const writes = `Container ${container.name} writes to ${path}`;
+  if (!mount)
+    return ['ReadOnlyFilesystem', `${writes}, and has readOnlyRootFilesystem.`, scratchVolume(subject, line, path)];
+  const volume = template.spec.volumes?.find(({ name }) => name === mount.name);
+  const isConfig = volume?.configMap ?? volume?.secret ?? volume?.projected ?? volume?.downwardAPI;
+  const fix =
+    mount.readOnly && !isConfig
+      ? template.changeContainer('Mount it writable.', container.name, {
+          volumeMounts: [{ mountPath: mount.mountPath, readOnly: false }],
+        })
+      : template.byHand('Write elsewhere, or copy its files to an emptyDir volume in an init container.');
+  return ['ReadOnlyFilesystem', `${writes}, in volume ${mount.name}, which is read-only.`, fix];
+};
+
+const permission: Pattern = (line, subject) => {
+  const { pod, container, template } = subject;
+  if (!/permission denied|EACCES|operation not permitted/i.test(line)) return undefined;
+  if (/\b(bind|listen)/i.test(line)) {
+    const sysctls = [
+      ...(template.spec.securityContext?.sysctls ?? []).filter(({ name }) => !name.endsWith('port_start')),
+      { name: 'net.ipv4.ip_unprivileged_port_start', value: '0' },
+    ];
+    const text = 'Use a port from 1024 up';
+    const fix = pod.spec.hostNetwork
+      ? template.byHand(`${text}.`)
+      : template.change(`${text}, or allow low ports inside the pod.`, { securityContext: { sysctls } });
+    return ['PrivilegedPort', `Container ${container.name} may not listen on a port below 1024.`, fix];
+  }
+  const path = pathIn(line);
+  const user = container.securityContext?.runAsUser ?? pod.spec.securityContext?.runAsUser;
+  const cause = `Container ${container.name}${user === undefined ? '' : `, as user ${user},`} has no permission for ${path ?? 'an operation'}.`;
+  if (!path || /not permitted/i.test(line))
+    return [
+      'PermissionDenied',
+      cause,
+      template.byHand('Add the capability that it needs to its securityContext, or run it as another user.'),
+    ];
+  const mount = mountOf(container, path);
+  const volume = pod.spec.volumes?.find(({ name }) => name === mount?.name);
+  if (volume && !volume.hostPath && pod.spec.securityContext?.fsGroup === undefined)
+    return [
+      'PermissionDenied',
+      cause,
+      template.change(`Set an fsGroup, which opens volume ${volume.name} to the pod.`, {
+        securityContext: { fsGroup: user || 1000 },
+      }),
+    ];
+  const writes = /creat|mkdir|writ|touch/i.test(line) && !mount;
+  return [
+    'PermissionDenied',
+    cause,
+    writes
+      ? scratchVolume(subject, line, path)
+      : template.byHand('Change the owner or mode of the file, or run as its owner.'),
+  ];
+};
+
+const VARIABLE = [
+  /\b([A-Z][A-Z0-9_]+): (?:parameter (?:null or )?not set|unbound variable)/,
+  /KeyError: '([A-Z][A-Z0-9_]+)'/,
+  /\b([A-Z][A-Z0-9]*_[A-Z0-9_]+)\b['"]?:? (?:env(?:ironment)? var(?:iable)? )?(?:is |was )?(?:not set|not defined|not specified|unset|required|missing|must be (?:set|provided|defined))/,
+  /(?:[Mm]issing|[Rr]equired|must specify|need to specify|[Pp]lease set)[\w ]{0,40}?:? ['"$]?([A-Z][A-Z0-9]*_[A-Z0-9_]+)\b/,
+];
+
+const variable: Pattern = (line, { container: { name, env = [] }, template }) => {
+  const wanted = VARIABLE.map((pattern) => pattern.exec(line)?.[1]).find(Boolean);
+  if (!wanted || env.some((one) => one.name === wanted && (one.value || one.valueFrom))) return undefined;
+  const similar = closest(
+    wanted,
+    env.map((one) => one.name),
+  );
+  const misspelt = env.find((one) => one.name === similar);
+  const fix = misspelt
+    ? template.changeContainer(`Set it like ${similar}.`, name, { env: [{ ...misspelt, name: wanted }] })
+    : template.changeContainer('Set it. A password belongs in a Secret.', name, {
+        env: [{ name: wanted, value: new Input('VALUE', `the value of ${wanted}`) }],
+      });
+  return [
+    'MissingEnvironmentVariable',
+    `Container ${name} needs the environment variable ${wanted}, which is not set.`,
+    fix,
+  ];
+};
+
+const missingFile: Pattern = (line, { container, template }) => {
+  const path = /no such file|ENOENT|FileNotFound|Cannot find module/i.test(line) && pathIn(line);
+  if (!path) return undefined;
+  const mount = mountOf(container, path);
+  const volume = template.spec.volumes?.find(({ name }) => name === mount?.name);
+  const [kind, source] = volume?.secret
+    ? (['Secret', volume.secret.secretName] as const)
+    : (['ConfigMap', volume?.configMap?.name] as const);
+  const cause = `Container ${container.name} needs the file ${path}, which`;
+  if (!mount) {
+    const unmounted = template.spec.volumes?.filter(
+      ({ name }) =>
+        !containersOf(template.spec).some(({ volumeMounts }) => volumeMounts?.some((one) => one.name === name)),
+    );
+    const [only] = unmounted?.length === 1 ? unmounted : [];
+    if (!only)
+      return [
+        'FileNotFound',
+        `${cause} is neither in its image nor in a volume.`,
+        template.rollBackOr(template.byHand('Correct the path, or mount the file there.')),
+      ];
+    const fix = template.changeContainer('Mount it.', container.name, {
+      volumeMounts: [{ name: only.name, mountPath: directoryOf(path) }],
+    });
+    return ['FileNotFound', `${cause} is missing; volume ${only.name} is declared but not mounted.`, fix];
+  }
+  const keys = source ? template.cluster.source.keys(kind, template.ref.namespace, source) : undefined;
+  const file = path.slice(mount.mountPath.replace(/\/$/, '').length + 1);
+  const key = keys && (keys.length === 1 ? keys[0] : closest(file, keys));
+  const items = keys?.map((one) => ({ key: one, path: one === key ? file : one }));
+  const fix =
+    key && file
+      ? template.change(`Mount the key ${key} under that name.`, {
+          volumes: [{ name: mount.name, [kind === 'Secret' ? 'secret' : 'configMap']: { items } }],
+        })
+      : template.byHand(
+          'Put the file into the volume. If the image has it, mount the volume elsewhere or with a subPath.',
+        );
+  return [
+    'FileNotFound',
+    `${cause} is not in volume ${mount.name}${keys ? ` (${kind} ${source} has: ${listed(keys)})` : ''}. The volume hides the image's files in ${mount.mountPath}.`,
+    fix,
+  ];
+};
+
+const simple =
+  (pattern: RegExp, reason: string, what: string, text: string): Pattern =>
+  (line, { container, template }) =>
+    pattern.test(line)
+      ? [reason, `Container ${container.name} ${what}.`, template.rollBackOr(template.byHand(text))]
+      : undefined;
+
+const missingCommand: Pattern = (line, { container, template }) => {
+  const [, program] =
+    /\b(?:sh|bash)(?:: line \d+|: \d+)?: (?:exec: )?(?:line \d+: )?([\w./+-]+): (?:command )?not found$/.exec(line) ??
+    [];
+  return program
+    ? [
+        'CommandNotFound',
+        `The command ${program} does not exist in container ${container.name}.`,
+        correctCommand(template, container.name),
+      ]
+    : undefined;
+};
+
+const PATTERNS: readonly Pattern[] = [
+  simple(
+    /exec format error/i,
+    'ExecFormatError',
+    'has a program for another CPU architecture, or a script without "#!"',
+    "Use an image for the node's architecture.",
+  ),
+  simple(
+    /address (already )?in use|EADDRINUSE/i,
+    'PortInUse',
+    'cannot listen, because its port is taken: containers of a pod share their ports',
+    'Give each container its own port.',
+  ),
+  simple(
+    /no space left|ENOSPC/i,
+    'DiskFull',
+    'has filled a volume or the disk',
+    'Enlarge the volume or its sizeLimit, or free space.',
+  ),
+  simple(
+    /OutOfMemoryError|heap out of memory/,
+    'HeapExhausted',
+    'has run out of heap memory',
+    "Raise the runtime's heap size, and the memory limit with it.",
+  ),
+  simple(
+    /password authentication failed|Access denied for user|WRONGPASS|NOAUTH|Authentication failed/i,
+    'AuthenticationFailed',
+    'is refused by a server for its user name or password',
+    'Give it the credentials that the server has.',
+  ),
+  simple(
+    /x509: |CERTIFICATE_VERIFY_FAILED|certificate verify failed/,
+    'UntrustedCertificate',
+    "does not trust a server's certificate",
+    "Mount the server's CA, and use a name that is in its certificate.",
+  ),
+  simple(
+    /unknown (flag|option|shorthand)|unrecognized (option|argument)|(invalid|illegal) option|flag provided but not defined/i,
+    'InvalidArguments',
+    'is started with an argument that its program does not know',
+    'Correct its command or args.',
+  ),
+  readOnly,
+  permission,
+  variable,
+  missingCommand,
+  missingFile,
+];
+
+export function logCause(
+  pod: Pod,
+  container: Container,
+  lines: readonly string[],
+  cluster: Cluster,
+): Cause | undefined {
+  const template = new Template(cluster, pod);
+  for (const line of lines.toReversed()) {
+    for (const pattern of PATTERNS) {
+      const [reason, cause, fix] = pattern(line, { pod, container, template }) ?? [];
+      if (reason && cause && fix)
+        return { reason, layer: 'applications', subject: template.ref, cause, evidence: [`Log: ${line}`], fix };
+    }
+  }
+  return undefined;
+}
+
+const FORBIDDEN =
+  /User "system:serviceaccount:([a-z0-9-]+):([a-z0-9.-]+)" cannot ([a-z]+) resource "([a-z][a-z0-9/-]*)" in API group "([a-z0-9.-]*)"(?: in the namespace "([a-z0-9-]+)")?/;
+
+/** A log is the pod's own text, so only a denial of the pod's own ServiceAccount counts. */
+export function forbiddenCause(pod: Pod, lines: readonly string[]): Cause | undefined {
+  const line = lines.findLast((one) => FORBIDDEN.test(one.replaceAll('\\', '')));
+  const [, home, account = '', verb = '', path = '', group, namespace] =
+    FORBIDDEN.exec(line?.replaceAll('\\', '') ?? '') ?? [];
+  if (!line || home !== pod.metadata.namespace || account !== (pod.spec.serviceAccountName ?? 'default'))
+    return undefined;
+  const resource = path.replace(/^[^/]+/, (name) => (group ? `${name}.${group}` : name));
+  const role = namespace ? 'role' : 'clusterrole';
+  const name = `${namespace === home ? '' : `${home}-`}${account}-${verb}-${path.replace('/', '-')}`;
+  const subject = refTo('v1', 'ServiceAccount', home, account);
+  return {
+    reason: 'Forbidden',
+    layer: 'applications',
+    subject,
+    cause: `ServiceAccount ${account} may not ${verb} ${resource} ${namespace ? `in namespace ${namespace}` : 'in the cluster'}.`,
+    evidence: [`Log of ${pod.metadata.name}: ${line}`],
+    fix: {
+      text: "The request comes from the pod's log. Grant it only if the application should have this permission.",
+      commands: [
+        kubectl('create', role, name, ...inNamespace(namespace), `--verb=${verb}`, `--resource=${resource}`),
+        kubectl(
+          'create',
+          `${role}binding`,
+          name,
+          ...inNamespace(namespace),
+          `--${role}=${name}`,
+          `--serviceaccount=${home}:${account}`,
+        ),
+      ],
+    },
+  };
+}

@@ -1,0 +1,180 @@
+// ConfigMaps and Secrets that a pod needs.
+
+import { configmaps, type Pod, type PodSpec, secrets, type Volume } from '../../api/core/v1.gen.ts';
+import type { ResourceType } from '../../api/machinery/resource.ts';
+import { APPLY_MS, type Cause, since } from '../model/cause.ts';
+import { type Cluster, eventText } from '../model/cluster.ts';
+import { Input, inNamespace, kubectl, patch, refTo } from '../model/command.ts';
+import { closest, listed, title } from '../model/text.ts';
+import { containersOf, Template } from './template-fix.ts';
+
+type Kind = 'ConfigMap' | 'Secret';
+
+interface Reference {
+  readonly kind: Kind;
+  readonly name: string;
+  readonly keys: readonly string[];
+  readonly where: string;
+}
+
+const MAX_REFERENCES = 200;
+const TYPES: Record<Kind, ResourceType> = { ConfigMap: configmaps, Secret: secrets };
+
+function requiredReferences(spec: PodSpec): Reference[] {
+  const found: Reference[] = [];
+  const add = (
+    kind: Kind,
+    where: string,
+    from: { name?: string; optional?: boolean; key?: string; items?: readonly { key: string }[] } | undefined,
+  ) => {
+    if (!from?.name || from.optional) return;
+    found.push({
+      kind,
+      where,
+      name: from.name,
+      keys: from.key ? [from.key] : (from.items ?? []).map(({ key }) => key),
+    });
+  };
+  for (const { name, secret, configMap, projected } of spec.volumes ?? []) {
+    add('Secret', `volume ${name}`, secret && { ...secret, name: secret.secretName });
+    add('ConfigMap', `volume ${name}`, configMap);
+    for (const source of projected?.sources ?? []) {
+      add('Secret', `volume ${name}`, source.secret);
+      // Kubernetes adds it to every pod, and publishes it a moment after the namespace.
+      if (source.configMap?.name !== 'kube-root-ca.crt') add('ConfigMap', `volume ${name}`, source.configMap);
+    }
+  }
+  for (const { name, env = [], envFrom = [] } of containersOf(spec)) {
+    for (const { secretRef, configMapRef } of envFrom) {
+      add('Secret', `the environment of container ${name}`, secretRef);
+      add('ConfigMap', `the environment of container ${name}`, configMapRef);
+    }
+    for (const { name: variable, valueFrom } of env) {
+      add('Secret', `variable ${variable}`, valueFrom?.secretKeyRef);
+      add('ConfigMap', `variable ${variable}`, valueFrom?.configMapKeyRef);
+    }
+  }
+  return found.slice(0, MAX_REFERENCES);
+}
+
+/** With `running`, the pod has started, and only its next start is in danger. */
+export function referenceCauses(pod: Pod, cluster: Cluster, running = false): Cause[] {
+  const { namespace = '', creationTimestamp } = pod.metadata;
+  const groups = Map.groupBy(requiredReferences(pod.spec), title);
+  if (groups.size === 0) return [];
+  const template = new Template(cluster, pod);
+  const statuses = [...(pod.status.initContainerStatuses ?? []), ...(pod.status.containerStatuses ?? [])];
+  const messages = running
+    ? []
+    : [
+        ...statuses.flatMap(
+          ({ state }) => (state?.waiting?.reason === 'CreateContainerConfigError' && state.waiting.message) || [],
+        ),
+        ...cluster.warnings(pod, /^FailedMount$/).map(eventText),
+      ];
+  return [...groups.values()].flatMap((uses): Cause[] => {
+    const [first] = uses;
+    if (!first) return [];
+    const { kind, name, where } = first;
+    const keys = [...new Set(uses.flatMap((use) => use.keys))];
+    const base = { layer: 'containers', after: since(creationTimestamp, APPLY_MS) } as const;
+    // The kubelet's message serves a user who may not list Secrets.
+    const reported = messages.find((text) => text.includes(`${kind.toLowerCase()} "${name}" not found`));
+    if (cluster.list(TYPES[kind], namespace) ? cluster.lacks(TYPES[kind], namespace, name) : reported) {
+      const missing = { ...base, ...missingObject(first, keys, template), evidence: [reported] };
+      if (!running) return [missing];
+      return [{ ...missing, severity: 'warning', cause: `${missing.cause} The running pods will not start again.` }];
+    }
+    if (running || keys.length === 0 || messages.length === 0) return [];
+    const present = cluster.source.keys(kind, namespace, name);
+    const reportOf = (key: string) =>
+      messages.find(
+        (text) => text.includes(`find key ${key} in ${kind} ${namespace}/${name}`) || text.endsWith(`key: ${key}`),
+      );
+    const absent = keys.filter((key) => (present ? !present.includes(key) : reportOf(key)));
+    const [key] = absent;
+    if (key === undefined) return [];
+    const subject = refTo('v1', kind, namespace, name);
+    const meant = absent.length === 1 ? closest(key, present ?? []) : undefined;
+    const values = Object.fromEntries(absent.map((one, i) => [one, valueFor(one, i)]));
+    return [
+      {
+        ...base,
+        reason: 'KeyNotFound',
+        subject: meant ? template.ref : subject,
+        cause: `${kind} ${name} has no key ${listed(absent)}, which ${uses.find((use) => use.keys.includes(key))?.where ?? where} needs.`,
+        evidence: [reportOf(key), present && `Its keys: ${listed(present)}`],
+        fix: meant
+          ? template.change(`Use the key ${meant}.`, renamed(template, { kind, name }, name, [key, meant]))
+          : {
+              text: 'Add the key.',
+              commands: [patch(subject, { [kind === 'Secret' ? 'stringData' : 'data']: values })],
+            },
+      },
+    ];
+  });
+}
+
+const valueFor = (key: string, i: number) => new Input(i === 0 ? 'VALUE' : `VALUE_${i + 1}`, `the value of ${key}`);
+
+function missingObject({ kind, name, where }: Reference, keys: readonly string[], template: Template) {
+  const { namespace } = template.ref;
+  const used = requiredReferences(template.spec).flatMap((one) => (one.kind === kind ? one.name : []));
+  const others = template.cluster.names(TYPES[kind], namespace).filter((one) => !used.includes(one));
+  const meant = closest(name, others);
+  const cause = `${kind} ${name} does not exist in namespace ${namespace}, and ${where} needs it.`;
+  const base = { reason: `${kind}NotFound`, subject: template.ref, cause };
+  if (meant)
+    return {
+      ...base,
+      fix: template.change(`Use ${kind} ${meant}, which exists.`, renamed(template, { kind, name }, meant)),
+    };
+  const contents =
+    keys.length > 0
+      ? keys.map((key, i) => [`--from-literal=${key}=`, valueFor(key, i)])
+      : where.startsWith('volume')
+        ? [['--from-file=', new Input('FILE', 'a file or directory with its contents')]]
+        : [['--from-env-file=', new Input('ENV_FILE', 'a file of NAME=VALUE lines')]];
+  const type = kind === 'Secret' ? ['secret', 'generic'] : ['configmap'];
+  const commands = [kubectl('create', ...type, name, ...inNamespace(namespace), ...contents)];
+  return {
+    ...base,
+    key: `${kind} ${namespace}/${name}`,
+    fix: { text: 'Create it. The kubelet tries again by itself.', commands },
+  };
+}
+
+/** A patch that points every use of an object at another name, or another key. */
+function renamed(
+  template: Template,
+  old: Pick<Reference, 'kind' | 'name'>,
+  name: string,
+  keys?: readonly [string, string],
+): object {
+  const fields =
+    old.kind === 'Secret' ? ['secret', 'secretRef', 'secretKeyRef'] : ['configMap', 'configMapRef', 'configMapKeyRef'];
+  const rewrite = (value: unknown, inside: boolean): unknown => {
+    if (typeof value !== 'object' || value === null) return value;
+    if (Array.isArray(value)) return value.map((one) => rewrite(one, inside));
+    const entries = Object.entries(value).map(([field, child]: [string, unknown]) => {
+      if (inside && /^(name|secretName)$/.test(field)) return [field, name];
+      if (inside && field === 'key' && child === keys?.[0]) return [field, keys?.[1]];
+      const isUse =
+        fields.includes(field) &&
+        Object.entries(child ?? {}).some(([k, v]) => /^(name|secretName)$/.test(k) && v === old.name);
+      return [field, rewrite(child, inside || isUse)];
+    });
+    return Object.fromEntries(entries);
+  };
+  const differs = (value: unknown) => JSON.stringify(rewrite(value, false)) !== JSON.stringify(value);
+  const changed = <T>(items: readonly T[] = []) => (differs(items) ? rewrite(items.filter(differs), false) : undefined);
+  const names = containersOf(template.spec).flatMap(({ name, env, envFrom }) => (differs([env, envFrom]) ? name : []));
+  return {
+    volumes: changed<Volume>(template.spec.volumes),
+    // envFrom has no merge key, so the patch has the whole list.
+    ...template.containerPatch(names, ({ env, envFrom = [] }) => ({
+      env: changed(env),
+      envFrom: differs(envFrom) ? rewrite(envFrom, false) : undefined,
+    })),
+  };
+}

@@ -1,0 +1,146 @@
+// Remedies that change a pod's specification where it comes from.
+import { daemonsets, deployments, replicasets } from '../../api/apps/v1.gen.ts';
+import { cronjobs, jobs } from '../../api/batch/v1.gen.ts';
+import { type Container, type Pod, type PodSpec, pods } from '../../api/core/v1.gen.ts';
+import { isPodReady, isPodTerminal } from '../../api/helpers/pod-status.ts';
+import { isKind, type ObjectRef, refOf } from '../../api/machinery/object-ref.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
+import { fieldOf } from '../../schema/json/fields.ts';
+import { type Cluster, controllerOf, templateOf } from '../model/cluster.ts';
+import { type Command, edit, type Fix, inNamespace, kubectl, named, patch, recreate } from '../model/command.ts';
+import { badCondition } from '../model/conditions.ts';
+import { title } from '../model/text.ts';
+
+const MAX_DELETED = 20;
+
+export const revisionOf = ({ metadata }: KubeObject): number =>
+  Number(metadata.annotations?.['deployment.kubernetes.io/revision'] ?? 0);
+
+export const containersOf = (spec: PodSpec | undefined): Container[] => [
+  ...(spec?.initContainers ?? []),
+  ...(spec?.containers ?? []),
+];
+
+/** The workload of a pod or of another workload, and the ways to change its pod template. */
+export class Template {
+  readonly cluster: Cluster;
+  readonly workload: KubeObject;
+  readonly ref: ObjectRef;
+  /** Without what admission adds to pods. */
+  readonly spec: PodSpec;
+
+  constructor(cluster: Cluster, object: KubeObject) {
+    this.cluster = cluster;
+    this.workload = cluster.workloadOf(object);
+    this.ref = refOf(this.workload);
+    this.spec = templateOf(this.workload)?.spec ?? { containers: [] };
+  }
+
+  container(name: string): Container | undefined {
+    return containersOf(this.spec).find((one) => one.name === name);
+  }
+
+  /** `spec` is a strategic merge patch of the PodSpec. */
+  change(text: string, spec: object): Fix {
+    const { workload, ref } = this;
+    const owner = controllerOf(workload);
+    if (owner && /^(Pod|Job)$/.test(workload.kind)) return this.#elsewhere(text);
+    if (isKind(workload, pods)) {
+      const commands = [
+        recreate(ref, { spec: { ...spec, ephemeralContainers: workload.spec.ephemeralContainers && null } }),
+      ];
+      return { text: `${text} This replaces the pod, and its emptyDir volumes are lost.`, commands };
+    }
+    if (isKind(workload, jobs)) return this.replaceJob(text, {}, spec);
+    const body = { spec: { template: { spec } } };
+    const commands = [patch(ref, isKind(workload, cronjobs) ? { spec: { jobTemplate: body } } : body)];
+    return this.#rolledOut(text, commands);
+  }
+
+  /** A Job is immutable, and a new one may not have the selector and labels that were generated for the old. */
+  replaceJob(text: string, jobSpec: object, spec?: object): Fix {
+    const labels = { 'controller-uid': null, 'batch.kubernetes.io/controller-uid': null };
+    const metadata = fieldOf(this.workload, 'spec', 'manualSelector') ? undefined : { labels };
+    const body = { metadata, spec: { ...jobSpec, selector: metadata && null, template: { metadata, spec } } };
+    return { text: `${text} This replaces the Job, which runs again.`, commands: [recreate(this.ref, body)] };
+  }
+
+  changeContainer(text: string, name: string, fields: object, spec: object = {}): Fix {
+    if (!this.container(name)) return { text: `${text} Container ${name} is injected: change what injects it.` };
+    return this.change(text, { ...this.containerPatch([name], () => fields), ...spec });
+  }
+
+  /** The part of a patch that changes several containers. */
+  containerPatch(names: readonly string[], fieldsOf: (container: Container) => object): object {
+    const part = (containers: readonly Container[] = []) => {
+      const chosen = containers.filter(({ name }) => names.includes(name));
+      return chosen.length > 0 ? chosen.map((one) => ({ name: one.name, ...fieldsOf(one) })) : undefined;
+    };
+    return { initContainers: part(this.spec.initContainers), containers: part(this.spec.containers) };
+  }
+
+  /** For a change that only the user can write. */
+  byHand(text: string): Fix {
+    if (!/^(Pod|Job)$/.test(this.workload.kind)) return this.#rolledOut(text, [edit(this.ref)]);
+    if (controllerOf(this.workload)) return this.#elsewhere(text);
+    return { text: `${text} Then delete ${title(this.ref)} and create it again: the field is immutable.` };
+  }
+
+  /** A rollback if an earlier revision still serves, because that needs no knowledge. Otherwise `fix`. */
+  rollBackOr(fix: Fix): Fix {
+    const { workload, cluster } = this;
+    if (!isKind(workload, deployments) || workload.spec.paused) return fix;
+    const [, ...older] = cluster.children(replicasets, workload).sort((a, b) => revisionOf(b) - revisionOf(a));
+    const good = older.find((set) => set.status.availableReplicas && cluster.children(pods, set).every(isSteady));
+    if (!good) return fix;
+    return {
+      text: `${fix.text} Revision ${revisionOf(good)} still works; this goes back to it.`,
+      commands: [kubectl('rollout', 'undo', ...named(this.ref), `--to-revision=${revisionOf(good)}`)],
+    };
+  }
+
+  /** For a remedy outside the template. What has finished or given up does not notice it by itself. */
+  thenRetry(text: string, ...commands: readonly Command[]): Fix {
+    const { workload } = this;
+    const hasFailed = isKind(workload, pods)
+      ? isPodTerminal(workload)
+      : isKind(workload, jobs) && !!badCondition(workload, 'Failed');
+    if (!hasFailed) return { text, commands };
+    const retry = this.change(text, {});
+    return { text: retry.text, commands: [...commands, ...(retry.commands ?? [])] };
+  }
+
+  #elsewhere(text: string): Fix {
+    const owner = controllerOf(this.workload);
+    const where = owner?.kind === 'Node' ? `the static pod's file on node ${owner.name}` : owner && title(owner);
+    return { text: `${text} Make the change in ${where}.` };
+  }
+
+  /** Adds what the workload needs to replace its broken pods. */
+  #rolledOut(text: string, commands: readonly Command[]): Fix {
+    const { workload, cluster, ref } = this;
+    const owner = controllerOf(workload);
+    const note = owner ? `${text} ${title(owner)} may undo this: change it there too.` : text;
+    const remove = (kind: string, objects: readonly KubeObject[]) => {
+      const names = objects.slice(0, MAX_DELETED).map(({ metadata }) => metadata.name);
+      return names.length > 0
+        ? [kubectl('delete', kind, ...names, ...inNamespace(ref.namespace), '--ignore-not-found')]
+        : [];
+    };
+    if (isKind(workload, deployments)) {
+      const resume = workload.spec.paused ? [kubectl('rollout', 'resume', ...named(ref))] : [];
+      return { text: note, commands: [...commands, ...resume] };
+    }
+    if (isKind(workload, cronjobs)) {
+      const stuck = cluster.children(jobs, workload).filter(({ status }) => status.active && !status.ready);
+      return { text: `${note} The next run uses it.`, commands: [...commands, ...remove('job', stuck)] };
+    }
+    if (isKind(workload, daemonsets) && workload.spec.updateStrategy?.type !== 'OnDelete')
+      return { text: note, commands };
+    const broken = cluster.children(pods, workload).filter((pod) => !isSteady(pod));
+    return { text: note, commands: [...commands, ...remove('pod', broken)] };
+  }
+}
+
+const isSteady = (pod: Pod): boolean =>
+  isPodReady(pod) && !pod.status.containerStatuses?.some(({ restartCount }) => restartCount > 1);

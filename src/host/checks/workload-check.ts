@@ -1,0 +1,27 @@
+import type { Client } from '../../client/client.ts';
+import { diagnoseCluster } from '../../diagnosis/collect/collect.ts';
+import { objectText } from '../../diagnosis/format.ts';
+import { plural } from '../../diagnosis/model/text.ts';
+import type { CheckResult } from '../../utils/check-result.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
+
+const name = 'workloads';
+
+/** Only ever a warning: a broken application is no fault of the cluster. It reads no logs and contacts no pod. */
+export async function checkWorkloads(client: Client, explainCommand: string, now: number): Promise<CheckResult> {
+  const warning = `See the causes and remedies: ${explainCommand}`;
+  try {
+    const { problems } = await diagnoseCluster(client, { namespace: '' }, { logs: 'none', ports: false }, now);
+    const errors = problems.filter(({ severity, subject }) => severity === 'error' && subject.kind !== 'Node');
+    if (errors.length === 0) return { name, healthy: true, message: 'no problems found' };
+    const first = errors.slice(0, 3).map(({ subject, reason }) => `${objectText(subject)} (${reason})`);
+    return {
+      name,
+      healthy: true,
+      message: `${plural(errors.length, 'problem')}: ${first.join(', ')}${errors.length > 3 ? ', ...' : ''}`,
+      warning,
+    };
+  } catch (error) {
+    return { name, healthy: true, message: `not checked: ${messageOf(error)}`, warning };
+  }
+}
