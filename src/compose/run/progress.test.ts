@@ -43,6 +43,7 @@ test('a pod in a back-off is stuck, and a running one is not', () => {
 
 test.each([
   ['NetworkPolicyNotReady', 'the pod was not found', 'waiting'],
+  ['DockerDNSNotReady', 'the sandbox was not found', 'waiting'],
   ['ErrImagePull', 'connection reset by peer', 'waiting'],
   ['ImagePullBackOff', 'i/o timeout', 'waiting'],
   ['ErrImagePull', 'app:1: not found', 'failed'],

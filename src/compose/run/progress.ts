@@ -26,6 +26,7 @@ const STARTING = new Set(['ContainerCreating', 'PodInitializing', 'CrashLoopBack
 /** The node tries these again, and they often pass by themselves. */
 const RETRIED = new Set([
   'NetworkPolicyNotReady',
+  'DockerDNSNotReady',
   'CreateContainerError',
   'ErrImagePull',
   'ImagePullBackOff',
@@ -43,7 +44,7 @@ const failed = (reason: string): Progress => ({ state: 'failed', reason });
 
 function retried({ state }: ContainerStatus): string | undefined {
   const { reason = '', message = '' } = state?.waiting ?? {};
-  const isPermanent = reason !== 'NetworkPolicyNotReady' && PERMANENT.test(message);
+  const isPermanent = !reason.endsWith('NotReady') && PERMANENT.test(message);
   return RETRIED.has(reason) && !isPermanent ? `${reason}: ${message}` : undefined;
 }
 

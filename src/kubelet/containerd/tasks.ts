@@ -1,6 +1,6 @@
 // containerd's own API for the processes and files of a container, which CRI does not expose.
 import type { Client } from '@grpc/grpc-js';
-import { jsonParse } from '../../utils/json-parse.ts';
+import { parseLiterals } from '../../schema/json/json.ts';
 import { loadProto } from '../../utils/proto.ts';
 import { callUnary, containerdNamespace, type Methods, methods, openChannel } from '../util/grpc.ts';
 
@@ -77,6 +77,9 @@ export interface OciSpec {
   readonly mounts: readonly { destination: string; type?: string; source: string; options?: readonly string[] }[];
 }
 
+/** An unlimited rlimit is 2^64 - 1, which must reach `exec` unrounded. The cast is safe: the runtime wrote the spec. */
+export const parseSpec = (text: string): OciSpec => parseLiterals(text, JSON.rawJSON) as OciSpec;
+
 export interface RootMount {
   readonly type: string;
   readonly source: string;
@@ -102,7 +105,7 @@ export class Task {
   }
 
   async spec(): Promise<OciSpec> {
-    return jsonParse((await this.#record()).spec.value.toString());
+    return parseSpec((await this.#record()).spec.value.toString());
   }
 
   async rootMount(): Promise<RootMount | undefined> {
