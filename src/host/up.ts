@@ -5,10 +5,16 @@ import { commandFor, shellQuote } from '../data-dir/invocation.ts';
 import type { Component } from '../data-dir/layout.ts';
 import { withLock } from '../data-dir/lock.ts';
 import { logFile } from '../data-dir/log-files.ts';
-import type { ClusterPaths } from '../data-dir/paths.ts';
-import { clusterPaths } from '../data-dir/paths.ts';
+import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { claimRunDir } from '../data-dir/run-dir.ts';
-import { componentArgs, firstNodeIp, flagName, registryPort, storeSettings } from '../data-dir/settings.ts';
+import {
+  type ClusterSettings,
+  componentArgs,
+  firstNodeIp,
+  flagName,
+  registryPort,
+  storeSettings,
+} from '../data-dir/settings.ts';
 import { floatingAddressWarning } from '../membership/floating-address/check.ts';
 import { standardCniDirs } from '../network/cni.ts';
 import { hasExternalPodNetwork } from '../network/record.ts';
@@ -22,6 +28,7 @@ import { checkBuild } from './checks/build-check.ts';
 import { checkDisks } from './checks/disk-checks.ts';
 import { checkNetwork } from './checks/network-checks.ts';
 import { stopInstallation } from './down.ts';
+import { applyFloatingAddress, deferFloatingAddress } from './floating-address.ts';
 import { trackRenewals } from './kubeconfig/kubeconfig-expiry.ts';
 import { addUserContext } from './kubeconfig/user-kubeconfig.ts';
 import { fileSize } from './logs/log-reader.ts';
@@ -45,12 +52,19 @@ const BUILD_CHECK_TIMEOUT_MS = 30_000;
 const NETWORK_CHECK_TIMEOUT_MS = 60_000;
 
 /** Starts the stopped components, restarts those of another build, and waits until they are ready. Idempotent; concurrent calls are serialized. */
-export const up = (options: UpOptions): Promise<void> =>
-  withPrepared(options, (prepared) =>
+export function up(options: UpOptions): Promise<void> {
+  let floatingFlag: string | undefined;
+  const settings = async (stored: ClusterSettings | undefined) => {
+    const split = await deferFloatingAddress(clusterPaths(options.dataDir), stored, options.settings);
+    floatingFlag = split.deferred;
+    return split.settings;
+  };
+  return withPrepared({ ...options, settings }, (prepared) =>
     withRequestedEncryption(prepared.paths, options.settings, () =>
-      startInstallation(prepared, options.progress, options.upgrade),
+      startInstallation(prepared, options.progress, options.upgrade, floatingFlag),
     ),
   );
+}
 
 /** `up --resume-upgrade`: continues an upgrade whose command was killed, unless another command has dealt with it. */
 export async function resumeUpgrade(dataDir: string, progress: Progress): Promise<void> {
@@ -69,12 +83,15 @@ export async function startInstallation(
   installation: Prepared,
   progress: Progress,
   upgrade: UpgradeFlags = {},
+  floatingFlag?: string,
 ): Promise<void> {
-  const { paths, settings, components } = installation;
+  const { paths, components } = installation;
   // On a full disk the node never becomes ready, and cannot log why.
   for (const disk of await checkDisks(paths))
     if (!disk.healthy) progress.say(`Warning: ${disk.message}. ${disk.remedy}`);
   const { started, restarted } = await startOrUpgrade(installation, progress, upgrade);
+  const changed = floatingFlag ? await applyFloatingAddress(installation, floatingFlag, progress) : undefined;
+  const settings = changed ?? installation.settings;
   // The container driver sets up kubectl on the user's machine.
   const isForUser = !driverHost();
   const renewals = trackRenewals(paths);
@@ -89,7 +106,7 @@ export async function startInstallation(
   for (const text of renewed) progress.say(text);
   const subject = settings ? 'cluster' : components.includes('server') ? 'control plane' : 'node';
   progress.say(
-    `The ${subject} ${started || restarted || renewed.length > 0 ? 'is ready' : 'runs already, nothing was changed'}${access ? `: ${access}` : ''}.`,
+    `The ${subject} ${started || restarted || changed || renewed.length > 0 ? 'is ready' : 'runs already, nothing was changed'}${access ? `: ${access}` : ''}.`,
   );
   await warnOfOtherBuild(installation, progress);
   await warnOfNetworkSettings(installation, progress);

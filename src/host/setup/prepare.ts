@@ -67,7 +67,9 @@ export interface UpOptions {
 
 interface PrepareRequest extends Omit<UpOptions, 'settings'> {
   /** A function is called with the stored settings, while the lock is held. */
-  readonly settings: RequestedSettings | ((stored: ClusterSettings | undefined) => RequestedSettings);
+  readonly settings:
+    | RequestedSettings
+    | ((stored: ClusterSettings | undefined) => RequestedSettings | Promise<RequestedSettings>);
   readonly keepStandalone?: boolean;
 }
 
@@ -101,7 +103,10 @@ export async function withPrepared(
       const found = findInstallation(paths);
       const wasDown = !existsSync(paths.runDir);
       const { settings } = request;
-      const options = { ...request, settings: typeof settings === 'function' ? settings(found?.settings) : settings };
+      const options = {
+        ...request,
+        settings: typeof settings === 'function' ? await settings(found?.settings) : settings,
+      };
       const standalone = found && isStandalone(found, options.keepStandalone ?? false);
       const preparing = standalone ? prepareStandalone(found, options) : prepareCluster(paths, found, options);
       const prepared = await preparing.catch(async (error: unknown) => {
