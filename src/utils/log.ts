@@ -32,5 +32,9 @@ export function createLogger(options: { level?: string; name?: string } = {}): L
   return pino({ level: options.level ?? 'info', name: options.name }, standardError);
 }
 
+/** A logger for a command, which passes on the message of each warning and error. */
+export const warningsTo = (report: (message: string) => void): Logger =>
+  pino({ level: 'warn' }, { write: (line) => report(String(JSON.parse(line).msg)) });
+
 /** A logger that writes nothing, for tests. */
 export const silent: Logger = pino({ level: 'silent' });

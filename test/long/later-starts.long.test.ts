@@ -8,6 +8,7 @@ import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
 import { eventually } from '../e2e/skiff-cluster.ts';
 import { Lan } from '../support/machines.ts';
 import { etcdMissing } from '../support/test-etcd.ts';
+import { install, minorAfter } from './upgrade-hosts.ts';
 
 const skip = whyNoContainers() ?? whyNoKubectl();
 const lacksWireGuard = ['wg', 'wireguard-go'].some((program) => spawnSync(program, ['--version']).error);
@@ -42,14 +43,22 @@ test.skipIf(skip)(
       server.sh(`kubectl run ${name} --image=busybox:1.36 --overrides='{"spec":{"nodeName":"pi"}}' -- sleep ${seconds}
         kubectl wait --for=condition=Ready pod/${name} --timeout=60s`);
     await server.sh('skiff up');
-    await node.join(server, 'agent');
+    expect(await node.join(server, 'agent')).not.toContain('Warning: joined anew');
     const image = await busyboxImage();
     await node.sh(`skiff image load ${image}`);
     rmSync(dirname(image), { recursive: true });
     await run('old', 1111);
 
     await server.sh('skiff reset --yes --force; skiff up');
-    await node.join(server, 'agent');
+    const credentials = () => node.sh('cat /var/lib/skiff/agent/ca-hashes; pgrep -fx "sleep 1111"');
+    const before = await credentials();
+    install(node.host, { version: minorAfter(1) });
+    await expect(node.join(server, 'agent')).rejects.toThrow('Upgrade every server first');
+    expect(await server.sh('kubectl get csr -o jsonpath={..username}')).not.toContain('system:bootstrap:');
+    expect(await credentials()).toBe(before);
+
+    await node.sh('ln -sf "$REPO/skiff" bin/skiff');
+    expect(await node.join(server, 'agent')).toContain('Warning: joined anew');
     await run('new', 2222);
     expect(await server.sh('kubectl exec new -- nslookup kubernetes.default.svc.cluster.local')).toContain('10.96.0.1');
     await eventually(async () => expect(await node.sh('pgrep -ax sleep')).not.toContain('1111'), patience);

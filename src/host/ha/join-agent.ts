@@ -1,5 +1,6 @@
 import { hostname } from 'node:os';
 import { followHostAddress } from '../../addressing/addresses.ts';
+import { createHttpClient } from '../../client/http/http-client.ts';
 import { readIfPresent } from '../../data-dir/files.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { withLock } from '../../data-dir/lock.ts';
@@ -8,6 +9,7 @@ import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
 import { isInvited } from '../../etcd/record.ts';
 import { parseServerToken } from '../../membership/ha/join-bundle.ts';
 import { bootstrapTokenPattern, join } from '../../membership/join/join.ts';
+import { requireSupportedSkew } from '../../membership/join/server-builds.ts';
 import { requireKernelNamesFree } from '../../network/name-lock.ts';
 import { flagValue } from '../../supervisor/component-processes.ts';
 import { findInstallation } from '../../supervisor/installation.ts';
@@ -16,7 +18,7 @@ import { componentState, stopComponent } from '../../supervisor/supervision.ts';
 import { realClock as clock } from '../../utils/async/clock.ts';
 import { untilAborted } from '../../utils/async/until-aborted.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
-import { silent } from '../../utils/log.ts';
+import { type Logger, warningsTo } from '../../utils/log.ts';
 import { checkNode, checkNodeIp } from '../checks/preflight.ts';
 import type { UpOptions } from '../setup/prepare.ts';
 import { agentArgs } from '../setup/recorded-flags.ts';
@@ -54,11 +56,15 @@ export async function joinAsAgent(options: UpOptions, request: JoinRequest): Pro
   const ownership = claimDataDir(paths, 'agent');
   await withLock(paths.dataDir, progress, async () => {
     const before = readIfPresent(paths.kubeletKubeconfig);
+    const warnings = new Set<string>();
+    const log = warningsTo((message) => warnings.add(message));
     try {
-      await progress.step(`Join ${request.url}`, () => obtainCertificate(paths, args, request));
+      await progress.step(`Join ${request.url}`, () => obtainCertificate(paths, args, request, log));
     } catch (error) {
       if (isNew) await removeDataDir(ownership);
       throw error;
+    } finally {
+      for (const message of warnings) progress.say(`Warning: ${message}`);
     }
     const isChanged = before !== readIfPresent(paths.kubeletKubeconfig) || args.join() !== previous.args.join();
     if (isChanged) await stopComponent(paths, 'agent');
@@ -67,13 +73,18 @@ export async function joinAsAgent(options: UpOptions, request: JoinRequest): Pro
   await up({ ...options, settings: {} });
 }
 
-async function obtainCertificate(paths: ClusterPaths, args: readonly string[], request: JoinRequest): Promise<void> {
+async function obtainCertificate(
+  paths: ClusterPaths,
+  args: readonly string[],
+  request: JoinRequest,
+  log: Logger,
+): Promise<void> {
   const { url: server, token, caCertHash } = request;
   const nodeName = flagValue(args, '--node-name') ?? hostname().toLowerCase();
   const nodeIPs = [followHostAddress({ fixed: flagValue(args, '--node-ip')?.split(',')[0], clock }).current];
   const seconds = startTimeoutSeconds(JOIN_TIMEOUT_SECONDS);
   const timeout = AbortSignal.timeout(seconds * 1000);
-  const joining = join({ paths, nodeName, nodeIPs, server, token, caCertHash, clock, log: silent });
+  const joining = join({ paths, nodeName, nodeIPs, server, token, caCertHash, clock, log });
   const joined = await untilAborted(joining, timeout).catch((error: unknown) => {
     if (!timeout.aborted) throw error;
     // The pending request would keep this process alive.
@@ -81,4 +92,7 @@ async function obtainCertificate(paths: ClusterPaths, args: readonly string[], r
     throw new Error(`${server} issued no certificate in ${seconds} s. On a server, see: kubectl get csr`);
   });
   await joined.stop();
+  // Before a running agent is stopped. Unlike the token, the certificate can list every server.
+  const client = createHttpClient({ config: joined.config, userAgent: 'skiff', clock });
+  await requireSupportedSkew('agent', client, joined.config).finally(() => client.close());
 }

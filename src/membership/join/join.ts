@@ -28,6 +28,7 @@ import { type ChosenCluster, type ClusterFlags, chooseCluster, freshCa, recordPi
 import { readRecordedKey, recordClientKey, recordedKeyFile, saveRecordedKey } from './client-key-record.ts';
 import { clusterInfo } from './cluster-info.ts';
 import { KnownServers } from './known-servers.ts';
+import { requireSupportedSkew } from './server-builds.ts';
 
 export const bootstrapTokenPattern = /^[a-z0-9]{6}\.[a-z0-9]{16}$/;
 
@@ -130,7 +131,13 @@ export async function join(options: JoinOptions): Promise<JoinedNode> {
     },
   });
   const isNewCluster = !cluster.isKnown && !client.stored;
-  if (!client.stored) checkToken(cluster, token);
+  if (!client.stored) {
+    checkToken(cluster, token);
+    // A refused node gets no certificate, and keeps the credentials of its former cluster.
+    const config = { server: cluster.server, ca, token };
+    const bootstrap = createHttpClient({ config, userAgent: 'kubelet-bootstrap', clock });
+    await requireSupportedSkew('agent', bootstrap, config).finally(() => bootstrap.close());
+  }
   const saveKubeconfig = () => {
     const credentials = { certificateFile: client.path };
     const entry = { name: subject.commonName, server: cluster.server, certificateAuthority: ca, credentials };
