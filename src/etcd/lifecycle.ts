@@ -51,6 +51,13 @@ export async function leaveCluster(paths: ClusterPaths, force: boolean, progress
   }
 }
 
+/** Stops a member that a command started for itself, unless a server runs on it. */
+export async function stopUnusedMember(paths: ClusterPaths): Promise<void> {
+  if ((await componentState(paths, 'server')).mode !== 'stopped') return;
+  await stopEtcd(paths);
+  removeIfEmpty(paths.runDir);
+}
+
 /** For `skiff backup`: runs a stopped server's etcd member until the result is disposed. Throws without a quorum. */
 export async function borrowMember(paths: ClusterPaths): Promise<AsyncDisposable | undefined> {
   const member = readMember(paths);
@@ -60,9 +67,7 @@ export async function borrowMember(paths: ClusterPaths): Promise<AsyncDisposable
   const mayStart = !etcdState(paths).supervised && member.state === 'member' && hasMemberData(paths);
   const starts = mayStart && !(await isSuperseded(session));
   const giveBack = async () => {
-    if (!starts || (await componentState(paths, 'server')).mode !== 'stopped') return;
-    await stopEtcd(paths);
-    removeIfEmpty(paths.runDir);
+    if (starts) await stopUnusedMember(paths);
   };
   if (starts) await startEtcd(paths, member, { kind: 'restart' });
   await requireQuorum(session).catch((error: unknown) => giveBack().then(() => Promise.reject(error)));

@@ -5,6 +5,8 @@ import { commandFor } from '../../data-dir/invocation.ts';
 import { withLock } from '../../data-dir/lock.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
 import { defragment } from '../../etcd/defragment.ts';
+import { stopUnusedMember } from '../../etcd/lifecycle.ts';
+import { etcdState } from '../../etcd/process.ts';
 import { alarmsOf, describeTolerance, isHealthy, isLeader, nameOf } from '../../etcd/quorum.ts';
 import { forceNewCluster, requireRecoverable } from '../../etcd/recover.ts';
 import { removeMember } from '../../etcd/remove.ts';
@@ -89,13 +91,15 @@ export async function recover(dataDir: string, confirmed: boolean, progress: Pro
   const { paths } = session;
   await withLock(paths.dataDir, progress, async () => {
     const installation = findInstallation(paths);
-    if (installation) await followAddress(session, addressFlags(installation));
-    await progress.step('Check the other members', () => requireRecoverable(session));
-    if (!confirmed) {
-      const others = session.member.peers.map((url) => new URL(url).hostname).join(', ');
-      throw new ConfigurationError(
-        `Recovery drops the servers at ${others}, and any write that only they have. If they are merely cut off from this one, it splits the cluster in two. Once they are stopped or gone: ${commandFor(paths, 'etcd recover --yes')}`,
-      );
+    const wasRunning = etcdState(paths).supervised;
+    try {
+      if (installation) await followAddress(session, addressFlags(installation));
+      await progress.step('Check the other members', () => requireRecoverable(session));
+      if (!confirmed) throw confirmationNeeded(session);
+    } catch (error) {
+      // The check starts etcd, which would vote, and block a recovery or a restore on another server.
+      if (!wasRunning) await stopUnusedMember(paths);
+      throw error;
     }
     await stopComponent(paths, 'server');
     const kept = await progress.step('Recover etcd', () => uninterrupted(progress, () => forceNewCluster(session)));
@@ -104,4 +108,11 @@ export async function recover(dataDir: string, confirmed: boolean, progress: Pro
     progress.say(`${session.member.name} is the only member now. etcd's previous data is kept in ${kept}.`);
     progress.say(`To add servers: ${commandFor(paths, 'token create --role server')}`);
   });
+}
+
+function confirmationNeeded({ paths, member }: Session): ConfigurationError {
+  const others = member.peers.map((url) => new URL(url).hostname).join(', ');
+  return new ConfigurationError(
+    `Recovery drops the servers at ${others}, and any write that only they have. If they are merely cut off from this one, it splits the cluster in two. Once they are stopped or gone: ${commandFor(paths, 'etcd recover --yes')}`,
+  );
 }
