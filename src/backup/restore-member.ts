@@ -4,10 +4,12 @@ import { join } from 'node:path';
 import { type EtcdFlags, usesEtcd } from '../cluster-state/open-etcd.ts';
 import { readStoreRecord } from '../cluster-state/store-record.ts';
 import { type ClusterPaths, MEMBER_RECORD } from '../data-dir/paths.ts';
+import { hasEtcdCa } from '../etcd/certificates.ts';
 import { stopEtcd } from '../etcd/process.ts';
 import { memberFiles, readMember } from '../etcd/record.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { replaceFile } from '../utils/fs/replace-file.ts';
+import { isListening } from '../utils/net/listening.ts';
 import type { Area } from './staging.ts';
 
 type Target = EtcdFlags & { readonly embedded?: boolean };
@@ -34,21 +36,36 @@ export async function retireMember(paths: ClusterPaths, target: Target): Promise
   const { replaces } = memberFiles(paths);
   const member = readMember(paths);
   const staysSupervised = !usesEtcd(target) && !target.embedded;
-  // Without peers no etcd credentials are needed, which may have been lost with the data.
-  if (member?.peers.length) await requireAlone(paths);
+  if (member?.peers.length) await requireAlone(paths, member.peers);
   if (!staysSupervised) rmSync(replaces, { force: true });
   if (!member) return [];
   await stopEtcd(paths);
   if (staysSupervised) replaceFile(replaces, member.clusterId);
   if (member.peers.length === 0) return [];
-  return ['This is now the only server. Join each of the others again, with "skiff token create --role server".'];
+  return [
+    'This is now the only server. Join each of the others again, with "skiff token create --role server".',
+    ...(hasEtcdCa(paths) ? [] : [NEW_CA_NOTE]),
+  ];
 }
 
-async function requireAlone(paths: ClusterPaths): Promise<void> {
+const NEW_CA_NOTE =
+  "etcd's CA was lost, so the other servers cannot tell that they are replaced: keep them stopped until you join them again.";
+
+/** Without etcd's CA, which may have been lost with the data, an open port counts as a running member. */
+async function answering(paths: ClusterPaths, peers: readonly string[]): Promise<boolean[]> {
+  if (!hasEtcdCa(paths)) {
+    const isOpen = ({ hostname, port }: URL) => isListening(hostname.replace(/^\[|\]$/g, ''), Number(port));
+    return Promise.all(peers.map((url) => isOpen(new URL(url))));
+  }
   const { openSession } = await import('../etcd/survey.ts');
   using session = openSession(paths);
-  const answers = await Promise.allSettled(session.member.peers.map((url) => session.admin.status(url)));
-  const running = session.member.peers.filter((_, i) => answers[i]?.status === 'fulfilled');
+  const answers = await Promise.allSettled(peers.map((url) => session.admin.status(url)));
+  return answers.map(({ status }) => status === 'fulfilled');
+}
+
+async function requireAlone(paths: ClusterPaths, peers: readonly string[]): Promise<void> {
+  const answers = await answering(paths, peers);
+  const running = peers.filter((_, i) => answers[i]);
   if (running.length === 0) return;
   throw new ConfigurationError(
     `The cluster still runs on ${running.map((url) => new URL(url).hostname).join(', ')}, and a restore here would split it in two. Run "skiff down" on every server first.`,

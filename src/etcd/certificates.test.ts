@@ -18,7 +18,7 @@ function setUp() {
     ensureMemberCertificate(paths, address, now);
     return new X509Certificate(readFileSync(files.keyPair));
   };
-  return { files, ensure };
+  return { paths, files, ensure };
 }
 
 test('renews 90 days before the expiry, and keeps the certificate when the clock goes back', () => {
@@ -38,4 +38,15 @@ test('reissues for another address and for a damaged file, but never replaces th
   expect(ensure().checkIP('10.0.0.1')).toBeDefined();
   rmSync(files.caKey);
   expect(ensure).toThrow('copy both from another server');
+});
+
+test('a new cluster keeps an intact CA, and replaces one whose key is lost', () => {
+  const { paths, files, ensure } = setUp();
+  const first = readFileSync(files.ca, 'utf8');
+  ensure();
+  createEtcdCa(paths);
+  expect(readFileSync(files.ca, 'utf8')).toBe(first);
+  rmSync(files.caKey);
+  createEtcdCa(paths);
+  expect(ensure().verify(new X509Certificate(readFileSync(files.ca)).publicKey)).toBe(true);
 });

@@ -24,9 +24,9 @@ export function writeEtcdCa(paths: DataDir, { cert, key }: KeyPair): void {
   replaceFile(memberFiles(paths).ca, cert);
 }
 
-/** etcd grants everything to any client of its CA, so that is not the cluster's CA. Keeps an existing one. */
+/** etcd grants everything to any client of its CA, so that is not the cluster's CA. Keeps an intact one. */
 export function createEtcdCa(paths: DataDir): void {
-  if (!existsSync(memberFiles(paths).ca)) writeEtcdCa(paths, generateEtcdCa('etcd-ca'));
+  if (!hasEtcdCa(paths)) writeEtcdCa(paths, generateEtcdCa('etcd-ca'));
 }
 
 export function generateEtcdCa(commonName: string): KeyPair {
@@ -51,13 +51,24 @@ function isKeyPair(pair: KeyPair): boolean {
   }
 }
 
-export function readEtcdCa(paths: DataDir): KeyPair {
+function findEtcdCa(paths: DataDir): KeyPair | undefined {
   const { ca, caKey } = memberFiles(paths);
   const cert = read(ca) ?? '';
   // A rotation that was interrupted leaves two keys.
   const key = splitPem(read(caKey) ?? '').find((key) => isKeyPair({ cert, key }));
-  if (key) return { cert, key };
-  throw new ConfigurationError(`${ca} or ${caKey} is missing or damaged: copy both from another server.`);
+  return key ? { cert, key } : undefined;
+}
+
+/** False if the certificate or the key is missing or damaged. */
+export const hasEtcdCa = (paths: DataDir): boolean => findEtcdCa(paths) !== undefined;
+
+export function readEtcdCa(paths: DataDir): KeyPair {
+  const found = findEtcdCa(paths);
+  if (found) return found;
+  const { ca, caKey } = memberFiles(paths);
+  throw new ConfigurationError(
+    `${ca} or ${caKey} is missing or damaged: copy both from another server, or restore a backup.`,
+  );
 }
 
 function isCurrent(pem: string, ca: KeyPair, address: string, now: number): boolean {

@@ -1,6 +1,6 @@
 import { type ClusterSettings, registryPort } from '../../data-dir/settings.ts';
 import type { CheckResult } from '../../utils/check-result.ts';
-import { isListening } from './listening.ts';
+import { isListening } from '../../utils/net/listening.ts';
 
 /** For `skiff status`; nothing for a cluster without a local registry. */
 export async function checkRegistry(settings: ClusterSettings | undefined, logs: string): Promise<CheckResult[]> {

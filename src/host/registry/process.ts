@@ -11,8 +11,8 @@ import { messageOf } from '../../utils/errors/message-of.ts';
 import { makeDirectory } from '../../utils/fs/make-directory.ts';
 import type { Logger } from '../../utils/log.ts';
 import { joinHostPort } from '../../utils/net/ip.ts';
+import { isListening } from '../../utils/net/listening.ts';
 import { findProgram } from '../../utils/process/find-program.ts';
-import { isListening } from './listening.ts';
 
 export interface RegistryOptions {
   /** Holds its configuration and images. */

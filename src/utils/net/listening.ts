@@ -1,9 +1,12 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 
+const TIMEOUT_MS = 5_000;
+
+/** Whether the port accepts a TCP connection. */
 export async function isListening(host: string, port: number): Promise<boolean> {
   const socket = connect({ host, port });
-  const isConnected = await once(socket, 'connect').then(
+  const isConnected = await once(socket, 'connect', { signal: AbortSignal.timeout(TIMEOUT_MS) }).then(
     () => true,
     () => false,
   );
