@@ -10,8 +10,6 @@ export interface CommandStep {
   readonly machine: string;
   readonly command: string;
   readonly output: string;
-  /** The output ends in "^C": the command runs until it has printed the rest. */
-  readonly interrupted: boolean;
 }
 
 /** A fenced block with `title="PATH"` is a file, and a `console` block is a session. Other blocks are not run. */
@@ -25,10 +23,10 @@ export function stepsOf(markdown: string): (FileStep | CommandStep)[] {
 }
 
 function commandOf(text: string): CommandStep {
-  const match = /^(\w*)\$ (.*?)\n(.*?)(\^C\n)?$/s.exec(text);
+  const match = /^(\w*)\$ (.*?)\n(.*)$/s.exec(text);
   if (!match) throw new Error(`a console block must start with a prompt: ${text}`);
-  const [, machine = '', command = '', output = '', interrupt] = match;
-  return { machine, command, output, interrupted: interrupt !== undefined };
+  const [, machine = '', command = '', output = ''] = match;
+  return { machine, command, output };
 }
 
 /** Values that differ between runs. */

@@ -25,21 +25,13 @@ function openShell(host: PrivateHost, cwd: string): (step: CommandStep) => Promi
     buffer += chunk;
   });
   const printed = () => buffer.replace(EXIT_LINE, '').replaceAll(join(host.dir, 'home'), '/root').replaceAll(cwd, '.');
-  return async ({ command, output, interrupted }) => {
-    const waitFor = (condition: () => boolean) =>
-      eventually(async () => expect(condition(), `$ ${command}\n${printed()}`).toBe(true), { withinMs: 90_000 });
+  return async ({ command }) => {
     buffer = '';
-    if (interrupted) {
-      bash.stdin.write(`${command} &\n`);
-      await waitFor(() => outputMatches(output, printed()));
-    }
-    const beforeInterrupt = printed();
-    bash.stdin.write(
-      `{ ${interrupted ? 'kill -INT $!; wait $!' : command}\n} </dev/null; echo "exit code $? of the step"\n`,
-    );
-    await waitFor(() => EXIT_LINE.test(buffer));
-    expect(EXIT_LINE.exec(buffer)?.[1], `$ ${command}\n${printed()}`).toBe('0');
-    return interrupted ? beforeInterrupt : printed();
+    bash.stdin.write(`{ ${command}\n} </dev/null; echo "exit code $? of the step"\n`);
+    const shown = () => `$ ${command}\n${printed()}`;
+    await eventually(async () => expect(EXIT_LINE.test(buffer), shown()).toBe(true), { withinMs: 90_000 });
+    expect(EXIT_LINE.exec(buffer)?.[1], shown()).toBe('0');
+    return printed();
   };
 }
 
@@ -87,7 +79,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('guides', () => {
     const terminals = new Map(Object.entries(hosts).map(([name, host]) => [name, { host, run: openShell(host, cwd) }]));
     const steps = stepsOf(guide(page));
     expect(steps.filter((step) => 'command' in step)).not.toEqual([]);
-    /** A command that the guide copies from an earlier output runs as it was really printed. */
+    /** A command that the guide copies from the end of an earlier output runs as it was really printed. */
     const copied = new Map<string, string>();
     for (const step of steps) {
       if ('path' in step) {
@@ -99,7 +91,8 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('guides', () => {
       if (!terminal) throw new Error(`${page} names the unknown machine "${step.machine}"`);
       const actual = await terminal.run({ ...step, command: copied.get(step.command) ?? step.command });
       expect.soft(outputMatches(step.output, actual), `$ ${step.command}\n${actual}`).toBe(true);
-      copied.set(step.output.trim(), actual.trim());
+      const lastLine = (text: string) => text.trim().split('\n').at(-1) ?? '';
+      copied.set(lastLine(step.output), lastLine(actual));
       // The machines reach no registry.
       if (step.command.startsWith('skiff up')) await terminal.host.sh(`skiff image load ${busybox}`);
     }

@@ -4,6 +4,7 @@ import { parseWait } from '../../component-base/cli/usage-error.ts';
 import { clusterPaths, defaultDataDir } from '../../data-dir/paths.ts';
 import { readMember } from '../../etcd/record.ts';
 import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
+import { isOneStream, joinCommandOutput } from './join-command-output.ts';
 
 export function tokenCommand(): Command {
   const token = new Command('token').description('Manage bootstrap tokens for joining nodes and servers');
@@ -25,10 +26,16 @@ export function tokenCommand(): Command {
     .option('--description <text>', 'Description of the token', '')
     .option(...dataDir)
     .action(async (options: CreateFlags) => {
-      const command = await joinCommand(options);
-      console.log(command);
-      if (process.stdout.isTTY && !command.startsWith('skiff up '))
-        console.error('That runs in the foreground. For the background, begin it with "skiff up" and the same flags.');
+      const { joinWarning } = await import('../../membership/join/tokens.ts');
+      const warning = options.role === 'agent' ? joinWarning(options.dataDir) : undefined;
+      if (warning) console.error(warning);
+      const { stdout, stderr } = joinCommandOutput(await joinCommand(options), {
+        isSupervised: readMember(clusterPaths(options.dataDir)) !== undefined,
+        isReachable: warning === undefined,
+        isOneStream: isOneStream(),
+      });
+      console.log(stdout);
+      if (stderr) console.error(stderr);
     });
   token
     .command('list')
@@ -68,10 +75,6 @@ async function joinCommand({ dataDir, role, ttl, description }: CreateFlags): Pr
     const { createServerToken } = await import('../../membership/ha/server-token.ts');
     return createServerToken(dataDir, { ttl: ttl ?? 15 * 60_000, description });
   }
-  const { createToken, joinWarning } = await import('../../membership/join/tokens.ts');
-  const warning = joinWarning(dataDir);
-  if (warning) console.error(warning);
-  const { command } = await createToken(dataDir, { ttl: ttl ?? 86_400_000, description });
-  // Scripts for other clusters parse the command that earlier releases printed.
-  return readMember(clusterPaths(dataDir)) ? command.replace(/^skiff agent /, 'skiff up ') : command;
+  const { createToken } = await import('../../membership/join/tokens.ts');
+  return (await createToken(dataDir, { ttl: ttl ?? 86_400_000, description })).command;
 }
