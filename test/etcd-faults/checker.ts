@@ -20,11 +20,19 @@ export interface Write extends Interval {
   readonly outcome: number | 'conflict' | 'unknown';
 }
 
+/** Revisions that a watcher skipped, because the server answered "410 Expired" and it listed again. */
+export interface Gap {
+  readonly watcher: number;
+  readonly after: number;
+  readonly through: number;
+}
+
 export interface History {
   readonly reads: readonly (Version & Interval)[];
   readonly writes: readonly Write[];
   /** What each watcher received, across all its reconnects. */
   readonly watches: readonly (readonly Version[])[];
+  readonly gaps?: readonly Gap[];
   /** What etcd committed, in order. */
   readonly log: readonly Version[];
 }
@@ -33,13 +41,17 @@ const show = (version: Version | undefined) =>
   version ? `${version.key}=${version.value}@${version.revision}` : 'nothing';
 
 /** Returns the violations. Linearizability is a local property, so each object is checked by itself. */
-export function check({ reads, writes, watches, log }: History): string[] {
+export function check({ reads, writes, watches, gaps = [], log }: History): string[] {
   const keys = new Set([...log, ...reads, ...writes].map(({ key }) => key));
   const ofObjects = [...keys].flatMap((key) => {
     const isOwn = (entry: { readonly key: string }) => entry.key === key;
     return [...checkObject({ reads: reads.filter(isOwn), writes: writes.filter(isOwn), log: log.filter(isOwn) })];
   });
-  return [...ofObjects, ...watches.flatMap((events, i) => checkWatch(events, log, i))];
+  const dueTo = (i: number) =>
+    log.filter(
+      ({ revision }) => !gaps.some((gap) => gap.watcher === i && gap.after < revision && revision <= gap.through),
+    );
+  return [...ofObjects, ...watches.flatMap((events, i) => checkWatch(events, dueTo(i), i))];
 }
 
 /**

@@ -1,10 +1,12 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
+import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type ConfigMap, configmaps, namespaces } from '../../src/api/core/v1.gen.ts';
-import { isConflict } from '../../src/api/machinery/errors.ts';
+import { isConflict, isReason } from '../../src/api/machinery/errors.ts';
 import type { Client, ResourceClient } from '../../src/client/client.ts';
-import type { History, Version, Write } from './checker.ts';
+import { OFFSETS_KEY, RevisionOffsets } from '../../src/store/etcd/revision-offsets.ts';
+import type { Gap, History, Version, Write } from './checker.ts';
 import { retry } from './retry.ts';
 
 /** Each makes real requests that a correct server answers as a faulty one would answer the recorded request. */
@@ -29,12 +31,22 @@ const etcdctlAt =
   (args) =>
     spawn('etcdctl', ['--endpoints', url, ...args], { timeout: 60_000 });
 
+async function readOffsets(start: Etcdctl): Promise<RevisionOffsets> {
+  const response: { kvs: [{ value: string; mod_revision: number }] } = JSON.parse(
+    await text(start(['get', OFFSETS_KEY, '-w=json']).stdout),
+  );
+  const [{ value, mod_revision }] = response.kvs;
+  return new RevisionOffsets({ value: Buffer.from(value, 'base64'), modRevision: String(mod_revision) });
+}
+
 export interface WorkloadOptions {
   readonly namespace: string;
   /** One for each server. */
   readonly clients: readonly Client[];
   readonly random: () => number;
   readonly bugs: readonly PlantedBug[];
+  /** A conversion or a recovery will raise the revision, so that watchers must list again. */
+  readonly expectsRestore?: boolean;
 }
 
 /** Clients that read, swap, overwrite and watch three ConfigMaps through all servers, and record what they see. */
@@ -43,6 +55,7 @@ export class Workload {
   readonly #reads: History['reads'][number][] = [];
   readonly #writes: Write[] = [];
   readonly #watches: Version[][] = [];
+  readonly #gaps: Gap[] = [];
   readonly #workers: Promise<void>[] = [];
   #serial = 0;
   #phase: 'writing' | 'draining' | 'stopped' = 'writing';
@@ -71,6 +84,11 @@ export class Workload {
     }
   }
 
+  /** The number of writes that have succeeded so far. */
+  get acknowledged(): number {
+    return this.#writes.filter(({ outcome }) => typeof outcome === 'number').length;
+  }
+
   /** Ends with a write that every watcher must see. The cluster must be healthy. */
   async finish(etcd: string | Etcdctl): Promise<History> {
     this.#phase = 'draining';
@@ -81,7 +99,7 @@ export class Workload {
     // The checker reports a watcher that stays behind.
     await retry('the watchers', caughtUp).catch(() => {});
     this.stop();
-    return { reads: this.#reads, writes: this.#writes, watches: this.#watches, log };
+    return { reads: this.#reads, writes: this.#writes, watches: this.#watches, gaps: this.#gaps, log };
   }
 
   stop(): void {
@@ -152,15 +170,23 @@ export class Workload {
 
   /** Resumes on a random server whenever its watch ends, which it does every few seconds. */
   async #watch(from: string): Promise<void> {
-    const { namespace, bugs } = this.#options;
+    const { namespace, bugs, expectsRestore } = this.#options;
     const events: Version[] = [];
-    this.#watches.push(events);
+    const watcher = this.#watches.push(events) - 1;
+    let listed = Number(from);
     while (this.#phase !== 'stopped') {
-      const resourceVersion = String(events.at(bugs.includes('broken watch') ? -2 : -1)?.revision ?? from);
-      const options = { labelSelector, resourceVersion, timeoutSeconds: this.#pick([1, 2, 8]) };
-      await new Promise((end) =>
+      const after = Math.max(listed, events.at(bugs.includes('broken watch') ? -2 : -1)?.revision ?? 0);
+      const options = { labelSelector, resourceVersion: String(after), timeoutSeconds: this.#pick([1, 2, 8]) };
+      const error = await new Promise((end) =>
         this.#anyServer().watch(namespace, options, { event: (_, object) => events.push(versionOf(object)), end }),
       );
+      if (expectsRestore && isReason(error, 'Expired', 'Gone')) {
+        const list = await this.#anyServer()
+          .list(namespace, { labelSelector })
+          .catch(() => undefined);
+        listed = Number(list?.metadata.resourceVersion ?? listed);
+        this.#gaps.push({ watcher, after: Math.max(after, events.at(-1)?.revision ?? 0), through: listed });
+      }
       await sleep(this.#pick([0, 50, 1_000]));
     }
   }
@@ -168,12 +194,13 @@ export class Workload {
   /** Read with etcdctl, so that the reference does not depend on the driver under test. */
   async #committed(start: Etcdctl): Promise<Version[]> {
     const prefix = `/registry/configmaps/${this.#options.namespace}/register-`;
+    const offsets = this.#options.expectsRestore ? await readOffsets(start) : new RevisionOffsets(undefined);
     const etcdctl = start(['watch', '--prefix', prefix, '--rev=1', '-w=json']);
     const log: Version[] = [];
     for await (const line of createInterface(etcdctl.stdout)) {
       const response: { Events: { kv: { value: string; mod_revision: number } }[] } = JSON.parse(line);
       for (const { kv } of response.Events)
-        log.push({ ...versionOf(JSON.parse(atob(kv.value))), revision: kv.mod_revision });
+        log.push({ ...versionOf(JSON.parse(atob(kv.value))), revision: offsets.fromEtcd(kv.mod_revision) });
       if (log.at(-1)?.value === FINAL_VALUE) break;
     }
     etcdctl.kill();

@@ -85,7 +85,7 @@ async function work(name: string): Promise<object[]> {
     object('networking.k8s.io/v1', 'Ingress', name, { spec: { rules: [{ host: name, http: { paths: [path] } }] } }),
     object('helm.cattle.io/v1', 'HelmChart', name, { spec: { chartContent: chart.toString('base64') } }),
     object('v1', 'PersistentVolumeClaim', name, {
-      spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '32Mi' } } },
+      spec: { storageClassName: 'sized', accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '32Mi' } } },
     }),
     object('batch/v1', 'Job', name, { spec: { template } }, { labels: { 'kueue.x-k8s.io/queue-name': 'main' } }),
     object('v1', 'ConfigMap', name, {}, { labels: { federated: 'yes' } }),

@@ -2,7 +2,7 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { configmaps } from '../../src/api/core/v1.gen.ts';
 import type { Client } from '../../src/client/client.ts';
 import type { MemberReport } from '../../src/host/ha/etcd-commands.ts';
@@ -10,7 +10,8 @@ import { busyboxImage } from '../e2e/busybox-image.ts';
 import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
 import { eventually } from '../e2e/skiff-cluster.ts';
 import { check } from '../etcd-faults/checker.ts';
-import { Workload } from '../etcd-faults/workload.ts';
+import { withEmbeddedPast } from '../etcd-faults/conversion.ts';
+import { type Etcdctl, Workload } from '../etcd-faults/workload.ts';
 import { Lan, type Machine } from '../support/machines.ts';
 import { etcdMissing } from '../support/test-etcd.ts';
 import { install, minorAfter } from './upgrade-hosts.ts';
@@ -24,14 +25,25 @@ const etcdctl = (
   keyPair = `--cert ${MEMBER}/member.pem --key ${MEMBER}/member.pem`,
 ) => `etcdctl --endpoints https://${address}:2479 --cacert ${MEMBER}/ca.crt ${keyPair}`;
 
+const etcdctlOn =
+  (machine: Machine): Etcdctl =>
+  (args) =>
+    machine.host.spawn(`exec ${etcdctl(machine)} ${args.join(' ')}`);
+
+const etcdProcesses = (machine: Machine) => machine.sh('pgrep -c -x etcd || true');
+
+const memberReports = async (machine: Machine): Promise<MemberReport[]> =>
+  JSON.parse(await machine.sh('skiff etcd members -o json'));
+
 async function members(machine: Machine): Promise<string[]> {
-  const list: MemberReport[] = JSON.parse(await machine.sh('skiff etcd members -o json'));
-  return list.map(({ name, role, status }) => `${name} ${role === 'learner' ? role : status}`);
+  return (await memberReports(machine)).map(
+    ({ name, role, status }) => `${name} ${role === 'learner' ? role : status}`,
+  );
 }
 
 const healthy = (...machines: Machine[]) => machines.map(({ name }) => `${name} healthy`);
 
-/** Creates ConfigMaps one after the other. Unlike a Workload, it goes on across a change of the store. */
+/** Creates ConfigMaps one after the other. Unlike a Workload, it needs no history from etcd. */
 function startWriter(client: Client, prefix: string) {
   const api = client.resource(configmaps);
   const acknowledged: { name: string; uid: string; revision: number }[] = [];
@@ -62,6 +74,28 @@ function startWriter(client: Client, prefix: string) {
   };
 }
 
+/** Clients on one machine's server, whose history is checked across a conversion or a recovery. */
+async function startWorkload(machine: Machine) {
+  const clients = [await machine.client(), await machine.client()];
+  const workload = new Workload({ namespace: 'history', clients, random: Math.random, bugs: [], expectsRestore: true });
+  onTestFinished(() => workload.stop());
+  await workload.start();
+  const progress = () => {
+    const before = workload.acknowledged;
+    return eventually(async () => expect(workload.acknowledged).toBeGreaterThan(before + 50), patience);
+  };
+  await progress();
+  return {
+    progress,
+    async finish() {
+      await progress();
+      const history = await workload.finish(etcdctlOn(machine));
+      expect(history.gaps).not.toEqual([]);
+      return history;
+    },
+  };
+}
+
 /** The tests of one scenario share its machines, and each continues where the one before it ended. */
 function scenario(): (name: string) => Promise<Machine> {
   let lan: Lan;
@@ -78,6 +112,10 @@ function scenario(): (name: string) => Promise<Machine> {
 describe.skipIf(skip)('conversion', () => {
   const add = scenario();
   let one: Machine;
+  const state = () =>
+    one.sh(
+      `kubectl get pod,node,namespace,service,clusterrole -A -o jsonpath='{..uid} {..containerID} {..restartCount}'`,
+    );
 
   test('a failed or killed conversion leaves the cluster as it was, and a repeated one keeps everything', async () => {
     one = await add('one');
@@ -85,26 +123,41 @@ describe.skipIf(skip)('conversion', () => {
     await one.sh(`skiff up; skiff image load ${image}; kubectl run web --image=busybox:1.36 -- sleep 9999
       kubectl wait --for=condition=Ready pod/web --timeout=90s`);
     rmSync(dirname(image), { recursive: true });
-    const state = () =>
-      one.sh(
-        `kubectl get pod,node,namespace,service,clusterrole -A -o jsonpath='{..uid} {..containerID} {..restartCount}'`,
-      );
+    const workload = await startWorkload(one);
     const before = await state();
-    const writer = startWriter(await one.client(), 'convert');
-    await writer.progress();
 
     expect(await one.refusal('skiff token create --role server')).toContain('up --ha');
     expect(await one.refusal('skiff up --ha --etcd-flag no-such-flag=1')).toContain('no-such-flag');
     await one.sh(
       `skiff up --ha & until ls /var/lib/skiff/backups 2>/dev/null; do kill -0 $!; sleep 0.01; done; kill -9 $!; skiff up`,
     );
-    expect(await one.sh('pgrep -c -x etcd || true')).toBe('0');
-    await writer.progress();
+    expect(await etcdProcesses(one)).toBe('0');
+    await workload.progress();
 
     expect(await one.sh('skiff up --ha')).toMatch(/backed up in .*pre-ha-/);
-    await writer.verify();
+    expect(check(withEmbeddedPast(await workload.finish()))).toEqual([]);
     expect(await state()).toBe(before);
     await one.sh('skiff status; skiff restore --verify-only $(ls -t /var/lib/skiff/backups/* | head -1)');
+  });
+
+  test('a running server gets and loses a floating address, and only its own process restarts', async () => {
+    const others = async () => [
+      await state(),
+      await one.sh('pgrep -x etcd; pgrep -x containerd; cat /run/skiff/agent.pid.command'),
+    ];
+    const before = await others();
+    const serverOfKubectl = () => one.sh('kubectl get --raw /readyz; kubectl config view -o jsonpath={..server}');
+    expect(await one.refusal('skiff up --floating-address 10.244.0.9')).toContain('is in the pod range');
+    expect(await one.refusal('skiff up --floating-address 192.168.1.1')).toMatch(/in use.*\n.*runs as before/);
+    expect(await one.sh('skiff up')).toContain('nothing was changed');
+
+    expect(await one.sh('skiff up --floating-address 192.168.1.100')).toContain('ready: https://192.168.1.100:6443');
+    await eventually(async () => expect(await serverOfKubectl()).toBe('okhttps://192.168.1.100:6443'));
+    expect(await one.sh('skiff up --floating-address 192.168.1.100')).toContain('nothing was changed');
+    await one.sh('grep floating-address=192.168.1.100 /var/lib/skiff/cluster.json; skiff up --floating-address none');
+    expect(await serverOfKubectl()).toBe('okhttps://127.0.0.1:6443');
+    expect(await one.sh('ip address')).not.toContain('192.168.1.100');
+    expect(await others()).toEqual(before);
   });
 
   test("the cluster's certificates do not open etcd, and etcd outlives the server", async () => {
@@ -232,6 +285,8 @@ describe.skipIf(skip)('damage and changed addresses', () => {
   test('a server recovers at a new address, and the other joins it there', async () => {
     await b.powerOn();
     await a.powerOn();
+    expect(await a.refusal('skiff etcd recover')).toContain('--yes');
+    expect(await etcdProcesses(a)).toBe('0');
     await a.sh(`ip address flush dev lan; ip address add 192.168.1.99/24 dev lan; ip route add default via 192.168.1.1
       skiff etcd recover --yes`);
     await b.join(a, 'server');
@@ -241,6 +296,16 @@ describe.skipIf(skip)('damage and changed addresses', () => {
 
   test('the first join command still starts a member when its server is unreachable', async () => {
     expect(await b.sh(command)).toContain('starts without the token');
+  });
+
+  test("a server that lost etcd's CA is restored once the other is down, and the other joins it", async () => {
+    await b.sh(`skiff backup backup.tar.gz; skiff down; rm ${MEMBER}/ca.key`);
+    expect(await b.refusal('skiff restore backup.tar.gz')).toContain('still runs on 192.168.1.99');
+    await a.sh('skiff down');
+    expect(await b.sh('skiff restore backup.tar.gz 2>&1')).toContain('keep them stopped');
+    await b.sh('skiff up; kubectl get configmap saved');
+    await a.join(b, 'server');
+    expect(await members(b)).toEqual(healthy(a, b));
   });
 });
 
@@ -290,11 +355,18 @@ describe.skipIf(skip)('membership', () => {
     expect(await a.refusal('skiff etcd remove b')).toContain('would lose its quorum');
     expect(await b.refusal('skiff reset --yes')).toContain('would lose its quorum');
     expect(await a.refusal('skiff etcd recover --yes')).toContain('nothing to recover');
+    expect(await a.refusal('skiff etcd defragment')).toContain('while c is down');
     await a.sh('skiff etcd remove c');
     await d.join(b, 'server');
     expect(await members(a)).toEqual(healthy(a, b, d));
 
-    const history = await workload.finish((args) => a.host.spawn(`exec ${etcdctl(a)} ${args.join(' ')}`));
+    const { name: leader } = (await memberReports(a)).find(({ role }) => role === 'leader') ?? {};
+    const order = [...(await d.sh('skiff etcd defragment 2>&1')).matchAll(/Defragment (\w+)/g)].map(([, name]) => name);
+    expect([...new Set(order)].toSorted()).toEqual(['a', 'b', 'd']);
+    expect(order.at(-1)).toBe(leader);
+    expect(await members(a)).toEqual(healthy(a, b, d));
+
+    const history = await workload.finish(etcdctlOn(a));
     expect(history.log.length).toBeGreaterThan(100);
     expect(check(history)).toEqual([]);
   });
@@ -314,21 +386,20 @@ describe.skipIf(skip)('recovery', () => {
 
   test('one server continues after the loss of the quorum, and the old members do not form a second cluster', async () => {
     [a, b, c] = [await add('a'), await add('b'), await add('c')];
-    await a.sh('skiff up --ha');
+    await a.sh('skiff up --ha --server-flag etcd-compaction-interval=0s');
     await Promise.all([b.join(a, 'server'), c.join(a, 'server')]);
-    const writer = startWriter(await c.client(), 'recover');
-    await writer.progress();
+    const workload = await startWorkload(c);
     await Promise.all([a.powerOff(), b.powerOff()]);
     expect((await c.host.attempt('skiff status')).stdout).toMatch(/✗ etcd +no quorum/);
     expect(await c.refusal('skiff etcd recover')).toContain('--yes');
     await c.sh('skiff etcd recover --yes');
-    await writer.progress();
+    await workload.progress();
     await Promise.all([a.powerOn(), b.powerOn()]);
     for (const refusal of await Promise.all([a.refusal('skiff up'), b.refusal('skiff etcd recover --yes')]))
       expect(refusal).toContain('To join again');
     await b.join(c, 'server');
     expect(await members(b)).toEqual(healthy(b, c));
-    await writer.verify();
+    expect(check(await workload.finish())).toEqual([]);
   });
 
   test('a backup of one server is restored on another, and the first joins again', async () => {
