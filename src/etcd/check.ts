@@ -15,7 +15,8 @@ export function judge(paths: ClusterPaths, state: MemberRecord['state'], { membe
   if (state === 'removed') return [failed('this server is no longer a member', REJOIN_HINT)];
   if (state === 'joining') return [failed('this server has not finished joining', `Finish: ${command('up')}`)];
   const down = votersOf(members).filter((one) => !isHealthy(one));
-  if (via === undefined) return [failed('no quorum', noQuorumRemedy(paths))];
+  // A member goes on naming its leader until an election times out.
+  if (via === undefined || spareVoters(members) < 0) return [failed('no quorum', noQuorumRemedy(paths))];
   const alarms = alarmsOf(members).map(({ memberId, alarm }) => {
     const owner = nameOf(members.find(({ id }) => id === memberId) ?? { id: memberId, name: '' });
     return alarm === 'NOSPACE'

@@ -78,6 +78,7 @@ test('status names each failure and its remedy', () => {
     healthy: false,
     remedy: expect.stringContaining('etcd remove c'),
   });
+  expect(verdicts(cluster('up', 'down', 'down'))).toMatchObject([{ healthy: false, message: 'no quorum' }]);
   const corrupt = [member('a', 'up', { errors: ['memberID:98 alarm:CORRUPT '] }), member('b')];
   expect(verdicts(corrupt)[1]).toMatchObject({ healthy: false, remedy: expect.stringContaining('etcd remove b') });
 });
