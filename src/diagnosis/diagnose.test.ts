@@ -269,6 +269,18 @@ describe('other causes', () => {
       /^Evicted/,
     ],
     [[jobWith('j', 'Failed')], /^JobFailed/],
+    [
+      [...app(READY), object('networking.k8s.io/v1', 'NetworkPolicy', 'deny', { spec: { policyTypes: ['Egress'] } })],
+      /^DNSBlocked/,
+    ],
+    [
+      [
+        ...app(READY, { name: 'api' }),
+        service('api'),
+        ...app(READY, { container: { env: [{ name: 'API', value: 'http://api:8080/v1' }] } }),
+      ],
+      /^WrongServicePort .*"http:\/\/api:80\/v1"/,
+    ],
   ])('case %#', (objects, expected) => expect(found(objects)).toEqual([expect.stringMatching(expected)]));
 
   test('a node under pressure, in the whole cluster only', () => {
@@ -339,6 +351,12 @@ describe('no false alarm', () => {
       'a ready pod that logs an outside host as unknown',
       app(READY),
       { logs: { 'web-0': 'getaddrinfo ENOTFOUND updates.example.com' } },
+    ],
+    [
+      'words that look like hosts',
+      app(READY, {
+        container: { args: ['--listen=web:9000', 'redis:6379'], env: [{ name: 'SERVER_MODE', value: 'prod' }] },
+      }),
     ],
     ['kinds that cannot be listed', [ingress(), service('other')], { hidden: ['Pod', 'Service'] }],
   ])('%s', (_, objects, facts) => expect(found(objects, facts)).toEqual([]));

@@ -124,6 +124,7 @@ const httpRoute = (parent: object, backend: object = {}) =>
 const CURL = "curl -fsS -m 5 --noproxy '*'";
 const field = (what: string, path: string) => `$(kubectl get ${what} -n "$NS" -o 'jsonpath={${path}}')`;
 const SERVICE_ANSWERS = `for i in 1 2 3 4 5 6; do ${CURL} "http://${field('service web', '.spec.clusterIP')}/" || exit 1; done`;
+const CLIENT_IS_ANSWERED = 'kubectl logs deployment/client -n "$NS" | grep -x ok';
 const INGRESS_ANSWERS = `${CURL} -H "Host: $NS.test" http://127.0.0.1/`;
 const ROUTE_IS_ACCEPTED = `[ "${field('httproute site', '.status.parents[0].conditions[?(@.type=="Accepted")].status')}${field('httproute site', '.status.parents[0].conditions[?(@.type=="ResolvedRefs")].status')}" = TrueTrue ]`;
 const SCALES = `[ "${field('hpa web', '.status.conditions[?(@.type=="ScalingActive")].status')}" = True ]`;
@@ -256,7 +257,7 @@ const crashFaults: readonly Fault[] = [
   fault('exits-at-once', 'ContainerExits', /code 0/, [pod(sh('echo done'))]),
   fault('out-of-memory', 'OOMKilled', /16Mi/, [
     deployment({
-      command: ['sh', '-c', `x=$(yes | head -c 24000000); ${IDLE}`],
+      command: ['sh', '-c', `x=$(yes | head -c 18000000); ${IDLE}`],
       resources: { limits: { memory: '16Mi' } },
     }),
   ]),
@@ -341,8 +342,39 @@ const crashFaults: readonly Fault[] = [
     'StaleRevision',
     /old template/,
     [statefulSet({ image: 'gone:1', imagePullPolicy: 'Never' })],
-    { later: ['wait --for=create pod/db-0', `set image statefulset/db main=${IMAGE}`] },
+    { later: ['wait --for=create --timeout=100s pod/db-0', `set image statefulset/db main=${IMAGE}`] },
   ),
+];
+
+const mountFaults: readonly Fault[] = [
+  fault('sub-path', 'InvalidMount', /subPath app.cnf/, [
+    configMap('settings', { 'app.conf': '1' }),
+    mounting({ configMap: { name: 'settings' } }, sh(`cat /files; ${IDLE}`), { subPath: 'app.cnf' }),
+  ]),
+  fault('no-token', 'TokenNotMounted', /automount/, [
+    deployment(sh(`wc -c /var/run/secrets/kubernetes.io/serviceaccount/token; ${IDLE}`), {
+      automountServiceAccountToken: false,
+    }),
+  ]),
+  fault('job-sidecar', 'SidecarStillRunning', /proxy/, [
+    job(
+      {},
+      {
+        template: {
+          spec: podSpec(
+            {},
+            {
+              restartPolicy: 'Never',
+              containers: [
+                { name: 'main', image: IMAGE, ...sh('true') },
+                { name: 'proxy', image: IMAGE, ...sh(IDLE) },
+              ],
+            },
+          ),
+        },
+      },
+    ),
+  ]),
 ];
 
 const probeFaults: readonly Fault[] = [
@@ -700,11 +732,14 @@ export const faultsAt = (site: Site): Fault[] => [
   ...imageFaults(site),
   ...configurationFaults(site),
   ...crashFaults,
+  ...mountFaults,
   ...probeFaults,
   ...schedulingFaults,
   ...storageFaults(site),
   ...admissionFaults,
-  ...serviceFaults,
+  ...serviceFaults.map((one) =>
+    JSON.stringify(one.objects).includes('$URL') ? { ...one, proof: CLIENT_IS_ANSWERED } : one,
+  ),
   ...routeFaults(site),
   ...otherFaults,
 ];

@@ -3,7 +3,7 @@ import type { Container, ContainerStateTerminated, ContainerStatus, Pod } from '
 import { type Cause, SLOW_MS, START_MS, since, timeOf } from '../model/cause.ts';
 import { type Cluster, eventText, eventTime } from '../model/cluster.ts';
 import { inNamespace, kubectl } from '../model/command.ts';
-import { dependencyCauses } from './dependency.ts';
+import { configuredCauses, dependencyCauses } from './dependency.ts';
 import { forbiddenCause, logCause } from './log-causes.ts';
 import { probeCause, probeFailure } from './probe.ts';
 import { correctCommand, outOfMemory, START_REASONS, startCause } from './start.ts';
@@ -22,6 +22,9 @@ const quoted = (lines: readonly string[]) => lines.slice(-QUOTED_LINES).map((lin
 
 /** What the lines say, if it is a cause. */
 function fromLog(pod: Pod, container: Container, lines: readonly string[], cluster: Cluster): readonly Cause[] {
+  // The runtime's own last words, when it could not execute the command.
+  const exec = lines.findLast((line) => /^exec \S+: (permission denied|no such file)/.test(line));
+  if (exec) return [startCause(pod, container, exec, cluster)];
   const forbidden = forbiddenCause(pod, lines);
   if (forbidden) return [forbidden];
   const dependencies = dependencyCauses(pod, container, lines, true, cluster);
@@ -184,7 +187,11 @@ export function waitingCauses(
 /** A ready container may still fail at its work. Only what the cluster's objects can confirm is taken from its log. */
 export function quietCauses(pod: Pod, container: Container, cluster: Cluster): readonly Cause[] {
   const lines = cluster.log(pod, container.name, 'recent');
-  if (lines.length === 0) return [];
   const forbidden = forbiddenCause(pod, lines.slice(-QUOTED_LINES));
-  return forbidden ? [forbidden] : dependencyCauses(pod, container, lines, false, cluster);
+  const logged = forbidden
+    ? [forbidden]
+    : lines.length > 0
+      ? dependencyCauses(pod, container, lines, false, cluster)
+      : [];
+  return logged.length > 0 ? logged : configuredCauses(pod, container, cluster);
 }

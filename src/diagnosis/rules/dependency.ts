@@ -1,7 +1,7 @@
 // A container's log says that it cannot reach something. Each such claim is checked against the cluster's objects.
 import { type Container, namespaces, type Pod, type Service, services } from '../../api/core/v1.gen.ts';
 import { isPodReady } from '../../api/helpers/pod-status.ts';
-import { APPLY_MS, type Cause, since } from '../model/cause.ts';
+import { APPLY_MS, type Cause, SETTLE_MS, since } from '../model/cause.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { type Fix, Input, inNamespace, kubectl } from '../model/command.ts';
 import { closest, listed } from '../model/text.ts';
@@ -34,6 +34,7 @@ interface Target {
 }
 
 const MAX_TARGETS = 8;
+const MAX_CONFIGURED = 2000;
 
 /** With `failing` false the pod looks healthy, and only what the objects confirm is reported. */
 export function dependencyCauses(
@@ -80,8 +81,30 @@ export function dependencyCauses(
     const causes = connectionCauses(pod, container, service, port, template);
     if (causes.length > 0) return withLine(causes, line);
   }
-  const local = failing && /refused/i.test(line) && /127\.0\.0\.1|localhost|::1/.test(line);
+  const named = targetsIn(line).length > 0 ? line : `${line} ${configured.length === 1 ? configured[0]?.host : ''}`;
+  const local = failing && /refused/i.test(line) && /127\.0\.0\.1|localhost|::1/.test(named);
   return local ? withLine(localhostCauses(pod, container, line, template), line) : [];
+}
+
+/** What the objects say about the Services that a container's spec names, whatever it logs. */
+export function configuredCauses(pod: Pod, container: Container, cluster: Cluster): Cause[] {
+  const template = new Template(cluster, pod);
+  const targets = configuredTargets(container).filter(({ host }) => /^[a-z][a-z0-9.-]*$/.test(host));
+  if (targets.length === 0 || !cluster.spend('containers that name hosts', MAX_CONFIGURED)) return [];
+  const causes = targets.slice(0, MAX_TARGETS).flatMap(({ host, port }) => {
+    const wanted = serviceName(host, template.ref.namespace, cluster);
+    if (!wanted) return [];
+    const service = cluster.get(services, wanted.namespace, wanted.name);
+    // Any word may look like a host, so a missing Service counts only if the name is nearly that of one.
+    if (!service && !host.includes('.svc') && !closest(wanted.name, cluster.names(services, wanted.namespace)))
+      return [];
+    const lookup = lookupCauses(pod, container, host, false, template);
+    return lookup.length > 0 || !service ? lookup : connectionCauses(pod, container, service, port, template);
+  });
+  const isOwn = ({ reason, subject }: Cause) => subject === template.ref || reason === 'BlockedByNetworkPolicy';
+  return causes
+    .filter(isOwn)
+    .map((cause) => ({ ...cause, severity: 'warning', after: since(pod.metadata.creationTimestamp, SETTLE_MS) }));
 }
 
 function targetsIn(text: string): Target[] {

@@ -4,7 +4,7 @@ import type { Cause } from '../model/cause.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { type Fix, Input, inNamespace, kubectl, refTo } from '../model/command.ts';
 import { closest, listed } from '../model/text.ts';
-import { correctCommand } from './start.ts';
+import { correctCommand, fileMountFix, volumeKeys } from './start.ts';
 import { containersOf, Template } from './template-fix.ts';
 
 interface Subject {
@@ -131,6 +131,14 @@ const missingFile: Pattern = (line, { container, template }) => {
   const path = /no such file|ENOENT|FileNotFound|Cannot find module/i.test(line) && pathIn(line);
   if (!path) return undefined;
   const mount = mountOf(container, path);
+  if (!mount && path.includes('/secrets/kubernetes.io/serviceaccount')) {
+    const fix = template.change('Mount the token.', { automountServiceAccountToken: true });
+    return [
+      'TokenNotMounted',
+      `Container ${container.name} needs its ServiceAccount's token, and automountServiceAccountToken is off.`,
+      fix,
+    ];
+  }
   const volume = template.spec.volumes?.find(({ name }) => name === mount?.name);
   const [kind, source] = volume?.secret
     ? (['Secret', volume.secret.secretName] as const)
@@ -170,6 +178,15 @@ const missingFile: Pattern = (line, { container, template }) => {
     `${cause} is not in volume ${mount.name}${keys ? ` (${kind} ${source} has: ${listed(keys)})` : ''}. The volume hides the image's files in ${mount.mountPath}.`,
     fix,
   ];
+};
+
+/** For a subPath that is no key of its ConfigMap or Secret, the kubelet mounts an empty directory. */
+const wrongSubPath: Pattern = (line, { container, template }) => {
+  const mounts = /is a directory|EISDIR/i.test(line) ? (container.volumeMounts ?? []) : [];
+  const mount = mounts.find(({ name, subPath }) => subPath && volumeKeys(template, name)?.includes(subPath) === false);
+  if (!mount) return undefined;
+  const cause = `The subPath ${mount.subPath} is no file of volume ${mount.name}, so ${mount.mountPath} is an empty directory.`;
+  return ['InvalidMount', cause, fileMountFix(template, container.name, mount)];
 };
 
 const simple =
@@ -235,6 +252,7 @@ const PATTERNS: readonly Pattern[] = [
     'is started with an argument that its program does not know',
     'Correct its command or args.',
   ),
+  wrongSubPath,
   readOnly,
   permission,
   variable,

@@ -2,13 +2,16 @@ import { replicasets, statefulsets } from '../../api/apps/v1.gen.ts';
 import { type ContainerStatus, nodes, type Pod, persistentvolumeclaims } from '../../api/core/v1.gen.ts';
 import { isPodReady, podCondition } from '../../api/helpers/pod-status.ts';
 import { isKind, refOf } from '../../api/machinery/object-ref.ts';
+import { networkpolicies } from '../../api/networking/v1.gen.ts';
+import { storageclasses } from '../../api/storage/v1.gen.ts';
 import { quantityNumber } from '../../schema/scalars/quantity.ts';
-import { APPLY_MS, type Cause, SLOW_MS, START_MS, since, timeOf } from '../model/cause.ts';
+import { APPLY_MS, type Cause, SETTLE_MS, SLOW_MS, START_MS, since, timeOf } from '../model/cause.ts';
 import { type Cluster, controllerOf } from '../model/cluster.ts';
 import { create, type Fix, Input, kubectl, named } from '../model/command.ts';
 import { closest, listed, title } from '../model/text.ts';
 import { exitCauses, isFlapping, quietCauses, waitingCauses } from './container.ts';
 import { IMAGE_REASONS, imageCause } from './image.ts';
+import { dnsBlocked } from './network-policy.ts';
 import { referenceCauses } from './references.ts';
 import { schedulingCauses } from './scheduling.ts';
 import { START_REASONS, setUpCause, startCause } from './start.ts';
@@ -123,7 +126,14 @@ function readyCauses(pod: Pod, cluster: Cluster): readonly Cause[] {
   const quiet = pod.spec.containers
     .slice(0, MAX_CONTAINERS)
     .flatMap((container) => quietCauses(pod, container, cluster));
-  return [...referenceCauses(pod, cluster, true), ...quiet];
+  const isIsolated = cluster.all(networkpolicies, pod.metadata.namespace).length > 0;
+  const dns = isIsolated && cluster.spend('workloads under NetworkPolicies', MAX_ANALYSES) && dnsBlocked(pod, cluster);
+  const after = since(pod.metadata.creationTimestamp, SETTLE_MS);
+  return [
+    ...referenceCauses(pod, cluster, true),
+    ...quiet,
+    ...(dns ? [{ ...dns, severity: 'warning' as const, after }] : []),
+  ];
 }
 
 function stuckTerminating(pod: Pod): Cause {
@@ -153,6 +163,8 @@ function failingCauses(pod: Pod, cluster: Cluster): readonly Cause[] {
     if (claims.some(({ known }) => known !== false)) return claims;
     if (!spec.nodeName) return claims.length > 0 ? claims : schedulingCauses(pod, cluster);
     if (cluster.lacks(nodes, '', spec.nodeName)) return [nodeNotFound(pod, cluster)];
+    const bypassed = schedulerBypassed(pod, cluster);
+    if (bypassed) return [bypassed];
   }
   const references =
     statuses.some(({ state }) => state?.waiting) || statuses.length === 0 ? referenceCauses(pod, cluster) : [];
@@ -160,6 +172,7 @@ function failingCauses(pod: Pod, cluster: Cluster): readonly Cause[] {
   if (references.length + own.length > 0) return [...references, ...own];
   const waiting = statuses.find(({ state }) => state?.waiting);
   if (waiting || status.phase !== 'Running') return [setUpCause(pod, waiting, cluster)];
+  if (pod.status.containerStatuses?.some(({ state }) => state?.terminated)) return sidecarCauses(pod, cluster);
   const gates = (spec.readinessGates ?? [])
     .map(({ conditionType }) => conditionType)
     .filter((type) => podCondition(pod, type)?.status !== 'True');
@@ -257,6 +270,56 @@ function claimCauses(pod: Pod, name: string, cluster: Cluster): readonly Cause[]
               ],
             },
           }),
+    },
+  ];
+}
+
+/** With WaitForFirstConsumer it is the scheduler that asks for the volume, and nodeName skips the scheduler. */
+function schedulerBypassed(pod: Pod, cluster: Cluster): Cause | undefined {
+  const template = new Template(cluster, pod);
+  const { nodeName } = template.spec;
+  const waiting = claimsOf(pod).find((name) => {
+    const claim = cluster.get(persistentvolumeclaims, pod.metadata.namespace, name);
+    const mode = cluster.get(storageclasses, '', claim?.spec.storageClassName ?? '')?.volumeBindingMode;
+    return claim?.status.phase === 'Pending' && mode === 'WaitForFirstConsumer';
+  });
+  if (!nodeName || !waiting) return undefined;
+  const hostname = cluster.get(nodes, '', nodeName)?.metadata.labels?.['kubernetes.io/hostname'] ?? nodeName;
+  return {
+    reason: 'SchedulerBypassed',
+    layer: 'resources',
+    subject: template.ref,
+    cause: `The claim ${waiting} gets its volume when a pod is scheduled, and nodeName keeps this pod from the scheduler.`,
+    fix: template.change('Choose the node with a nodeSelector.', {
+      nodeName: null,
+      nodeSelector: { 'kubernetes.io/hostname': hostname },
+    }),
+    after: since(pod.metadata.creationTimestamp, SETTLE_MS),
+  };
+}
+
+/** Some containers have finished, and the pod waits for the others. They may just have more to do. */
+function sidecarCauses(pod: Pod, cluster: Cluster): Cause[] {
+  const template = new Template(cluster, pod);
+  const statuses = pod.status.containerStatuses ?? [];
+  const running = statuses.flatMap(({ name, state }) => (state?.running ? name : []));
+  const sidecars = template.spec.containers.filter(({ name }) => running.includes(name));
+  const finished = statuses.reduce((time, { state }) => Math.max(time, timeOf(state?.terminated?.finishedAt)), 0);
+  if (running.length === 0) return [];
+  const text = 'If it is a helper, make it an init container with restartPolicy Always, which is stopped at the end.';
+  const change = {
+    containers: sidecars.map(({ name }) => ({ name, $patch: 'delete' })),
+    initContainers: sidecars.map((container) => ({ ...container, restartPolicy: 'Always' })),
+  };
+  return [
+    {
+      reason: 'SidecarStillRunning',
+      layer: 'containers',
+      severity: 'warning',
+      subject: template.ref,
+      cause: `The pod does not complete, because container ${listed(running)} keeps running after the others have finished.`,
+      fix: sidecars.length === running.length ? template.change(text, change) : { text },
+      after: finished + START_MS,
     },
   ];
 }

@@ -159,7 +159,13 @@ export function portCause(
   if (other && !offersBoth && !sameNumber.some((one) => (one.protocol ?? 'TCP') === protocol)) {
     const fix = { text: `Use ${other}.`, commands: [setField(subject, `${at}/protocol`, other)] };
     if (protocol !== 'TCP' || !cluster.source.listens(pod, target))
-      return found('ProtocolMismatch', `Port ${port} is ${protocol}, and port ${target} of ${owner} is ${other}.`, fix);
+      return found(
+        'ProtocolMismatch',
+        `Port ${port} is ${protocol}, and port ${target} of ${owner} is ${other}.`,
+        fix,
+        // A container may listen on a protocol that it does not declare.
+        { severity: looksLikeHttp(servicePort) ? 'error' : 'warning' },
+      );
   }
   // Clients of a headless Service connect to the pods themselves, on any port.
   if (service.spec.clusterIP === 'None' && !isRouted) return undefined;
@@ -208,6 +214,8 @@ export function portCause(
   const open = otherOpenPort(pod, target, cluster);
   const cause = `Port ${port} goes to port ${target} of ${owner}, where nothing listens${open ? `; port ${open} is open` : ', or only on 127.0.0.1'}.`;
   return found('PortClosed', cause, retarget(open), {
+    // Charts often publish ports of features that are turned off.
+    severity: isRouted || isSuspect || service.spec.ports?.length === 1 ? 'error' : 'warning',
     evidence: refused,
     after: open ? Math.min(after, (readySince(pod) ?? 0) + SETTLE_MS) : after,
   });

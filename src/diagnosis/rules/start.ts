@@ -1,11 +1,11 @@
 // Faults between scheduling and the start of the container's process.
-import type { Container, ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
+import type { Container, ContainerStatus, Pod, VolumeMount } from '../../api/core/v1.gen.ts';
 import { podCondition } from '../../api/helpers/pod-status.ts';
 import { quantityNumber } from '../../schema/scalars/quantity.ts';
 import { APPLY_MS, type Cause, SETTLE_MS, SLOW_MS, START_MS, since } from '../model/cause.ts';
 import { type Cluster, eventText } from '../model/cluster.ts';
 import { type Fix, Input } from '../model/command.ts';
-import { title } from '../model/text.ts';
+import { closest, title } from '../model/text.ts';
 import { containersOf, Template } from './template-fix.ts';
 
 export const START_REASONS =
@@ -112,7 +112,15 @@ export function startCause(pod: Pod, container: Container, message: string, clus
   }
   if (/not a directory|error mounting|subPath/i.test(message)) {
     const cause = `A volume cannot be mounted into container ${name}: a directory is mounted onto a file, a subPath is wrong, or the target is read-only.`;
-    return found('InvalidMount', cause, fileMountFix(template, container, message));
+    return found(
+      'InvalidMount',
+      cause,
+      fileMountFix(
+        template,
+        name,
+        container.volumeMounts?.find(({ mountPath }) => message.includes(`${mountPath}"`)),
+      ),
+    );
   }
   return {
     ...found(
@@ -125,15 +133,21 @@ export function startCause(pod: Pod, container: Container, message: string, clus
   };
 }
 
+/** The names of the files in a ConfigMap or Secret volume. */
+export function volumeKeys({ spec, cluster, ref }: Template, name: string): readonly string[] | undefined {
+  const { secret, configMap } = spec.volumes?.find((one) => one.name === name) ?? {};
+  const items = (secret ?? configMap)?.items?.map(({ path }) => path);
+  const source = secret?.secretName ?? configMap?.name;
+  return items ?? (source ? cluster.source.keys(secret ? 'Secret' : 'ConfigMap', ref.namespace, source) : undefined);
+}
+
 /** A ConfigMap or Secret that is mounted over one file needs a subPath that is one of its keys. */
-function fileMountFix(template: Template, { name, volumeMounts = [] }: Container, message: string): Fix {
-  const mount = volumeMounts.find(({ mountPath }) => message.includes(`${mountPath}"`));
-  const volume = template.spec.volumes?.find((one) => one.name === mount?.name);
-  const [kind, source] = volume?.secret
-    ? (['Secret', volume.secret.secretName] as const)
-    : (['ConfigMap', volume?.configMap?.name] as const);
-  const keys = source ? template.cluster.source.keys(kind, template.ref.namespace, source) : undefined;
-  const key = keys?.length === 1 ? keys[0] : keys?.find((one) => mount?.mountPath.endsWith(`/${one}`));
+export function fileMountFix(template: Template, name: string, mount: VolumeMount | undefined): Fix {
+  const keys = (mount && volumeKeys(template, mount.name)) ?? [];
+  const key =
+    keys.length === 1
+      ? keys[0]
+      : (keys.find((one) => mount?.mountPath.endsWith(`/${one}`)) ?? closest(mount?.subPath ?? '', keys));
   if (!mount || !key || key === mount.subPath) return template.byHand('Correct the mountPath or subPath.');
   return template.changeContainer(`Mount only the key ${key}.`, name, {
     volumeMounts: [{ mountPath: mount.mountPath, subPath: key }],
