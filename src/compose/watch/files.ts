@@ -1,7 +1,7 @@
 // Looks at the watched files.
 import { realpathSync } from 'node:fs';
 import { lstat, readdir } from 'node:fs/promises';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, posix } from 'node:path';
 import { isErrno } from '../../utils/errors/errno.ts';
 import { fileProblem, readBounded } from '../../utils/fs/text-file.ts';
 import type { RuleFiles, Trigger } from './rules.ts';
@@ -52,6 +52,17 @@ export interface Transfer {
   readonly copied: ReadonlyMap<string, string>;
 }
 
+/** The watcher does not report a directory that has taken the place of a file, only what is in it. */
+function withParents(paths: ReadonlyMap<string, string>, triggers: readonly Trigger[]): Map<string, string> {
+  const all = new Map(paths);
+  const isBelowRoots = (path: string) => path !== dirname(path) && !triggers.some(({ root }) => root === path);
+  // The loop also visits the entries that it adds.
+  for (const [target, path] of all)
+    if (isBelowRoots(path) && isBelowRoots(dirname(path)) && !all.has(posix.dirname(target)))
+      all.set(posix.dirname(target), dirname(path));
+  return all;
+}
+
 /** Goes by what is there now, so that a file that an editor has replaced is copied and never deleted. */
 export async function planTransfer(
   paths: ReadonlyMap<string, string>,
@@ -59,7 +70,7 @@ export async function planTransfer(
 ): Promise<Transfer> {
   const removed = new Map<string, 'tree' | 'file'>();
   const copied = new Map<string, string>();
-  for (const [target, path] of [...paths].sort(([a], [b]) => (a < b ? -1 : 1))) {
+  for (const [target, path] of [...withParents(paths, triggers)].sort(([a], [b]) => (a < b ? -1 : 1))) {
     if (target === '/') continue;
     // A rule's target directory has the image's files too. Its synced content is reported path by path.
     if (await statOf(path)) copied.set(target, path);

@@ -68,6 +68,17 @@ test('follows a directory that is deleted and created again, without deleting it
   await sees('copy /srv/b', 'copy /srv/b/c');
 });
 
+test('a file that becomes a directory is synced as one, and the reverse', async () => {
+  const { at, sees } = await watching((dir) => [{ action: 'sync', path: `${dir}/src`, target: '/srv' }]);
+  rmSync(at('src/a'));
+  mkdirSync(at('src/a'));
+  writeFileSync(at('src/a/b'), '');
+  await sees('copy /srv/a', 'copy /srv/a/b');
+  rmSync(at('src/a'), { recursive: true });
+  writeFileSync(at('src/a'), '');
+  await sees('copy /srv/a', 'remove tree /srv/a');
+});
+
 test('a failed sync is reported, and its files go with the next one', async () => {
   const { at, sees, reports } = await watching((dir) => [{ action: 'sync', path: `${dir}/src`, target: '/srv' }], 1);
   writeFileSync(at('src/first'), '');

@@ -3,7 +3,7 @@ import type { Clock } from '../../utils/async/clock.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Service, WatchCommand } from '../model/types.ts';
 import { watchChanges } from './changes.ts';
-import { initialPaths, planTransfer, type Transfer } from './files.ts';
+import { initialPaths, planTransfer, statOf, type Transfer } from './files.ts';
 import { type Trigger, type Work, workFor } from './rules.ts';
 
 export interface ServiceActions {
@@ -31,6 +31,8 @@ export async function watchServices(
   await using changes = await watchChanges(triggers, clock, signal);
   /** Files that did not reach a container are sent again with its next batch. */
   const unsynced = new Map<Service, Work['sync']>();
+  /** "SERVICE:PATH" of the directories that were synced. */
+  const directories = new Set<string>();
   const attempt = (service: string, work: () => Promise<void>) =>
     work().catch((error: unknown) => {
       if (!signal.aborted) report(`${service}: ${messageOf(error)}`);
@@ -40,7 +42,16 @@ export async function watchServices(
     const paths = new Map([...(unsynced.get(service) ?? []), ...added]);
     if (paths.size === 0) return;
     unsynced.set(service, paths);
-    await actions.sync(service, await planTransfer(paths, triggers));
+    const { removed, copied } = await planTransfer(paths, triggers);
+    // The watcher does not always report the content of a directory that a file has replaced.
+    const replaced = new Map<string, 'tree'>();
+    for (const [target, path] of copied) {
+      const key = `${service.name}:${target}`;
+      if ((await statOf(path))?.isDirectory()) directories.add(key);
+      else if (directories.has(key) && !triggers.some(({ root }) => root === path)) replaced.set(target, 'tree');
+    }
+    await actions.sync(service, { removed: new Map([...removed, ...replaced]), copied });
+    for (const target of [...removed.keys(), ...replaced.keys()]) directories.delete(`${service.name}:${target}`);
     unsynced.delete(service);
     report(`${service.name}: synced ${paths.size === 1 ? [...paths.keys()].join() : `${paths.size} paths`}`);
   }
