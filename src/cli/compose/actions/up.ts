@@ -4,6 +4,7 @@ import { portsInUse } from '../../../compose/run/host-ports.ts';
 import { listReplicas } from '../../../compose/run/ps.ts';
 import { scaleServices, selectServices } from '../../../compose/run/selection.ts';
 import { up as bringUp, servicesToRecreate } from '../../../compose/run/up.ts';
+import { isShellJob } from '../../../utils/process/shell-job.ts';
 import type { UpFlags } from '../commands/up.ts';
 import { prepareImages } from '../shared/images.ts';
 import { load } from '../shared/project.ts';
@@ -12,7 +13,7 @@ import { isAttached, replicaCounts } from '../shared/up-options.ts';
 import { replicaTable } from './ps.ts';
 
 export async function up(flags: UpFlags, services: readonly string[]): Promise<number> {
-  const attached = isAttached(flags, process.stdout.isTTY === true);
+  const attached = isAttached(flags, process.stdout.isTTY === true && isShellJob());
   const application = applicationOf(flags, services);
   const { project } = application;
   const watching = flags.watch ? await import('../shared/watching.ts') : undefined;
@@ -45,6 +46,8 @@ export async function up(flags: UpFlags, services: readonly string[]): Promise<n
     await start();
     // Docker Compose prints nothing to standard output, but Skiff has always printed the list.
     if (flags.progress !== 'quiet') console.log(replicaTable(await listReplicas(session, [])));
+    if (!flags.detach && !flags.wait && flags.start !== false)
+      console.error('The services run in the background. To stay attached in a script, add --attach-dependencies.');
     return 0;
   });
 

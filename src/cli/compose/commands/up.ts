@@ -57,7 +57,7 @@ export const addUp = (compose: Command): Command =>
     .addOption(graceOption())
     .option(
       '-d, --detach',
-      'Return once the services have started (default: without a terminal, unless a flag below needs the logs)',
+      'Return once the services have started (default: in a script, unless a flag below needs the logs)',
     )
     .addOption(repeatedOption('--attach <service>', 'Print the logs of only this service (repeatable)'))
     .addOption(noAttachOption())

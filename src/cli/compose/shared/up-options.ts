@@ -14,8 +14,8 @@ export function replicaCounts(assignments: readonly string[] = []): Map<string, 
 
 const firstGiven = (flags: Readonly<Record<string, unknown>>) => Object.keys(flags).find((name) => flags[name]);
 
-/** Whether `up` stays in the foreground. Without a terminal it does only on request, so that scripts without -d return. */
-export function isAttached(flags: UpFlags, hasTerminal: boolean): boolean {
+/** Whether `up` stays in the foreground. In a script it does only on request, since released versions always returned. */
+export function isAttached(flags: UpFlags, isTyped: boolean): boolean {
   const needsContainers = firstGiven({
     '--abort-on-container-exit': flags.abortOnContainerExit,
     '--abort-on-container-failure': flags.abortOnContainerFailure,
@@ -43,5 +43,5 @@ export function isAttached(flags: UpFlags, hasTerminal: boolean): boolean {
   ])
     if (one && other) throw new UsageError(`${one} cannot be combined with ${other}`);
   const stylesLogs = flags.detached || flags.timestamps || flags.color === false || flags.logPrefix === false;
-  return !detaches && Boolean(hasTerminal || needsContainers || stylesLogs);
+  return !detaches && Boolean(isTyped || needsContainers || stylesLogs);
 }
