@@ -39,7 +39,8 @@ export async function composeHost(implementation: ComposeImplementation): Promis
   const image = await busyboxImage();
   const host = await PrivateHost.create();
   try {
-    await host.sh('cat >bin/compose; chmod +x bin/compose', `#!/bin/sh\nexec ${implementation} compose "$@"\n`);
+    // runc cannot place buildah's containers in a private host's cgroups.
+    await host.sh('cat >bin/compose; chmod +x bin/compose', `#!/bin/sh\nBUILDAH_ISOLATION=chroot exec ${implementation} compose "$@"\n`);
     await host.sh(start);
     const archive = shellQuote(image);
     await host.sh(implementation === 'docker' ? importIntoDocker(archive) : `skiff image load ${archive}`);
