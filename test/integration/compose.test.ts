@@ -6,7 +6,10 @@ import { removeAfterExit } from '../../src/compose/run/auto-remove.ts';
 import { requestStart } from '../../src/compose/run/control.ts';
 import { down } from '../../src/compose/run/down.ts';
 import { instancesOf } from '../../src/compose/run/instances.ts';
+import { listWorkloads } from '../../src/compose/run/inventory.ts';
+import { restartedWith } from '../../src/compose/run/lifecycle.ts';
 import { withOneOff } from '../../src/compose/run/one-off.ts';
+import { recordedDependencies } from '../../src/compose/run/order.ts';
 import { listReplicas, selectInstances } from '../../src/compose/run/ps.ts';
 import { up } from '../../src/compose/run/up.ts';
 import {
@@ -26,9 +29,11 @@ import { composeProject } from '../support/compose.ts';
 
 let cluster: TestCluster;
 let lines: string[];
+let dockerLines: string[];
 beforeEach(async () => {
   cluster = await startCluster();
   lines = [];
+  dockerLines = [];
 });
 afterEach(() => cluster.stop());
 
@@ -38,6 +43,7 @@ const session = (project = 'app') => ({
   project,
   deadline: Date.now() + 20_000,
   report: (line: string) => lines.push(line),
+  reportDocker: (line: string) => dockerLines.push(line.trim()),
 });
 
 function bringUp(file: object, { removeOrphans = false, projectName = 'app', only = [] as string[] } = {}) {
@@ -81,6 +87,37 @@ test('services start in dependency order and stop in reverse; volumes and foreig
     ['derived', 'foreign', 'kube-root-ca.crt'],
   ]);
 }, 30_000);
+
+test("up and down report each container in Docker Compose's words", async () => {
+  await bringUp(file);
+  await bringUp({ ...file, configs: { c: { content: 'two' } } });
+  await down(session(), { volumes: false });
+  expect(dockerLines.map((line) => line.replace(/^Container app-/, ''))).toEqual([
+    ...['db-1 Created', 'db-1 Started', 'db-1 Healthy', 'web-1 Created', 'web-1 Started'],
+    ...['db-1 Running', 'db-1 Healthy', 'web-1 Stopped', 'web-1 Recreated', 'web-1 Started'],
+    ...['web-1 Stopped', 'web-1 Removed', 'db-1 Stopped', 'db-1 Removed'],
+  ]);
+});
+
+test('depends_on and container_name are known without the file', async () => {
+  const dependency = { condition: 'service_healthy', restart: true, required: false };
+  await bringUp({
+    ...file,
+    services: {
+      db,
+      api: { image: 'api', depends_on: { db: dependency } },
+      cli: { image: 'cli', container_name: 'my_cli', depends_on: ['api'] },
+    },
+  });
+  const graph = recordedDependencies(await listWorkloads(session()));
+  expect(graph).toEqual([
+    { name: 'db', dependsOn: [] },
+    { name: 'api', dependsOn: [{ service: 'db', ...dependency }] },
+    { name: 'cli', dependsOn: [{ service: 'api', condition: 'service_started', restart: false, required: true }] },
+  ]);
+  expect(restartedWith(graph, ['db'])).toEqual(['db', 'api']);
+  expect((await selectInstances(session(), [])).map(({ name }) => name)).toEqual(['app-api-1', 'my_cli', 'app-db-1']);
+});
 
 test('a second up replaces only what changed, and removes services only when asked', async () => {
   await bringUp(file);

@@ -7,7 +7,14 @@ import { addCp } from './commands/cp.ts';
 import { addCreate } from './commands/create.ts';
 import { addDown } from './commands/down.ts';
 import { addExec } from './commands/exec.ts';
-import { flagsOf, type ProjectFlags, refusing, withProjectFlags } from './commands/flags.ts';
+import {
+  acceptEqualsAfterShortFlags,
+  flagsOf,
+  type ProjectFlags,
+  progressOption,
+  refusing,
+  withProjectFlags,
+} from './commands/flags.ts';
 import { addImages } from './commands/images.ts';
 import { addKill } from './commands/kill.ts';
 import { addLogs } from './commands/logs.ts';
@@ -37,7 +44,10 @@ const lazy =
   (compose: Command): void => {
     const command = add(compose);
     command.action(async () => {
-      const code = await (await load())(flagsOf<Flags>(command), command.args);
+      const [action, { withVariables }] = await Promise.all([load(), import('./shared/variables.ts')]);
+      const flags = flagsOf<Flags>(command);
+      if (flags.verbose) process.env.SKIFF_DEBUG = '1';
+      const code = await action(withVariables(flags), command.args);
       if (typeof code === 'number') process.exitCode = code;
     });
   };
@@ -77,7 +87,6 @@ const UNSUPPORTED_FLAGS = {
   '--parallel <count>': 'independent services always start together: order them with depends_on',
   '--compatibility': '"deploy" always applies, and names never have underscores: leave it out',
   '--all-resources': 'only the volumes and networks that a service uses are created',
-  '--verbose': 'set SKIFF_DEBUG=1',
   '--workdir <dir>': 'use --project-directory',
   '--insecure-registry <host>': 'Compose files are not read from registries',
 };
@@ -87,14 +96,8 @@ export function composeCommand(): Command {
     .description('Run Compose and Swarm stack files')
     .addOption(new Option('--ansi <when>', 'When to print colors (default: auto)').choices(['auto', 'always', 'never']))
     .addOption(new Option('--no-ansi', 'Print no colors').hideHelp())
-    .addOption(
-      new Option('--progress <style>', 'Progress is always plain lines; "quiet" prints none').choices([
-        'auto',
-        'tty',
-        'plain',
-        'quiet',
-      ]),
-    )
+    .addOption(progressOption())
+    .option('--verbose', 'Print the stack trace of an error')
     .version(versionLine, '-v, --version', "Print Skiff's version")
     .enablePositionalOptions()
     .addHelpText(
@@ -102,5 +105,6 @@ export function composeCommand(): Command {
       '\nExample:\n  skiff compose up --wait\n  skiff compose logs --follow web\n  skiff compose down',
     );
   for (const add of SUBCOMMANDS) add(compose);
+  acceptEqualsAfterShortFlags(compose);
   return compose;
 }

@@ -8,6 +8,13 @@ export const PROJECT_LABEL = 'compose.skiff.dev/project';
 export const SERVICE_LABEL = 'compose.skiff.dev/service';
 /** On a workload: the services that it depends on, so that `down` needs no file for its order. */
 export const DEPENDS_ON_ANNOTATION = 'compose.skiff.dev/depends-on';
+/** Those of its dependencies that have a setting other than the default, for commands that run without the file. */
+export const dependencyAnnotations = {
+  healthy: 'compose.skiff.dev/depends-on-healthy',
+  completed: 'compose.skiff.dev/depends-on-completed',
+  optional: 'compose.skiff.dev/depends-on-optional',
+  restart: 'compose.skiff.dev/depends-on-restart',
+} as const;
 
 export interface Manifest {
   readonly type: ResourceType<KubeObject>;

@@ -3,9 +3,9 @@ import { jobs } from '../../api/batch/v1.gen.ts';
 import type { PodTemplateSpec } from '../../api/core/v1.gen.ts';
 import type { Draft } from '../../api/machinery/resource.ts';
 import type { Warn } from '../file/tree.ts';
-import type { Deploy, Service } from '../model/types.ts';
+import type { Dependency, Deploy, Service } from '../model/types.ts';
 import type { Group } from './groups.ts';
-import { DEPENDS_ON_ANNOTATION, type Manifest, manifest, selectorOf } from './manifest.ts';
+import { DEPENDS_ON_ANNOTATION, dependencyAnnotations, type Manifest, manifest, selectorOf } from './manifest.ts';
 import { mayBeServer, type ReplicaSlot, type WorkloadKind } from './replicas.ts';
 
 const UNLIMITED_ATTEMPTS = 2 ** 31 - 1;
@@ -44,8 +44,17 @@ const isServer = ({ ports, networking, healthcheck, deploy }: Service): boolean 
 export function workloadManifest(project: string, workload: Workload): Manifest {
   const { kind, name, replicas, service, dependsOn, template } = workload;
   const { restart, update, labels } = service.deploy;
+  const list = (matches: (dependency: Dependency) => unknown) =>
+    dependsOn
+      .filter(matches)
+      .map((dependency) => dependency.service)
+      .join(',') || undefined;
   const annotations = {
-    [DEPENDS_ON_ANNOTATION]: dependsOn.map((dependency) => dependency.service).join(',') || undefined,
+    [DEPENDS_ON_ANNOTATION]: list(() => true),
+    [dependencyAnnotations.healthy]: list(({ condition }) => condition === 'service_healthy'),
+    [dependencyAnnotations.completed]: list(({ condition }) => condition === 'service_completed_successfully'),
+    [dependencyAnnotations.optional]: list(({ required }) => !required),
+    [dependencyAnnotations.restart]: list((dependency) => dependency.restart),
   };
   const identity = {
     project,

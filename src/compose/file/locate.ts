@@ -58,6 +58,20 @@ export function locateProject(options: ProjectOptions, host: Host, warn: Warn): 
   };
 }
 
+class NoComposeFileError extends Error {}
+
+/** The name that -p gives, or COMPOSE_PROJECT_NAME where there is no Compose file to read. */
+export function givenProjectName(options: ProjectOptions, host: Host): string | undefined {
+  const name = host.env.COMPOSE_PROJECT_NAME;
+  if (options.projectName !== undefined || !name) return options.projectName;
+  try {
+    locateProject(options, host, () => {});
+  } catch (error) {
+    if (error instanceof NoComposeFileError) return name;
+  }
+  return undefined;
+}
+
 const cleanName = (text: string): string =>
   text
     .toLowerCase()
@@ -78,7 +92,7 @@ function defaultFiles(start: string, host: Host): string[] {
     const [file, override] = [find(FILE_NAMES), find(OVERRIDE_NAMES)];
     if (file) return override ? [file, override] : [file];
     if (directory === dirname(directory))
-      throw new Error(`no compose.yaml or docker-compose.yml in ${start} or above: name a file with -f`);
+      throw new NoComposeFileError(`no compose.yaml or docker-compose.yml in ${start} or above: name a file with -f`);
   }
 }
 

@@ -64,8 +64,12 @@ async function pullEverywhere(
   { hasCredentials, quiet }: PullOptions,
 ): Promise<string | undefined> {
   const { image, policy } = request;
-  const report = quiet || policy === 'never' ? () => {} : connection.report;
-  report(`${image}: pulling`);
+  const report = (status: 'Pulling' | 'Pulled') => {
+    if (quiet || policy === 'never') return;
+    connection.report(`${image}: ${status.toLowerCase()}`);
+    connection.reportDocker?.(` Image ${image} ${status}`);
+  };
+  report('Pulling');
   const failures = await Promise.all(
     nodeNames.map(async (node) => {
       const outcome = await pullOn(connection, request, node, hasCredentials);
@@ -75,7 +79,7 @@ async function pullEverywhere(
     }),
   );
   const failure = failures.find(Boolean);
-  if (!failure) report(`${image}: pulled`);
+  if (!failure) report('Pulled');
   return failure;
 }
 

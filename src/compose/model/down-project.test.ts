@@ -22,3 +22,10 @@ test('an unreadable file fails only down --volumes, and only if the command reli
     'Nothing was removed',
   );
 });
+
+test('COMPOSE_PROJECT_NAME stands for -p where there is no file, but does not excuse a broken one', () => {
+  const env = { COMPOSE_PROJECT_NAME: 'p' };
+  expect(locateForDown({}, memoryHost({}, env), true)).toEqual({ name: 'p' });
+  expect(() => locateForDown({}, memoryHost(broken, env), true)).toThrow('Nothing was removed');
+  expect(() => locateForDown({}, memoryHost({}), false)).toThrow('no compose.yaml');
+});

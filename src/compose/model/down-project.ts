@@ -1,6 +1,6 @@
 import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Host } from '../file/host.ts';
-import { checkProjectName, locateProject } from '../file/locate.ts';
+import { checkProjectName, givenProjectName, locateProject } from '../file/locate.ts';
 import { type LoadOptions, loadProject } from './project.ts';
 import type { Project } from './types.ts';
 
@@ -22,7 +22,8 @@ export function locateForDown(options: LoadOptions, given: Host, deletesVolumes:
     return input;
   };
   const host = { ...given, readText };
-  const { projectName, files, projectDirectory } = options;
+  const { files, projectDirectory } = options;
+  const projectName = givenProjectName(options, host);
   const name = projectName === undefined ? locateProject(options, host, quiet).name : checkProjectName(projectName);
   const isNameOnly = projectName !== undefined && !files && !projectDirectory && !host.env.COMPOSE_FILE;
   try {

@@ -35,7 +35,8 @@ export function readNetworking(service: Fields, resources: Resources, name: stri
     if (text(tree) !== '' && text(tree) !== DOCKER_RESOLVER)
       service.warn(tree.at, `${UNSUPPORTED}: set upstreamNameservers in the ConfigMap kube-system/skiff-dns`);
   });
-  const names = [service.get('container_name', text), hostname].flatMap((one) => one || []);
+  const containerName = service.get('container_name', text) || undefined;
+  const names = [containerName, hostname].flatMap((one) => one || []);
   const hosts = service.list('extra_hosts', (tree) => tree).filter((tree) => text(tree) !== '');
   const isGateway = (tree: Tree) => /[=:]host-gateway$/.test(text(tree));
   const networks = attached.map(({ network }) => network);
@@ -45,6 +46,7 @@ export function readNetworking(service: Fields, resources: Resources, name: stri
     networks: isolated || networks.length > 0 ? networks : [resources.network('default', service.at)],
     aliases: [...names, ...attached.flatMap(({ aliases }) => aliases), ...peers.aliasesOf(name)],
     links: service.list('links', (tree) => ({ service: text(tree).split(':')[0] ?? '', at: tree.at })),
+    containerName,
     hostname,
     domainname,
     extraHosts: hosts.flatMap((tree) => (isGateway(tree) ? [] : readExtraHost(tree, service))),

@@ -12,6 +12,7 @@ const files = {
     web:
       extends: { file: base.yaml, service: base }
       image: web:\${TAG}
+      build: .
       command: echo $$HOME
       env_file: app.env
       environment: { target: 007 }
@@ -31,7 +32,8 @@ test('the resolved file has typed values and only what is enabled, and converts 
         init: true,
         labels: { tty: 'true' },
         environment: { FROM_FILE: 'yes', target: '007' },
-        ports: [{ published: '8080', target: 80 }],
+        ports: [{ mode: 'ingress', target: 80, published: '8080', protocol: 'tcp' }],
+        build: { context: '/app', dockerfile: 'Dockerfile' },
       },
     },
   });

@@ -32,14 +32,41 @@ const mapping = (entries: Iterable<[string, Tree]>, isFreeForm = false): Mapping
       .map(([key, entry]) => [key, plain(entry, key, isFreeForm || FREE_FORM.test(key))]),
   );
 
+const isMapping = (value: Value | undefined): value is Mapping =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+const sorted = (entries: Mapping): Mapping =>
+  Object.fromEntries(Object.entries(entries).sort(([a], [b]) => a.localeCompare(b)));
+
+/** In the order in which Docker Compose prints them. */
+const withPortDefaults = ({
+  mode = 'ingress',
+  host_ip,
+  target,
+  published,
+  protocol = 'tcp',
+  ...rest
+}: Mapping): Mapping => ({
+  mode,
+  host_ip,
+  target,
+  published,
+  protocol,
+  ...rest,
+});
+
 function serviceOf(tree: Tree | undefined, { process: { environment }, networking }: Service): Mapping {
   const entries = [...entriesOf(tree)].filter(([key]) => key !== 'env_file' && key !== 'environment');
   const variables = [...environment].map(([name, value]) => [name, escaped(value)]);
-  return {
+  const given = mapping(entries);
+  const { build, ports } = given;
+  return sorted({
     ...(networking.networks.length > 0 && { networks: { default: null } }),
-    ...mapping(entries),
+    ...given,
+    ...(isMapping(build) && !build.dockerfile_inline && { build: sorted({ dockerfile: 'Dockerfile', ...build }) }),
+    ...(Array.isArray(ports) && { ports: ports.filter(isMapping).map(withPortDefaults) }),
     ...(variables.length > 0 && { environment: Object.fromEntries(variables) }),
-  };
+  });
 }
 
 /** Has only the enabled services, and the resources that they use. */

@@ -152,6 +152,7 @@ export interface Networking {
   /** Further DNS names of this service. */
   readonly aliases: readonly string[];
   readonly links: readonly { readonly service: string; readonly at: Place }[];
+  readonly containerName?: string;
   readonly hostname?: string;
   readonly domainname?: string;
   readonly extraHosts: readonly { readonly host: string; readonly ip: string }[];

@@ -10,3 +10,5 @@ export const imageVolumesAnnotation = (container: string): string => `image-volu
 export const ONE_OFF_LABEL = 'compose.skiff.dev/one-off';
 /** The exit code of a deferred command, which the container's status does not have. */
 export const EXIT_CODE_ANNOTATION = 'compose.skiff.dev/exit-code';
+/** A service's `container_name`. */
+export const containerNameAnnotation = (container: string): string => `container-name.compose.skiff.dev/${container}`;

@@ -5,6 +5,7 @@ import { declaredExternal, keyOf } from '../convert/convert.ts';
 import { objectName, PROJECT_LABEL, resourceName } from '../convert/manifest.ts';
 import type { Project } from '../model/types.ts';
 import { stopInstances } from './control.ts';
+import { containersToReport, reportChanges } from './docker-progress.ts';
 import { instancesOf } from './instances.ts';
 import {
   type Found,
@@ -76,6 +77,7 @@ export async function down(session: Session, options: DownOptions): Promise<void
 
 function removeWorkloads(session: Session, workloads: readonly Found[], migrations: readonly Migration[]) {
   return inReverseOrder(workloads, async (service, own) => {
+    const before = await containersToReport(session, [service]);
     await migrate(
       session,
       migrations.filter((migration) => migration.service === service),
@@ -84,6 +86,7 @@ function removeWorkloads(session: Session, workloads: readonly Found[], migratio
       await stopInstances(session, instancesOf(await podsOf(session, service)), session.graceSeconds);
     await Promise.all(own.map((workload) => remove(session, workload)));
     session.report(`${service}: removed`);
+    reportChanges(session, before, []);
   });
 }
 

@@ -4,7 +4,7 @@ import { controlOf } from '../../api/contracts/container-control.ts';
 import type { Container, ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
 import { isPodTerminal, isPodTerminating, podCondition } from '../../api/helpers/pod-status.ts';
 import { objectName, PROJECT_LABEL } from '../convert/manifest.ts';
-import { EXIT_CODE_ANNOTATION, ONE_OFF_LABEL } from './annotations.ts';
+import { containerNameAnnotation, EXIT_CODE_ANNOTATION, ONE_OFF_LABEL } from './annotations.ts';
 import { serviceOf, workloadNameOf } from './inventory.ts';
 
 export type State = 'created' | 'running' | 'restarting' | 'exited' | 'removing';
@@ -17,7 +17,7 @@ export interface Instance {
   readonly status: ContainerStatus | undefined;
   /** Stays the same across restarts, unlike the runtime's ID. */
   readonly id: string;
-  /** PROJECT-SERVICE-INDEX, or the name of a one-off container. */
+  /** Its `container_name`, PROJECT-SERVICE-INDEX, or the name of a one-off container. */
   readonly name: string;
   /** Counted from 1; 0 for a one-off container. */
   readonly index: number;
@@ -70,6 +70,7 @@ export function instancesOf(pods: readonly Pod[], names: readonly string[] = [])
       const index = isOneOff(pod) ? 0 : Math.max((counts.get(own) ?? 0) + 1, replicaOf(pod));
       counts.set(own, index);
       const status = pod.status.containerStatuses?.find(({ name }) => name === container.name);
+      const given = index === 1 && annotations?.[containerNameAnnotation(container.name)];
       const recorded = annotations?.[EXIT_CODE_ANNOTATION];
       return {
         service: labels?.[ONE_OFF_LABEL] ?? own,
@@ -77,7 +78,7 @@ export function instancesOf(pods: readonly Pod[], names: readonly string[] = [])
         container,
         status,
         id: createHash('sha256').update(`${uid}/${container.name}`).digest('hex'),
-        name: index === 0 ? own : `${labels?.[PROJECT_LABEL]}-${own}-${index}`,
+        name: index === 0 ? own : given || `${labels?.[PROJECT_LABEL]}-${own}-${index}`,
         index,
         state: recorded && !isPodTerminating(pod) ? 'exited' : stateOf(pod, container, status),
         exitCode: recorded ? Number(recorded) : status && lastExit(status)?.exitCode,

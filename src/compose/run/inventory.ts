@@ -47,6 +47,8 @@ export interface Session {
   /** The time after which waiting fails. */
   readonly deadline: number;
   readonly report: (line: string) => void;
+  /** Gets progress in Docker Compose's words. Absent if nothing shows it. */
+  readonly reportDocker?: ((line: string) => void) | undefined;
   /** Ends all waiting. */
   readonly signal?: AbortSignal;
   /** Replaces the services' stop_grace_period. */

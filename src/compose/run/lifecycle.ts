@@ -1,13 +1,16 @@
 // `stop`, `start`, `restart` and `wait`: commands for containers that exist.
+
 import { isPodTerminal } from '../../api/helpers/pod-status.ts';
 import { objectName } from '../convert/manifest.ts';
 import type { Project, Service } from '../model/types.ts';
 import { podSnapshots } from './changes.ts';
 import { requestStart, rerunJob, rerunNotice, stopInstances } from './control.ts';
+import { reportCondition, reportContainers } from './docker-progress.ts';
 import { type Instance, instancesOf, isLeaving } from './instances.ts';
 import type { Connection } from './inventory.ts';
 import { listWorkloads, type Session, serviceOf, workloadNameOf } from './inventory.ts';
-import { allSettled, inReverseOrder } from './order.ts';
+import type { Dependencies } from './order.ts';
+import { allSettled, inReverseOrder, recordedDependencies } from './order.ts';
 import { type Condition, GOALS, podProgress, serviceProgress } from './progress.ts';
 
 /** In reverse dependency order. */
@@ -18,11 +21,18 @@ export async function stop(session: Connection, instances: readonly Instance[], 
     const own = (byOwner.get(owner) ?? []).filter(({ state }) => state !== 'exited');
     await stopInstances(session, own, graceSeconds);
     for (const service of new Set(own.map((one) => one.service))) session.report(`${service}: stopped`);
+    reportContainers(session, byOwner.get(owner) ?? [], 'Stopped');
   });
 }
 
+/** Each service after those that it depends on. */
+export const dependencyGraph = async (
+  session: Connection,
+  file: Project | undefined,
+): Promise<readonly Dependencies[]> => file?.services ?? recordedDependencies(await listWorkloads(session));
+
 export interface StartOptions {
-  /** For the order and the conditions. Without it, all start at once. */
+  /** For the order and the conditions. Without it, those that `up` has recorded apply. */
   readonly file: Project | undefined;
   /** Also stop and start those that run. */
   readonly restart?: boolean;
@@ -37,8 +47,19 @@ export async function start(session: Session, instances: readonly Instance[], op
     ({ service }) => objectName(service),
   );
   const definitionOf = (key: string) => options.file?.services.find(({ name }) => objectName(name) === key);
-  const until = (key: string, condition: Condition) =>
-    waitFor(session, definitionOf(key) ?? { name: key }, condition, byService.get(key)?.length ?? 0);
+  const graph = await dependencyGraph(session, options.file);
+  const until = async (key: string, condition: Condition) => {
+    await waitFor(session, definitionOf(key) ?? { name: key }, condition, byService.get(key)?.length ?? 0);
+    await reportCondition(session, key, condition);
+  };
+  const dependenciesOf = (key: string) => graph.find(({ name }) => objectName(name) === key)?.dependsOn ?? [];
+  const isAwaited = (key: string) =>
+    definitionOf(key)?.awaited ??
+    graph.some(({ dependsOn }) =>
+      dependsOn.some(
+        ({ service, condition }) => objectName(service) === key && condition === 'service_completed_successfully',
+      ),
+    );
   const starts = new Map<string, Promise<void>>();
   const reruns = new Map<string, Promise<void>>();
   const startOnce = (key: string): Promise<void> => {
@@ -47,15 +68,17 @@ export async function start(session: Session, instances: readonly Instance[], op
     return started;
   };
   const startService = async (key: string) => {
-    for (const { service, condition, required } of definitionOf(key)?.dependsOn ?? []) {
+    for (const { service, condition, required } of dependenciesOf(key)) {
       const other = objectName(service);
       if (!byService.has(other)) continue;
       const met = startOnce(other).then(() => until(other, condition));
       await (required ? met : met.catch(() => session.report(`${key}: starting without ${service}`)));
     }
     const due = (byService.get(key) ?? []).filter(({ state }) => options.restart || state !== 'running');
+    if (options.restart) reportContainers(session, due, 'Restarting');
     await allSettled(due.map(startInstance));
     await until(key, 'service_started');
+    reportContainers(session, due, 'Started');
     if (due[0]) session.report(`${due[0].service}: ${options.restart ? 'restarted' : 'started'}`);
   };
   const startInstance = (instance: Instance) => {
@@ -70,7 +93,7 @@ export async function start(session: Session, instances: readonly Instance[], op
   await allSettled(
     [...byService.keys()].map(async (key) => {
       await startOnce(key);
-      if (options.wait && !definitionOf(key)?.awaited) await until(key, 'service_healthy');
+      if (options.wait && !isAwaited(key)) await until(key, 'service_healthy');
     }),
   );
 }
@@ -96,7 +119,7 @@ async function waitFor(
 }
 
 /** The named services, and those that `depends_on` with `restart: true` ties to them. */
-export function restartedWith({ services }: Project, named: readonly string[]): string[] {
+export function restartedWith(services: readonly Dependencies[], named: readonly string[]): string[] {
   const found = new Set(named);
   for (const { name, dependsOn } of services)
     if (dependsOn.some(({ service, restart }) => restart && found.has(service))) found.add(name);

@@ -10,6 +10,8 @@ export interface OneOffOptions {
   readonly name: string;
   /** The command waits for an exec session. */
   readonly isAttached: boolean;
+  /** A detached command's standard input stays open. */
+  readonly isInteractive?: boolean;
   readonly withDependencies: boolean;
   readonly useAliases: boolean;
   readonly publishes: (port: Port) => boolean;
@@ -34,7 +36,9 @@ export function withOneOff(project: Project, original: string, options: OneOffOp
     name,
     awaited: false,
     healthcheck: undefined,
-    process: isAttached ? { ...process, tty: undefined, stdinOpen: undefined } : process,
+    process: isAttached
+      ? { ...process, tty: undefined, stdinOpen: undefined }
+      : { ...process, stdinOpen: options.isInteractive },
     networking: { ...networking, aliases: useAliases ? networking.aliases : [] },
     ports: service.ports.filter(options.publishes),
     labels: new Map([...service.labels, label]),

@@ -14,7 +14,11 @@ import {
 } from './inventory.ts';
 
 /** Removes objects that the files no longer describe. Volumes, and services that are merely not selected, stay. */
-export async function prune(session: Session, application: Application, removeOrphans: boolean): Promise<void> {
+export async function prune(
+  session: Session,
+  application: Application,
+  { removeOrphans, ignoreOrphans }: { readonly removeOrphans: boolean; readonly ignoreOrphans?: boolean | undefined },
+): Promise<void> {
   const { services, declared } = application.project;
   const wanted = new Set(manifestsOf(application).map(keyOf));
   const found = (await findOwn(session, [...WORKLOAD_TYPES, ...SUPPORTING_TYPES])).filter(isOriginal);
@@ -28,7 +32,7 @@ export async function prune(session: Session, application: Application, removeOr
   const orphans = [...others].filter(
     (owner) => !declared.includes(owner) && !active.some((pod) => serviceOf(pod) === owner),
   );
-  for (const orphan of orphans) {
+  for (const orphan of ignoreOrphans && !removeOrphans ? [] : orphans) {
     const why = found.some((one) => serviceOf(one) === orphan && isOneOff(one))
       ? 'left by "run"'
       : 'no longer in the Compose file';

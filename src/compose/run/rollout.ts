@@ -12,7 +12,12 @@ import { mayBeServer } from '../convert/replicas.ts';
 import { POPULATE_CONTAINER } from '../convert/storage.ts';
 import { type Workload, workloadManifest } from '../convert/workload.ts';
 import type { Service } from '../model/types.ts';
-import { imageVolumesAnnotation, NO_SHELL_ANNOTATION, REVISION_ANNOTATION } from './annotations.ts';
+import {
+  containerNameAnnotation,
+  imageVolumesAnnotation,
+  NO_SHELL_ANNOTATION,
+  REVISION_ANNOTATION,
+} from './annotations.ts';
 import { podSnapshots } from './changes.ts';
 import { requestStart, rerunJob, rerunNotice, stopInstances } from './control.ts';
 import { type Instance, instancesOf, isLeaving } from './instances.ts';
@@ -124,7 +129,17 @@ export class Rollout {
       service.deploy.restart?.attempts,
       service.awaited,
     ];
-    return digest(JSON.stringify([template, kind, name, job, this.#inputs, controlAnnotations(this.#workload)]));
+    return digest(
+      JSON.stringify([
+        template,
+        kind,
+        name,
+        job,
+        this.#inputs,
+        controlAnnotations(this.#workload),
+        ...containerNames(this.#workload),
+      ]),
+    );
   }
 
   /** Those of the service's pods that this workload should have. */
@@ -162,6 +177,7 @@ export class Rollout {
         ...controlAnnotations(this.#workload, this.#mode.createOnly),
         ...template.metadata?.annotations,
         ...imageVolumeAnnotations(this.#workload),
+        ...Object.fromEntries(containerNames(this.#workload)),
         [REVISION_ANNOTATION]: this.revision,
         ...(this.#noShell.length > 0 && { [NO_SHELL_ANNOTATION]: this.#noShell.join() }),
       },
@@ -318,6 +334,11 @@ function imageVolumeAnnotations({ members, template }: Workload): Record<string,
     ...Object.fromEntries(recorded),
   };
 }
+
+const containerNames = ({ members }: Workload): [string, string][] =>
+  members.flatMap(({ name, networking: { containerName } }): [string, string][] =>
+    containerName ? [[containerNameAnnotation(objectName(name)), containerName]] : [],
+  );
 
 export const revisionOf = ({ metadata }: PodTemplateSpec): string | undefined =>
   metadata?.annotations?.[REVISION_ANNOTATION];

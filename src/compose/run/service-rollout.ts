@@ -2,6 +2,7 @@ import { keyOf } from '../convert/convert.ts';
 import { type Workload, workloadManifest } from '../convert/workload.ts';
 import { reportCappedUlimits } from './capped-ulimits.ts';
 import { ensureClaim } from './claims.ts';
+import { containersToReport, reportChanges, reportCondition } from './docker-progress.ts';
 import { withHostGateway } from './host-gateway.ts';
 import { isWorkloadOf, listWorkloads, remove, type Session } from './inventory.ts';
 import { allSettled } from './order.ts';
@@ -33,6 +34,8 @@ export class ServiceRollout {
   }
 
   async start(mode: StartMode): Promise<void> {
+    const members = this.#workloads()[0]?.members.map(({ name }) => name) ?? [this.#name];
+    const before = await containersToReport(this.#session, members);
     for (let attempt = mode; ; attempt = { ...mode, recreate: undefined }) {
       const workloads = this.#workloads();
       try {
@@ -44,6 +47,7 @@ export class ServiceRollout {
         if (templatesOf(this.#workloads()) === templatesOf(workloads)) throw error;
       }
     }
+    reportChanges(this.#session, before, await containersToReport(this.#session, members));
     if (mode.createOnly) return this.#session.report(`${this.#name}: created`);
     const [first] = this.#workloads();
     for (const { name } of first?.members ?? []) await this.until('service_started', name);
@@ -57,9 +61,10 @@ export class ServiceRollout {
     const key = `${name} ${condition}`;
     const wait =
       this.#waits.get(key) ??
-      allSettled(this.#rollouts.map((rollout) => rollout.until(condition, name))).then(() =>
-        this.#session.report(`${name}: ${GOALS[condition]}`),
-      );
+      allSettled(this.#rollouts.map((rollout) => rollout.until(condition, name))).then(async () => {
+        this.#session.report(`${name}: ${GOALS[condition]}`);
+        await reportCondition(this.#session, name, condition);
+      });
     this.#waits.set(key, wait);
     return wait;
   }

@@ -5,6 +5,7 @@ import type { Group } from '../convert/groups.ts';
 import { objectName } from '../convert/manifest.ts';
 import type { Project, Service } from '../model/types.ts';
 import { ensureClaim, releaseExternal } from './claims.ts';
+import { reportFailedDependency } from './docker-progress.ts';
 import { isWorkloadOf, listWorkloads, remove, type Session, serviceOf } from './inventory.ts';
 import { migrate, planMigrations } from './migrate.ts';
 import { inBatches } from './order.ts';
@@ -28,6 +29,8 @@ export interface UpOptions {
   readonly noRecreate?: boolean | undefined;
   readonly noStart?: boolean | undefined;
   readonly removeOrphans: boolean;
+  /** Do not report the orphans that are kept. */
+  readonly ignoreOrphans?: boolean | undefined;
   readonly timeoutMs: number;
 }
 
@@ -65,7 +68,7 @@ export async function up(
   const { namespace } = application;
   if (!(await existing(session, namespace))) await session.client.resource(namespace.type).create('', namespace.object);
   await releaseExternal(session, application);
-  await prune(session, application, options.removeOrphans);
+  await prune(session, application, options);
   await inBatches(application.supporting, (manifest) =>
     manifest.type === persistentvolumeclaims ? ensureClaim(session, manifest) : apply(session, manifest),
   );
@@ -93,6 +96,7 @@ export async function up(
         await rollout.until(condition, other);
       } catch (error) {
         session.report(`${service.name}: ${required ? 'not started, since it needs' : 'starting without'} ${other}`);
+        if (!session.signal?.aborted) await reportFailedDependency(session, other, required);
         if (required) throw error;
       }
     }

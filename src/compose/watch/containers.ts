@@ -44,7 +44,7 @@ export function containerActions(
     },
     async restart({ name }) {
       const session = { ...connection, signal, deadline: connection.clock.now() + timeoutMs };
-      await start(session, await replicasOf(restartedWith(project, [name])), { file: project, restart: true });
+      await start(session, await replicasOf(restartedWith(project.services, [name])), { file: project, restart: true });
     },
     async exec(service, { command, user, workingDir, environment }) {
       const env = [...environment].map(([name, value]) => `${name}=${value}`);

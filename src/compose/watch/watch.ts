@@ -18,6 +18,8 @@ export interface WatchOptions {
   readonly clock: Clock;
   readonly signal: AbortSignal;
   readonly report: (line: string) => void;
+  /** Gets progress in Docker Compose's words. */
+  readonly reportDocker?: ((line: string) => void) | undefined;
   /** Runs once files are watched, so that an edit during the first build is not lost. */
   readonly start?: () => Promise<void>;
 }
@@ -26,7 +28,7 @@ export interface WatchOptions {
 export async function watchServices(
   triggers: readonly Trigger[],
   actions: ServiceActions,
-  { clock, signal, report, start }: WatchOptions,
+  { clock, signal, report, reportDocker, start }: WatchOptions,
 ): Promise<void> {
   await using changes = await watchChanges(triggers, clock, signal);
   /** Files that did not reach a container are sent again with its next batch. */
@@ -65,9 +67,19 @@ export async function watchServices(
       await attempt(service.name, () => sync(service, paths));
   }
 
+  async function rebuild(services: readonly Service[]): Promise<void> {
+    reportDocker?.(`Rebuilding ${quoted(services)} after changes were detected...`);
+    await actions.rebuild(services);
+    reportDocker?.(`${quoted(services)} successfully built`);
+    await syncInitially(services);
+  }
+
   async function apply({ service, sync: paths, restart, exec }: Work): Promise<void> {
     await sync(service, paths);
-    if (restart) await actions.restart(service);
+    if (restart) {
+      await actions.restart(service);
+      reportDocker?.(`${quoted([service])} restarted`);
+    }
     for (const command of exec) await actions.exec(service, command);
   }
 
@@ -77,10 +89,9 @@ export async function watchServices(
   while (!signal.aborted) {
     const batch = workFor(triggers, await changes.next());
     const rebuilt = batch.flatMap(({ service, rebuild }) => (rebuild ? service : []));
-    if (rebuilt.length > 0)
-      await attempt(rebuilt.map(({ name }) => name).join(), () =>
-        actions.rebuild(rebuilt).then(() => syncInitially(rebuilt)),
-      );
+    if (rebuilt.length > 0) await attempt(rebuilt.map(({ name }) => name).join(), () => rebuild(rebuilt));
     if (!signal.aborted) await Promise.all(batch.map((work) => attempt(work.service.name, () => apply(work))));
   }
 }
+
+const quoted = (services: readonly Service[]) => `service(s) [${services.map(({ name }) => `"${name}"`).join(' ')}]`;

@@ -4,6 +4,7 @@ import { ImageStore } from '../../kubelet/containerd/image-store.ts';
 import { CriClient } from '../../kubelet/cri/client.ts';
 import {
   type ImageClients,
+  ImageInUseError,
   type ImageSummary,
   listImages,
   planRemoval,
@@ -92,7 +93,8 @@ async function onEach<T>(nodes: readonly NodeRuntime[], work: (node: NodeRuntime
   const failures = results.flatMap((result, i) =>
     result.status === 'rejected' ? `node ${nodes[i]?.name}: ${messageOf(result.reason)}` : [],
   );
-  if (failures.length > 0) throw new Error(failures.join('; '));
+  const isInUse = results.every((result) => result.status === 'fulfilled' || result.reason instanceof ImageInUseError);
+  if (failures.length > 0) throw new (isInUse ? ImageInUseError : Error)(failures.join('; '));
   return results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
 }
 

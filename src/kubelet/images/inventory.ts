@@ -40,6 +40,8 @@ export async function removeImage(clients: ImageClients, reference: string, forc
   throw new ConfigurationError(`cannot remove image ${reference}: it is not on this node; see "skiff image ls"`);
 }
 
+export class ImageInUseError extends ConfigurationError {}
+
 /** The checks of `removeImage`. Returns the function that removes; undefined if the node does not have the image. */
 export async function planRemoval(
   { cri, store }: ImageClients,
@@ -64,7 +66,9 @@ export async function planRemoval(
   const user = (await cri.listContainers()).find(({ imageRef }) => [image.id, ...image.repoDigests].includes(imageRef));
   if (user && !force) {
     const pod = `${user.labels[labels.podNamespace]}/${user.labels[labels.podName]}`;
-    throw refusal(`pod ${pod} uses it; delete the pod first, or add --force`);
+    throw new ImageInUseError(
+      `cannot remove image ${reference}: pod ${pod} uses it; delete the pod first, or add --force`,
+    );
   }
   return async () => {
     await cri.removeImage(image.id);

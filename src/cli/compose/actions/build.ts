@@ -3,9 +3,26 @@ import { buildOptionsOf } from '../../flags/build.ts';
 import type { ComposeBuildFlags } from '../commands/build.ts';
 import { buildImages } from '../shared/images.ts';
 import { loadServices } from '../shared/project.ts';
+import { exitCodeOfSignal, withSignals } from '../shared/terminal.ts';
 
-export async function build(flags: ComposeBuildFlags, named: readonly string[]): Promise<void> {
+export async function build(flags: ComposeBuildFlags, named: readonly string[]): Promise<number> {
   const targets = buildOrder(loadServices(flags, named, flags.withDependencies).services);
-  if (targets.length > 0) await buildImages(flags.dataDir, targets, buildOptionsOf(flags));
-  else console.error('Warning: none of the services has "build"');
+  if (targets.length === 0) {
+    console.error('Warning: none of the services has "build"');
+    return 0;
+  }
+  const options = buildOptionsOf(flags);
+  const quiet = options.quiet || flags.progress === 'quiet';
+  const interrupted = new AbortController();
+  try {
+    await withSignals(
+      ['SIGINT', 'SIGTERM'],
+      () => interrupted.abort(),
+      () => buildImages(flags, targets, { ...options, quiet, usesStdout: true }, interrupted.signal),
+    );
+    return 0;
+  } catch (error) {
+    if (interrupted.signal.aborted) return exitCodeOfSignal('SIGINT');
+    throw error;
+  }
 }

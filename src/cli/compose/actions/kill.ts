@@ -1,6 +1,7 @@
 import { extendedCommand } from '../../../api/contracts/extended-exec.ts';
 import { UsageError } from '../../../component-base/cli/usage-error.ts';
 import { setControl, stopInstances } from '../../../compose/run/control.ts';
+import { reportContainers } from '../../../compose/run/docker-progress.ts';
 import { outputOfExec } from '../../../compose/run/exec.ts';
 import type { KillFlags } from '../commands/kill.ts';
 import { running, withContainers } from '../shared/containers.ts';
@@ -35,5 +36,6 @@ export function kill(flags: KillFlags, services: readonly string[]): Promise<voi
       await outputOfExec(config, instance, { command: extendedCommand({ op: 'signal', signal }), maxBytes: 0 });
     }
     for (const { name } of instances) session.report(`${name}: killed`);
+    reportContainers(session, instances, 'Killed');
   });
 }

@@ -52,7 +52,10 @@ export async function logs(given: LogsFlags, words: readonly string[]): Promise<
       since: () => since,
       until,
       timestamps: flags.timestamps ?? false,
-      prefix: logPrefix(flags, flags.color === false || flags.index ? containerName : serviceName),
+      prefix: logPrefix(
+        flags,
+        flags.dockerDefaults || flags.color === false || flags.index ? containerName : serviceName,
+      ),
       write,
     };
     await printLogs({ ...session, signal: closed.signal }, await clientConfigOf(flags), options).catch(

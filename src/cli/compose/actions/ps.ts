@@ -24,6 +24,7 @@ function statesOf({ status = [], filter }: PsFlags): string[] {
 export async function ps(flags: PsFlags, names: readonly string[]): Promise<void> {
   const states = statesOf(flags);
   const usesDockerFormat =
+    (flags.dockerDefaults && !flags.output) ||
     flags.format ||
     flags.quiet ||
     flags.services ||

@@ -34,6 +34,7 @@ export async function run(flags: RunFlags, [service = '', ...words]: readonly st
   const project = withOneOff(loaded, service, {
     name,
     isAttached: !flags.detach,
+    isInteractive: flags.interactive !== false,
     withDependencies: flags.deps,
     useAliases: flags.useAliases ?? false,
     publishes: ({ at }) => flags.servicePorts === true || at.file === COMMAND_LINE,
@@ -54,7 +55,8 @@ export async function run(flags: RunFlags, [service = '', ...words]: readonly st
           up({ ...session, signal: interrupted.signal }, application, {
             prepareImages: (all) => prepareImages(session, flags, all),
             wait: false,
-            removeOrphans: flags.removeOrphans ?? false,
+            removeOrphans: flags.removeOrphans ?? flags.removesOrphansOnUp ?? false,
+            ignoreOrphans: flags.ignoreOrphans,
             timeoutMs: waitMs({}),
           }),
       );
@@ -68,7 +70,11 @@ export async function run(flags: RunFlags, [service = '', ...words]: readonly st
       throw error;
     } finally {
       if (flags.rm && !(flags.detach && code === 0)) {
-        const quiet = { ...session, report: (line: string) => line.endsWith(': removed') || session.report(line) };
+        const quiet = {
+          ...session,
+          reportDocker: undefined,
+          report: (line: string) => line.endsWith(': removed') || session.report(line),
+        };
         await removeServices(limited(quiet, {}), new Set([name]), { volumes: 'anonymous' });
       } else if (code === undefined) {
         await stopInstances(session, [(await own()) ?? []].flat());

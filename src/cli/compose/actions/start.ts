@@ -1,4 +1,4 @@
-import { start as startAll } from '../../../compose/run/lifecycle.ts';
+import { dependencyGraph, start as startAll } from '../../../compose/run/lifecycle.ts';
 import type { StartFlags } from '../commands/start.ts';
 import { ofServices, withContainers } from '../shared/containers.ts';
 import { limited } from '../shared/session.ts';
@@ -6,7 +6,7 @@ import { limited } from '../shared/session.ts';
 export const start = (flags: StartFlags, services: readonly string[]): Promise<unknown> =>
   withContainers(flags, services, async ({ session, file, all, selected }) => {
     const names = new Set(services);
-    for (const { name, dependsOn } of file?.services.toReversed() ?? [])
+    for (const { name, dependsOn } of (await dependencyGraph(session, file)).toReversed())
       if (names.has(name)) for (const { service } of dependsOn) names.add(service);
     const instances = (services.length > 0 ? ofServices(all, [...names]) : selected).filter(({ index }) => index > 0);
     const missing = services.find((name) => ofServices(instances, [name]).length === 0);
@@ -19,7 +19,10 @@ export const start = (flags: StartFlags, services: readonly string[]): Promise<u
         const count = ofServices(instances, [name]).length;
         return count > 0 && deploy.mode !== 'global' && !networking.joins ? `${name}=${count}` : [];
       });
-      return (await import('./up.ts')).up({ ...flags, scale, detach: true, deps: false, recreate: false }, existing);
+      return (await import('./up.ts')).up(
+        { ...flags, scale, detach: true, dockerDefaults: true, deps: false, recreate: false },
+        existing,
+      );
     }
     return startAll(limited(session, flags), instances, { file, wait: flags.wait });
   });

@@ -27,25 +27,34 @@ export async function up(flags: UpFlags, services: readonly string[]): Promise<n
     console.error(`Warning: ${problem}`);
   }
   return connected(flags, project.name, async (session) => {
-    const start = (signal?: AbortSignal) =>
+    const start = (signal?: AbortSignal, onImages?: () => void) =>
       bringUp({ ...session, signal, graceSeconds: flags.timeout }, application, {
-        prepareImages: (all) => prepareImages(session, flags, all),
+        prepareImages: async (all) => {
+          const images = await prepareImages(
+            session,
+            { ...flags, buildsToStdout: attached || flags.dockerDefaults },
+            all,
+          );
+          onImages?.();
+          return images;
+        },
         wait: flags.wait ?? false,
         recreate: servicesToRecreate(project, services, flags),
         noRecreate: flags.recreate === false,
         noStart: flags.start === false,
         renewAnonVolumes: flags.renewAnonVolumes,
-        removeOrphans: flags.removeOrphans ?? false,
+        removeOrphans: flags.removeOrphans ?? flags.removesOrphansOnUp ?? false,
+        ignoreOrphans: flags.ignoreOrphans,
         timeoutMs: waitMs(flags),
       });
-    const run = (signal: AbortSignal) =>
-      watching?.watchProject(session, flags, { project, triggers }, { signal, start: () => start(signal) }) ??
-      start(signal);
+    const run = (signal: AbortSignal, onImages: () => void) =>
+      watching?.watchProject(session, flags, { project, triggers }, { signal, start: () => start(signal, onImages) }) ??
+      start(signal, onImages);
     if (attached)
       return (await import('../shared/attached.ts')).runAttached(session, flags, { project, named: services }, run);
     await start();
     // Docker Compose prints nothing to standard output, but Skiff has always printed the list.
-    if (flags.progress !== 'quiet') console.log(replicaTable(await listReplicas(session, [])));
+    if (flags.progress !== 'quiet' && !flags.dockerDefaults) console.log(replicaTable(await listReplicas(session, [])));
     if (!flags.detach && !flags.wait && flags.start !== false)
       console.error('The services run in the background. To stay attached in a script, add --attach-dependencies.');
     return 0;

@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
 import { type BuildFlags, withBuildFlags } from '../../flags/build.ts';
-import { type ProjectFlags, refusing, subcommand } from './flags.ts';
+import { type ProjectFlags, progressOption, refusing, subcommand } from './flags.ts';
 
 export interface ComposeBuildFlags extends ProjectFlags, BuildFlags {
   readonly withDependencies?: boolean;
@@ -20,6 +20,7 @@ export const addBuild = (compose: Command): Command =>
     .description('Build the images of the services, and load them into the nodes on this machine')
     .argument('[service...]', 'Only these services')
     .option('--with-dependencies', 'Also build their dependencies')
+    .addOption(progressOption().hideHelp())
     .addOption(new Option('--parallel', 'Has no effect, as in Docker Compose').hideHelp())
     .addOption(new Option('--compress', 'Has no effect, as in Docker Compose').hideHelp())
     .addOption(new Option('--force-rm', 'Has no effect, as in Docker Compose').hideHelp());

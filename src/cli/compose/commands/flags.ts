@@ -16,6 +16,12 @@ export interface ProjectFlags {
   readonly strict?: boolean;
   readonly ansi?: string | false;
   readonly progress?: string;
+  readonly verbose?: boolean;
+  /** Use Docker Compose's defaults where those of earlier releases of Skiff differ. */
+  readonly dockerDefaults?: boolean;
+  /** Unlike --remove-orphans, it does not decide which volumes `down` deletes. */
+  readonly removesOrphansOnUp?: boolean;
+  readonly ignoreOrphans?: boolean;
 }
 
 export function wholeNumber(text: string): number {
@@ -45,6 +51,26 @@ const withClusterFlags = (command: Command): Command =>
   command
     .option('--data-dir <dir>', 'Data directory of the cluster', defaultDataDir)
     .option('--kubeconfig <file>', 'Kubeconfig to use (default: DATA_DIR/admin.kubeconfig)');
+
+export const PROGRESS_STYLES = ['auto', 'tty', 'plain', 'quiet'];
+
+export const progressOption = () =>
+  new Option(
+    '--progress <style>',
+    '"plain" adds Docker Compose\'s lines, as without a terminal; "quiet" prints none',
+  ).choices(PROGRESS_STYLES);
+
+/** Docker Compose reads "-t=0" as "-t 0", where Commander would keep the "=". */
+export function acceptEqualsAfterShortFlags({ options, commands }: Command): void {
+  for (const option of options.filter(({ short, required }) => short && required)) {
+    const { parseArg } = option;
+    option.argParser((text: string, previous: unknown) => {
+      const value = text.replace(/^=/, '');
+      return parseArg ? parseArg(value, previous) : value;
+    });
+  }
+  commands.forEach(acceptEqualsAfterShortFlags);
+}
 
 export const strictOption = () => new Option('--strict', 'Fail on warnings, such as an unsupported key');
 export const timeoutOption = () =>

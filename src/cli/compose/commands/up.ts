@@ -32,6 +32,7 @@ export interface UpFlags extends ImageOptionFlags {
   readonly logPrefix?: boolean;
   readonly timestamps?: boolean;
   readonly watch?: boolean;
+  readonly menu?: false;
   readonly wait?: boolean;
   readonly waitTimeout?: number;
   readonly removeOrphans?: boolean;
@@ -69,7 +70,7 @@ export const addUp = (compose: Command): Command =>
     .option('--no-log-prefix', "Print the logs without the containers' names")
     .option('--timestamps', 'Show the time of each log line')
     .option('-y, --yes', 'Ask no questions, which is always the case')
-    .addOption(new Option('--menu=false', 'Show no menu, which is always the case').hideHelp())
+    .addOption(new Option('--menu=false', 'Show no menu, which is always the case').implies({ menu: false }).hideHelp())
     .option('-w, --watch', 'Apply file changes as "compose watch" does, while printing the logs')
     .option('--wait', 'Wait until the services are healthy')
     .addOption(timeoutOption())

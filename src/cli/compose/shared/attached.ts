@@ -20,7 +20,7 @@ export async function runAttached(
   session: Connection,
   flags: UpFlags,
   { project, named }: { readonly project: Project; readonly named: readonly string[] },
-  bringUp: (signal: AbortSignal) => Promise<void>,
+  bringUp: (signal: AbortSignal, onImages: () => void) => Promise<void>,
 ): Promise<number> {
   const services = project.services.map(({ name }) => name);
   const wanted = flags.attach ?? (named.length > 0 && !flags.attachDependencies ? named : services);
@@ -51,7 +51,7 @@ export async function runAttached(
     interrupted.abort();
   };
   const supervise = async () => {
-    await bringUp(interrupted.signal);
+    await bringUp(interrupted.signal, () => console.log(`Attaching to ${expectedNames(project, shown).join(', ')}`));
     interrupted.signal.throwIfAborted();
     for await (const pods of podSnapshots({ ...session, signal: interrupted.signal })) {
       const all = own(instancesOf(pods));
@@ -65,6 +65,7 @@ export async function runAttached(
       const cause = await supervise().catch((error: unknown) => {
         if (!interrupted.signal.aborted) throw error;
       });
+      if (cause) session.reportDocker?.('Aborting on container exit...');
       if (cause) session.report(`Stopping the services, since ${shortName(cause)} has exited`);
       if (cause || interrupted.signal.aborted) await stop(session, await current(), flags.timeout);
       if (interrupted.signal.aborted) return exitCodeOfSignal('SIGINT');
@@ -95,3 +96,9 @@ function aborts({ service, exitCode }: Instance, { services }: Project, flags: U
   const isExpected = exitCode === 0 && isAwaited && service !== flags.exitCodeFrom;
   return (flags.abortOnContainerExit === true || flags.exitCodeFrom !== undefined) && !isExpected;
 }
+
+const expectedNames = ({ services }: Project, shown: readonly string[]): string[] =>
+  services
+    .filter(({ name }) => shown.includes(name))
+    .flatMap(({ name, deploy }) => Array.from({ length: deploy.replicas }, (_, i) => `${name}-${i + 1}`))
+    .sort();

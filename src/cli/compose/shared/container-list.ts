@@ -33,6 +33,16 @@ function healthOf({ state, container: { readinessProbe: probe }, status }: Insta
     : 'unhealthy';
 }
 
+const exposedOnly = ({ container }: Instance, published: readonly Publisher[]): Publisher[] =>
+  (container.ports ?? [])
+    .map(({ containerPort, protocol = 'TCP' }) => ({
+      address: '',
+      published: 0,
+      target: containerPort,
+      protocol: protocol.toLowerCase(),
+    }))
+    .filter(({ target, protocol }) => !published.some((one) => one.target === target && one.protocol === protocol));
+
 export function containerRow(instance: Instance, published: readonly Publisher[], now: number, truncate: boolean) {
   const { id, name, service, state, exitCode = 0, pod, container, status } = instance;
   const health = healthOf(instance, now);
@@ -46,7 +56,7 @@ export function containerRow(instance: Instance, published: readonly Publisher[]
   };
   const command = [...(container.command ?? []), ...(container.args ?? [])].join(' ');
   const isCut = truncate && command.length > SHORT_COMMAND_LENGTH;
-  const ports = state === 'running' ? published : [];
+  const ports = state === 'running' ? [...exposedOnly(instance, published), ...published] : [];
   return {
     Command: JSON.stringify(isCut ? `${command.slice(0, SHORT_COMMAND_LENGTH - 1)}…` : command),
     CreatedAt: (pod.metadata.creationTimestamp ?? '').replace('T', ' ').replace('Z', ' +0000 UTC'),
@@ -60,7 +70,7 @@ export function containerRow(instance: Instance, published: readonly Publisher[]
     Name: name,
     Names: name,
     Pod: pod.metadata.name,
-    Ports: ports.map(formatPublisher).join(', '),
+    Ports: ports.map((port) => (port.published ? formatPublisher(port) : `${port.target}/${port.protocol}`)).join(', '),
     Project: pod.metadata.labels?.[PROJECT_LABEL] ?? '',
     Publishers: ports.map(({ address, target, published, protocol }) => ({
       URL: address,

@@ -1,4 +1,5 @@
 // Gets a project's images into the nodes: by the builder on this machine, or from registries.
+
 import { pods } from '../../../api/core/v1.gen.ts';
 import {
   type BuildTarget,
@@ -19,21 +20,28 @@ import { type ClusterImage, withClusterImages } from '../../../host/images/image
 import { findImage, imageConfiguration } from '../../../host/images/lookup.ts';
 import type { ProjectFlags } from '../commands/flags.ts';
 import { pullFailure, shareLogins } from './logins.ts';
+import { dockerReporter } from './session.ts';
 
 export interface PrepareFlags extends ProjectFlags, ImageFlags {
   readonly quietPull?: boolean;
   readonly quietBuild?: boolean;
+  readonly buildsToStdout?: boolean;
 }
 
 /** `overrides.args` are added to those of the file. */
 export function buildImages(
-  dataDir: string,
+  flags: ProjectFlags,
   targets: readonly BuildTarget[],
   overrides: Partial<BuildRequest>,
+  signal?: AbortSignal,
 ): Promise<void> {
+  const { dataDir } = flags;
+  const report = overrides.quiet ? undefined : dockerReporter(flags);
   return withClusterImages(dataDir, async (images) => {
     for (const { name, image, build } of targets) {
+      signal?.throwIfAborted();
       if (!overrides.quiet) console.error(`${name}: building ${image}`);
+      report?.(` Image ${image} Building`);
       await buildImage(clusterPaths(dataDir), images, image, {
         ...build,
         ...overrides,
@@ -42,6 +50,7 @@ export function buildImages(
         pull: overrides.pull || build.pull,
         ssh: [...new Set([...build.ssh, ...(overrides.ssh ?? [])])],
       });
+      report?.(` Image ${image} Built`);
     }
   });
 }
@@ -90,7 +99,8 @@ export async function prepareImages(
 
   const pulled = new Set(pulls.flatMap((request) => (failures.has(request) ? [] : request.image)));
   const builds = buildsBeforeStart(services, flags, (image) => isPresent(image) || pulled.has(image));
-  if (builds.length > 0) await buildImages(flags.dataDir, builds, { quiet: flags.quietBuild });
+  if (builds.length > 0)
+    await buildImages(flags, builds, { quiet: flags.quietBuild, usesStdout: flags.buildsToStdout });
   return describe(flags, builds.length + pulls.length > 0 ? await listLocal(flags, hasBuilds) : before, services);
 }
 

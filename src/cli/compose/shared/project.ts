@@ -1,6 +1,6 @@
 import { type Application, convertProject } from '../../../compose/convert/convert.ts';
 import { type Host, realHost } from '../../../compose/file/host.ts';
-import { checkProjectName, locateProject } from '../../../compose/file/locate.ts';
+import { checkProjectName, givenProjectName, locateProject } from '../../../compose/file/locate.ts';
 import { located, type Place, refuse, type Tree, type Warn } from '../../../compose/file/tree.ts';
 import { type LoadOptions, loadProject } from '../../../compose/model/project.ts';
 import type { Project, Service } from '../../../compose/model/types.ts';
@@ -85,7 +85,7 @@ function checkImageNames(services: readonly Service[], blocked: Warn): void {
   }
 }
 
-export const projectNameOf = (flags: ProjectFlags): string =>
-  flags.projectName === undefined
-    ? locateProject(loadOptions(flags), projectHost(), () => {}).name
-    : checkProjectName(flags.projectName);
+export function projectNameOf(flags: ProjectFlags): string {
+  const [options, host] = [loadOptions(flags), projectHost()];
+  return checkProjectName(givenProjectName(options, host) ?? locateProject(options, host, () => {}).name);
+}

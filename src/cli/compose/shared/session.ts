@@ -13,6 +13,11 @@ const NO_TIMEOUT_MS = 2 ** 31 - 1;
 /** Progress such as "web: started". Notices are longer, and --progress quiet keeps them. */
 const STEP = /^\S+: \w+$/;
 
+/** A person at a terminal needs only the short lines. */
+export function dockerReporter({ progress = 'auto' }: ProjectFlags): Session['reportDocker'] {
+  return progress === 'plain' || (progress === 'auto' && !process.stderr.isTTY) ? console.error : undefined;
+}
+
 export const kubeconfigOf = async (flags: ProjectFlags) => flags.kubeconfig ?? requireAdminKubeconfig(flags.dataDir);
 
 export const clientConfigOf = async (flags: ProjectFlags): Promise<ClientConfig> =>
@@ -48,6 +53,7 @@ export async function connected<T>(
         project,
         clock: realClock,
         report: (line) => (flags.progress === 'quiet' && STEP.test(line) ? undefined : console.error(line)),
+        reportDocker: dockerReporter(flags),
         nodeFiles: new TransientVolumes(flags.dataDir),
         readMountInfo: (pod, container) => readMountInfo(loadKubeconfig(kubeconfig), pod, container),
       }),

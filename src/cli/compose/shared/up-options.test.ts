@@ -9,6 +9,9 @@ test.each<[Partial<UpFlags>, boolean, boolean]>([
   [{ wait: true }, true, false],
   [{ exitCodeFrom: 'a' }, false, true],
   [{ color: false }, false, true],
+  [{ menu: false }, false, true],
+  [{ dockerDefaults: true }, false, true],
+  [{ dockerDefaults: true, detach: true }, false, false],
   [{ color: false, detach: true }, false, false],
 ])('up with %j and terminal %s is attached: %s', (flags, hasTerminal, expected) =>
   expect(isAttached({ dataDir: '', ...flags }, hasTerminal)).toBe(expected),

@@ -42,6 +42,7 @@ export function isAttached(flags: UpFlags, isTyped: boolean): boolean {
     [flags.attach && '--attach', flags.attachDependencies && '--attach-dependencies'],
   ])
     if (one && other) throw new UsageError(`${one} cannot be combined with ${other}`);
-  const stylesLogs = flags.detached || flags.timestamps || flags.color === false || flags.logPrefix === false;
-  return !detaches && Boolean(isTyped || needsContainers || stylesLogs);
+  const stylesLogs =
+    flags.detached || flags.timestamps || flags.color === false || flags.logPrefix === false || flags.menu === false;
+  return !detaches && Boolean(isTyped || flags.dockerDefaults || needsContainers || stylesLogs);
 }

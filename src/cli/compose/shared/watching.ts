@@ -64,7 +64,7 @@ export async function watchProject(
   { project, triggers }: { readonly project: Project; readonly triggers: readonly Trigger[] },
   { signal, start }: Pick<WatchOptions, 'signal' | 'start'>,
 ): Promise<void> {
-  const { clock, report } = connection;
+  const { clock, report, reportDocker } = connection;
   const rebuild = (services: readonly Service[]) =>
     withClusterImages(flags.dataDir, async (images) => {
       const before = await images.list();
@@ -94,6 +94,6 @@ export async function watchProject(
   await watchServices(
     triggers,
     { ...containerActions(connection, options), rebuild },
-    { clock, signal, report, start },
+    { clock, signal, report, reportDocker, start },
   );
 }

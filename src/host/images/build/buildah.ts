@@ -93,7 +93,7 @@ export const buildahBuilder =
     const command = [...commandOf(name, paths), ...(name === 'buildah' ? [`--registries-conf=${conf}`] : [])];
     const env = { ...process.env, ...passBuildArgs(request.args).env, CONTAINERS_REGISTRIES_CONF: conf };
     const run = (args: readonly string[], quiet = true) =>
-      runBuilder(name, ['unshare', ...command, ...args], { env, quiet });
+      runBuilder(name, ['unshare', ...command, ...args], { env, quiet, usesStdout: request.usesStdout });
 
     if (request.pull && loadedBases.size > 0)
       await pullRemoteBases(job, (base) =>

@@ -113,7 +113,8 @@ export const dockerBuilder: Builder = async (job, use) => {
     ...configWithLogins(job),
     BUILDX_NO_DEFAULT_ATTESTATIONS: '1',
   };
-  const docker: Docker = (args, quiet = true) => runBuilder('docker', [program, ...args], { env, quiet });
+  const docker: Docker = (args, quiet = true) =>
+    runBuilder('docker', [program, ...args], { env, quiet, usesStdout: request.usesStdout });
   const ask = async (...args: string[]) => (await runProgram(program, args, { env })).stdout.trim();
   const [replacements, toRemove] = [new Map<string, string>(), [result]];
   try {

@@ -29,6 +29,8 @@ export interface BuildRequest {
   readonly builder?: BuilderName;
   /** Show the builder's output only if it fails. */
   readonly quiet?: boolean;
+  /** Show it on standard output instead of standard error. */
+  readonly usesStdout?: boolean;
 }
 
 /** A request, with what every builder needs to run it. */

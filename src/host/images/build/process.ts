@@ -53,13 +53,17 @@ export async function pullRemoteBases(
     });
 }
 
-/** Has no time limit. The output goes to standard error: at once, or with `quiet` its end after a failure. */
+/** Has no time limit. The output is shown at once, or with `quiet` its end after a failure, on standard error. */
 export async function runBuilder(
   name: string,
   [program = '', ...args]: readonly string[],
-  { env, quiet }: { readonly env: NodeJS.ProcessEnv; readonly quiet?: boolean },
+  {
+    env,
+    quiet,
+    usesStdout,
+  }: { readonly env: NodeJS.ProcessEnv; readonly quiet?: boolean; readonly usesStdout?: boolean },
 ): Promise<void> {
-  const output = quiet ? 'pipe' : 2;
+  const output = quiet ? 'pipe' : usesStdout ? 1 : 2;
   const child = spawn(program, args, { stdio: ['ignore', output, output], env });
   let tail = Buffer.alloc(0);
   for (const stream of [child.stdout, child.stderr])
