@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { convertProject } from '../../src/compose/convert/convert.ts';
 import { removeAfterExit } from '../../src/compose/run/auto-remove.ts';
 import { requestStart } from '../../src/compose/run/control.ts';
-import { down } from '../../src/compose/run/down.ts';
+import { down, removeServices } from '../../src/compose/run/down.ts';
 import { instancesOf } from '../../src/compose/run/instances.ts';
 import { listWorkloads } from '../../src/compose/run/inventory.ts';
 import { restartedWith } from '../../src/compose/run/lifecycle.ts';
@@ -118,6 +118,20 @@ test('depends_on and container_name are known without the file', async () => {
   expect(restartedWith(graph, ['db'])).toEqual(['db', 'api']);
   expect((await selectInstances(session(), [])).map(({ name }) => name)).toEqual(['app-api-1', 'my_cli', 'app-db-1']);
 });
+
+test('down --volumes SERVICE deletes the named volumes of a service that was removed before', async () => {
+  const given = {
+    services: { db, web: { image: 'web', volumes: ['uploads:/u'] } },
+    volumes: { data: {}, uploads: {} },
+  };
+  await bringUp(given);
+  await down(session(), { volumes: false });
+  const { project } = composeProject(JSON.stringify(given));
+  await removeServices(session(), new Set(['db']), { volumes: 'anonymous', file: project });
+  expect(await names(persistentvolumeclaims)).toEqual(['data', 'uploads']);
+  await removeServices(session(), new Set(['db']), { volumes: 'all', file: project });
+  expect(await names(persistentvolumeclaims)).toEqual(['uploads']);
+}, 30_000);
 
 test('a second up replaces only what changed, and removes services only when asked', async () => {
   await bringUp(file);

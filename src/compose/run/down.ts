@@ -110,8 +110,13 @@ export async function removeServices(
     isAnonymous(claim)
       ? containers.includes(claim.metadata.annotations?.[claimAnnotations.container] ?? '')
       : volumes === 'all';
+  // A service that was removed earlier has no workload, but its named volumes remain.
+  const declared = file?.services
+    .filter(({ name }) => services.has(name))
+    .flatMap(claimedVolumes)
+    .map(resourceName);
   const claims = (await findOwn(session, [persistentvolumeclaims])).filter(
-    (claim) => attached.has(claim.name) && isCovered(claim),
+    (claim) => (attached.has(claim.name) || declared?.includes(claim.name)) && isCovered(claim),
   );
   const usedBy = new Map([
     ...all

@@ -59,15 +59,6 @@ export async function inReverseOrder(
   }
 }
 
-/** The services, and those that depend on them directly or indirectly. */
-export function withDependents(workloads: readonly Found[], services: readonly string[]): Set<string> {
-  const found = new Set(services);
-  for (const service of found)
-    for (const workload of workloads)
-      if (dependenciesOf(workload).includes(service)) found.add(serviceOf(workload) ?? '');
-  return found;
-}
-
 /** Unlike Promise.all, leaves nothing running when it rejects, and rejects with the first failure in the list. */
 export async function allSettled(promises: readonly Promise<unknown>[]): Promise<void> {
   const failure = (await Promise.allSettled(promises)).find((result) => result.status === 'rejected');

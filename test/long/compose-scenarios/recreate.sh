@@ -20,6 +20,11 @@ answers 8103
 kept db web
 code compose up -d --force-recreate web
 kept db web
+code compose down -v db
+states
+show compose exec -T web cat /anonymous/rows
+quiet compose up -d
+compose exec -T db sh -c 'echo row >/data/rows'
 code compose down web
 states
 code compose down

@@ -5,7 +5,6 @@ import { locateForDown } from '../../../compose/model/down-project.ts';
 import { removeServices, down as takeDown } from '../../../compose/run/down.ts';
 import type { Connection } from '../../../compose/run/inventory.ts';
 import { listWorkloads, serviceOf } from '../../../compose/run/inventory.ts';
-import { withDependents } from '../../../compose/run/order.ts';
 import { withClusterImages } from '../../../host/images/images.ts';
 import type { DownFlags } from '../commands/down.ts';
 import { withContainers } from '../shared/containers.ts';
@@ -33,7 +32,7 @@ export async function down(flags: Omit<DownFlags, 'waitTimeout'>, services: read
     );
     if (guest)
       throw new Error(`${guest.service} runs in the pod of ${serviceOf(guest.pod)}: name that too, or use "stop"`);
-    const all = withDependents(await listWorkloads(session), services);
+    const all = new Set(services);
     await thenRemoveImages(session, flags, { file, services: all }, () =>
       removeServices(limited(session, flags), all, { volumes: volumes ? 'all' : undefined, file }),
     );

@@ -12,7 +12,7 @@ export interface DownFlags extends ProjectFlags {
 export const addDown = (compose: Command): Command =>
   subcommand(compose, 'down')
     .description('Stop and remove the services; volumes are kept')
-    .argument('[service...]', 'Only these services and those that depend on them')
+    .argument('[service...]', 'Only these services')
     .option('-v, --volumes', "Also delete the enabled services' named and anonymous volumes")
     .option('--remove-orphans', 'Orphans are always removed; with --volumes, their use of a volume does not keep it')
     .addOption(
