@@ -33,7 +33,8 @@ export interface AnonymousVolume {
 export const claimedVolumes = ({ mounts }: Service): Volume[] =>
   mounts.flatMap((mount) => (mount.type === 'volume' && mount.volume && !mount.volume.device ? [mount.volume] : []));
 
-export const dockerVolumeName = (project: string, { key, name }: Resource): string => name ?? `${project}_${key}`;
+export const dockerVolumeName = (project: string, { key, name }: Pick<Resource, 'key' | 'name'>): string =>
+  name ?? `${project}_${key}`;
 
 const claim = (identity: Identity): Manifest =>
   manifest(persistentvolumeclaims, identity, {

@@ -26,7 +26,9 @@ const MAX_NAME_PREFIX_LENGTH = 40;
 
 export async function run(flags: RunFlags, [service = '', ...words]: readonly string[]): Promise<number> {
   usesTerminal(flags);
-  const overrides = runOverrides(service, words[0] === '--' ? words.slice(1) : words, flags, projectHost());
+  const warn = (message: string) => console.error(`Warning: ${message}`);
+  const overrides = runOverrides(service, words[0] === '--' ? words.slice(1) : words, flags, projectHost(), warn);
+  if (flags.useAliases) warn(`the aliases of ${service} lead to this container, but the name "${service}" does not`);
   const loaded = load(flags, [service], 'up', overrides).project;
   const name =
     flags.name ??
