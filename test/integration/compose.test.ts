@@ -133,6 +133,19 @@ test('down --volumes SERVICE deletes the named volumes of a service that was rem
   expect(await names(persistentvolumeclaims)).toEqual(['uploads']);
 }, 30_000);
 
+test('an alias keeps resolving to the services that up does not select', async () => {
+  const site = { image: 'web', networks: { default: { aliases: ['site'] } } };
+  const resolveTo = async () =>
+    (await cluster.client.resource(services).get('app', 'site')).metadata.annotations?.['skiff.dev/resolve-to'];
+  const given = { services: { blue: site, green: site, pool: { ...site, deploy: { replicas: 2 } } } };
+  await bringUp(given, { only: ['blue'] });
+  await bringUp(given, { only: ['green'] });
+  expect(await resolveTo()).toBe('green--vip,blue--vip');
+  await bringUp(given, { only: ['pool'] });
+  await bringUp(given, { only: ['blue'] });
+  expect(await resolveTo()).toBeUndefined();
+}, 30_000);
+
 test('a second up replaces only what changed, and removes services only when asked', async () => {
   await bringUp(file);
   const [dbPod, webPod] = await podNames();

@@ -13,7 +13,7 @@ import { type Manifest, manifest, objectName, PROJECT_LABEL, selectorOf } from '
 export const PROTOCOLS = { tcp: 'TCP', udp: 'UDP', sctp: 'SCTP' } as const;
 
 const isLabel = (name: string) => dns1123LabelProblems(name).length === 0;
-const aliasLabel = (alias: string) => `alias.compose.skiff.dev/${alias}`;
+export const aliasLabel = (alias: string) => `alias.compose.skiff.dev/${alias}`;
 
 /** Each further DNS name, with the services that it resolves to. */
 export type Aliases = ReadonlyMap<string, readonly Service[]>;

@@ -15,6 +15,7 @@ import { prune } from './prune.ts';
 import { markReplaced } from './renew-volumes.ts';
 import { revisionOf } from './rollout.ts';
 import { ServiceRollout } from './service-rollout.ts';
+import { withOtherAliasOwners } from './shared-aliases.ts';
 
 export interface UpOptions {
   /** Makes the images available, and returns those that the nodes on this machine have, by name. */
@@ -69,7 +70,7 @@ export async function up(
   if (!(await existing(session, namespace))) await session.client.resource(namespace.type).create('', namespace.object);
   await releaseExternal(session, application);
   await prune(session, application, options);
-  await inBatches(application.supporting, (manifest) =>
+  await inBatches(await withOtherAliasOwners(session, application), (manifest) =>
     manifest.type === persistentvolumeclaims ? ensureClaim(session, manifest) : apply(session, manifest),
   );
 
