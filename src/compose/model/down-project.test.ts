@@ -15,7 +15,10 @@ test('down reads the file, although a secret is missing', () => {
 });
 
 test('an unreadable file fails only down --volumes, and only if the command relies on it', () => {
-  expect(locateForDown({}, memoryHost(broken), false)).toEqual({ name: 'app' });
+  expect(locateForDown({}, memoryHost(broken), false)).toEqual({
+    name: 'app',
+    problem: expect.stringContaining('"undefined" is not defined'),
+  });
   expect(locateForDown({ projectName: 'p' }, memoryHost({}), true)).toEqual({ name: 'p' });
   expect(() => locateForDown({}, memoryHost(broken), true)).toThrow('Nothing was removed');
   expect(() => locateForDown({ projectName: 'p', files: ['typo.yaml'] }, memoryHost(valid), true)).toThrow(

@@ -9,6 +9,8 @@ export interface DownProject {
   readonly file?: Project;
   /** `file` was found in the working directory although -p names the project. */
   readonly fileMayBeUnrelated?: boolean;
+  /** Why the file that the command relies on cannot be read. */
+  readonly problem?: string;
 }
 
 /** `down` stops a project whose file is broken, but deletes volumes without a file only if -p alone names it. */
@@ -29,7 +31,8 @@ export function locateForDown(options: LoadOptions, given: Host, deletesVolumes:
   try {
     return { name, file: loadProject(options, host, quiet, quiet), fileMayBeUnrelated: isNameOnly };
   } catch (error) {
-    if (isNameOnly || !deletesVolumes) return { name };
+    if (isNameOnly) return { name };
+    if (!deletesVolumes) return { name, problem: messageOf(error) };
     throw new Error(
       `${messageOf(error)}\nNothing was removed, since the file decides which volumes are deleted. "skiff compose down -p ${name} --volumes" deletes all named volumes of the project without it`,
     );

@@ -18,20 +18,25 @@ async function confirm(question: string): Promise<boolean> {
 }
 
 export const rm = (flags: RmFlags, services: readonly string[]): Promise<void> =>
-  withContainers(flags, services, async ({ session, file, selected }) => {
-    const own = selected.filter(({ index, name }) => index > 0 || services.includes(name));
-    if (flags.stop) await stop(session, own);
-    const byOwner = Map.groupBy(await selectInstances(session, []), ({ pod }) => serviceOf(pod) ?? '');
-    const isStopped = ({ state }: Instance) => state === 'exited' || state === 'created';
-    const isRemovable = (one: Instance) => isStopped(one) && own.some(({ id }) => id === one.id);
-    const removable = [...byOwner].filter(([, instances]) => instances.every(isRemovable));
-    for (const [owner, instances] of byOwner)
-      if (instances.some(isRemovable) && !instances.every(isRemovable))
-        session.report(`${owner}: kept, since some containers of its pods run or were not named`);
-    if (removable.length === 0) return session.report('No stopped containers');
-    const message = `Going to remove ${removable.flatMap(([, instances]) => instances.map(({ name }) => name)).join(', ')}`;
-    if (flags.force) console.log(message);
-    else if (!(await confirm(message))) return;
-    const volumes = flags.volumes ? 'anonymous' : undefined;
-    await removeServices(limited(session, {}), new Set(removable.map(([owner]) => owner)), { volumes, file });
-  });
+  withContainers(
+    flags,
+    services,
+    async ({ session, file, selected }) => {
+      const own = selected.filter(({ index, name }) => index > 0 || services.includes(name));
+      if (flags.stop) await stop(session, own);
+      const byOwner = Map.groupBy(await selectInstances(session, []), ({ pod }) => serviceOf(pod) ?? '');
+      const isStopped = ({ state }: Instance) => state === 'exited' || state === 'created';
+      const isRemovable = (one: Instance) => isStopped(one) && own.some(({ id }) => id === one.id);
+      const removable = [...byOwner].filter(([, instances]) => instances.every(isRemovable));
+      for (const [owner, instances] of byOwner)
+        if (instances.some(isRemovable) && !instances.every(isRemovable))
+          session.report(`${owner}: kept, since some containers of its pods run or were not named`);
+      if (removable.length === 0) return session.report('No stopped containers');
+      const message = `Going to remove ${removable.flatMap(([, instances]) => instances.map(({ name }) => name)).join(', ')}`;
+      if (flags.force) console.log(message);
+      else if (!(await confirm(message))) return;
+      const volumes = flags.volumes ? 'anonymous' : undefined;
+      await removeServices(limited(session, {}), new Set(removable.map(([owner]) => owner)), { volumes, file });
+    },
+    { deletesVolumes: flags.volumes },
+  );

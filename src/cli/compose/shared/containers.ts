@@ -30,10 +30,15 @@ export function withContainers<T>(
   flags: ProjectFlags,
   services: readonly string[],
   work: (selection: Selection) => Promise<T>,
+  { deletesVolumes = false } = {},
 ): Promise<T> {
   // Naming a service enables its profile.
   const options = { ...loadOptions(flags), ...(services.length > 0 && { profiles: ['*'] }) };
-  const found = locateForDown(options, projectHost(), false);
+  const found = locateForDown(options, projectHost(), deletesVolumes);
+  if (found.problem && services.length === 0)
+    console.error(
+      `Warning: ${found.problem}\nWithout the file, this applies to all services, whatever their profiles.`,
+    );
   return connected(flags, found.name, async (session) => {
     const all = await selectInstances(session, []);
     const isUnrelated = found.fileMayBeUnrelated && ofServices(all, found.file?.declared ?? []).length === 0;
