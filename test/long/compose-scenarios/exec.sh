@@ -19,3 +19,5 @@ code compose exec -T app no-such-program
 code compose exec -T missing true
 code compose exec -T off true
 code compose exec -T --index 2 app true
+show compose exec -it app echo 'no terminal' </dev/null
+show compose exec -T app sh -c 'sleep 3600 & echo left running' </dev/null

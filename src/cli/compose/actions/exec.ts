@@ -5,7 +5,7 @@ import type { ExecFlags } from '../commands/exec.ts';
 import { running, withContainers } from '../shared/containers.ts';
 import { loadOptions, projectHost } from '../shared/project.ts';
 import { clientConfigOf } from '../shared/session.ts';
-import { attach, usesTerminal } from '../shared/terminal.ts';
+import { attach } from '../shared/terminal.ts';
 
 /** A name alone takes its value from the environment or .env, and is left out without one. */
 function variables(flags: ExecFlags): string[] {
@@ -18,11 +18,13 @@ function variables(flags: ExecFlags): string[] {
   });
 }
 
-export function exec(flags: ExecFlags, [service = '', ...words]: readonly string[]): Promise<number> {
+export function exec(given: ExecFlags, [service = '', ...words]: readonly string[]): Promise<number> {
+  // As in Docker Compose, -t forces no terminal, which would corrupt `exec -it db pg_dump >file`.
+  const flags = { ...given, tty: given.tty === false ? false : undefined };
   const { user, workdir, detach } = flags;
   const args = words[0] === '--' ? words.slice(1) : words;
-  // Kubernetes' own exec also works on other clusters, but sets no TERM.
-  const isExtended = user || workdir || detach || flags.env || (usesTerminal(flags) && flags.kubeconfig === undefined);
+  // Kubernetes' own exec also works on other clusters, but sets no TERM, and waits for background processes.
+  const isExtended = user || workdir || detach || flags.env || flags.kubeconfig === undefined;
   const command = isExtended ? extendedCommand({ op: 'exec', user, workdir, detach }, args) : args;
   const start = isExtended ? { env: variables(flags) } : undefined;
   return withContainers(flags, [service], async ({ selected }) =>

@@ -6,9 +6,15 @@ export interface ExecFlags extends ProcessFlags {
 }
 
 export const addExec = (compose: Command): Command =>
-  refusing(withProcessFlags(subcommand(compose, 'exec')), {
-    '--privileged': 'use --user root, or set "privileged: true" on the service',
-  })
+  refusing(
+    withProcessFlags(
+      subcommand(compose, 'exec'),
+      'Allocate a terminal if standard input and output are terminals, which is the default',
+    ),
+    {
+      '--privileged': 'use --user root, or set "privileged: true" on the service',
+    },
+  )
     .description('Run a command in a running container')
     .argument('<service>', 'Service of the container')
     .argument('<command...>', 'Command and its arguments')

@@ -135,7 +135,7 @@ export interface ProcessFlags extends ProjectFlags {
 const spelling = (flag: string, values: Partial<ProcessFlags>) =>
   new Option(flag, 'Another spelling').implies(values).hideHelp();
 
-export const withProcessFlags = (command: Command): Command =>
+export const withProcessFlags = (command: Command, ttyHelp: string): Command =>
   command
     .passThroughOptions()
     .option('-d, --detach', 'Run in the background')
@@ -144,7 +144,7 @@ export const withProcessFlags = (command: Command): Command =>
     )
     .option('-u, --user <user[:group]>', 'Run as this user, by name or ID')
     .option('-w, --workdir <path>', 'Working directory in the container')
-    .option('-t, --tty', 'Allocate a terminal (default: if standard input and output are terminals)')
+    .option('-t, --tty', ttyHelp)
     .option('-T, --no-tty', 'Allocate no terminal')
     .option('-i, --interactive', 'Pass standard input on, which is the default; --interactive=false does not')
     .addOption(new Option('--no-TTY', 'Another spelling').hideHelp())

@@ -20,7 +20,10 @@ export interface RunFlags extends ProcessFlags, ImageOptionFlags {
 }
 
 export const addRun = (compose: Command): Command =>
-  withProcessFlags(withImageFlags(subcommand(compose, 'run', undefined, '--project-name <name>')))
+  withProcessFlags(
+    withImageFlags(subcommand(compose, 'run', undefined, '--project-name <name>')),
+    'Allocate a terminal (default: if standard input and output are terminals)',
+  )
     .description('Run a command in a new container of a service')
     .argument('<service>', 'Service whose definition to use')
     .argument('[command...]', "Command and its arguments (default: the service's)")
