@@ -1,6 +1,5 @@
 // Builds an image and loads it into the nodes.
-import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, statSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { driverHost } from '../../../data-dir/driver-host.ts';
 import type { ClusterPaths } from '../../../data-dir/paths.ts';
@@ -13,6 +12,7 @@ import { dockerBuilder, dockerProblem } from './docker.ts';
 import { baseImages, featuresOf } from './dockerfile.ts';
 import { type Builder, type BuildRequest, builderNames } from './job.ts';
 import { BuilderFailedError } from './process.ts';
+import { scratchDirectory } from './scratch.ts';
 import { selectBuilder, titleOf } from './select.ts';
 
 export async function buildImage(
@@ -34,7 +34,7 @@ export async function buildImage(
     }),
   );
   const credentials = await findCredentials(registriesOf(bases.filter((base) => !loadedBases.has(base))));
-  const scratch = mkdtempSync(join(tmpdir(), 'skiff-build-'));
+  const { path: scratch, remove } = scratchDirectory();
   try {
     const dockerfile =
       request.dockerfileInline === undefined ? (local.path ?? request.dockerfile) : join(scratch, 'Dockerfile');
@@ -50,7 +50,7 @@ export async function buildImage(
     if (!(error instanceof BuilderFailedError)) throw error;
     throw new Error(`cannot build ${name}: ${error.message}${shortfall ? `. ${shortfall}` : ''}`);
   } finally {
-    rmSync(scratch, { recursive: true, force: true });
+    remove();
   }
 }
 

@@ -18,6 +18,18 @@ test('build arguments stay out of the command line, unless they would configure 
   });
 });
 
+test.each([
+  'SSH_PRIVATE_KEY',
+  'GOOGLE_API_KEY',
+  'DOCKER_PASSWORD',
+  'REGISTRY_TOKEN',
+  'STORAGE_KEY',
+  'SSL_KEY',
+  'GOPROXY',
+])('the value of %s stays out of the command line', (name) =>
+  expect(passBuildArgs(new Map([[name, 'secret']])).flags).toEqual([`--build-arg=${name}`]),
+);
+
 test('stages are not base images, and mounted images are', () => {
   const dockerfile = `FROM a AS Base\nFROM base\nCOPY --from=0 / /\nRUN --mount=type=bind,from=b,target=/b x\nFROM \\\n \${C:-c}\nFROM scratch`;
   expect(baseImages(dockerfile, new Map())).toEqual(['a', 'b', 'c']);

@@ -4,11 +4,21 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { BuildJob, BuildRequest } from './job.ts';
+import { INTERRUPTS } from './scratch.ts';
 
 const MAX_QUIET_BYTES = 64 << 10;
 /** Variables that would change what the builder itself does. */
-const BUILDER_VARIABLES =
-  /^(_|LD_|GO|BUILD(AH|X|KIT)_|CONTAINERS?_|STORAGE_|REGISTR|XDG_|SS[LH]_|DOCKER_|OTEL_|(PATH|HOME|TMPDIR)$)|_proxy$/i;
+const BUILDER_VARIABLES = new RegExp(
+  `^(${[
+    '(_|LD_|BUILD(AH|X|KIT)_|CONTAINERS_|XDG_|OTEL_).*',
+    'PATH|HOME|TMPDIR|GO(DEBUG|GC|MAXPROCS|MEMLIMIT|TRACEBACK)|SSH_AUTH_SOCK|SSL_CERT_(FILE|DIR)',
+    'CONTAINER_(HOST|CONNECTION|SSHKEY|PROXY)|STORAGE_(DRIVER|OPTS)|REGISTRY_AUTH_FILE|REGISTRIES_CONFIG_PATH',
+    'DOCKER_(HOST|CONFIG|CONTEXT|CERT_PATH|API_VERSION|BUILDKIT|DEFAULT_PLATFORM|CUSTOM_HEADERS|AUTH_CONFIG)',
+    'DOCKER_(TLS|CLI_|CONTENT_TRUST).*',
+    '(HTTPS?|FTP|ALL|NO)_PROXY',
+  ].join('|')})$`,
+  'i',
+);
 
 export class BuilderFailedError extends Error {
   override name = 'BuilderFailedError';
@@ -70,16 +80,15 @@ export async function runBuilder(
     stream?.on('data', (chunk: Buffer) => {
       tail = Buffer.concat([tail, chunk]).subarray(-MAX_QUIET_BYTES);
     });
-  // Without these, an interrupt would leave the scratch directory and its secrets behind.
   let isInterrupted = false;
   const forward = (signal: NodeJS.Signals) => {
     isInterrupted = true;
     child.kill(signal);
   };
-  process.on('SIGINT', forward).on('SIGTERM', forward);
-  const [code, signal] = await once(child, 'close').finally(() =>
-    process.off('SIGINT', forward).off('SIGTERM', forward),
-  );
+  for (const one of INTERRUPTS) process.on(one, forward);
+  const [code, signal] = await once(child, 'close').finally(() => {
+    for (const one of INTERRUPTS) process.off(one, forward);
+  });
   if (isInterrupted) throw new Error('the build was interrupted');
   if (code === 0) return;
   process.stderr.write(tail);
