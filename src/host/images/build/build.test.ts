@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { pullFlag, ulimitFlags } from './buildah.ts';
+import { pullFlag, trimmedPatterns, ulimitFlags } from './buildah.ts';
 import { baseImages, featuresOf, withoutLinkFlags } from './dockerfile.ts';
 import type { BuilderName } from './job.ts';
 import { passBuildArgs } from './process.ts';
@@ -95,4 +95,8 @@ test('asks buildah for no higher limits than this process has', () => {
   const limits = 'Max processes   unlimited   unlimited   processes\nMax open files   1024   20000   files\n';
   expect(ulimitFlags(limits)).toEqual(['--ulimit=nofile=20000:20000']);
   expect(ulimitFlags(limits.replace('20000', '1048576'))).toEqual([]);
+});
+
+test('trims the patterns of .dockerignore as Docker does', () => {
+  expect(trimmedPatterns('  /keys \r\n\t! /keys/public\r\nmy file\n')).toBe('/keys\n!/keys/public\nmy file\n');
 });

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import type { ClusterPaths } from '../../../data-dir/paths.ts';
 import { findInstallation } from '../../../supervisor/installation.ts';
+import { readTextFile } from '../../../utils/fs/text-file.ts';
 import { findProgram } from '../../../utils/process/find-program.ts';
 import { isOlderThan, versionIn } from '../../../utils/process/program-versions.ts';
 import { runProgram } from '../../../utils/process/run.ts';
@@ -70,12 +71,27 @@ function writeRegistriesConf({ paths, scratch, bases }: BuildJob): string {
   return join(scratch, 'registries.conf');
 }
 
+/** Unlike Docker, buildah does not trim a pattern, so it would copy the files of an indented "/keys". */
+export const trimmedPatterns = (text: string): string =>
+  text
+    .split('\n')
+    .map((line) => line.trim().replace(/^!\s+/, '!'))
+    .join('\n');
+
+function ignoreFlags({ dockerfile, request: { context }, scratch }: BuildJob): string[] {
+  if (!context.startsWith('/')) return [];
+  const candidates = [`${dockerfile}.dockerignore`, join(context, '.containerignore'), join(context, '.dockerignore')];
+  const found = candidates.find((path) => existsSync(path));
+  if (!found) return [];
+  writeFileSync(join(scratch, 'ignore'), trimmedPatterns(readTextFile(found, 'ignore file')));
+  return [`--ignorefile=${join(scratch, 'ignore')}`];
+}
+
 function fileFlags({ dockerfile, text, scratch }: BuildJob, dropsLink: boolean): string[] {
   if (!dockerfile) return [];
-  const ignoreFile = `${dockerfile}.dockerignore`;
   const file = dropsLink ? join(scratch, 'Dockerfile') : dockerfile;
   if (dropsLink) writeFileSync(file, withoutLinkFlags(text));
-  return [`--file=${file}`, ...(text && existsSync(ignoreFile) ? [`--ignorefile=${ignoreFile}`] : [])];
+  return [`--file=${file}`];
 }
 
 /** `lacking` are the Dockerfile's features that this version does not have. */
@@ -120,6 +136,7 @@ export const buildahBuilder =
         `--iidfile=${idFile}`,
         `--tag=${tag}`,
         ...fileFlags(job, needs('drop')),
+        ...ignoreFlags(job),
         ...(request.noCache || needs('no-cache') ? ['--no-cache'] : []),
         pullFlag(version, request.pull === true && loadedBases.size === 0),
         ...authFlags(),
