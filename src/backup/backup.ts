@@ -4,6 +4,7 @@ import { type EtcdFlags, openEtcd, usesEtcd } from '../cluster-state/open-etcd.t
 import { checkDriver, explainDamage } from '../cluster-state/state-check.ts';
 import { isInitialized, readStoreRecord } from '../cluster-state/store-record.ts';
 import { resolveSymlinks, unlessErrno } from '../data-dir/files.ts';
+import { noClusterError } from '../data-dir/no-cluster.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { borrowMember } from '../etcd/lifecycle.ts';
 import { dataFile } from '../store/lmdb/environment.ts';
@@ -100,6 +101,7 @@ function locateStore(paths: ClusterPaths, given: EtcdFlags): EtcdFlags {
   // Reports missing permission, which would otherwise look like a missing cluster.
   unlessErrno(['ENOENT'], () => accessSync(paths.certificates));
   finishInterruptedRestore(paths);
+  if (!existsSync(paths.dataDir)) throw noClusterError(paths);
   if (!isInitialized(paths) && !existsSync(dataFile(paths.database))) {
     throw new ConfigurationError(
       `There is no control plane in ${paths.dataDir}: run this on a server, with its --data-dir.`,

@@ -1,14 +1,14 @@
 import { Command } from 'commander';
 import type { Addon } from '../component-base/addon.ts';
 import type { CommandHost } from '../component-base/addon-cli.ts';
-import { defaultDataDir } from '../data-dir/paths.ts';
 import { realClock } from '../utils/async/clock.ts';
-import { requireAdminKubeconfig, withCluster } from './commands/admin-kubeconfig.ts';
+import { clusterConfig, withCluster } from './commands/admin-kubeconfig.ts';
 import { printPod } from './commands/explain.ts';
+import { addClientFlags } from './flags/cluster.ts';
 
 const hostFor = (addon: string): CommandHost => ({
-  defaultDataDir,
-  adminKubeconfig: requireAdminKubeconfig,
+  addClusterFlags: addClientFlags,
+  config: clusterConfig,
   withClient: withCluster,
   enable: async (client) =>
     (await import('../addon-manager/commands.ts')).setAddon(client, addon, 'enabled', realClock),

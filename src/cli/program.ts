@@ -30,8 +30,9 @@ import { tokenCommand } from './commands/token.ts';
 import { versionCommand, versionLine } from './commands/version.ts';
 import { volumeCommand } from './commands/volume.ts';
 import { composeCommand } from './compose/command.ts';
+import { addSynonyms } from './conventions.ts';
 import { addDriverRouting } from './driver/routing.ts';
-import { addClusterNameFlags } from './flags/cluster-name.ts';
+import { addClusterSelection } from './flags/cluster.ts';
 import { configure, runProgram } from './run-program.ts';
 
 const ADDON_GROUP = 'Add-ons:';
@@ -81,8 +82,9 @@ First steps:
     if (heading === ADDON_GROUP) addAddonCommands(program, addons);
   }
   program.addCommand(driverCommand(), { hidden: true });
-  addClusterNameFlags(program);
+  addClusterSelection(program);
   addDriverRouting(program);
+  addSynonyms(program);
   addCompletionCommands(program);
   configure(program);
   return program;

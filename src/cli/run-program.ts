@@ -1,13 +1,14 @@
 import { Command, CommanderError, Help } from 'commander';
 import { Handled, UsageError } from '../component-base/cli/usage-error.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
-import { addClusterNameFlags } from './flags/cluster-name.ts';
+import { namingFlag, showRequestedHelp, usageMessage } from './conventions.ts';
+import { addClusterSelection } from './flags/cluster.ts';
 
 /** A program with only some of skiff's commands. */
 export function programWith(...commands: Command[]): Command {
   const program = new Command('skiff').enablePositionalOptions();
   for (const command of commands) program.addCommand(command);
-  addClusterNameFlags(program);
+  addClusterSelection(program);
   configure(program);
   return program;
 }
@@ -30,8 +31,13 @@ export function configure(command: Command): void {
   }
   if (command.commands.length > 0) command.helpCommand('help [command]', 'Show help for a command');
   command.exitOverride().configureOutput({
-    outputError: (text, write) => write(`${text.trim().replaceAll('\n', ' ')} (see --help)\n`),
+    outputError: (text, write) => write(`${usageMessage(command, text)}\n`),
   });
+  for (const option of command.options) {
+    const { parseArg } = option;
+    if (parseArg)
+      option.parseArg = (text, previous) => namingFlag(`--${option.name()}`, () => parseArg(text, previous));
+  }
   command.commands.forEach(configure);
 }
 
@@ -46,7 +52,9 @@ export async function runProgram(createProgram: () => Command, argv: readonly st
   // The clock's timers do not keep a process alive, and a command that ended in one of them would exit with 0.
   const keepAlive = setInterval(() => {}, 2 ** 30);
   try {
-    await createProgram().parseAsync([...argv]);
+    const program = createProgram();
+    showRequestedHelp(program, argv.slice(2));
+    await program.parseAsync([...argv]);
   } catch (error) {
     if (error instanceof Handled) {
       process.exitCode = error.exitCode;

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import type { ResourceType } from '../api/machinery/resource.ts';
 import type { Client } from '../client/client.ts';
+import type { ClientConfig } from '../client/http/config.ts';
 import type { Clock } from '../utils/async/clock.ts';
 import type { CheckResult } from '../utils/check-result.ts';
 
@@ -25,7 +26,7 @@ export interface AddonCommand {
   /** The words after `skiff`: a new command, or a subcommand of an existing one such as "explain NAME". */
   readonly path: string;
   readonly route: DriverRoute;
-  /** Adds the description, flags, subcommands and action. A command with --data-dir also gets --name. */
+  /** Adds the description, flags, subcommands and action. */
   define(command: Command, host: CommandHost): void;
 }
 
@@ -41,20 +42,38 @@ export interface ClusterFlags {
   readonly dataDir: string;
   /** Replaces the data directory's admin.kubeconfig. */
   readonly kubeconfig?: string;
+  /** In `kubeconfig`, or else in kubectl's files. */
+  readonly context?: string;
+  /** Replaces the context's namespace. */
+  readonly namespace?: string;
+}
+
+export type ClusterConfig = ClientConfig & { readonly namespace: string };
+
+/** For a command that deals with two clusters. Its action still reads `ClusterFlags`, unless the plain names are taken. */
+export interface FlagSpelling {
+  /** "hub-" gives --hub-context and --hub-kubeconfig. */
+  readonly prefix: string;
+  /** Keeps --context and --kubeconfig too. */
+  readonly alsoPlain?: boolean;
 }
 
 /** What the `skiff` command offers to the commands of add-ons. */
 export interface CommandHost {
-  /** The default of --data-dir. */
-  readonly defaultDataDir: string;
-  /** The path of a data directory's admin.kubeconfig. Throws with the remedy if it cannot be read. */
-  adminKubeconfig(dataDir: string): Promise<string>;
+  /** Adds --name, --data-dir, --context and --kubeconfig. */
+  addClusterFlags(command: Command, spelling?: FlagSpelling): Command;
+  /** What those flags select. Throws with the remedy if the cluster or context is absent. */
+  config(flags: ClusterFlags): Promise<ClusterConfig>;
   /** Runs `work` with a short-lived client. Throws with the remedy if the cluster is absent or down. */
-  withClient<T>(flags: ClusterFlags, work: (client: Client) => Promise<T>, timeoutMs: number): Promise<T>;
+  withClient<T>(
+    flags: ClusterFlags,
+    work: (client: Client, config: ClusterConfig) => Promise<T>,
+    timeoutMs: number,
+  ): Promise<T>;
   /** Enables the add-on that the command belongs to, and waits until the server has applied that. */
   enable(client: Client): Promise<void>;
   /** Runs `skiff explain POD`. A subcommand of `explain` without operands may be the name of a pod. */
-  explainPod(name: string, flags: ClusterFlags & { readonly namespace: string }): Promise<void>;
+  explainPod(name: string, flags: ClusterFlags): Promise<void>;
   /** Diagnoses the way of a request, as `skiff explain URL` does. */
   diagnoseRoute(flags: ClusterFlags, question: RouteQuestion): Promise<RouteDiagnosis>;
 }

@@ -49,6 +49,10 @@ export function namedDataDirs(base = defaultDataDir): { readonly name: string; r
   ].filter(({ dataDir }) => existsSync(dataDir));
 }
 
+/** Those of this user and of root. */
+export const machineClusters = (): ReturnType<typeof namedDataDirs> =>
+  [...new Set([defaultDataDir, systemDataDir])].flatMap((base) => namedDataDirs(base));
+
 /** Records the cluster's name. A cluster in a directory of the user's choice is found through a symlink. */
 export function claimName(record: OwnershipRecord, name: string, base = defaultDataDir): void {
   if (name === DEFAULT_CLUSTER) return;

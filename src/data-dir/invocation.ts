@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
-import { delimiter, dirname, join, relative } from 'node:path';
+import { basename, delimiter, dirname, join, relative } from 'node:path';
 import { shellQuote } from '../utils/shell-quote.ts';
-import { namedDataDirs } from './cluster-name.ts';
+import { isClusterName, namedDataDir, namedDataDirs } from './cluster-name.ts';
 import { driverHost } from './driver-host.ts';
 import { readIfPresent, resolveSymlinks } from './files.ts';
 import { type ClusterPaths, defaultDataDir } from './paths.ts';
@@ -52,7 +52,10 @@ export function skiffCommand({ node, script, cwd, env }: Invocation = currentInv
 /** The flag that selects a cluster; "" for the default one. */
 export function clusterSelector({ dataDir }: Pick<ClusterPaths, 'dataDir'>): string {
   if (dataDir === resolveSymlinks(defaultDataDir)) return driverHost()?.selector ?? '';
-  const { name } = namedDataDirs().find((cluster) => resolveSymlinks(cluster.dataDir) === dataDir) ?? {};
+  // The directory of a cluster that does not exist yet.
+  const suffix = dataDir.slice(`${resolveSymlinks(dirname(defaultDataDir))}/${basename(defaultDataDir)}-`.length);
+  const unused = isClusterName(suffix) ? [{ name: suffix, dataDir: namedDataDir(suffix) }] : [];
+  const { name } = [...namedDataDirs(), ...unused].find((one) => resolveSymlinks(one.dataDir) === dataDir) ?? {};
   return name ? `--name ${name}` : `--data-dir ${shellQuote(dataDir)}`;
 }
 

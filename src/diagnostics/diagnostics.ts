@@ -4,6 +4,7 @@ import { isSimulated } from '../api/contracts/simulated-usage.ts';
 import type { Event, Node } from '../api/core/v1.gen.ts';
 import type { KubeObject } from '../api/machinery/resource.ts';
 import type { Client } from '../client/client.ts';
+import { noClusterError } from '../data-dir/no-cluster.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { diagnoseCluster } from '../diagnosis/collect/collect.ts';
 import { objectText } from '../diagnosis/format.ts';
@@ -42,7 +43,7 @@ export interface DiagnosticsOptions extends Included {
 /** Writes the archive, and returns its summary. An existing file is never replaced. */
 export async function writeDiagnostics(file: string, options: DiagnosticsOptions): Promise<string> {
   const installation = findInstallation(clusterPaths(options.dataDir));
-  if (!installation) throw new ConfigurationError(`No cluster in ${options.dataDir}: check --data-dir.`);
+  if (!installation) throw noClusterError(clusterPaths(options.dataDir));
   if (existsSync(file)) throw new ConfigurationError(`${file} exists already: remove it, or choose another name.`);
   let fd: number;
   try {

@@ -3,6 +3,7 @@ import { type Validation, validatingadmissionpolicies } from '../api/admissionre
 import { denialAnnotations as annotation } from '../apiserver/audit/denial-log.ts';
 import type { Client } from '../client/client.ts';
 import { shellQuote } from '../data-dir/invocation.ts';
+import { noClusterError } from '../data-dir/no-cluster.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
 import { connect } from '../pki/connect.ts';
 import { isJsonObject, type JsonObject } from '../schema/json/json.ts';
@@ -25,6 +26,7 @@ export interface ExplainOptions {
 export async function explainDenied(options: ExplainOptions): Promise<readonly string[]> {
   const paths = clusterPaths(options.dataDir);
   const file = options.file ?? paths.refusals;
+  if (options.file === undefined && !existsSync(paths.dataDir)) throw noClusterError(paths);
   if (!existsSync(file))
     throw new Error(
       `${file} does not exist. No server has run with --data-dir ${paths.dataDir}, or it has denied no request.`,

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { unlessErrno } from '../data-dir/files.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import { withLock } from '../data-dir/lock.ts';
+import { noClusterCause } from '../data-dir/no-cluster.ts';
 import { claimDataDir } from '../data-dir/ownership.ts';
 import { readOwnership, writeOwnership } from '../data-dir/ownership-record.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
@@ -118,7 +119,7 @@ async function withInstallation(
   if (!exists && existsSync(paths.runDir) && process.getuid?.() === 0)
     return stopWithoutData(paths, verb, options.progress);
   const done = exists && (await withLock(paths.dataDir, options.progress, lockedWork))?.result;
-  if (!done) options.progress.say(`There is no cluster in ${paths.dataDir}: nothing to ${verb}.`);
+  if (!done) options.progress.say(noClusterCause(paths, `nothing to ${verb}`));
 }
 
 /** The data directory was deleted under a running cluster. The run directory still identifies what to stop. */

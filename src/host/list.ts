@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { loadKubeconfig } from '../client/http/kubeconfig.ts';
-import { namedDataDirs } from '../data-dir/cluster-name.ts';
+import { machineClusters } from '../data-dir/cluster-name.ts';
 import { driverRecordFile } from '../data-dir/driver-record.ts';
 import { resolveSymlinks } from '../data-dir/files.ts';
-import { clusterPaths, defaultDataDir, systemDataDir } from '../data-dir/paths.ts';
+import { clusterPaths } from '../data-dir/paths.ts';
 import { startedDataDirs } from '../data-dir/run-dir.ts';
 import { findInstallation } from '../supervisor/installation.ts';
 import { componentState } from '../supervisor/supervision.ts';
@@ -28,9 +28,7 @@ export interface ClusterSummary {
 
 /** The default cluster, the named ones, and whatever else is running on this host. */
 export async function listClusters(): Promise<ClusterSummary[]> {
-  const named = [...new Set([defaultDataDir, systemDataDir])]
-    .flatMap((base) => namedDataDirs(base))
-    .map(({ name, dataDir }) => ({ name, dataDir: resolveSymlinks(dataDir) }));
+  const named = machineClusters().map(({ name, dataDir }) => ({ name, dataDir: resolveSymlinks(dataDir) }));
   const unnamed = startedDataDirs()
     .filter(({ dataDir }) => !named.some((cluster) => cluster.dataDir === dataDir) && !parentCluster(dataDir))
     .map(({ dataDir }) => ({ dataDir }));

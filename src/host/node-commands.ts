@@ -4,6 +4,7 @@ import { findCondition } from '../api/machinery/conditions.ts';
 import { isNotFound } from '../api/machinery/errors.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import { withLock } from '../data-dir/lock.ts';
+import { noClusterError } from '../data-dir/no-cluster.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { type ClusterSettings, firstNodeIp, storeSettings } from '../data-dir/settings.ts';
 import { removeWorkerDir } from '../data-dir/worker-dirs.ts';
@@ -47,7 +48,8 @@ type Cluster = Installation & { readonly settings: ClusterSettings };
 function requireCluster(dataDir: string): Cluster {
   const paths = clusterPaths(dataDir);
   const installation = findInstallation(paths);
-  if (!installation?.settings)
+  if (!installation) throw noClusterError(paths);
+  if (!installation.settings)
     throw new ConfigurationError(
       `No cluster of "skiff up" in ${paths.dataDir}. Create one: ${commandFor(paths, 'up')}`,
     );

@@ -10,6 +10,7 @@ import { readIfPresent } from '../data-dir/files.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import type { Component } from '../data-dir/layout.ts';
 import { logFile } from '../data-dir/log-files.ts';
+import { noClusterCause, noClusterRemedy } from '../data-dir/no-cluster.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { checkMember } from '../etcd/lifecycle.ts';
 import { dropInErrorFile } from '../kubelet/containerd/containerd.ts';
@@ -79,9 +80,7 @@ export async function status(dataDir: string): Promise<StatusReport> {
     checks,
   });
   if (!installation || components.length === 0)
-    return report('absent', [
-      failed('cluster', `No cluster in ${paths.dataDir}.`, `Create one: ${commandFor(paths, 'up')}`),
-    ]);
+    return report('absent', [failed('cluster', noClusterCause(paths), noClusterRemedy(paths))]);
   // Processes are found through /proc; other platforms have only the API checks.
   if (process.platform !== 'linux')
     return report('running', [...(await checkApi(installation)), ...checkQuarantine(paths.quarantine)]);

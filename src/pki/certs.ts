@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { matchesLayout, scanDataDir } from '../data-dir/layout.ts';
+import { noClusterError } from '../data-dir/no-cluster.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
 import { finishRotation, isRotating, isRotationRequested, renewCaNow, requestRotation } from './ca.ts';
 
@@ -43,13 +44,11 @@ export function certificateStatus(
   const kubelet = files(kubeletCertificates)
     .filter((file) => file.endsWith('-current.pem'))
     .map((file) => describe(join(kubeletCertificates, file), file.slice(0, -'-current.pem'.length), now));
-  if (own.length + kubelet.length === 0) throw new Error(noCluster(dataDir));
+  if (own.length + kubelet.length === 0) throw noClusterError(clusterPaths(dataDir));
   return [...own, ...kubelet, ...others.map(({ path, name }) => describe(path, name, now))].sort(
     (a, b) => Number(b.isAuthority) - Number(a.isAuthority) || (a.name < b.name ? -1 : 1),
   );
 }
-
-const noCluster = (dataDir: string) => `There are no certificates in ${dataDir}: start a cluster with "skiff up".`;
 
 function files(dir: string): string[] {
   try {

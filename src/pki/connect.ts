@@ -1,4 +1,5 @@
 import type { Client } from '../client/client.ts';
+import type { ClientConfig } from '../client/http/config.ts';
 import { createHttpClient } from '../client/http/http-client.ts';
 import { loadKubeconfig } from '../client/http/kubeconfig.ts';
 import { realClock } from '../utils/async/clock.ts';
@@ -6,27 +7,32 @@ import { untilAborted } from '../utils/async/until-aborted.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { fileProblem } from '../utils/fs/text-file.ts';
 
-/** A client with the server and the credentials of a kubeconfig file. */
-export function connect(kubeconfigFile: string, userAgent: string, fallbackServers?: () => readonly string[]): Client {
-  return createHttpClient({ config: loadKubeconfig(kubeconfigFile), userAgent, clock: realClock, fallbackServers });
+/** The path of a kubeconfig file, or a context that is already loaded. */
+export type Kubeconfig = string | ClientConfig;
+
+/** A client with the server and the credentials of a kubeconfig. */
+export function connect(kubeconfig: Kubeconfig, userAgent: string, fallbackServers?: () => readonly string[]): Client {
+  const config = typeof kubeconfig === 'string' ? loadKubeconfig(kubeconfig) : kubeconfig;
+  return createHttpClient({ config, userAgent, clock: realClock, fallbackServers });
 }
 
 /** Like `connect`, for commands with --kubeconfig. Throws a ConfigurationError with a remedy. */
-export function connectFromFlag(kubeconfigFile: string, userAgent: string): Client {
+export function connectFromFlag(kubeconfig: Kubeconfig, userAgent: string): Client {
   try {
-    return connect(kubeconfigFile, userAgent);
+    return connect(kubeconfig, userAgent);
   } catch (error) {
-    throw new ConfigurationError(`--kubeconfig: ${fileProblem(kubeconfigFile, error)}`);
+    if (typeof kubeconfig !== 'string') throw error;
+    throw new ConfigurationError(`--kubeconfig: ${fileProblem(kubeconfig, error)}`);
   }
 }
 
 /** Runs `work` with a short-lived client. The timeout keeps a frozen server from hanging the command. */
 export async function withClient<T>(
-  kubeconfigFile: string,
+  kubeconfig: Kubeconfig,
   work: (client: Client) => Promise<T>,
   timeoutMs = 5000,
 ): Promise<T> {
-  const client = connect(kubeconfigFile, 'skiff');
+  const client = connect(kubeconfig, 'skiff');
   try {
     return await untilAborted(work(client), AbortSignal.timeout(timeoutMs));
   } finally {

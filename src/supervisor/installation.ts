@@ -1,11 +1,12 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { readIfPresent, resolveSymlinks } from '../data-dir/files.ts';
+import { readIfPresent } from '../data-dir/files.ts';
 import { commandFor, shellQuote } from '../data-dir/invocation.ts';
 import { type Component, components } from '../data-dir/layout.ts';
+import { meansSystemCluster, noClusterError } from '../data-dir/no-cluster.ts';
 import { findOwnership } from '../data-dir/ownership.ts';
 import type { OwnershipRecord } from '../data-dir/ownership-record.ts';
-import { type ClusterPaths, defaultDataDir, systemDataDir } from '../data-dir/paths.ts';
+import type { ClusterPaths } from '../data-dir/paths.ts';
 import { type ClusterSettings, componentArgs, readSettings } from '../data-dir/settings.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { isErrno } from '../utils/errors/errno.ts';
@@ -32,7 +33,7 @@ export function findInstallation(paths: ClusterPaths): Installation | undefined 
   requireReadable(paths.dataDir);
   const ownership = findOwnership(paths);
   if (!ownership) {
-    requireNoSystemCluster(paths);
+    if (meansSystemCluster(paths)) throw noClusterError(paths);
     return undefined;
   }
   const created = (name: string) => existsSync(resolve(paths.dataDir, name)) && !ownership.preexisting.includes(name);
@@ -92,10 +93,4 @@ function requireReadable(dataDir: string): void {
       throw new ConfigurationError(`No permission to read ${dataDir}: try again with sudo.`);
     if (isErrno(error, 'ENOTDIR')) throw new ConfigurationError(`--data-dir ${dataDir} is not a directory.`);
   }
-}
-
-/** After `sudo skiff up`, a plain `skiff down` must not report that there is nothing to stop. */
-export function requireNoSystemCluster({ dataDir }: ClusterPaths): void {
-  if (defaultDataDir !== systemDataDir && dataDir === resolveSymlinks(defaultDataDir) && existsSync(systemDataDir))
-    throw new ConfigurationError(`No cluster in ${dataDir}. For the one in ${systemDataDir}, try again with sudo.`);
 }

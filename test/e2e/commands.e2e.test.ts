@@ -44,10 +44,10 @@ describe.skipIf(reason !== undefined)('skiff up, down, status and reset', () => 
     }
     const kubeconfig = await cluster.skiff('kubeconfig');
     expect(kubeconfig.code).toBe(1);
-    expect(kubeconfig.stderr).toMatch(/^skiff: There is no cluster in .* yet: start one with "skiff up"\.\n$/);
+    expect(kubeconfig.stderr).toMatch(/^skiff: No cluster in .* Create one: .* up --data-dir \S+\n$/);
     const load = await cluster.skiff('image', 'load', '/no/such/file');
     expect(load.code).toBe(1);
-    expect(load.stderr).toBe('skiff: No node runs on this machine: start one with "skiff up" first.\n');
+    expect(load.stderr).toBe(kubeconfig.stderr);
   });
 
   it.each(['logs', 'logs -f', 'token create', 'token list', 'token delete abcdef', 'explain web'])(
@@ -55,7 +55,7 @@ describe.skipIf(reason !== undefined)('skiff up, down, status and reset', () => 
     async (command) => {
       expect(await cluster.skiff(...command.split(' '))).toMatchObject({
         code: 1,
-        stderr: expect.stringMatching(/^skiff: (There is no|No) cluster in [^\n]+\n$/),
+        stderr: expect.stringMatching(/^skiff: No cluster in [^\n]+\n$/),
       });
     },
   );

@@ -103,7 +103,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl() ?? whyNoHelm())('the contain
       expect(output).toMatch(
         /Shared with the nodes, read-write: \/\S+\. To share less: skiff down && skiff up --mount DIR/,
       );
-      await sh(`skiff image load ${busybox} --name busybox:1.36
+      await sh(`skiff image load ${busybox} --tag busybox:1.36
         skiff kubectl create deployment web --image=busybox:1.36 --replicas=3 -- httpd -f -p 8080 -h /etc
         skiff kubectl expose deployment web --port=8080
         skiff kubectl create ingress web --rule='web.localhost/*=web:8080'

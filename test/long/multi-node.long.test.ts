@@ -43,11 +43,11 @@ describe.skipIf(reason !== undefined)('nodes and clusters on one host', () => {
     expect(await host.sh('skiff logs agent')).toMatch(/^\[host-2\/agent\] /m);
 
     expect(await refusal(`skiff image rm ${busyboxImageName}`)).toMatch(/pod default\/web-\w+ uses it/);
-    await host.sh('skiff image load - --name old:1 <busybox.tar; skiff node stop gpu');
+    await host.sh('skiff image load - --tag old:1 <busybox.tar; skiff node stop gpu');
     expect((await host.attempt('skiff status')).stdout).toMatch(
       /✗ node gpu +stopped\n +Start it: skiff node start gpu/,
     );
-    await host.sh('skiff image rm old:1; skiff image load busybox.tar --name new:1; skiff node start gpu');
+    await host.sh('skiff image rm old:1; skiff image load busybox.tar --tag new:1; skiff node start gpu');
     const images: { repoTags: string[]; nodes: string[] }[] = JSON.parse(await host.sh('skiff image ls -o json'));
     expect(images.filter(({ repoTags }) => repoTags.join().includes('busybox'))).toMatchObject([
       { repoTags: expect.arrayContaining(['docker.io/library/new:1']), nodes: ['host', 'host-2', 'gpu'] },

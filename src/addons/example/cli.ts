@@ -9,10 +9,10 @@ export const cli: AddonCli = {
       path: 'greet',
       route: 'host',
       define: (command, host) =>
-        command
+        host
+          .addClusterFlags(command)
           .description('Create a Greeting, and print its answer')
           .argument('<name>', 'Whom to greet')
-          .option('--data-dir <dir>', 'Data directory', host.defaultDataDir)
           .action(async (name: string, flags: ClusterFlags) => {
             const { greet } = await import('./commands.ts');
             console.log(await host.withClient(flags, (client) => greet(client, name), TIMEOUT_MS));

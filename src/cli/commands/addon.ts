@@ -1,10 +1,11 @@
-import { Argument, Command, Option } from 'commander';
+import { Argument, Command } from 'commander';
 import type { AddonSetting } from '../../addon-manager/state.ts';
 import { addons } from '../../addons/catalog.ts';
 import type { ClusterFlags } from '../../component-base/addon-cli.ts';
 import { table } from '../../component-base/cli/table.ts';
-import { defaultDataDir } from '../../data-dir/paths.ts';
+import { outputOption } from '../../component-base/cli/values.ts';
 import { realClock } from '../../utils/async/clock.ts';
+import { addClientFlags } from '../flags/cluster.ts';
 import { withCluster } from './admin-kubeconfig.ts';
 
 const TIMEOUT_MS = 40_000;
@@ -12,9 +13,9 @@ const INSTALL_TIMEOUT_MS = 180_000;
 
 export function addonCommand(): Command {
   const addon = new Command('addon').description('List, enable and disable add-ons');
-  withClusterFlags(addon.command('list'))
+  addClientFlags(addon.command('list'))
     .description('List add-ons and their state')
-    .addOption(new Option('-o, --output <format>', 'Output format').choices(['text', 'json']).default('text'))
+    .addOption(outputOption())
     .action(async (flags: ClusterFlags & { readonly output: string }) => {
       const { listAddons } = await import('../../addon-manager/commands.ts');
       const rows = await withCluster(flags, (client) => listAddons(client, addons, realClock), TIMEOUT_MS);
@@ -31,12 +32,12 @@ export function addonCommand(): Command {
     .description('Enable an add-on')
     .option('--from-file <file>', 'For gateway: read the CRDs from standard-install.yaml instead of downloading them');
   addSwitch(enable, 'enabled');
-  addSwitch(addon.command('disable').description('Disable an add-on; no user data is deleted'), 'disabled');
+  addSwitch(addon.command('disable').alias('rm').description('Disable an add-on; no user data is deleted'), 'disabled');
   return addon;
 }
 
 function addSwitch(command: Command, setting: AddonSetting): void {
-  withClusterFlags(command)
+  addClientFlags(command)
     .addArgument(new Argument('<name>', 'Name of the add-on').choices(addons.map(({ name }) => name)))
     .action(async (name: string, flags: ClusterFlags & { readonly fromFile?: string }) => {
       const install = setting === 'enabled' ? addons.find((addon) => addon.name === name)?.install : undefined;
@@ -44,15 +45,9 @@ function addSwitch(command: Command, setting: AddonSetting): void {
         const options = { file: flags.fromFile, env: process.env, clock: realClock };
         for (const line of await withCluster(flags, (client) => install(client, options), INSTALL_TIMEOUT_MS))
           console.log(line);
-      } else if (flags.fromFile !== undefined)
-        command.error(`error: the add-on ${name} reads no file; remove --from-file`);
+      } else if (flags.fromFile !== undefined) command.error(`the add-on ${name} reads no file; remove --from-file`);
       const { setAddon } = await import('../../addon-manager/commands.ts');
       await withCluster(flags, (client) => setAddon(client, name, setting, realClock), TIMEOUT_MS);
       console.log(`Add-on ${name} is ${setting}.`);
     });
 }
-
-const withClusterFlags = (command: Command): Command =>
-  command
-    .option('--data-dir <dir>', 'Data directory of the cluster', defaultDataDir)
-    .option('--kubeconfig <file>', "Kubeconfig to use instead of the data directory's admin.kubeconfig");

@@ -1,6 +1,7 @@
-import { accessSync, constants } from 'node:fs';
+import { accessSync, constants, existsSync } from 'node:fs';
 import type { Client } from '../../client/client.ts';
-import type { ClusterFlags } from '../../component-base/addon-cli.ts';
+import type { ClusterConfig, ClusterFlags } from '../../component-base/addon-cli.ts';
+import { noClusterError } from '../../data-dir/no-cluster.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
 import { isErrno } from '../../utils/errors/errno.ts';
 
@@ -14,18 +15,27 @@ export async function requireAdminKubeconfig(dataDir: string): Promise<string> {
   } catch (error) {
     if (isErrno(error, 'EACCES')) throw new Error(`Permission denied reading ${file}: try again with sudo.`);
     if (!isErrno(error, 'ENOENT', 'ENOTDIR')) throw error;
-    const { requireNoSystemCluster } = await import('../../supervisor/installation.ts');
-    requireNoSystemCluster(paths);
-    throw new Error(`There is no cluster in ${dataDir} yet: start one with "skiff up".`);
+    if (existsSync(paths.kubeletKubeconfig))
+      throw new Error(`${dataDir} holds a joined node, which has no admin credentials: run this on a server.`);
+    throw noClusterError(paths);
   }
 }
 
-/** Runs `work` with a short-lived client for the cluster that the flags name. */
+/** The server, credentials and namespace that the flags of `addClientFlags` select. */
+export async function clusterConfig({ dataDir, kubeconfig, context, namespace }: ClusterFlags): Promise<ClusterConfig> {
+  const { loadContext } = await import('../context-cluster.ts');
+  const isAdmin = kubeconfig === undefined && context === undefined;
+  const config = loadContext(isAdmin ? { kubeconfig: await requireAdminKubeconfig(dataDir) } : { kubeconfig, context });
+  return { ...config, namespace: namespace ?? config.namespace ?? 'default' };
+}
+
+/** Runs `work` with a short-lived client for the cluster that the flags select. */
 export async function withCluster<T>(
-  { dataDir, kubeconfig }: ClusterFlags,
-  work: (client: Client) => Promise<T>,
+  flags: ClusterFlags,
+  work: (client: Client, config: ClusterConfig) => Promise<T>,
   timeoutMs: number,
 ): Promise<T> {
   const { withAdminClient } = await import('../../pki/admin-client.ts');
-  return withAdminClient(kubeconfig ?? clusterPaths(dataDir).adminKubeconfig, work, timeoutMs);
+  const config = await clusterConfig(flags);
+  return withAdminClient(config, (client) => work(client, config), timeoutMs);
 }

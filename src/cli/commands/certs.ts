@@ -2,6 +2,7 @@ import { Command } from 'commander';
 import { consoleProgress } from '../../component-base/cli/progress.ts';
 import { table } from '../../component-base/cli/table.ts';
 import { UsageError } from '../../component-base/cli/usage-error.ts';
+import { outputOption } from '../../component-base/cli/values.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
 
 interface RotateOptions {
@@ -21,11 +22,22 @@ export function certsCommand(): Command {
   certs
     .command('status')
     .description('List certificates with subject and expiry')
+    .addOption(outputOption())
     .option('--data-dir <dir>', 'Data directory', defaultDataDir)
-    .action(async ({ dataDir }: { readonly dataDir: string }) => {
+    .action(async ({ dataDir, output }: { readonly dataDir: string; readonly output: string }) => {
       const { certificateStatus, isCaRotating } = await import('../../pki/certs.ts');
       const now = Date.now();
       const certificates = certificateStatus(dataDir, now, await etcdCertificates(dataDir));
+      if (output === 'json') {
+        const list = certificates.map(({ name, subject, expires, daysLeft, signedBy }) => ({
+          name,
+          subject,
+          expires: new Date(expires),
+          daysLeft,
+          signedBy,
+        }));
+        return console.log(JSON.stringify(list, null, 2));
+      }
       const rows = certificates.map(({ name, subject, expires, daysLeft, signedBy }) => [
         name,
         subject,

@@ -1,16 +1,23 @@
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { Command } from 'commander';
+import type { ClusterFlags } from '../../component-base/addon-cli.ts';
 import { parsePort } from '../../component-base/cli/usage-error.ts';
+import { addClientFlags } from '../flags/cluster.ts';
+import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
 
-interface DashboardFlags {
+interface DashboardFlags extends ClusterFlags {
   readonly port?: number;
   readonly open: boolean;
-  readonly kubeconfig?: string;
-  readonly context?: string;
 }
 
-async function runDashboard({ open, ...flags }: DashboardFlags): Promise<void> {
+async function runDashboard(
+  { open, port, dataDir, context, ...flags }: DashboardFlags,
+  command: Command,
+): Promise<void> {
+  // Without a selector it opens kubectl's current context, and offers the others.
+  const isAdmin = command.getOptionValueSource('dataDir') === 'cli' && (context ?? flags.kubeconfig) === undefined;
+  const kubeconfig = isAdmin ? await requireAdminKubeconfig(dataDir) : flags.kubeconfig;
   const [{ startDashboard }, { openBrowser }, { realClock }] = await Promise.all([
     import('../../dashboard/server/server.ts'),
     import('../../dashboard/server/open-browser.ts'),
@@ -19,7 +26,9 @@ async function runDashboard({ open, ...flags }: DashboardFlags): Promise<void> {
   const stopped = Promise.race(['SIGINT', 'SIGTERM', 'SIGHUP'].map((signal) => once(process, signal)));
   let removeLoginFile = () => {};
   const dashboard = await startDashboard({
-    ...flags,
+    port,
+    kubeconfig,
+    context,
     // In the bundle, this URL is that of dist/skiff.mjs.
     assets: fileURLToPath(new URL('dashboard', import.meta.url)),
     clock: realClock,
@@ -45,11 +54,10 @@ async function runDashboard({ open, ...flags }: DashboardFlags): Promise<void> {
 }
 
 export function dashboardCommand(): Command {
-  return new Command('dashboard')
+  return addClientFlags(new Command('dashboard'))
     .description('Open a web dashboard for a cluster, with your kubeconfig credentials')
     .option('--port <number>', 'Port on 127.0.0.1 (default: a free one)', parsePort)
     .option('--no-open', 'Only print the login URL')
-    .option('--kubeconfig <file>', 'Kubeconfig to use (default: $KUBECONFIG, or ~/.kube/config)')
-    .option('--context <name>', 'Context to show first (default: the current one)')
+    .addHelpText('after', "\nWithout a flag that selects a cluster, it shows kubectl's current context first.")
     .action(runDashboard);
 }

@@ -1,5 +1,6 @@
-import { Command, Option } from 'commander';
+import { Command } from 'commander';
 import { consoleProgress } from '../../component-base/cli/progress.ts';
+import { outputOption } from '../../component-base/cli/values.ts';
 import { dataDirOption } from './lifecycle.ts';
 
 interface Flags {
@@ -12,9 +13,10 @@ export function etcdCommand(): Command {
   const etcd = new Command('etcd').description('Manage the etcd members of a cluster started with "skiff up --ha"');
   etcd
     .command('members')
+    .alias('ls')
     .description('List the members, one for each server, with their health and database size')
     .option(...dataDirOption)
-    .addOption(new Option('-o, --output <format>', 'Output format').choices(['text', 'json']).default('text'))
+    .addOption(outputOption())
     .action(async ({ dataDir, output }: Flags & { readonly output: string }) => {
       const { listMembers, formatMembers } = await actions();
       const members = await listMembers(dataDir);

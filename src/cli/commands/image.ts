@@ -1,13 +1,14 @@
-import { Command, Option } from 'commander';
+import { Command } from 'commander';
 import { table } from '../../component-base/cli/table.ts';
 import { UsageError } from '../../component-base/cli/usage-error.ts';
-import { repeatedOption } from '../../component-base/cli/values.ts';
-import { namedDataDirs } from '../../data-dir/cluster-name.ts';
+import { outputOption, repeatedOption } from '../../component-base/cli/values.ts';
+import { machineClusters } from '../../data-dir/cluster-name.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
 import type { ClusterImage, ClusterImages } from '../../host/images/images.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { withBuildFlags } from '../flags/build.ts';
-import { selectCluster } from '../flags/cluster-name.ts';
+import { filterClusterNames } from '../flags/cluster.ts';
+import { tagAmongNames } from './image-load-name.ts';
 
 const dataDirOption = ['--data-dir <dir>', 'Data directory of the node', defaultDataDir] as const;
 
@@ -29,27 +30,22 @@ export function imageCommand(): Command {
     )
     .option(...dataDirOption)
     .action(async (context, flags) => (await import('./image-build.ts')).build(context, flags));
-  image
+  const loadCommand = image
     .command('load')
     .description('Load docker or OCI archives (plain, gzip or zstd); loaded images are never garbage collected')
     .argument('[file...]', 'Archives, or names of images in Docker or Podman; "-" or none reads standard input')
-    .addOption(
-      repeatedOption(
-        '--name <name>',
-        "An existing cluster, or else NAME:TAG for the archive's only image (repeatable)",
-      ),
-    )
+    .option('-t, --tag <name>', "NAME:TAG for the archive's only image")
     .option(...dataDirOption)
     .addHelpText(
       'after',
-      '\nExamples:\n  skiff image load myapp:dev\n  docker save myapp:dev | sudo skiff image load - --name staging',
+      '\nExamples:\n  skiff image load myapp:dev\n  skiff image load unnamed.tar --tag myapp:dev\n  docker save myapp:dev | sudo skiff image load - --name staging',
     )
     .action(load);
+  filterClusterNames(loadCommand, (values) => takeTagFromNames(loadCommand, values));
   image
-    .command('ls')
-    .alias('list')
+    .command('list')
     .description('List images')
-    .addOption(new Option('-o, --output <format>', 'Output format').choices(['table', 'json']).default('table'))
+    .addOption(outputOption())
     .option(...dataDirOption)
     .action(({ dataDir, output }: { dataDir: string; output: string }) =>
       withImages(dataDir, async (images) => {
@@ -58,8 +54,7 @@ export function imageCommand(): Command {
       }),
     );
   image
-    .command('rm')
-    .alias('remove')
+    .command('remove')
     .description('Remove tags; an image is removed with its last tag')
     .argument('<image...>', 'Image names or IDs')
     .option('-f, --force', 'Remove an image even if a pod uses it', false)
@@ -72,33 +67,31 @@ export function imageCommand(): Command {
   return image;
 }
 
-/** --name selects a cluster, as on every command, if one has that name. Any other value names the image. */
-export function readLoadFlags(command: Command): { dataDir: string; name?: string } {
-  const clusters = namedDataDirs().map(({ name }) => name);
-  const { name: values = [] } = command.opts<{ name?: string[] }>();
-  const cluster = values.find((value) => clusters.includes(value));
-  if (cluster !== undefined) selectCluster(command, cluster);
-  const [name, ...more] = values.filter((value) => value !== cluster);
-  if (more.length > 0)
-    throw new UsageError(
-      `--name takes one cluster and one image name. The clusters are: ${clusters.join(', ') || 'none'}.`,
-    );
-  return { dataDir: command.opts<{ dataDir: string }>().dataDir, name };
+/** Releases took the image's name from --name. Returns the values that name clusters. */
+function takeTagFromNames(command: Command, values: readonly string[]): readonly string[] {
+  if (command.getOptionValue('tag') !== undefined) return values;
+  const hasSelector = ['dataDir', 'context', 'kubeconfig'].some((key) => command.getOptionValueSource(key) === 'cli');
+  const clusters = machineClusters().map(({ name }) => name);
+  const tag = tagAmongNames(values, clusters, hasSelector);
+  if (tag === undefined) return values;
+  console.error(`Warning: "${tag}" is no cluster, so it names the image. That use of --name is deprecated: use --tag.`);
+  command.setOptionValue('tag', tag);
+  return values.filter((value) => value !== tag);
 }
 
-export function readLoadArguments(command: Command): { dataDir: string; name?: string; files: ReadonlySet<string> } {
-  const options = readLoadFlags(command);
+export function readLoadArguments(command: Command): { dataDir: string; tag?: string; files: ReadonlySet<string> } {
+  const options = command.opts<{ dataDir: string; tag?: string }>();
   const files = new Set(command.args.length > 0 ? command.args : ['-']);
   if (files.has('-') && process.stdin.isTTY) throw new UsageError('Name an archive, or pipe one to standard input.');
-  if (options.name !== undefined && files.size > 1) throw new UsageError('--name takes a single archive.');
+  if (options.tag !== undefined && files.size > 1) throw new UsageError('--tag takes a single archive.');
   return { ...options, files };
 }
 
 async function load(_files: unknown, _flags: unknown, command: Command): Promise<void> {
-  const { dataDir, name: given, files } = readLoadArguments(command);
+  const { dataDir, tag, files } = readLoadArguments(command);
   const { withImageArchive } = await import('../../driver/engine-images.ts');
   await forEachArgument(dataDir, files, async (images, argument) => {
-    const { names, skipped } = await withImageArchive(argument, (file, name) => images.load(file, given ?? name));
+    const { names, skipped } = await withImageArchive(argument, (file, name) => images.load(file, tag ?? name));
     for (const name of names) console.log(`Loaded ${name}`);
     for (const what of skipped) console.error(`Skipped ${what}`);
     if (names.some((name) => name.endsWith(':latest'))) {

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { Command, Option } from 'commander';
 import { consoleProgress } from '../../component-base/cli/progress.ts';
+import { outputOption } from '../../component-base/cli/values.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
 import { addDriverFlags } from '../flags/driver.ts';
 import { addMachineFlags, readMachineFlags } from '../flags/machine.ts';
@@ -14,6 +15,15 @@ export function upCommand(): Command {
   const command = addDriverFlags(addUpFlags(new Command('up')), 'native as root on Linux, else an engine');
   addMachineFlags(command);
   addUpgradeFlags(command);
+  command.addHelpText(
+    'after',
+    `
+Examples:
+  skiff up
+  skiff up --name staging --nodes 3 --registry
+  skiff up --driver docker --publish 8080:80
+  skiff up --config cluster.yaml`,
+  );
   command.addOption(new Option('--resume-upgrade', 'Continue an upgrade whose command was killed').hideHelp());
   return command.description('Start a cluster in the background and wait until it is ready').action(async () => {
     if (command.getOptionValue('resumeUpgrade'))
@@ -55,7 +65,7 @@ export function statusCommand(): Command {
   return new Command('status')
     .description('Check processes, API, nodes, runtime, pod network, DNS and disk; exit 1 on a failure')
     .option(...dataDirOption)
-    .addOption(new Option('-o, --output <format>', 'Output format').choices(['text', 'json']).default('text'))
+    .addOption(outputOption())
     .action(async (options: { dataDir: string; output: string }) => {
       const { status } = await import('../../host/status.ts');
       const { formatStatus } = await import('../../host/checks/checks.ts');

@@ -1,11 +1,12 @@
-import { Command, Option } from 'commander';
+import { Command } from 'commander';
 import { table } from '../../component-base/cli/table.ts';
+import { outputOption } from '../../component-base/cli/values.ts';
 
 export function listCommand(): Command {
   return new Command('list')
     .alias('ls')
     .description('List the clusters on this machine')
-    .addOption(new Option('-o, --output <format>', 'Output format').choices(['table', 'json']).default('table'))
+    .addOption(outputOption())
     .addHelpText('after', '\nA cluster with only a --data-dir is listed while it runs.')
     .action(async ({ output }: { output: string }) => {
       const { listClusters } = await import('../../host/list.ts');

@@ -1,6 +1,7 @@
-import { Command, Option } from 'commander';
+import { Command } from 'commander';
 import { consoleProgress } from '../../component-base/cli/progress.ts';
 import { table } from '../../component-base/cli/table.ts';
+import { outputOption } from '../../component-base/cli/values.ts';
 import { dataDirOption } from './lifecycle.ts';
 
 const load = () => import('../../host/node-commands.ts');
@@ -28,7 +29,7 @@ Examples:
     .command('list')
     .alias('ls')
     .description('List nodes with their state and addresses')
-    .addOption(new Option('-o, --output <format>', 'Output format').choices(['table', 'json']).default('table'))
+    .addOption(outputOption())
     .option(...dataDirOption)
     .action(async ({ dataDir, output }: { dataDir: string; output: string }) => {
       const nodes = await (await load()).listNodes(dataDir);

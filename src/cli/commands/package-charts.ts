@@ -18,7 +18,7 @@ import {
 import { matchCharts } from '../../packages/search.ts';
 
 export interface OutputFlags {
-  readonly output: 'text' | 'json';
+  readonly output: string;
 }
 
 export type ChartFlags = Omit<ChartRequest, 'chart'>;

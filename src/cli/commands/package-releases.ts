@@ -1,6 +1,6 @@
 // The subcommands of "skiff package" that act on a cluster.
 import { buffer } from 'node:stream/consumers';
-import { loadConfig } from '../../client/http/load-config.ts';
+import type { ClusterFlags } from '../../component-base/addon-cli.ts';
 import { printable } from '../../component-base/cli/printable.ts';
 import { consoleProgress } from '../../component-base/cli/progress.ts';
 import { table } from '../../component-base/cli/table.ts';
@@ -27,15 +27,8 @@ import { formatTime } from '../../schema/scalars/time.ts';
 import { realClock } from '../../utils/async/clock.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { decodeText, readTextFile } from '../../utils/fs/text-file.ts';
-import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
+import { clusterConfig } from './admin-kubeconfig.ts';
 import { type ChartFlags, getChart, type OutputFlags, print, printJson, withHelm } from './package-charts.ts';
-
-interface ClusterFlags {
-  readonly dataDir: string;
-  readonly kubeconfig?: string;
-  readonly context?: string;
-  readonly namespace?: string;
-}
 
 interface WaitFlags extends ClusterFlags {
   readonly wait: boolean;
@@ -62,13 +55,10 @@ const optionsOf = ({ wait, timeout = DEFAULT_TIMEOUT_MS, forceConflicts }: WaitF
 
 /** `helm` is for charts: unlike the session's, it keeps the user's working directory. */
 async function onCluster<T>(flags: ClusterFlags, work: (session: Session, helm: Helm) => Promise<T>): Promise<T> {
-  return withHelm(async (helm) => {
-    const { context, dataDir } = flags;
-    const kubeconfig = flags.kubeconfig ?? (context ? undefined : await requireAdminKubeconfig(dataDir));
-    const config = loadConfig({ kubeconfig, context });
-    const namespace = flags.namespace ?? config.namespace ?? 'default';
-    return withSession({ helm, config, namespace, clock: realClock }, (session) => work(session, helm));
-  });
+  const config = await clusterConfig(flags);
+  return withHelm((helm) =>
+    withSession({ helm, config, namespace: config.namespace, clock: realClock }, (session) => work(session, helm)),
+  );
 }
 
 /** Reads and checks the values, before anything is downloaded. */

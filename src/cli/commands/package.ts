@@ -1,15 +1,14 @@
 import { Argument, Command, Option } from 'commander';
 import { parseCount, parseMilliseconds } from '../../component-base/cli/usage-error.ts';
-import { repeatedOption } from '../../component-base/cli/values.ts';
-import { defaultDataDir } from '../../data-dir/paths.ts';
+import { namespaceOption, outputOption, repeatedOption } from '../../component-base/cli/values.ts';
+import { addClientFlags } from '../flags/cluster.ts';
 
 const charts = () => import('./package-charts.ts');
 const releases = () => import('./package-releases.ts');
 
 const CHART = 'A name from "skiff package search", an oci:// or https:// URL, or a path such as ./chart';
 
-const withOutput = (command: Command): Command =>
-  command.addOption(new Option('-o, --output <format>', 'Output format').choices(['text', 'json']).default('text'));
+const withOutput = (command: Command): Command => command.addOption(outputOption());
 
 const withTransport = (command: Command): Command =>
   command
@@ -23,11 +22,7 @@ const withChart = (command: Command): Command =>
   );
 
 const withCluster = (command: Command): Command =>
-  command
-    .option('-n, --namespace <name>', "Namespace of the release (default: the context's)")
-    .option('--data-dir <dir>', 'Data directory of the cluster', defaultDataDir)
-    .option('--kubeconfig <file>', "Kubeconfig to use instead of the data directory's admin.kubeconfig")
-    .option('--context <name>', "Context in that kubeconfig, or else in kubectl's");
+  addClientFlags(command).addOption(namespaceOption('Namespace of the release'));
 
 const withWaiting = (command: Command): Command =>
   withCluster(command)

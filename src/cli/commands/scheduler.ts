@@ -1,20 +1,17 @@
 import { Command } from 'commander';
 import type { StandaloneSchedulerOptions } from '../../cluster/scheduler/scheduler.ts';
+import type { ClusterFlags } from '../../component-base/addon-cli.ts';
 import { parsePort } from '../../component-base/cli/usage-error.ts';
 import { booleanOption, logLevelOption } from '../../component-base/cli/values.ts';
-import { defaultDataDir } from '../../data-dir/paths.ts';
+import { addClientFlags } from '../flags/cluster.ts';
 import { featureGatesOption } from '../flags/features.ts';
+import { clusterConfig } from './admin-kubeconfig.ts';
 
 /** Flag names match kube-scheduler's. */
 export function schedulerCommand(): Command {
-  return new Command('scheduler')
+  return addClientFlags(new Command('scheduler'))
     .description('Run a standalone scheduler in the foreground')
     .option('--config <file>', 'KubeSchedulerConfiguration: profiles, plugins, extenders, leader election')
-    .option(
-      '--kubeconfig <file>',
-      'Kubeconfig to use (default: clientConnection.kubeconfig, then DATA_DIR/admin.kubeconfig)',
-    )
-    .option('--data-dir <dir>', 'Data directory', defaultDataDir)
     .addOption(
       booleanOption(
         'leader-elect',
@@ -32,12 +29,13 @@ export function schedulerCommand(): Command {
     .addHelpText(
       'after',
       `
+The clientConnection.kubeconfig of --config applies unless --kubeconfig or --context is given.
 To run as a second scheduler, set a unique schedulerName in the profile (pods select it with
 spec.schedulerName) and a unique leaderElection.resourceName.
 To replace the built-in scheduler, start the server with --disable-scheduler.`,
     )
-    .action(async (options: StandaloneSchedulerOptions & { readonly logLevel: string }) => {
+    .action(async (options: StandaloneSchedulerOptions & ClusterFlags & { readonly logLevel: string }) => {
       const { runScheduler } = await import('../../cluster/scheduler/run.ts');
-      await runScheduler(options);
+      await runScheduler(options.context ? { ...options, kubeconfig: await clusterConfig(options) } : options);
     });
 }

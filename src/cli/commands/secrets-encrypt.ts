@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Command, Option } from 'commander';
+import { Command } from 'commander';
+import { outputOption } from '../../component-base/cli/values.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
 import type { Action } from '../../membership/secrets-encryption/api.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
@@ -15,7 +16,7 @@ export function secretsEncryptCommand(): Command {
   command
     .command('status')
     .description('Show whether Secrets are encrypted, and with which key')
-    .addOption(new Option('-o, --output <format>', 'Output format').choices(['text', 'json']).default('text'))
+    .addOption(outputOption())
     .option(...dataDir)
     .action(async (options: { readonly dataDir: string; readonly output: string }) => {
       const { describeStatus, requestStatus } = await import('../../membership/secrets-encryption/api.ts');

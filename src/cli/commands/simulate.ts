@@ -1,14 +1,17 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { UsageError } from '../../component-base/cli/usage-error.ts';
 import { listOption } from '../../component-base/cli/values.ts';
-import { clusterPaths, defaultDataDir } from '../../data-dir/paths.ts';
+import { clusterPaths } from '../../data-dir/paths.ts';
 import { DELAY_FORM, parseDelay } from '../../kubelet/simulated/delay.ts';
 import { MAX_NODES, MAX_PODS, type PodStages, type Simulation } from '../../kubelet/simulated/simulation.ts';
+import { addClientFlags } from '../flags/cluster.ts';
+import { clusterConfig } from './admin-kubeconfig.ts';
 
 interface SimulateFlags extends Pick<PodStages, 'startup' | 'run' | 'failureRate' | 'termination'> {
   readonly config?: string;
   readonly seed?: number;
   readonly kubeconfig?: string;
+  readonly context?: string;
   readonly dataDir: string;
   readonly timeout: number;
   readonly nodes: number;
@@ -35,18 +38,16 @@ Nodes become NotReady when the simulation ends; a later simulation adopts them b
 "kubectl delete nodes -l skiff.dev/simulated" removes them.`;
 
 export function simulateCommand(): Command {
-  const command = new Command('simulate')
+  const command = addClientFlags(new Command('simulate'))
     .description('Simulate nodes and pods in the foreground, without root or containers')
     .option('--config <file>', 'Simulation file with node groups and stages (docs/guides/simulate.md)')
     .option('--seed <number>', 'Random seed (default: from --config, otherwise 0)', wholeNumber('a seed', 0, 2 ** 32))
-    .option('--kubeconfig <file>', 'Kubeconfig to use (default: DATA_DIR/admin.kubeconfig)')
     .option(
       '--timeout <seconds>',
       'How long to wait for the API server',
       wholeNumber('a number of seconds', 0, 86_400),
       30,
-    )
-    .option('--data-dir <dir>', 'Data directory', defaultDataDir);
+    );
   for (const option of [
     new Option('--nodes <count>', 'Number of nodes')
       .argParser(wholeNumber('a number of nodes', 1, MAX_NODES))
@@ -81,7 +82,7 @@ export function simulateCommand(): Command {
       throw new UsageError(`${flags.config} has no nodeGroups: add one, like {name: node, count: 3}.`);
     await runSimulation(
       { ...simulation, seed: flags.seed ?? simulation.seed },
-      flags.kubeconfig ?? clusterPaths(flags.dataDir).adminKubeconfig,
+      flags.context ? await clusterConfig(flags) : (flags.kubeconfig ?? clusterPaths(flags.dataDir).adminKubeconfig),
       flags.timeout * 1000,
     );
   });

@@ -1,6 +1,7 @@
 import { Command, Option } from 'commander';
 import { table } from '../../component-base/cli/table.ts';
 import { parseWait } from '../../component-base/cli/usage-error.ts';
+import { outputOption } from '../../component-base/cli/values.ts';
 import { clusterPaths, defaultDataDir } from '../../data-dir/paths.ts';
 import { readMember } from '../../etcd/record.ts';
 import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
@@ -40,18 +41,22 @@ export function tokenCommand(): Command {
   token
     .command('list')
     .description('List tokens, without their secrets')
+    .addOption(outputOption())
     .option(...dataDir)
-    .action(async (options: { readonly dataDir: string }) => {
+    .action(async (options: { readonly dataDir: string; readonly output: string }) => {
       const { listTokens } = await import('../../membership/join/tokens.ts');
-      const rows = (await listTokens(options.dataDir)).map(({ id, expires, description }) => [
+      const tokens = (await listTokens(options.dataDir)).map(({ id, expires, description }) => ({
         id,
-        expires === undefined ? 'never' : new Date(expires).toISOString(),
+        expires: expires === undefined ? undefined : new Date(expires).toISOString(),
         description,
-      ]);
+      }));
+      if (options.output === 'json') return console.log(JSON.stringify(tokens, null, 2));
+      const rows = tokens.map(({ id, expires = 'never', description }) => [id, expires, description]);
       console.log(table([['ID', 'EXPIRES', 'DESCRIPTION'], ...rows]));
     });
   token
     .command('delete')
+    .alias('rm')
     .description('Delete a token; machines that already joined are not affected')
     .argument('<id>', 'Token ID, or the full token')
     .option(...dataDir)

@@ -7,6 +7,7 @@ import { type Component, components } from '../../data-dir/layout.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
 import { AUTO_REGISTRY_FLAG, overrideFlags, type RequestedSettings } from '../../data-dir/settings.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
+import { namingFlag } from '../conventions.ts';
 import { type FlagValues, readFlagFile } from '../flags/flag-file.ts';
 import { componentOptions, parseComponentFlag } from './component-flags.ts';
 
@@ -164,6 +165,8 @@ function readConfig(file: string, command: Command): UpFlags {
 
 function decode(values: FlagValues, baseDir: string): UpFlags {
   const all = (name: string) => values.get(name) ?? [];
+  const parsed = (name: string, parse: (text: string) => number) =>
+    namingFlag(`--${name}`, () => all(name).map(parse)[0]);
   const flagsOf = (component: Component) =>
     [
       ...all(`${component}-flag`),
@@ -173,8 +176,8 @@ function decode(values: FlagValues, baseDir: string): UpFlags {
   return withoutUnset({
     dataDir: dataDir && resolve(baseDir, dataDir),
     name: all('name')[0],
-    securePort: all('secure-port').map(parsePort)[0],
-    nodes: all('nodes').map(parseCount)[0],
+    securePort: parsed('secure-port', parsePort),
+    nodes: parsed('nodes', parseCount),
     nodeCidr: all('node-cidr')[0],
     nodeIp: all('node-ip')[0],
     nodeName: all('node-name')[0],

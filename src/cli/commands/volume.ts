@@ -1,17 +1,18 @@
-import { Command, Option } from 'commander';
+import { Command } from 'commander';
 import type { ClusterFlags } from '../../component-base/addon-cli.ts';
 import { consoleProgress } from '../../component-base/cli/progress.ts';
 import { table } from '../../component-base/cli/table.ts';
 import { UsageError } from '../../component-base/cli/usage-error.ts';
-import { clusterPaths, defaultDataDir } from '../../data-dir/paths.ts';
+import { namespaceOption, outputOption } from '../../component-base/cli/values.ts';
 import { realClock } from '../../utils/async/clock.ts';
+import { addClientFlags } from '../flags/cluster.ts';
 import { withCluster } from './admin-kubeconfig.ts';
 
 const LIST_TIMEOUT_MS = 60_000;
 /** The longest that a timer can wait. A transfer has timeouts of its own. */
 const MOVE_TIMEOUT_MS = 2 ** 31 - 1;
 
-type MoveFlags = ClusterFlags & { readonly namespace: string; readonly from?: string; readonly to: string };
+type MoveFlags = ClusterFlags & { readonly from?: string; readonly to: string };
 
 export function volumeCommand(): Command {
   const volume = new Command('volume').description('List local volumes and move them between nodes').addHelpText(
@@ -21,9 +22,9 @@ Examples:
   skiff volume move data-db-0 --namespace shop --to node-b
   kubectl drain node-a --ignore-daemonsets && skiff volume move --from node-a --to node-b`,
   );
-  withClusterFlags(volume.command('list').alias('ls'))
+  addClientFlags(volume.command('list').alias('ls'))
     .description('List volumes and snapshots with their nodes')
-    .addOption(new Option('-o, --output <format>', 'Output format').choices(['table', 'json']).default('table'))
+    .addOption(outputOption())
     .action(async (flags: ClusterFlags & { readonly output: string }) => {
       const { describeVolumes } = await import('../../volumes/commands.ts');
       const volumes = await withCluster(flags, describeVolumes, LIST_TIMEOUT_MS);
@@ -31,12 +32,12 @@ Examples:
       const rows = volumes.map(({ name, kind, owner, node, size, state }) => [name, kind, owner, node, size, state]);
       console.log(table([['NAME', 'KIND', 'OWNER', 'NODE', 'SIZE', 'STATE'], ...rows]));
     });
-  withClusterFlags(volume.command('move'))
+  addClientFlags(volume.command('move'))
     .description('Move volumes that no pod uses to another node; their claims stay bound')
     .argument('[name...]', 'Claims, or names from "skiff volume list"')
     .requiredOption('--to <node>', 'Node to move to')
     .option('--from <node>', 'Move all volumes and snapshots of this node')
-    .option('-n, --namespace <namespace>', 'Namespace of the claims', 'default')
+    .addOption(namespaceOption('Namespace of the claims'))
     .action(move);
   return volume;
 }
@@ -45,19 +46,12 @@ async function move(given: readonly string[], flags: MoveFlags): Promise<void> {
   if (given.length > 0 === (flags.from !== undefined)) throw new UsageError('give either names or --from');
   const names = given.map((name) => name.replace(/^(pvc?|persistentvolume(claim)?s?)\//, ''));
   const { moveVolumes } = await import('../../volumes/commands.ts');
-  const { loadKubeconfig } = await import('../../client/http/kubeconfig.ts');
   const interrupted = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => interrupted.abort());
   const context = { progress: consoleProgress(), clock: realClock, signal: interrupted.signal };
-  const config = () => loadKubeconfig(flags.kubeconfig ?? clusterPaths(flags.dataDir).adminKubeconfig);
   await withCluster(
     flags,
-    (client) => moveVolumes({ ...context, client, config: config() }, { ...flags, names }),
+    (client, config) => moveVolumes({ ...context, client, config }, { ...flags, namespace: config.namespace, names }),
     MOVE_TIMEOUT_MS,
   );
 }
-
-const withClusterFlags = (command: Command): Command =>
-  command
-    .option('--data-dir <dir>', 'Data directory of the cluster', defaultDataDir)
-    .option('--kubeconfig <file>', "Kubeconfig to use instead of the data directory's admin.kubeconfig");

@@ -139,11 +139,11 @@ export async function restore(request: DriverRequest, command: Command): Promise
 
 /** Like the native command, it continues after a failure. */
 export async function loadImages(cluster: DriverCluster, command: Command): Promise<number> {
-  const { files, name } = readLoadArguments(command);
+  const { files, tag } = readLoadArguments(command);
   const target = await runningTarget(cluster);
   const load = async (argument: string, file: string, imageName: string | undefined) => {
     const input = file === '-' ? 0 : openInput(file);
-    const args = ['skiff', 'image', 'load', ...(imageName === undefined ? [] : [`--name=${imageName}`]), '-'];
+    const args = ['skiff', 'image', 'load', ...(imageName === undefined ? [] : [`--tag=${imageName}`]), '-'];
     const { code, stderr } = await execInNode(cluster, target, args, { input, errors: 'capture' }).finally(
       () => input && closeSync(input),
     );
@@ -152,7 +152,7 @@ export async function loadImages(cluster: DriverCluster, command: Command): Prom
   };
   let exitCode = 0;
   for (const argument of files) {
-    const loading = withImageArchive(argument, (file, own) => load(argument, file, name ?? own), cluster.record.driver);
+    const loading = withImageArchive(argument, (file, own) => load(argument, file, tag ?? own), cluster.record.driver);
     const code = await loading.catch((error: unknown) => console.error(`skiff: ${messageOf(error)}`));
     if (code !== 0) exitCode = 1;
   }

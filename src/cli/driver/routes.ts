@@ -36,6 +36,7 @@ const routes: Readonly<Record<string, Route>> = {
   'explain denied': 'volume',
   addon: 'host',
   compose: 'host',
+  dashboard: 'host',
   explain: 'host',
   kubeconfig: 'host',
   package: 'host',

@@ -9,7 +9,7 @@ import { claimDataDir } from '../../data-dir/ownership.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
 import { tokenCommand } from '../commands/token.ts';
 import { composeCommand } from '../compose/command.ts';
-import { addClusterNameFlags } from '../flags/cluster-name.ts';
+import { addClusterSelection } from '../flags/cluster.ts';
 import { createProgram } from '../program.ts';
 import { commandLine, lineage, recordOptions } from './command-line.ts';
 import { nodeUpArgs } from './create.ts';
@@ -55,7 +55,7 @@ it.each([
   ],
 ])('passes "%s" on as it was typed, without the cluster', async (typed, expected) => {
   const program = new Command().enablePositionalOptions().addCommand(tokenCommand()).addCommand(composeCommand());
-  addClusterNameFlags(program);
+  addClusterSelection(program);
   recordOptions(program);
   program.hook('preAction', (_, action) => {
     throw commandLine(action, { path: (path) => `/node/${path}` }).join(' ');

@@ -6,12 +6,11 @@ import { driverRecordFile } from '../../data-dir/driver-record.ts';
 import { resolveSymlinks } from '../../data-dir/files.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
-import { readLoadFlags } from '../commands/image.ts';
 import { readUpFlags } from '../commands/up-flags.ts';
 import { lineage, recordOptions } from './command-line.ts';
 import { routeOf } from './routes.ts';
 
-/** Takes over the commands for a cluster of the container driver, before their own actions. Call it after --name is added. */
+/** Takes over the commands for a cluster of the container driver, before their own actions. Call it after `addClusterSelection`. */
 export function addDriverRouting(program: Command): void {
   recordOptions(program);
   program.hook('preAction', async (_, action) => {
@@ -30,7 +29,6 @@ function endWithInput(host: DriverHost): void {
 }
 
 function dataDirOf(name: string, action: Command): string | undefined {
-  if (name === 'image load') return readLoadFlags(action).dataDir;
   return name === 'service install' ? readUpFlags(action).dataDir : action.opts<{ dataDir?: string }>().dataDir;
 }
 

@@ -40,7 +40,6 @@ export function addJoinFlags(command: Command): Command {
     const { unknown } = command.parseOptions(
       inherited.map(({ name, value }) => (value === undefined ? `--${name}` : `--${name}=${value}`)),
     );
-    if (unknown.length > 0)
-      command.error(`error: the cluster uses ${unknown[0]}, which needs a newer version of Skiff`);
+    if (unknown.length > 0) command.error(`the cluster uses ${unknown[0]}, which needs a newer version of Skiff`);
   });
 }

@@ -5,6 +5,7 @@ import { repeatedOption } from '../../component-base/cli/values.ts';
 import { parseEtcdFlag } from '../../etcd/flags.ts';
 import { DEFAULT_ETCD_PORT } from '../../etcd/record.ts';
 import type { JoinRequest, MachineRequest } from '../../host/ha/request.ts';
+import { namingFlag } from '../conventions.ts';
 import { readFlagFile } from './flag-file.ts';
 import { TOKEN_FILE_HELP, takeJoinToken } from './join-token.ts';
 
@@ -55,7 +56,7 @@ export function readMachineFlags(command: Command): MachineRequest {
   const ofServer = ['ha', 'etcd-port', 'etcd-flag'].find((name) => values.has(name));
   if (join?.role === 'agent' && ofServer)
     throw new UsageError(`--${ofServer} is a flag of a server. To add one, use "skiff token create --role server".`);
-  const etcdPort = values.get('etcd-port')?.map(parsePort).at(-1);
+  const etcdPort = namingFlag('--etcd-port', () => values.get('etcd-port')?.map(parsePort).at(-1));
   if (etcdPort !== undefined && (etcdPort < 1024 || etcdPort > 65_534))
     throw new UsageError('--etcd-port must be from 1024 to 65534.');
   const etcdFlags = values.get('etcd-flag')?.map(parseEtcdFlag) ?? [];

@@ -6,7 +6,7 @@ import { createEventRecorder } from '../../client/recorder.ts';
 import { type FeatureFlags, readFeatureFlags, warnOfUnsupportedGates } from '../../component-base/features.ts';
 import { RemoteLiveness } from '../../component-base/remote-liveness.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
-import { connectFromFlag } from '../../pki/connect.ts';
+import { connectFromFlag, type Kubeconfig } from '../../pki/connect.ts';
 import { readLeaderElection } from '../../scheduler/config/leader-election.ts';
 import {
   defaultConfiguration,
@@ -24,7 +24,7 @@ import { startSchedulerServer } from './scheduler-server.ts';
 export interface StandaloneSchedulerOptions extends Pick<FeatureFlags, 'featureGates'> {
   /** File with a KubeSchedulerConfiguration. */
   readonly config?: string;
-  readonly kubeconfig?: string;
+  readonly kubeconfig?: Kubeconfig;
   /** Provides the default kubeconfig. */
   readonly dataDir: string;
   readonly leaderElect?: boolean;

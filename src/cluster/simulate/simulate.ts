@@ -3,13 +3,13 @@ import { InformerFactory } from '../../client/informer.ts';
 import { createPodSets } from '../../kubelet/simulated/pod-sets.ts';
 import { type SimulatedNodes, startSimulatedNodes } from '../../kubelet/simulated/simulated-nodes.ts';
 import type { Simulation } from '../../kubelet/simulated/simulation.ts';
-import { connectFromFlag } from '../../pki/connect.ts';
+import { connectFromFlag, type Kubeconfig } from '../../pki/connect.ts';
 import { realClock } from '../../utils/async/clock.ts';
 import { createLogger } from '../../utils/log.ts';
 import { waitForServer } from './wait-for-server.ts';
 
 /** Simulates nodes against a running cluster until a signal arrives. The Node objects remain and become NotReady. */
-export async function runSimulation(simulation: Simulation, kubeconfig: string, timeoutMs: number): Promise<void> {
+export async function runSimulation(simulation: Simulation, kubeconfig: Kubeconfig, timeoutMs: number): Promise<void> {
   const connect = () => connectFromFlag(kubeconfig, 'kubelet');
   const onWait = (reason: string) => console.error(`Waiting for the API server: ${reason}`);
   // Timers and connections of the client do not keep the process alive by themselves.

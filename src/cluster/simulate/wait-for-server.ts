@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { ApiError } from '../../api/machinery/errors.ts';
 import type { Client } from '../../client/client.ts';
+import type { Kubeconfig } from '../../pki/connect.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
@@ -9,7 +10,7 @@ const RETRY_MS = 100;
 const PROBE_MS = 5000;
 
 export interface WaitOptions {
-  readonly kubeconfig: string;
+  readonly kubeconfig: Kubeconfig;
   readonly timeoutMs: number;
   readonly clock: Clock;
   /** Called for each attempt, since a starting server may rewrite the kubeconfig. What it throws is permanent. */
@@ -36,7 +37,7 @@ export async function waitForServer(options: WaitOptions): Promise<void> {
 }
 
 async function notReady({ kubeconfig, connect }: WaitOptions): Promise<string | undefined> {
-  if (!existsSync(kubeconfig)) return `${kubeconfig} is missing or not accessible`;
+  if (typeof kubeconfig === 'string' && !existsSync(kubeconfig)) return `${kubeconfig} is missing or not accessible`;
   const client = connect();
   try {
     await client.raw('/readyz', AbortSignal.timeout(PROBE_MS));

@@ -3,6 +3,7 @@
 import { table } from '../../component-base/cli/table.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { withLock } from '../../data-dir/lock.ts';
+import { noClusterError } from '../../data-dir/no-cluster.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
 import { defragment } from '../../etcd/defragment.ts';
 import { stopUnusedMember } from '../../etcd/lifecycle.ts';
@@ -33,8 +34,7 @@ export interface MemberReport {
 
 function open(dataDir: string): Session {
   const paths = clusterPaths(dataDir);
-  // Reports missing permission, which would otherwise look like a cluster without etcd.
-  findInstallation(paths);
+  if (!findInstallation(paths)) throw noClusterError(paths);
   return openSession(paths);
 }
 

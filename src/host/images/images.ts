@@ -1,4 +1,7 @@
+import { existsSync } from 'node:fs';
 import { access, constants } from 'node:fs/promises';
+import { commandFor } from '../../data-dir/invocation.ts';
+import { noClusterError } from '../../data-dir/no-cluster.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
 import { ImageStore } from '../../kubelet/containerd/image-store.ts';
 import { CriClient } from '../../kubelet/cri/client.ts';
@@ -60,9 +63,10 @@ async function withRuntimes<T>(
 /** Connects to the nodes' containerds for the duration of `use`. */
 export async function withClusterImages(dataDir: string, use: (images: ClusterImages) => Promise<void>): Promise<void> {
   const paths = clusterPaths(dataDir);
-  const unreachable = (error: unknown) => Promise.reject(new ConfigurationError(whyUnreachable(error)));
-  await access(paths.containerd.socket, constants.W_OK).catch(unreachable);
+  const unreachable = (error: unknown) => Promise.reject(new ConfigurationError(whyUnreachable(paths, error)));
   const installation = findInstallation(paths);
+  if (!installation && !existsSync(paths.containerd.socket)) throw noClusterError(paths);
+  await access(paths.containerd.socket, constants.W_OK).catch(unreachable);
   const workers = workersOf(paths, installation?.settings);
   const firstName = installation ? nodeIdentity(installation).name : '';
   await withRuntimes([{ name: firstName, paths }, ...workers.filter(isAttached)], async (runtimes) => {
@@ -137,8 +141,9 @@ export function syncImages(first: ClusterPaths, worker: ClusterPaths): Promise<v
   });
 }
 
-function whyUnreachable(error: unknown): string {
-  if (isErrno(error, 'ENOENT')) return 'No node runs on this machine: start one with "skiff up" first.';
+function whyUnreachable(paths: ClusterPaths, error: unknown): string {
+  if (isErrno(error, 'ENOENT'))
+    return `No node of this cluster runs on this machine. Start one: ${commandFor(paths, 'up')}`;
   if (isErrno(error, 'EACCES')) return "Only root can manage the node's images: try again with sudo.";
   return 'containerd does not answer: see "skiff status".';
 }

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { componentLogs, logFile } from '../../data-dir/log-files.ts';
+import { noClusterError } from '../../data-dir/no-cluster.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
 import { findInstallation, type Installation, nodeIdentity } from '../../supervisor/installation.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
@@ -47,7 +48,7 @@ function selectLogs(installation: Installation, sources: readonly string[], node
 export async function* readLogs(named: readonly string[], options: LogsOptions): AsyncGenerator<string | Buffer> {
   const paths = clusterPaths(options.dataDir);
   const installation = findInstallation(paths);
-  if (!installation) throw new ConfigurationError(`No cluster in ${paths.dataDir}: check --data-dir.`);
+  if (!installation) throw noClusterError(paths);
   if (options.node !== undefined && named.includes('server'))
     throw new ConfigurationError('The server belongs to no node: omit --node.');
   const sources = named.length > 0 ? named : componentLogs;

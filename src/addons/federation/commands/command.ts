@@ -1,12 +1,16 @@
-import { type Command, Option } from 'commander';
+import type { Command } from 'commander';
 import type { CommandHost } from '../../../component-base/addon-cli.ts';
 import { table } from '../../../component-base/cli/table.ts';
 import { UsageError } from '../../../component-base/cli/usage-error.ts';
+import { namespaceOption, outputOption } from '../../../component-base/cli/values.ts';
 import { realClock } from '../../../utils/async/clock.ts';
 import { addCopyCommands, copiesText } from './copy-commands.ts';
 import { type HubFlags, onHub, withHubFlags } from './hub-flags.ts';
 
-interface JoinFlags extends HubFlags {
+interface JoinFlags {
+  readonly dataDir: string;
+  readonly hubKubeconfig?: string;
+  readonly hubContext?: string;
   readonly kubeconfig?: string;
   readonly memberName?: string;
   readonly server?: string;
@@ -29,7 +33,8 @@ async function join(host: CommandHost, context: string, flags: JoinFlags): Promi
   const { kubeconfig, server, label: labels, clusterRole, replaceHub } = flags;
   const config = loadConfig({ kubeconfig, context });
   const name = flags.memberName ?? context;
-  await onHub(host, flags, async (hub) => {
+  const hubFlags = { dataDir: flags.dataDir, kubeconfig: flags.hubKubeconfig, context: flags.hubContext };
+  await onHub(host, hubFlags, async (hub) => {
     await host.enable(hub);
     await joinFederation(hub, { name, config, server, labels, clusterRole, replaceHub, report: console.log });
   });
@@ -77,10 +82,11 @@ async function status(host: CommandHost, flags: HubFlags & { readonly output: st
 
 export function defineFederation(federation: Command, host: CommandHost): void {
   federation.description('Run applications across clusters, with this cluster as the hub');
-  withHubFlags(host, federation.command('join'))
+  host
+    .addClusterFlags(federation.command('join'), { prefix: 'hub-' })
     .description('Add a member cluster, or renew its credentials')
     .argument('<context>', 'Kubeconfig context of an administrator of the member')
-    .option('--kubeconfig <file>', 'Kubeconfig that has the context (default: as for kubectl)')
+    .option('--kubeconfig <file>', "Kubeconfig that has the member's context (default: as for kubectl)")
     .option('--member-name <name>', 'Name of the member in policies (default: the context)')
     .option('--server <url>', "URL at which the hub reaches the member (default: the context's)")
     .option('--label <key=value>', 'Label for policies to select; repeatable', addLabel)
@@ -98,7 +104,7 @@ export function defineFederation(federation: Command, host: CommandHost): void {
     .action(leave.bind(undefined, host));
   withHubFlags(host, federation.command('status'))
     .description('List the members, templates with problems, and unmanaged copies')
-    .addOption(new Option('-o, --output <format>', 'Output format').choices(['text', 'json']).default('text'))
+    .addOption(outputOption())
     .action(status.bind(undefined, host));
   withHubFlags(host, federation.command('taint'))
     .description('Keep workloads away from a member, or move them off it')
@@ -113,14 +119,13 @@ export function defineFederation(federation: Command, host: CommandHost): void {
 }
 
 export function defineExplainPlacement(command: Command, host: CommandHost): void {
-  command
+  host
+    .addClusterFlags(command)
     .description('Show why each member of a federation got its share of an object')
     .usage('[options] <[kind/]name>')
     .argument('[object]', 'Template on the hub, such as deployment/web')
-    .option('-n, --namespace <name>', 'Namespace of the object', 'default')
-    .option('--kubeconfig <file>', 'Kubeconfig to use (default: DATA_DIR/admin.kubeconfig)')
-    .option('--data-dir <dir>', 'Data directory', host.defaultDataDir)
-    .action(async (operand: string | undefined, flags: ExplainFlags) => {
+    .addOption(namespaceOption('Namespace of the object'))
+    .action(async (operand: string | undefined, flags: HubFlags) => {
       if (operand === undefined)
         return host
           .explainPod('placement', flags)
@@ -128,18 +133,10 @@ export function defineExplainPlacement(command: Command, host: CommandHost): voi
             Promise.reject(new UsageError('"skiff explain placement" needs an object, such as deployment/web.')),
           );
       const { explainPlacement, findPlacements } = await import('./explain.ts');
-      const found = await onHub(host, { dataDir: flags.dataDir, hubKubeconfig: flags.kubeconfig }, (hub) =>
-        findPlacements(hub, flags.namespace, operand),
-      );
+      const found = await onHub(host, flags, (hub, { namespace }) => findPlacements(hub, namespace, operand));
       const texts = found
         .map(explainPlacement)
         .map(({ heading, rows, notes }) => [heading, table(rows), ...notes].filter(Boolean).join('\n'));
       console.log(texts.join('\n\n'));
     });
-}
-
-interface ExplainFlags {
-  readonly namespace: string;
-  readonly kubeconfig?: string;
-  readonly dataDir: string;
 }

@@ -2,6 +2,7 @@ import { type Command, Option } from 'commander';
 import type { CommandHost } from '../../../component-base/addon-cli.ts';
 import { table } from '../../../component-base/cli/table.ts';
 import { UsageError } from '../../../component-base/cli/usage-error.ts';
+import { outputOption } from '../../../component-base/cli/values.ts';
 import type { UnmanagedCopy } from './copies.ts';
 import { type HubFlags, onHub, withHubFlags } from './hub-flags.ts';
 
@@ -51,7 +52,7 @@ const withSelection = (host: CommandHost, command: Command): Command =>
 export function addCopyCommands(federation: Command, host: CommandHost): void {
   withScopeFlags(host, federation.command('copies'))
     .description('List the copies that the hub no longer manages, such as those newer than a restored backup')
-    .addOption(new Option('-o, --output <format>', 'Output format').choices(['text', 'json']).default('text'))
+    .addOption(outputOption())
     .action(async (flags: SelectionFlags & { readonly output: string }) => {
       const { unmanagedCopies } = await import('./copies.ts');
       const result = await onHub(host, flags, (hub) => unmanagedCopies(hub, flags));

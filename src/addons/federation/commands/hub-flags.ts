@@ -1,21 +1,16 @@
 import type { Command } from 'commander';
 import type { Client } from '../../../client/client.ts';
-import type { CommandHost } from '../../../component-base/addon-cli.ts';
+import type { ClusterConfig, ClusterFlags, CommandHost } from '../../../component-base/addon-cli.ts';
 
-export interface HubFlags {
-  readonly dataDir: string;
-  readonly hubKubeconfig?: string;
-}
+export type HubFlags = ClusterFlags;
 
 const TIMEOUT_MS = 180_000;
 
 export const withHubFlags = (host: CommandHost, command: Command): Command =>
-  command
-    .option('--data-dir <dir>', 'Data directory of the hub', host.defaultDataDir)
-    .option('--hub-kubeconfig <file>', "Kubeconfig of the hub, instead of the data directory's admin.kubeconfig");
+  host.addClusterFlags(command, { prefix: 'hub-', alsoPlain: true });
 
 export const onHub = <T>(
   host: CommandHost,
-  { dataDir, hubKubeconfig }: HubFlags,
-  work: (hub: Client) => Promise<T>,
-): Promise<T> => host.withClient({ dataDir, kubeconfig: hubKubeconfig }, work, TIMEOUT_MS);
+  flags: HubFlags,
+  work: (hub: Client, config: ClusterConfig) => Promise<T>,
+): Promise<T> => host.withClient(flags, work, TIMEOUT_MS);

@@ -1,25 +1,22 @@
-import { type Command, Option } from 'commander';
+import type { Command } from 'commander';
 import type { CommandHost } from '../../../component-base/addon-cli.ts';
-import { repeatedOption } from '../../../component-base/cli/values.ts';
+import { namespaceOption, outputOption, repeatedOption } from '../../../component-base/cli/values.ts';
 
 export function defineGrid(grid: Command, host: CommandHost): void {
-  const withClusterFlags = (command: Command): Command =>
-    command
-      .option('--data-dir <dir>', 'Data directory of the cluster', host.defaultDataDir)
-      .option('--kubeconfig <file>', "Kubeconfig to use instead of the data directory's admin.kubeconfig")
-      .option('--context <name>', 'Context of that kubeconfig, or of the one that kubectl uses');
   const withBatchFlags = (command: Command): Command =>
-    withClusterFlags(command).option('-n, --namespace <name>', "Namespace of the batch (default: the context's)");
+    host.addClusterFlags(command).addOption(namespaceOption('Namespace of the batch'));
 
   grid.description("Run batches on volunteers' machines and on idle nodes");
-  withClusterFlags(grid.command('invite'))
+  host
+    .addClusterFlags(grid.command('invite'))
     .description("Create a volunteer's account, and print how to attach a BOINC client")
     .argument('<account>', 'Name of the account')
     .option('--renew', 'Replace the credentials of an existing or revoked account')
     .option('--ca-file <file>', "Write the grid's CA certificate to this file instead of printing it")
     .addOption(outputOption())
     .action(async (name, flags) => (await import('./accounts.ts')).invite(host, name, flags));
-  withClusterFlags(grid.command('revoke'))
+  host
+    .addClusterFlags(grid.command('revoke'))
     .description('Lock an account out, and discard its unconfirmed results')
     .argument('<account>', 'Name of the account')
     .action(async (name, flags) => (await import('./accounts.ts')).revoke(host, name, flags));
@@ -67,6 +64,3 @@ export function defineGrid(grid: Command, host: CommandHost): void {
     .argument('<batch>', 'Name of the batch')
     .action(async (name, flags) => (await import('./batches.ts')).cancel(host, name, flags));
 }
-
-const outputOption = () =>
-  new Option('-o, --output <format>', 'Output format').choices(['text', 'json']).default('text');

@@ -1,18 +1,12 @@
 import { isNotFound } from '../../../api/machinery/errors.ts';
 import type { Client } from '../../../client/client.ts';
 import { createHttpClient } from '../../../client/http/http-client.ts';
-import { loadConfig } from '../../../client/http/load-config.ts';
 import { NoResponseError } from '../../../client/no-response-error.ts';
-import type { CommandHost } from '../../../component-base/addon-cli.ts';
+import type { ClusterFlags, CommandHost } from '../../../component-base/addon-cli.ts';
 import { realClock } from '../../../utils/async/clock.ts';
 import { accounts } from '../api/endpoints.ts';
 
-export interface GridFlags {
-  readonly dataDir: string;
-  readonly kubeconfig?: string;
-  readonly context?: string;
-  readonly namespace?: string;
-}
+export type GridFlags = ClusterFlags;
 
 /** Runs `work` with a client and the namespace to use. There is no overall timeout, because transfers can be long. */
 export async function onGrid<T>(
@@ -20,12 +14,10 @@ export async function onGrid<T>(
   flags: GridFlags,
   work: (client: Client, namespace: string) => Promise<T>,
 ): Promise<T> {
-  const { context, dataDir } = flags;
-  const kubeconfig = flags.kubeconfig ?? (context ? undefined : await host.adminKubeconfig(dataDir));
-  const config = loadConfig({ kubeconfig, context });
+  const config = await host.config(flags);
   const client = createHttpClient({ config, userAgent: 'skiff', clock: realClock });
   try {
-    return await work(client, flags.namespace ?? config.namespace ?? 'default');
+    return await work(client, config.namespace);
   } catch (cause) {
     if (cause instanceof NoResponseError)
       throw new Error(`the API server is not reachable (${cause.message}); see "skiff status"`, { cause });

@@ -1,16 +1,14 @@
-import { type Command, Option } from 'commander';
-import type { CommandHost } from '../../../component-base/addon-cli.ts';
+import type { Command } from 'commander';
+import type { ClusterFlags, CommandHost } from '../../../component-base/addon-cli.ts';
 import { UsageError } from '../../../component-base/cli/usage-error.ts';
+import { namespaceOption, outputOption } from '../../../component-base/cli/values.ts';
 import { realClock } from '../../../utils/async/clock.ts';
 import type { SourceDefinition } from '../model/source.ts';
 
-interface RouteFlags {
+interface RouteFlags extends ClusterFlags {
   readonly method: string;
   readonly header?: readonly (readonly [string, string])[];
-  readonly output?: 'json';
-  readonly namespace: string;
-  readonly kubeconfig?: string;
-  readonly dataDir: string;
+  readonly output: string;
 }
 
 const TIMEOUT_MS = 180_000;
@@ -38,7 +36,7 @@ async function printRoute(
   host: CommandHost,
   sources: readonly SourceDefinition[],
   text: string,
-  { method, header: headers = [], output, kubeconfig, dataDir }: RouteFlags,
+  { method, header: headers = [], output, ...cluster }: RouteFlags,
 ): Promise<void> {
   const url = parseUrl(text, headers);
   const [{ explainRoute }, { formatExplanation }, { loadRoutingState }, { silent }, { withProblems }] =
@@ -49,7 +47,6 @@ async function printRoute(
       import('../../../utils/log.ts'),
       import('./with-problems.ts'),
     ]);
-  const cluster = { dataDir, kubeconfig: kubeconfig ?? (await host.adminKubeconfig(dataDir)) };
   const state = await host.withClient(
     cluster,
     (client) => loadRoutingState({ client, clock: realClock, log: silent }, sources),
@@ -57,9 +54,9 @@ async function printRoute(
   );
   const routed = explainRoute(state, { url, method: method.toUpperCase(), headers }, parseUrl(text, []).hostname);
   const { explanations, paragraphs } = await withProblems(routed, url, (question) =>
-    host.diagnoseRoute({ dataDir, kubeconfig }, question),
+    host.diagnoseRoute(cluster, question),
   );
-  if (output) return console.log(JSON.stringify(explanations, null, 2));
+  if (output === 'json') return console.log(JSON.stringify(explanations, null, 2));
   if (explanations.length > 0) console.log(explanations.map(formatExplanation).join('\n\n'));
   else if (state.listeners.length > 0)
     console.log(`No Ingress or Gateway listens on the scheme and port of ${url.origin}.`);
@@ -68,15 +65,14 @@ async function printRoute(
 }
 
 export function defineExplainRoute(command: Command, host: CommandHost, sources: readonly SourceDefinition[]): void {
-  command
+  host
+    .addClusterFlags(command)
     .description('Show which Ingress or Gateway rule serves a URL, or why none does')
     .argument('[url]', 'URL of the request')
     .option('-X, --method <method>', 'Method of the request', 'GET')
     .option('-H, --header <header>', 'Header of the request, as "NAME: VALUE"; may be repeated', addHeader)
-    .addOption(new Option('-o, --output <format>', 'Output format').choices(['json']))
-    .addOption(new Option('-n, --namespace <name>', 'Namespace of a pod named "route"').default('default').hideHelp())
-    .option('--kubeconfig <file>', 'Kubeconfig to use (default: DATA_DIR/admin.kubeconfig)')
-    .option('--data-dir <dir>', 'Data directory', host.defaultDataDir)
+    .addOption(outputOption())
+    .addOption(namespaceOption('Namespace of a pod named "route"').hideHelp())
     .addHelpText('after', HELP)
     .action(async (url: string | undefined, flags: RouteFlags) => {
       if (url !== undefined) return printRoute(host, sources, url, flags);

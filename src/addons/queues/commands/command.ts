@@ -1,14 +1,9 @@
 import type { Client } from '../../../client/client.ts';
-import type { AddonCommand } from '../../../component-base/addon-cli.ts';
+import type { AddonCommand, ClusterFlags } from '../../../component-base/addon-cli.ts';
 import { table } from '../../../component-base/cli/table.ts';
 import { UsageError } from '../../../component-base/cli/usage-error.ts';
+import { namespaceOption } from '../../../component-base/cli/values.ts';
 import type { Subject } from './explain.ts';
-
-interface Flags {
-  readonly namespace: string;
-  readonly kubeconfig?: string;
-  readonly dataDir: string;
-}
 
 const TIMEOUT_MS = 60_000;
 
@@ -24,23 +19,20 @@ export async function describeQueued(client: Client, subject: Subject): Promise<
 export function defineExplainQueued(kind: 'job' | 'workload'): AddonCommand['define'] {
   const title = kind === 'job' ? 'Job' : 'Workload';
   return (command, host) =>
-    command
+    host
+      .addClusterFlags(command)
       .description(`Show why a queued ${title} waits, and what is ahead of it`)
       .usage('[options] <name>')
       .argument('[name]', `Name of the ${title}`)
-      .option('-n, --namespace <name>', `Namespace of the ${title}`, 'default')
-      .option('--kubeconfig <file>', 'Kubeconfig to use (default: DATA_DIR/admin.kubeconfig)')
-      .option('--data-dir <dir>', 'Data directory', host.defaultDataDir)
-      .action(async (name: string | undefined, flags: Flags) => {
+      .addOption(namespaceOption(`Namespace of the ${title}`))
+      .action(async (name: string | undefined, flags: ClusterFlags) => {
         if (name === undefined)
           return host
             .explainPod(kind, flags)
             .catch(() => Promise.reject(new UsageError(`"skiff explain ${kind}" needs a name.`)));
-        const kubeconfig = flags.kubeconfig ?? (await host.adminKubeconfig(flags.dataDir));
-        const subject = { kind, name, namespace: flags.namespace };
         const text = await host.withClient(
-          { ...flags, kubeconfig },
-          (client) => describeQueued(client, subject),
+          flags,
+          (client, { namespace }) => describeQueued(client, { kind, name, namespace }),
           TIMEOUT_MS,
         );
         if (text !== undefined) console.log(text);

@@ -1,0 +1,72 @@
+// Spellings and hints that apply to the whole command table.
+import type { Command } from 'commander';
+import { UsageError } from '../component-base/cli/usage-error.ts';
+
+const SYNONYMS = [
+  ['list', 'ls'],
+  ['remove', 'rm', 'delete'],
+];
+
+/** A subcommand with one of these names gets the others. Compose has Docker's names instead. */
+export function addSynonyms(command: Command): void {
+  if (command.name() === 'compose') return;
+  for (const sub of command.commands) {
+    const names = [sub.name(), ...sub.aliases()];
+    const synonyms = SYNONYMS.find((words) => words.some((word) => names.includes(word))) ?? [];
+    sub.aliases(synonyms.filter((word) => !names.includes(word)));
+    addSynonyms(sub);
+  }
+}
+
+const KUBECTL_VERBS =
+  'annotate api-resources apply attach auth cluster-info config cordon cp debug describe diff drain edit events exec expose get label patch port-forward replace rollout run scale set taint top uncordon wait';
+
+/** What users of minikube, kind, Docker and kubectl type. */
+const MEANT: ReadonlyMap<string, string> = new Map([
+  ['start', '"skiff up"'],
+  ['stop', '"skiff down"'],
+  ['restart', '"skiff down", then "skiff up"'],
+  ['create', '"skiff up" for a cluster, or "skiff kubectl create" for an object'],
+  ['delete', '"skiff reset" for a cluster, or "skiff kubectl delete" for an object'],
+  ...['rm', 'remove', 'destroy'].map((verb) => [verb, '"skiff reset" to delete a cluster'] as const),
+  ...['build', 'load'].map((verb) => [verb, `"skiff image ${verb}"`] as const),
+  ['images', '"skiff image list"'],
+  ['install', '"skiff package install" for a chart, or "skiff service install" to start at boot'],
+  ...KUBECTL_VERBS.split(' ').map((verb) => [verb, `"skiff kubectl ${verb}"`] as const),
+]);
+
+/** One of Commander's errors, as one line with Skiff's prefix. */
+export function usageMessage(command: Command, text: string): string {
+  const line = text
+    .trim()
+    .replace(/^error: /, '')
+    .replaceAll('\n', ' ');
+  const [unknown, word = ''] = /^unknown command '(.*?)'/.exec(line) ?? [];
+  const meant = command.parent ? undefined : MEANT.get(word);
+  return meant ? `skiff: ${unknown}. Use ${meant}.` : `skiff: ${line} (see --help)`;
+}
+
+/** Shows the help for `help WORD...`. Commander reads only one word, and reports no error for an unknown one. */
+export function showRequestedHelp(program: Command, words: readonly string[]): void {
+  let command = program;
+  let isRequested = false;
+  for (const word of words) {
+    if (command.commands.length === 0 || word.startsWith('-')) break;
+    const sub = command.commands.find((one) => [one.name(), ...one.aliases()].includes(word));
+    if (sub) command = sub;
+    else if (word === 'help') isRequested = true;
+    else if (isRequested) command.error(`unknown command '${word}'`);
+    else break;
+  }
+  if (isRequested) command.help();
+}
+
+/** Adds the flag to a usage error from the parser of its value. */
+export function namingFlag<T>(flag: string, parse: () => T): T {
+  try {
+    return parse();
+  } catch (error) {
+    if (error instanceof UsageError && !error.message.includes(flag)) throw new UsageError(`${flag}: ${error.message}`);
+    throw error;
+  }
+}
