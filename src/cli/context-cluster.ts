@@ -35,7 +35,7 @@ export function loadContext({ kubeconfig, context }: ContextFlags): ClientConfig
 
 type Endpoint = Pick<ClientConfig, 'server' | 'ca'>;
 
-const certificates = ({ ca = '' }: Endpoint): string[] => ca.replace(/\s/g, '').match(/-+BEGIN[^-]+-+[^-]+/g) ?? [];
+const certificates = ({ ca = '' }: Endpoint): string[] => ca.replace(/\s/g, '').match(/BEGINCERTIFICATE-+[^-]+/g) ?? [];
 
 /** During a CA rotation, one bundle has a certificate more. */
 const sharesCa = (a: Endpoint, b: Endpoint) => certificates(a).some((one) => certificates(b).includes(one));
@@ -58,7 +58,8 @@ function endpointsOf(dataDir: string): Endpoint[] {
 
 const localDataDirs = (): string[] => [...machineClusters(), ...startedDataDirs()].map(({ dataDir }) => dataDir);
 
-function isServedBy(dataDir: string, config: Endpoint): boolean {
+/** Whether `config` is of the cluster in `dataDir`. */
+export function isServedBy(dataDir: string, config: Endpoint): boolean {
   try {
     return endpointsOf(dataDir).some((endpoint) => isSame(endpoint, config));
   } catch {

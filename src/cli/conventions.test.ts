@@ -26,7 +26,7 @@ const table = all(createProgram());
 const leaves = table.filter(({ commands }) => commands.length === 0);
 const onCluster = leaves.filter((command) => option(command, 'data-dir'));
 const CREATING = ['up', 'restore', 'service install', 'server', 'agent'];
-const onExisting = onCluster.filter((command) => !within(command, [...CREATING, 'compose', 'explain pod', 'explain traffic']));
+const onExisting = onCluster.filter((command) => !within(command, [...CREATING, 'compose']));
 /** The --name of `compose run` is Docker's. */
 const byName = onExisting.filter((command) => !within(command, ['compose run']));
 /** The --kubeconfig of `federation join` is the member's. */
@@ -52,6 +52,7 @@ const OPERANDS: Readonly<Record<string, readonly string[]>> = {
   'explain job': ['a'],
   'explain workload': ['a'],
   'explain placement': ['a'],
+  'federation join': ['other'],
   'federation adopt': ['a'],
   'federation prune': ['a'],
   'volume move': ['a', '--to', 'b'],
@@ -170,8 +171,8 @@ describe('cluster selection', () => {
   });
 
   it('reports a missing cluster in the same words, whatever $KUBECONFIG has', async () => {
-    // `simulate` waits for a cluster, and the others have nothing to do or report it as a check.
-    const tolerant = ['simulate', 'down', 'reset', 'service uninstall', 'status'];
+    // `simulate` waits for a cluster, `scheduler` ends the process, and the others have nothing to do or report a check.
+    const tolerant = ['simulate', 'scheduler', 'down', 'reset', 'service uninstall', 'status'];
     const commands = onExisting.filter((command) => !within(command, tolerant));
     const stderr = expect.stringMatching(
       /^skiff: No cluster in \S+absent\..* Create one: .* up --data-dir \S+absent\n$/,

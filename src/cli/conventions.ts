@@ -30,7 +30,7 @@ const MEANT: ReadonlyMap<string, string> = new Map([
   ['delete', '"skiff reset" for a cluster, or "skiff kubectl delete" for an object'],
   ...['rm', 'remove', 'destroy'].map((verb) => [verb, '"skiff reset" to delete a cluster'] as const),
   ...['build', 'load'].map((verb) => [verb, `"skiff image ${verb}"`] as const),
-  ['images', '"skiff image list"'],
+  ['images', '"skiff image ls"'],
   ['install', '"skiff package install" for a chart, or "skiff service install" to start at boot'],
   ...KUBECTL_VERBS.split(' ').map((verb) => [verb, `"skiff kubectl ${verb}"`] as const),
 ]);

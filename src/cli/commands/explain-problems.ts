@@ -4,16 +4,16 @@ import { namespaces, pods } from '../../api/core/v1.gen.ts';
 import { isReason, unlessNotFound } from '../../api/machinery/errors.ts';
 import { refOf } from '../../api/machinery/object-ref.ts';
 import type { Client } from '../../client/client.ts';
+import type { ClusterFlags } from '../../component-base/addon-cli.ts';
 import { UsageError } from '../../component-base/cli/usage-error.ts';
 import { diagnoseCluster } from '../../diagnosis/collect/collect.ts';
 import { findKind, findObject } from '../../diagnosis/collect/find-object.ts';
 import type { Question } from '../../diagnosis/diagnose.ts';
 import { formatDiagnosis, objectText } from '../../diagnosis/format.ts';
 import { realClock } from '../../utils/async/clock.ts';
-import { type TargetFlags, targetOf, withTarget } from './explain-target.ts';
+import { targetOf, withTarget } from './explain-target.ts';
 
-export interface ProblemFlags extends TargetFlags {
-  readonly namespace?: string;
+export interface ProblemFlags extends ClusterFlags {
   /** The namespace is the context's, and was not given with -n. */
   readonly namespaceFromContext?: boolean;
   readonly allNamespaces?: boolean;

@@ -1,18 +1,13 @@
 // The cluster that `skiff explain` asks, and the namespace that it assumes.
+
 import { resolve } from 'node:path';
 import type { Client } from '../../client/client.ts';
 import type { ClientConfig } from '../../client/http/config.ts';
-import { createHttpClient } from '../../client/http/http-client.ts';
 import { loadConfig } from '../../client/http/load-config.ts';
-import { NoResponseError } from '../../client/no-response-error.ts';
 import type { ClusterFlags } from '../../component-base/addon-cli.ts';
-import { realClock } from '../../utils/async/clock.ts';
-import { untilAborted } from '../../utils/async/until-aborted.ts';
+import { withAdminClient } from '../../pki/admin-client.ts';
+import { isServedBy, loadContext } from '../context-cluster.ts';
 import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
-
-export interface TargetFlags extends ClusterFlags {
-  readonly context?: string;
-}
 
 export interface Target {
   readonly config: ClientConfig;
@@ -33,9 +28,9 @@ function currentContext(): ClientConfig | undefined {
   }
 }
 
-export async function targetOf({ kubeconfig, context, dataDir }: TargetFlags): Promise<Target> {
+export async function targetOf({ kubeconfig, context, dataDir }: ClusterFlags): Promise<Target> {
   if (kubeconfig || context) {
-    const config = loadConfig({ kubeconfig, context });
+    const config = loadContext({ kubeconfig, context });
     const kubectlFlags = [kubeconfig && `--kubeconfig=${resolve(kubeconfig)}`, context && `--context=${context}`];
     return {
       config,
@@ -46,19 +41,10 @@ export async function targetOf({ kubeconfig, context, dataDir }: TargetFlags): P
   const admin = await requireAdminKubeconfig(dataDir);
   const config = loadConfig({ kubeconfig: admin });
   const current = currentContext();
-  return current?.ca && current.ca.trim() === config.ca?.trim()
+  return current && isServedBy(dataDir, current)
     ? { config, namespace: current.namespace ?? 'default', kubectlFlags: [] }
     : { config, namespace: config.namespace ?? 'default', kubectlFlags: [`--kubeconfig=${resolve(admin)}`] };
 }
 
-export async function withTarget<T>({ config }: Target, work: (client: Client) => Promise<T>): Promise<T> {
-  const client = createHttpClient({ config, userAgent: 'skiff', clock: realClock });
-  try {
-    return await untilAborted(work(client), AbortSignal.timeout(TIMEOUT_MS));
-  } catch (cause) {
-    if (!(cause instanceof NoResponseError)) throw cause;
-    throw new Error(`the API server is not reachable (${cause.message}); see "skiff status"`, { cause });
-  } finally {
-    await client.close();
-  }
-}
+export const withTarget = <T>({ config }: Target, work: (client: Client) => Promise<T>): Promise<T> =>
+  withAdminClient(config, work, TIMEOUT_MS);

@@ -1,8 +1,11 @@
 import { Argument, Command, Option } from 'commander';
+import type { ClusterFlags } from '../../component-base/addon-cli.ts';
 import { parseCount, UsageError } from '../../component-base/cli/usage-error.ts';
+import { namespaceOption, outputOption } from '../../component-base/cli/values.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
-import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
+import { addClientFlags } from '../flags/cluster.ts';
+import { withCluster } from './admin-kubeconfig.ts';
 import type { PodFlags } from './explain-problems.ts';
 
 interface DeniedFlags {
@@ -14,31 +17,26 @@ interface DeniedFlags {
 
 type Operand = string | undefined;
 
-interface TrafficFlags {
-  readonly namespace: string;
+interface TrafficFlags extends ClusterFlags {
   readonly output: string;
-  readonly kubeconfig?: string;
-  readonly dataDir: string;
 }
 
 export const printPod = async (name: string, flags: PodFlags): Promise<void> =>
   (await import('./explain-problems.ts')).printPod(name, flags);
 
 async function printTraffic(source: string, destination: string, port: string, flags: TrafficFlags): Promise<void> {
-  const [{ explainClusterTraffic }, { describeTraffic }, { parseQuery }, { withClient }] = await Promise.all([
+  const [{ explainClusterTraffic }, { describeTraffic }, { parseQuery }] = await Promise.all([
     import('../../explain/traffic.ts'),
     import('../../explain/traffic-text.ts'),
     import('../../network-policy/traffic/query.ts'),
-    import('../../pki/connect.ts'),
   ]);
   let query: ReturnType<typeof parseQuery>;
   try {
-    query = parseQuery(source, destination, port, flags.namespace);
+    query = parseQuery(source, destination, port, flags.namespace ?? 'default');
   } catch (error) {
     throw new UsageError(messageOf(error));
   }
-  const kubeconfig = flags.kubeconfig ?? (await requireAdminKubeconfig(flags.dataDir));
-  const explanation = await withClient(kubeconfig, (client) => explainClusterTraffic(client, query), LIST_TIMEOUT_MS);
+  const explanation = await withCluster(flags, (client) => explainClusterTraffic(client, query), LIST_TIMEOUT_MS);
   console.log(flags.output === 'json' ? JSON.stringify(explanation, null, 2) : describeTraffic(explanation).join('\n'));
 }
 
@@ -53,16 +51,14 @@ Examples:
   skiff explain traffic 203.0.113.7 web http -o json`;
 
 function trafficCommand(): Command {
-  return new Command('traffic')
+  return addClientFlags(new Command('traffic'))
     .description('Show which NetworkPolicy allows or denies a connection')
     .usage('[options] <source> <destination> <port>')
     .argument('[source]', 'Pod, node or IP address')
     .argument('[destination]', 'Pod, Service, node or IP address')
     .argument('[port]', 'Number or name, optionally with /tcp, /udp or /sctp')
-    .option('-n, --namespace <name>', 'Default namespace of source and destination', 'default')
-    .addOption(new Option('-o, --output <format>', 'Output format').choices(['text', 'json']).default('text'))
-    .option('--kubeconfig <file>', 'Kubeconfig to use (default: DATA_DIR/admin.kubeconfig)')
-    .option('--data-dir <dir>', 'Data directory', defaultDataDir)
+    .addOption(namespaceOption('Namespace of source and destination'))
+    .addOption(outputOption())
     .addHelpText('after', TRAFFIC_HELP)
     .action(async (source: Operand, destination: Operand, port: Operand, flags: TrafficFlags) => {
       if (source !== undefined && destination !== undefined && port !== undefined)
@@ -84,19 +80,16 @@ Examples:
 These exit with 1 if they find an error. "skiff explain POD" also shows the pod's scheduling, and exits with 0.`;
 
 const withDiagnosisOptions = (command: Command): Command =>
-  command
-    .option('-n, --namespace <name>', "Namespace (default: the context's)")
-    .addOption(new Option('-o, --output <format>', 'Output format').choices(['text', 'json']).default('text'))
+  addClientFlags(command)
+    .addOption(namespaceOption('Namespace'))
+    .addOption(outputOption())
     .option('--no-port-check', "Send no request to a pod's port to see whether it is open")
     .option(
       '--config <file>',
       'KubeSchedulerConfiguration of the pod\'s scheduler (default: the one given to "skiff up")',
     )
     .option('--no-extenders', 'Do not call extenders, which may reserve resources')
-    .option('--all', 'List all nodes instead of the first 20')
-    .option('--kubeconfig <file>', 'Kubeconfig to use (default: DATA_DIR/admin.kubeconfig)')
-    .option('--context <name>', "Context in that kubeconfig, or else in kubectl's")
-    .option('--data-dir <dir>', 'Data directory', defaultDataDir);
+    .option('--all', 'List all nodes instead of the first 20');
 
 function refuseSchedulingFlags({ config, extenders, all }: PodFlags, why: string): void {
   const flag = config ? '--config' : all ? '--all' : extenders ? undefined : '--no-extenders';

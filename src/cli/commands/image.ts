@@ -43,7 +43,7 @@ export function imageCommand(): Command {
     .action(load);
   filterClusterNames(loadCommand, (values) => takeTagFromNames(loadCommand, values));
   image
-    .command('list')
+    .command('ls')
     .description('List images')
     .addOption(outputOption())
     .option(...dataDirOption)
@@ -54,7 +54,7 @@ export function imageCommand(): Command {
       }),
     );
   image
-    .command('remove')
+    .command('rm')
     .description('Remove tags; an image is removed with its last tag')
     .argument('<image...>', 'Image names or IDs')
     .option('-f, --force', 'Remove an image even if a pod uses it', false)

@@ -43,7 +43,10 @@ export function commandLine(action: Command, { omit = [], path, embedded, operan
   const words = lineage(action).flatMap((command) => [
     command.name(),
     ...(given.get(command) ?? [])
-      .filter(({ option }) => !['data-dir', ...omit].includes(option.name()) && !selectsCluster(option))
+      .filter(
+        ({ option }) =>
+          !['data-dir', 'context', 'kubeconfig', ...omit].includes(option.name()) && !selectsCluster(option),
+      )
       .map(word),
   ]);
   return [...words, '--', ...operands];

@@ -1,5 +1,5 @@
 // The flags that select a cluster: --name, --data-dir, --context and --kubeconfig.
-import { getOrCreate } from '../../utils/collections/get-or-create.ts';
+
 import { type Command, Option } from 'commander';
 import type { FlagSpelling } from '../../component-base/addon-cli.ts';
 import { UsageError } from '../../component-base/cli/usage-error.ts';
@@ -7,6 +7,7 @@ import { selectDataDir } from '../../data-dir/cluster-name.ts';
 import { resolveSymlinks } from '../../data-dir/files.ts';
 import { readOwnership } from '../../data-dir/ownership-record.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import { lineage } from '../driver/command-line.ts';
 
 const GROUP = 'Cluster selection:';
