@@ -1,10 +1,12 @@
 import { randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { InformerFactory } from '../../client/informer.ts';
 import { runWhileLeading } from '../../client/leader-election.ts';
 import { createEventRecorder } from '../../client/recorder.ts';
 import { type FeatureFlags, readFeatureFlags, warnOfUnsupportedGates } from '../../component-base/features.ts';
 import { RemoteLiveness } from '../../component-base/remote-liveness.ts';
+import { noClusterError } from '../../data-dir/no-cluster.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
 import { connectFromFlag, type Kubeconfig } from '../../pki/connect.ts';
 import { readLeaderElection } from '../../scheduler/config/leader-election.ts';
@@ -45,10 +47,10 @@ export async function startStandaloneScheduler(
   const { gates, unsupported } = readFeatureFlags(options);
   warnOfUnsupportedGates(unsupported, log);
   warnAboutIgnoredFields(file?.ignored ?? [], log);
-  const client = connectFromFlag(
-    options.kubeconfig ?? file?.kubeconfig ?? clusterPaths(options.dataDir).adminKubeconfig,
-    'kube-scheduler',
-  );
+  const paths = clusterPaths(options.dataDir);
+  const given = options.kubeconfig ?? file?.kubeconfig;
+  if (given === undefined && !existsSync(paths.dataDir)) throw noClusterError(paths);
+  const client = connectFromFlag(given ?? paths.adminKubeconfig, 'kube-scheduler');
   const recorder = createEventRecorder({ client, component: 'default-scheduler', clock, log });
   const configuration = file ?? defaultConfiguration;
   const { securePort: port, bindAddress: address } = options;
