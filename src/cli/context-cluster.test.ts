@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { resolveSymlinks } from '../data-dir/files.ts';
 import { clusterConfig } from './commands/admin-kubeconfig.ts';
-import { type ContextSelection, dataDirOfContext } from './context-cluster.ts';
+import { type ContextSelection, dataDirOfContext, localDataDir } from './context-cluster.ts';
 import { kubeconfigText } from './kubeconfig.testing.ts';
 
 const dir = resolveSymlinks(mkdtempSync(join(tmpdir(), 'skiff-context-')));
@@ -53,4 +53,10 @@ it("connects with the context's server and namespace, and lists the contexts for
   expect(await clusterConfig(flags)).toEqual({ server: 'https://127.0.0.1:3', namespace: 'of-mine' });
   expect(await clusterConfig({ ...flags, namespace: 'given' })).toMatchObject({ namespace: 'given' });
   await expect(clusterConfig({ ...flags, context: 'min' })).rejects.toThrow('no context "min". Its contexts: mine.');
+});
+
+it("refuses to build into the nodes of another cluster than the context's", () => {
+  writeFileSync(kubeconfig, kubeconfigText('mine', 'https://127.0.0.1:2', ['old']));
+  expect(localDataDir({ dataDir: copy, kubeconfig })).toBe(copy);
+  expect(() => localDataDir({ dataDir: original, kubeconfig })).toThrow('Built images would go to the cluster in');
 });

@@ -109,3 +109,14 @@ export function dataDirOfContext(selection: ContextSelection, candidates = local
       : `This command needs the cluster's files, and ${flag} (${config.server}) is no cluster of yours on this machine. Use --name or --data-dir, or sudo for a cluster of root.`,
   );
 }
+
+/** For a client's work on the nodes of this machine. Throws if its context is not of the cluster in `dataDir`. */
+export function localDataDir({ dataDir, kubeconfig, context }: ContextFlags & { readonly dataDir: string }): string {
+  const endpoints = (kubeconfig ?? context) === undefined ? [] : endpointsOf(dataDir);
+  if (endpoints.length === 0) return dataDir;
+  const config = loadContext({ kubeconfig, context });
+  if (endpoints.some((endpoint) => mayBeSame(endpoint, config))) return dataDir;
+  throw new ConfigurationError(
+    `Built images would go to the cluster in ${dataDir}, not to the one at ${config.server}. Push them to a registry and pass --no-build, or select a cluster on this machine with --name.`,
+  );
+}

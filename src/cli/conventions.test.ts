@@ -26,7 +26,7 @@ const table = all(createProgram());
 const leaves = table.filter(({ commands }) => commands.length === 0);
 const onCluster = leaves.filter((command) => option(command, 'data-dir'));
 const CREATING = ['up', 'restore', 'service install', 'server', 'agent'];
-const onExisting = onCluster.filter((command) => !within(command, [...CREATING, 'compose']));
+const onExisting = onCluster.filter((command) => !within(command, CREATING));
 /** The --name of `compose run` is Docker's. */
 const byName = onExisting.filter((command) => !within(command, ['compose run']));
 /** The --kubeconfig of `federation join` is the member's. */
@@ -41,6 +41,8 @@ claimDataDir(local, 'server');
 writeFileSync(local.adminKubeconfig, kubeconfigText('local', 'https://127.0.0.1:1', ['local']));
 const otherKubeconfig = join(dir, 'other.kubeconfig');
 writeFileSync(otherKubeconfig, kubeconfigText('other', 'https://127.0.0.1:2', ['other']));
+const composeFile = join(dir, 'compose.yaml');
+writeFileSync(composeFile, 'services: {x: {image: x, build: ., develop: {watch: [{path: ., action: rebuild}]}}}');
 mkdirSync(join(dir, 'inputs'));
 writeFileSync(join(dir, 'inputs', 'one'), '#!/bin/sh\n');
 
@@ -55,6 +57,9 @@ const OPERANDS: Readonly<Record<string, readonly string[]>> = {
   'federation join': ['other'],
   'federation adopt': ['a'],
   'federation prune': ['a'],
+  'compose cp': ['x:/a', join(dir, 'copied')],
+  'compose port': ['x', '80'],
+  'compose scale': ['x=1'],
   'volume move': ['a', '--to', 'b'],
   'grid submit': ['a', '--program', join(dir, 'inputs', 'one'), '--inputs', join(dir, 'inputs')],
   backup: [join(dir, 'backup.tar.gz')],
@@ -67,7 +72,7 @@ const operandsOf = (command: Command): readonly string[] =>
     ...command.registeredArguments.filter(({ required }) => required).map(({ argChoices }) => argChoices?.[0] ?? 'x'),
   ];
 
-beforeEach(() => void vi.stubEnv('KUBECONFIG', otherKubeconfig));
+beforeEach(() => void vi.stubEnv('KUBECONFIG', otherKubeconfig).stubEnv('COMPOSE_FILE', composeFile));
 afterEach(() => {
   vi.unstubAllEnvs();
   vi.restoreAllMocks();
@@ -171,8 +176,8 @@ describe('cluster selection', () => {
   });
 
   it('reports a missing cluster in the same words, whatever $KUBECONFIG has', async () => {
-    // `simulate` waits for a cluster, `scheduler` ends the process, and the others have nothing to do or report a check.
-    const tolerant = ['simulate', 'scheduler', 'down', 'reset', 'service uninstall', 'status'];
+    // `simulate` waits for a cluster, `scheduler` ends the process, and the others need none or report a check.
+    const tolerant = ['simulate', 'scheduler', 'compose config', 'down', 'reset', 'service uninstall', 'status'];
     const commands = onExisting.filter((command) => !within(command, tolerant));
     const stderr = expect.stringMatching(
       /^skiff: No cluster in \S+absent\..* Create one: .* up --data-dir \S+absent\n$/,

@@ -21,12 +21,15 @@ export async function requireAdminKubeconfig(dataDir: string): Promise<string> {
   }
 }
 
+/** Whether --context or --kubeconfig is given. The cluster may then be elsewhere, and not Skiff's. */
+export const hasContext = ({ kubeconfig, context }: Partial<ClusterFlags>): boolean =>
+  (kubeconfig ?? context) !== undefined;
+
 /** The server, credentials and namespace that the flags of `addClientFlags` select. */
-export async function clusterConfig({ dataDir, kubeconfig, context, namespace }: ClusterFlags): Promise<ClusterConfig> {
+export async function clusterConfig(flags: ClusterFlags): Promise<ClusterConfig> {
   const { loadContext } = await import('../context-cluster.ts');
-  const isAdmin = kubeconfig === undefined && context === undefined;
-  const config = loadContext(isAdmin ? { kubeconfig: await requireAdminKubeconfig(dataDir) } : { kubeconfig, context });
-  return { ...config, namespace: namespace ?? config.namespace ?? 'default' };
+  const config = loadContext(hasContext(flags) ? flags : { kubeconfig: await requireAdminKubeconfig(flags.dataDir) });
+  return { ...config, namespace: flags.namespace ?? config.namespace ?? 'default' };
 }
 
 /** Runs `work` with a short-lived client for the cluster that the flags select. */

@@ -4,19 +4,17 @@ import { Command } from 'commander';
 import type { ClusterFlags } from '../../component-base/addon-cli.ts';
 import { parsePort } from '../../component-base/cli/usage-error.ts';
 import { addClientFlags } from '../flags/cluster.ts';
-import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
+import { hasContext, requireAdminKubeconfig } from './admin-kubeconfig.ts';
 
 interface DashboardFlags extends ClusterFlags {
   readonly port?: number;
   readonly open: boolean;
 }
 
-async function runDashboard(
-  { open, port, dataDir, context, ...flags }: DashboardFlags,
-  command: Command,
-): Promise<void> {
+async function runDashboard(flags: DashboardFlags, command: Command): Promise<void> {
+  const { open, port, dataDir, context } = flags;
   // Without a selector it opens kubectl's current context, and offers the others.
-  const isAdmin = command.getOptionValueSource('dataDir') === 'cli' && (context ?? flags.kubeconfig) === undefined;
+  const isAdmin = command.getOptionValueSource('dataDir') === 'cli' && !hasContext(flags);
   const kubeconfig = isAdmin ? await requireAdminKubeconfig(dataDir) : flags.kubeconfig;
   const [{ startDashboard }, { openBrowser }, { realClock }] = await Promise.all([
     import('../../dashboard/server/server.ts'),

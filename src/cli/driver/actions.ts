@@ -1,4 +1,5 @@
 // The commands' implementations for a cluster of the container driver. Each returns its exit code.
+
 import type { Command } from 'commander';
 import { consoleProgress } from '../../component-base/cli/progress.ts';
 import { readDriverRecord } from '../../data-dir/driver-record.ts';
@@ -9,6 +10,7 @@ import { copyKubeconfig } from '../../driver/host-dir.ts';
 import { down, reset, status } from '../../driver/lifecycle.ts';
 import { volumeTarget } from '../../driver/volume-target.ts';
 import { formatStatus } from '../../host/checks/checks.ts';
+import { hasContext } from '../commands/admin-kubeconfig.ts';
 import { commandLine, lineage } from './command-line.ts';
 import { buildImage, loadImages, sharedPath, writeArchive } from './files.ts';
 import { composeEnvironment } from './logins.ts';
@@ -53,10 +55,10 @@ async function replaceCertificates(cluster: DriverCluster, command: Command): Pr
 }
 
 /**
- * `compose up` builds images and fills volumes, so it runs on the node, unless --kubeconfig selects another cluster.
+ * `compose up` builds images and fills volumes, so it runs on the node, unless a context selects the cluster.
  */
 async function composeUp(cluster: DriverCluster, command: Command): Promise<number | undefined> {
-  if (command.getOptionValue('kubeconfig') !== undefined) return undefined;
+  if (hasContext(command.opts())) return undefined;
   const given = (key: string): string[] => lineage(command).flatMap((one) => one.getOptionValue(key) ?? []);
   const readsInput = given('file').includes('-');
   const usesCwd = given('projectDirectory').length === 0 && (given('file').length === 0 || readsInput);

@@ -13,9 +13,9 @@ import { ignoreErrno } from '../../../utils/errors/errno.ts';
 import { messageOf } from '../../../utils/errors/message-of.ts';
 import { withPinned } from '../../../utils/fs/pinned-file.ts';
 import { extractTree, packTree } from '../../../utils/fs/tar-tree.ts';
+import { clusterConfig } from '../../commands/admin-kubeconfig.ts';
 import type { CpFlags } from '../commands/cp.ts';
 import { withContainers } from '../shared/containers.ts';
-import { clientConfigOf } from '../shared/session.ts';
 import { writeTo } from '../shared/terminal.ts';
 
 /** As in Docker, a path that starts with "/" or "." is local even if it has a colon. */
@@ -31,7 +31,7 @@ export function cp(flags: CpFlags, [from = '', to = '']: readonly string[]): Pro
   if (service === undefined || (source.service && destination.service))
     throw new UsageError('exactly one of the two paths must be SERVICE:PATH');
   return withContainers(flags, [service], async ({ selected }) => {
-    const config = await clientConfigOf(flags);
+    const config = await clusterConfig(flags);
     const all = selected.filter(({ pod, index }) => !isLeaving(pod) && (index > 0 || flags.all));
     const first = chooseInstance(all, service, flags.index);
     const targets = source.service || flags.index ? [first] : all;

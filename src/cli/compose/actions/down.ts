@@ -1,3 +1,4 @@
+import { hasContext } from '../../commands/admin-kubeconfig.ts';
 import { UsageError } from '../../../component-base/cli/usage-error.ts';
 import { removePullPods } from '../../../compose/images/pull.ts';
 import { removeLogins } from '../../../compose/images/pull-secret.ts';
@@ -42,12 +43,12 @@ export async function down(flags: Omit<DownFlags, 'waitTimeout'>, services: read
 /** Connects to the nodes first, so that nothing is removed if --rmi cannot work. */
 async function thenRemoveImages(
   session: Connection,
-  { rmi, dataDir, kubeconfig }: Omit<DownFlags, 'waitTimeout'>,
+  { rmi, dataDir, ...flags }: Omit<DownFlags, 'waitTimeout'>,
   selection: Pick<ImageSelection, 'file' | 'services'>,
   remove: () => Promise<void>,
 ): Promise<void> {
   if (!rmi) return remove();
-  if (kubeconfig !== undefined)
+  if (hasContext(flags))
     throw new UsageError('--rmi needs a node on this machine: leave it out, and use "skiff image rm" on the cluster');
   const names = imagesToRemove(session.project, { ...selection, rmi, workloads: await listWorkloads(session) });
   await withClusterImages(dataDir, async (images) => {

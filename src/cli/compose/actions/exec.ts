@@ -1,10 +1,10 @@
 import { extendedCommand } from '../../../api/contracts/extended-exec.ts';
 import { locateProject } from '../../../compose/file/locate.ts';
 import { chooseInstance } from '../../../compose/run/instances.ts';
+import { clusterConfig, hasContext } from '../../commands/admin-kubeconfig.ts';
 import type { ExecFlags } from '../commands/exec.ts';
 import { running, withContainers } from '../shared/containers.ts';
 import { loadOptions, projectHost } from '../shared/project.ts';
-import { clientConfigOf } from '../shared/session.ts';
 import { attach } from '../shared/terminal.ts';
 
 /** A name alone takes its value from the environment or .env, and is left out without one. */
@@ -24,11 +24,11 @@ export function exec(given: ExecFlags, [service = '', ...words]: readonly string
   const { user, workdir, detach } = flags;
   const args = words[0] === '--' ? words.slice(1) : words;
   // Kubernetes' own exec also works on other clusters, but sets no TERM, and waits for background processes.
-  const isExtended = user || workdir || detach || flags.env || flags.kubeconfig === undefined;
+  const isExtended = user || workdir || detach || flags.env || !hasContext(flags);
   const command = isExtended ? extendedCommand({ op: 'exec', user, workdir, detach }, args) : args;
   const start = isExtended ? { env: variables(flags) } : undefined;
   return withContainers(flags, [service], async ({ selected }) =>
-    attach(await clientConfigOf(flags), chooseInstance(running(selected), service, flags.index), {
+    attach(await clusterConfig(flags), chooseInstance(running(selected), service, flags.index), {
       command,
       flags,
       start,

@@ -1,10 +1,10 @@
 import { parseWait, UsageError } from '../../../component-base/cli/usage-error.ts';
 import type { Instance } from '../../../compose/run/instances.ts';
 import { printLogs } from '../../../compose/run/logs.ts';
+import { clusterConfig } from '../../commands/admin-kubeconfig.ts';
 import type { LogsFlags } from '../commands/logs.ts';
 import { ofServices, withContainers } from '../shared/containers.ts';
 import { containerName, logPrefix, serviceName } from '../shared/log-prefix.ts';
-import { clientConfigOf } from '../shared/session.ts';
 import { writeTo } from '../shared/terminal.ts';
 
 /** Longer than the gap between an old pod and its replacement. */
@@ -58,7 +58,7 @@ export async function logs(given: LogsFlags, words: readonly string[]): Promise<
       ),
       write,
     };
-    await printLogs({ ...session, signal: closed.signal }, await clientConfigOf(flags), options).catch(
+    await printLogs({ ...session, signal: closed.signal }, await clusterConfig(flags), options).catch(
       (error: unknown) => {
         if (!closed.signal.aborted) throw error;
       },

@@ -15,11 +15,12 @@ import { listWorkloads } from '../../../compose/run/inventory.ts';
 import { withOneOff } from '../../../compose/run/one-off.ts';
 import { selectInstances } from '../../../compose/run/ps.ts';
 import { up } from '../../../compose/run/up.ts';
+import { clusterConfig } from '../../commands/admin-kubeconfig.ts';
 import type { RunFlags } from '../commands/run.ts';
 import { prepareImages } from '../shared/images.ts';
 import { load, projectHost } from '../shared/project.ts';
 import { COMMAND_LINE, runOverrides } from '../shared/run-overrides.ts';
-import { clientConfigOf, connected, limited, waitMs } from '../shared/session.ts';
+import { connected, limited, waitMs } from '../shared/session.ts';
 import { attach, exitCodeOfSignal, usesTerminal, withSignals } from '../shared/terminal.ts';
 
 const MAX_NAME_PREFIX_LENGTH = 40;
@@ -92,7 +93,7 @@ function announce({ id }: Instance): number {
 
 async function runCommand(session: Connection, instance: Instance, flags: RunFlags): Promise<number> {
   const command = extendedCommand({ op: 'main' });
-  const code = await attach(await clientConfigOf(flags), instance, {
+  const code = await attach(await clusterConfig(flags), instance, {
     command,
     flags,
     start: {},

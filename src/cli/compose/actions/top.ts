@@ -3,15 +3,15 @@ import { printable } from '../../../component-base/cli/printable.ts';
 import { table } from '../../../component-base/cli/table.ts';
 import { outputOfExec } from '../../../compose/run/exec.ts';
 import { jsonParse } from '../../../utils/json-parse.ts';
+import { clusterConfig } from '../../commands/admin-kubeconfig.ts';
 import type { ProjectFlags } from '../commands/flags.ts';
 import { running, withContainers } from '../shared/containers.ts';
-import { clientConfigOf } from '../shared/session.ts';
 
 const MAX_BYTES = 16 << 20;
 
 export const top = (flags: ProjectFlags, services: readonly string[]): Promise<void> =>
   withContainers(flags, services, async ({ all, selected }) => {
-    const config = await clientConfigOf(flags);
+    const config = await clusterConfig(flags);
     const rows = [['SERVICE', '#', 'UID', 'PID', 'PPID', 'CMD']];
     for (const instance of running(services.length > 0 ? selected : all)) {
       const output = await outputOfExec(config, instance, {

@@ -5,6 +5,7 @@ import { listReplicas } from '../../../compose/run/ps.ts';
 import { scaleServices, selectServices } from '../../../compose/run/selection.ts';
 import { up as bringUp, servicesToRecreate } from '../../../compose/run/up.ts';
 import { isShellJob } from '../../../utils/process/shell-job.ts';
+import { hasContext } from '../../commands/admin-kubeconfig.ts';
 import type { UpFlags } from '../commands/up.ts';
 import { prepareImages } from '../shared/images.ts';
 import { load } from '../shared/project.ts';
@@ -18,7 +19,7 @@ export async function up(flags: UpFlags, services: readonly string[]): Promise<n
   const { project } = application;
   const watching = flags.watch ? await import('../shared/watching.ts') : undefined;
   const triggers = watching?.triggersToWatch(project, flags) ?? [];
-  for (const { at, published } of flags.kubeconfig === undefined ? await portsInUse(application.project) : []) {
+  for (const { at, published } of !hasContext(flags) ? await portsInUse(application.project) : []) {
     const problem = located(
       at,
       `another program listens on port ${published}, so localhost:${published} does not reach this service`,

@@ -1,18 +1,17 @@
 // The flags that all Compose subcommands share.
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import type { ClusterFlags } from '../../../component-base/addon-cli.ts';
 import { UsageError } from '../../../component-base/cli/usage-error.ts';
 import { repeatedOption } from '../../../component-base/cli/values.ts';
-import { defaultDataDir } from '../../../data-dir/paths.ts';
+import { addClientFlags } from '../../flags/cluster.ts';
 
-export interface ProjectFlags {
+export interface ProjectFlags extends ClusterFlags {
   readonly file?: readonly string[];
   readonly envFile?: readonly string[];
   readonly profile?: readonly string[];
   readonly projectName?: string;
   readonly projectDirectory?: string;
-  readonly dataDir: string;
-  readonly kubeconfig?: string;
   readonly strict?: boolean;
   readonly ansi?: string | false;
   readonly progress?: string;
@@ -47,11 +46,6 @@ export const withProjectFlags = (
     .addOption(repeatedOption('--env-file <file>', 'Variables for interpolation, instead of .env (repeatable)'))
     .addOption(repeatedOption('--profile <name>', 'Enable the services of a profile, or all with "*" (repeatable)'));
 
-const withClusterFlags = (command: Command): Command =>
-  command
-    .option('--data-dir <dir>', 'Data directory of the cluster', defaultDataDir)
-    .option('--kubeconfig <file>', 'Kubeconfig to use (default: DATA_DIR/admin.kubeconfig)');
-
 export const PROGRESS_STYLES = ['auto', 'tty', 'plain', 'quiet'];
 
 export const progressOption = () =>
@@ -78,7 +72,7 @@ export const timeoutOption = () =>
 
 /** A subcommand with the project and cluster flags. */
 export const subcommand = (compose: Command, name: string, fileFlags?: string, nameFlags?: string): Command =>
-  withClusterFlags(withProjectFlags(compose.command(name), fileFlags, nameFlags));
+  addClientFlags(withProjectFlags(compose.command(name), fileFlags, nameFlags));
 
 export const graceOption = () =>
   new Option('-t, --timeout <seconds>', 'Wait between SIGTERM and SIGKILL (default: stop_grace_period)').argParser(

@@ -1,4 +1,5 @@
 // `up` in the foreground: prints the logs until the containers exit, and stops them on Ctrl-C.
+
 import { objectName } from '../../../compose/convert/manifest.ts';
 import type { Project } from '../../../compose/model/types.ts';
 import { podSnapshots } from '../../../compose/run/changes.ts';
@@ -9,10 +10,10 @@ import { stop } from '../../../compose/run/lifecycle.ts';
 import { printLogs } from '../../../compose/run/logs.ts';
 import { selectInstances } from '../../../compose/run/ps.ts';
 import { messageOf } from '../../../utils/errors/message-of.ts';
+import { clusterConfig } from '../../commands/admin-kubeconfig.ts';
 import type { UpFlags } from '../commands/up.ts';
 import { ofServices } from './containers.ts';
 import { containerName, logPrefix, shortName } from './log-prefix.ts';
-import { clientConfigOf } from './session.ts';
 import { exitCodeOfSignal, withSignals, writeTo } from './terminal.ts';
 
 /** Returns the exit code. `bringUp` must end when its signal aborts. */
@@ -31,7 +32,7 @@ export async function runAttached(
   const [began, before] = [session.clock.now(), new Map((await current()).map((one) => [one.id, one]))];
   const write = writeTo(process.stdout);
   let isOver = false;
-  const logs = printLogs(session, await clientConfigOf(flags), {
+  const logs = printLogs(session, await clusterConfig(flags), {
     select: (instance) => ofServices(own([instance]), shown).length > 0 && !isEarlierRun(instance, before),
     followUntil: () => isOver,
     since: ({ id }) => (before.has(id) ? began : undefined),

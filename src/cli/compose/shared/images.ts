@@ -18,6 +18,8 @@ import { buildImage } from '../../../host/images/build/build-image.ts';
 import type { BuildRequest } from '../../../host/images/build/job.ts';
 import { type ClusterImage, withClusterImages } from '../../../host/images/images.ts';
 import { findImage, imageConfiguration } from '../../../host/images/lookup.ts';
+import { hasContext } from '../../commands/admin-kubeconfig.ts';
+import { localDataDir } from '../../context-cluster.ts';
 import type { ProjectFlags } from '../commands/flags.ts';
 import { pullFailure, shareLogins } from './logins.ts';
 import { dockerReporter } from './session.ts';
@@ -35,7 +37,7 @@ export function buildImages(
   overrides: Partial<BuildRequest>,
   signal?: AbortSignal,
 ): Promise<void> {
-  const { dataDir } = flags;
+  const dataDir = localDataDir(flags);
   const report = overrides.quiet ? undefined : dockerReporter(flags);
   return withClusterImages(dataDir, async (images) => {
     for (const { name, image, build } of targets) {
@@ -56,10 +58,10 @@ export function buildImages(
 }
 
 /** Without builds, a server that has no node on this machine is fine. */
-async function listLocal({ dataDir, kubeconfig }: ProjectFlags, hasBuilds: boolean): Promise<ClusterImage[]> {
+async function listLocal(flags: ProjectFlags, hasBuilds: boolean): Promise<ClusterImage[]> {
   let found: ClusterImage[] = [];
-  if (!hasBuilds && kubeconfig !== undefined) return found;
-  await withClusterImages(dataDir, async (images) => {
+  if (!hasBuilds && hasContext(flags)) return found;
+  await withClusterImages(localDataDir(flags), async (images) => {
     found = await images.list();
   }).catch((error: unknown) => {
     if (hasBuilds) throw error;

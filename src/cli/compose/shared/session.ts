@@ -1,10 +1,8 @@
-import type { ClientConfig } from '../../../client/http/config.ts';
-import { loadKubeconfig } from '../../../client/http/kubeconfig.ts';
 import type { Connection, Session } from '../../../compose/run/inventory.ts';
 import { readMountInfo } from '../../../compose/run/mount-info.ts';
 import { TransientVolumes } from '../../../host/teardown/transient-volumes.ts';
 import { realClock } from '../../../utils/async/clock.ts';
-import { requireAdminKubeconfig } from '../../commands/admin-kubeconfig.ts';
+import { withCluster } from '../../commands/admin-kubeconfig.ts';
 import type { ProjectFlags } from '../commands/flags.ts';
 
 /** The longest delay of a timer. Builds and followed logs have no time limit. */
@@ -17,11 +15,6 @@ const STEP = /^\S+: \w+$/;
 export function dockerReporter({ progress = 'auto' }: ProjectFlags): Session['reportDocker'] {
   return progress === 'plain' || (progress === 'auto' && !process.stderr.isTTY) ? console.error : undefined;
 }
-
-export const kubeconfigOf = async (flags: ProjectFlags) => flags.kubeconfig ?? requireAdminKubeconfig(flags.dataDir);
-
-export const clientConfigOf = async (flags: ProjectFlags): Promise<ClientConfig> =>
-  loadKubeconfig(await kubeconfigOf(flags));
 
 const DEFAULT_WAIT_SECONDS = 600;
 
@@ -43,11 +36,9 @@ export async function connected<T>(
   project: string,
   work: (session: Omit<Session, 'deadline'>) => Promise<T>,
 ): Promise<T> {
-  const { withAdminClient } = await import('../../../pki/admin-client.ts');
-  const kubeconfig = await kubeconfigOf(flags);
-  return withAdminClient(
-    kubeconfig,
-    (client) =>
+  return withCluster(
+    flags,
+    (client, config) =>
       work({
         client,
         project,
@@ -55,7 +46,7 @@ export async function connected<T>(
         report: (line) => (flags.progress === 'quiet' && STEP.test(line) ? undefined : console.error(line)),
         reportDocker: dockerReporter(flags),
         nodeFiles: new TransientVolumes(flags.dataDir),
-        readMountInfo: (pod, container) => readMountInfo(loadKubeconfig(kubeconfig), pod, container),
+        readMountInfo: (pod, container) => readMountInfo(config, pod, container),
       }),
     NO_TIMEOUT_MS,
   );

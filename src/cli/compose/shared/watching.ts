@@ -1,4 +1,5 @@
 // Connects `watch` and `up --watch` to the cluster and the builder.
+
 import { convertProject } from '../../../compose/convert/convert.ts';
 import { ComposeError, located } from '../../../compose/file/tree.ts';
 import type { Project, Service } from '../../../compose/model/types.ts';
@@ -11,8 +12,10 @@ import { type Trigger, triggersOf } from '../../../compose/watch/rules.ts';
 import { type WatchOptions, watchServices } from '../../../compose/watch/watch.ts';
 import { withClusterImages } from '../../../host/images/images.ts';
 import { findImage } from '../../../host/images/lookup.ts';
+import { clusterConfig } from '../../commands/admin-kubeconfig.ts';
+import { localDataDir } from '../../context-cluster.ts';
 import { type PrepareFlags, prepareImages } from './images.ts';
-import { clientConfigOf, waitMs } from './session.ts';
+import { waitMs } from './session.ts';
 import { writeTo } from './terminal.ts';
 
 export interface WatchSettings extends PrepareFlags {
@@ -66,7 +69,7 @@ export async function watchProject(
 ): Promise<void> {
   const { clock, report, reportDocker } = connection;
   const rebuild = (services: readonly Service[]) =>
-    withClusterImages(flags.dataDir, async (images) => {
+    withClusterImages(localDataDir(flags), async (images) => {
       const before = await images.list();
       const selected = selectServices(
         project,
@@ -85,7 +88,7 @@ export async function watchProject(
       }
     });
   const options = {
-    config: await clientConfigOf(flags),
+    config: await clusterConfig(flags),
     project,
     timeoutMs: waitMs(flags),
     signal,
