@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { resolveSymlinks } from '../data-dir/files.ts';
 import { clusterConfig } from './commands/admin-kubeconfig.ts';
-import { type ContextSelection, dataDirOfContext, localDataDir } from './context-cluster.ts';
+import { type ContextSelection, dataDirOfContext, localDataDir } from './flags/context-cluster.ts';
 import { kubeconfigText } from './kubeconfig.testing.ts';
 
 const dir = resolveSymlinks(mkdtempSync(join(tmpdir(), 'skiff-context-')));

@@ -9,7 +9,7 @@ import { Handled } from '../component-base/cli/usage-error.ts';
 import { resolveSymlinks } from '../data-dir/files.ts';
 import { claimDataDir } from '../data-dir/ownership.ts';
 import { clusterPaths, defaultDataDir } from '../data-dir/paths.ts';
-import { lineage } from './driver/command-line.ts';
+import { lineage } from './flags/lineage.ts';
 import { kubeconfigText } from './kubeconfig.testing.ts';
 import { createProgram } from './program.ts';
 import { runProgram } from './run-program.ts';

@@ -1,6 +1,5 @@
 // Spellings and hints that apply to the whole command table.
 import type { Command } from 'commander';
-import { UsageError } from '../component-base/cli/usage-error.ts';
 
 const SYNONYMS = [
   ['list', 'ls'],
@@ -59,14 +58,4 @@ export function showRequestedHelp(program: Command, words: readonly string[]): v
     else break;
   }
   if (isRequested) command.help();
-}
-
-/** Adds the flag to a usage error from the parser of its value. */
-export function namingFlag<T>(flag: string, parse: () => T): T {
-  try {
-    return parse();
-  } catch (error) {
-    if (error instanceof UsageError && !error.message.includes(flag)) throw new UsageError(`${flag}: ${error.message}`);
-    throw error;
-  }
 }

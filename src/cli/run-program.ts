@@ -1,7 +1,7 @@
 import { Command, CommanderError, Help } from 'commander';
-import { Handled, UsageError } from '../component-base/cli/usage-error.ts';
+import { Handled, namingFlag, UsageError } from '../component-base/cli/usage-error.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
-import { namingFlag, showRequestedHelp, usageMessage } from './conventions.ts';
+import { showRequestedHelp, usageMessage } from './conventions.ts';
 import { addClusterSelection } from './flags/cluster.ts';
 
 /** A program with only some of skiff's commands. */

@@ -27,7 +27,7 @@ export const hasContext = ({ kubeconfig, context }: Partial<ClusterFlags>): bool
 
 /** The server, credentials and namespace that the flags of `addClientFlags` select. */
 export async function clusterConfig(flags: ClusterFlags): Promise<ClusterConfig> {
-  const { loadContext } = await import('../context-cluster.ts');
+  const { loadContext } = await import('../flags/context-cluster.ts');
   const config = loadContext(hasContext(flags) ? flags : { kubeconfig: await requireAdminKubeconfig(flags.dataDir) });
   return { ...config, namespace: flags.namespace ?? config.namespace ?? 'default' };
 }

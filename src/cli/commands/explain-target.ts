@@ -6,7 +6,7 @@ import type { ClientConfig } from '../../client/http/config.ts';
 import { loadConfig } from '../../client/http/load-config.ts';
 import type { ClusterFlags } from '../../component-base/addon-cli.ts';
 import { withAdminClient } from '../../pki/admin-client.ts';
-import { isServedBy, loadContext } from '../context-cluster.ts';
+import { isServedBy, loadContext } from '../flags/context-cluster.ts';
 import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
 
 export interface Target {

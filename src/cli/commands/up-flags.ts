@@ -1,13 +1,12 @@
 import { dirname, resolve } from 'node:path';
 import { type Command, Option } from 'commander';
-import { parseCount, parsePort, UsageError } from '../../component-base/cli/usage-error.ts';
+import { namingFlag, parseCount, parsePort, UsageError } from '../../component-base/cli/usage-error.ts';
 import { repeatedOption } from '../../component-base/cli/values.ts';
 import { selectDataDir } from '../../data-dir/cluster-name.ts';
 import { type Component, components } from '../../data-dir/layout.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
 import { AUTO_REGISTRY_FLAG, overrideFlags, type RequestedSettings } from '../../data-dir/settings.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
-import { namingFlag } from '../conventions.ts';
 import { type FlagValues, readFlagFile } from '../flags/flag-file.ts';
 import { componentOptions, parseComponentFlag } from './component-flags.ts';
 

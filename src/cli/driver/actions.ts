@@ -11,7 +11,8 @@ import { down, reset, status } from '../../driver/lifecycle.ts';
 import { volumeTarget } from '../../driver/volume-target.ts';
 import { formatStatus } from '../../host/checks/checks.ts';
 import { hasContext } from '../commands/admin-kubeconfig.ts';
-import { commandLine, lineage } from './command-line.ts';
+import { lineage } from '../flags/lineage.ts';
+import { commandLine } from './command-line.ts';
 import { buildImage, loadImages, sharedPath, writeArchive } from './files.ts';
 import { composeEnvironment } from './logins.ts';
 

@@ -1,5 +1,7 @@
 // The command line that the user typed, for the Skiff in the container.
+
 import type { Command, Option } from 'commander';
+import { lineage } from '../flags/lineage.ts';
 
 interface GivenOption {
   readonly option: Option;
@@ -16,9 +18,6 @@ export function recordOptions(command: Command): void {
     command.on(`option:${option.name()}`, (value?: string | null) => list.push({ option, value: value ?? undefined }));
   command.commands.forEach(recordOptions);
 }
-
-/** From the outermost command, without the program. */
-export const lineage = (command: Command): Command[] => (command.parent ? [...lineage(command.parent), command] : []);
 
 export interface Rewrite {
   /** Flags to leave out, besides those that select the cluster. */

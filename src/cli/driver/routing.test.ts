@@ -10,8 +10,9 @@ import { clusterPaths } from '../../data-dir/paths.ts';
 import { tokenCommand } from '../commands/token.ts';
 import { composeCommand } from '../compose/command.ts';
 import { addClusterSelection } from '../flags/cluster.ts';
+import { lineage } from '../flags/lineage.ts';
 import { createProgram } from '../program.ts';
-import { commandLine, lineage, recordOptions } from './command-line.ts';
+import { commandLine, recordOptions } from './command-line.ts';
 import { nodeUpArgs } from './create.ts';
 import { routeOf } from './routes.ts';
 

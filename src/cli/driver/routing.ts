@@ -7,7 +7,8 @@ import { resolveSymlinks } from '../../data-dir/files.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { readUpFlags } from '../commands/up-flags.ts';
-import { lineage, recordOptions } from './command-line.ts';
+import { lineage } from '../flags/lineage.ts';
+import { recordOptions } from './command-line.ts';
 import { routeOf } from './routes.ts';
 
 /** Takes over the commands for a cluster of the container driver, before their own actions. Call it after `addClusterSelection`. */

@@ -8,7 +8,7 @@ import { resolveSymlinks } from '../../data-dir/files.ts';
 import { readOwnership } from '../../data-dir/ownership-record.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
 import { getOrCreate } from '../../utils/collections/get-or-create.ts';
-import { lineage } from '../driver/command-line.ts';
+import { lineage } from './lineage.ts';
 
 const GROUP = 'Cluster selection:';
 
@@ -99,7 +99,7 @@ function addSelectors(command: Command): () => Promise<void> {
     const context = single(`${selection?.prefix}context`, contexts);
     const kubeconfig = single(`${selection?.prefix}kubeconfig`, files, resolveSymlinks);
     if (selection && (context ?? kubeconfig) !== undefined) {
-      const { dataDirOfContext } = await import('../context-cluster.ts');
+      const { dataDirOfContext } = await import('./context-cluster.ts');
       dataDir = dataDirOfContext({ ...selection, name, dataDir, context, kubeconfig });
     }
     if (dataDir !== undefined) command.setOptionValueWithSource('dataDir', dataDir, 'cli');

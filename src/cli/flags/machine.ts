@@ -1,11 +1,10 @@
 import { dirname, resolve } from 'node:path';
 import type { Command } from 'commander';
-import { parsePort, UsageError } from '../../component-base/cli/usage-error.ts';
+import { namingFlag, parsePort, UsageError } from '../../component-base/cli/usage-error.ts';
 import { repeatedOption } from '../../component-base/cli/values.ts';
 import { parseEtcdFlag } from '../../etcd/flags.ts';
 import { DEFAULT_ETCD_PORT } from '../../etcd/record.ts';
 import type { JoinRequest, MachineRequest } from '../../host/ha/request.ts';
-import { namingFlag } from '../conventions.ts';
 import { readFlagFile } from './flag-file.ts';
 import { TOKEN_FILE_HELP, takeJoinToken } from './join-token.ts';
 

@@ -44,3 +44,13 @@ export function parseMilliseconds(text: string): number {
 
 /** Like `parseMilliseconds`, but also accepts 0. */
 export const parseWait = (text: string): number => (/^0[a-z]*$/.test(text) ? 0 : parseMilliseconds(text));
+
+/** Adds the flag to a usage error from the parser of its value. */
+export function namingFlag<T>(flag: string, parse: () => T): T {
+  try {
+    return parse();
+  } catch (error) {
+    if (error instanceof UsageError && !error.message.includes(flag)) throw new UsageError(`${flag}: ${error.message}`);
+    throw error;
+  }
+}

@@ -1,4 +1,3 @@
-import { hasContext } from '../../commands/admin-kubeconfig.ts';
 import { UsageError } from '../../../component-base/cli/usage-error.ts';
 import { removePullPods } from '../../../compose/images/pull.ts';
 import { removeLogins } from '../../../compose/images/pull-secret.ts';
@@ -7,6 +6,7 @@ import { removeServices, down as takeDown } from '../../../compose/run/down.ts';
 import type { Connection } from '../../../compose/run/inventory.ts';
 import { listWorkloads, serviceOf } from '../../../compose/run/inventory.ts';
 import { withClusterImages } from '../../../host/images/images.ts';
+import { hasContext } from '../../commands/admin-kubeconfig.ts';
 import type { DownFlags } from '../commands/down.ts';
 import { withContainers } from '../shared/containers.ts';
 import { loadOptions, projectHost } from '../shared/project.ts';

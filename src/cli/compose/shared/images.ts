@@ -19,7 +19,7 @@ import type { BuildRequest } from '../../../host/images/build/job.ts';
 import { type ClusterImage, withClusterImages } from '../../../host/images/images.ts';
 import { findImage, imageConfiguration } from '../../../host/images/lookup.ts';
 import { hasContext } from '../../commands/admin-kubeconfig.ts';
-import { localDataDir } from '../../context-cluster.ts';
+import { localDataDir } from '../../flags/context-cluster.ts';
 import type { ProjectFlags } from '../commands/flags.ts';
 import { pullFailure, shareLogins } from './logins.ts';
 import { dockerReporter } from './session.ts';

@@ -13,7 +13,7 @@ import { type WatchOptions, watchServices } from '../../../compose/watch/watch.t
 import { withClusterImages } from '../../../host/images/images.ts';
 import { findImage } from '../../../host/images/lookup.ts';
 import { clusterConfig } from '../../commands/admin-kubeconfig.ts';
-import { localDataDir } from '../../context-cluster.ts';
+import { localDataDir } from '../../flags/context-cluster.ts';
 import { type PrepareFlags, prepareImages } from './images.ts';
 import { waitMs } from './session.ts';
 import { writeTo } from './terminal.ts';

@@ -1,16 +1,16 @@
 // Relates --context and --kubeconfig to the clusters on this machine.
 import { existsSync } from 'node:fs';
-import type { ClientConfig } from '../client/http/config.ts';
-import { loadKubeconfig } from '../client/http/kubeconfig.ts';
-import { kubeconfigContexts, loadConfig } from '../client/http/load-config.ts';
-import { UsageError } from '../component-base/cli/usage-error.ts';
-import { machineClusters } from '../data-dir/cluster-name.ts';
-import { resolveSymlinks } from '../data-dir/files.ts';
-import { readFloatingServer } from '../data-dir/floating-server.ts';
-import { noClusterError } from '../data-dir/no-cluster.ts';
-import { clusterPaths } from '../data-dir/paths.ts';
-import { startedDataDirs } from '../data-dir/run-dir.ts';
-import { ConfigurationError } from '../utils/errors/configuration-error.ts';
+import type { ClientConfig } from '../../client/http/config.ts';
+import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
+import { kubeconfigContexts, loadConfig } from '../../client/http/load-config.ts';
+import { UsageError } from '../../component-base/cli/usage-error.ts';
+import { machineClusters } from '../../data-dir/cluster-name.ts';
+import { resolveSymlinks } from '../../data-dir/files.ts';
+import { readFloatingServer } from '../../data-dir/floating-server.ts';
+import { noClusterError } from '../../data-dir/no-cluster.ts';
+import { clusterPaths } from '../../data-dir/paths.ts';
+import { startedDataDirs } from '../../data-dir/run-dir.ts';
+import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 
 interface ContextFlags {
   readonly kubeconfig?: string;
