@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { pullFlag, trimmedPatterns, ulimitFlags } from './buildah.ts';
+import { pullFlag, trimmedPatterns, ulimitFlags, withoutMissingAuthFiles } from './buildah.ts';
 import { baseImages, featuresOf, withoutLinkFlags } from './dockerfile.ts';
 import type { BuilderName } from './job.ts';
 import { passBuildArgs } from './process.ts';
@@ -99,4 +99,10 @@ test('asks buildah for no higher limits than this process has', () => {
 
 test('trims the patterns of .dockerignore as Docker does', () => {
   expect(trimmedPatterns('  /keys \r\n\t! /keys/public\r\nmy file\n')).toBe('/keys\n!/keys/public\nmy file\n');
+});
+
+test('buildah gets DOCKER_CONFIG and REGISTRY_AUTH_FILE only if their files exist', () => {
+  const env = { A: 'a', DOCKER_CONFIG: '/docker', REGISTRY_AUTH_FILE: '/auth.json' };
+  expect(withoutMissingAuthFiles(env, (path) => ['/docker/config.json', '/auth.json'].includes(path))).toEqual(env);
+  expect(withoutMissingAuthFiles(env, (path) => path === '/docker')).toEqual({ A: 'a' });
 });

@@ -94,6 +94,18 @@ function fileFlags({ dockerfile, text, scratch }: BuildJob, dropsLink: boolean):
   return [`--file=${file}`];
 }
 
+/** buildah and Podman fail if these variables lead to no file, as before the first `docker login`. */
+export function withoutMissingAuthFiles(
+  { DOCKER_CONFIG, REGISTRY_AUTH_FILE, ...env }: NodeJS.ProcessEnv,
+  exists: (path: string) => boolean,
+): NodeJS.ProcessEnv {
+  return {
+    ...env,
+    ...(DOCKER_CONFIG && exists(join(DOCKER_CONFIG, 'config.json')) && { DOCKER_CONFIG }),
+    ...(REGISTRY_AUTH_FILE && exists(REGISTRY_AUTH_FILE) && { REGISTRY_AUTH_FILE }),
+  };
+}
+
 /** `lacking` are the Dockerfile's features that this version does not have. */
 export const buildahBuilder =
   (name: BuildahProgram, version: string, lacking: readonly Feature[]): Builder =>
@@ -107,7 +119,11 @@ export const buildahBuilder =
     const conf = writeRegistriesConf(job);
     // buildah 1.28 ignores drop-ins in --registries-conf-dir, and Podman has only the variable.
     const command = [...commandOf(name, paths), ...(name === 'buildah' ? [`--registries-conf=${conf}`] : [])];
-    const env = { ...process.env, ...passBuildArgs(request.args).env, CONTAINERS_REGISTRIES_CONF: conf };
+    const env = {
+      ...withoutMissingAuthFiles(process.env, existsSync),
+      ...passBuildArgs(request.args).env,
+      CONTAINERS_REGISTRIES_CONF: conf,
+    };
     const run = (args: readonly string[], quiet = true) =>
       runBuilder(name, ['unshare', ...command, ...args], { env, quiet, usesStdout: request.usesStdout });
 
