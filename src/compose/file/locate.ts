@@ -42,14 +42,25 @@ export function locateProject(options: ProjectOptions, host: Host, warn: Warn): 
   const files = listed?.length ? listed.map(absolute) : defaultFiles(start, host);
   const [first = '-'] = files;
   const directory = options.projectDirectory !== undefined || first === '-' ? start : dirname(first);
-  const lookup = withEnvFiles(outer, envFiles, directory, host, warn);
+  // Without -f, the .env of the working directory comes before that of a project in another directory.
+  const hasTwo = !options.files && !envFiles && directory !== start;
+  const nearest = hasTwo ? withEnvFiles(outer, undefined, start, host, warn) : outer;
+  const lookup = withEnvFiles(nearest, envFiles, directory, host, warn);
+  // Earlier releases did not read that file, and another name would be another project, with empty volumes.
+  const nameLookup = hasTwo ? withEnvFiles(outer, undefined, directory, host, () => {}) : lookup;
   const documents = files.flatMap((file) => readDocuments(file, undefined, host));
   const written = documents.flatMap((document) => entriesOf(document).get('name') ?? []).at(-1);
   const name = checkProjectName(
     options.projectName ??
-      (lookup('COMPOSE_PROJECT_NAME') ||
-        cleanName((written && interpolate(textOf(written), written.at, lookup, warn)) || basename(directory))),
+      (nameLookup('COMPOSE_PROJECT_NAME') ||
+        cleanName((written && interpolate(textOf(written), written.at, nameLookup, warn)) || basename(directory))),
   );
+  const unused = options.projectName === undefined && lookup('COMPOSE_PROJECT_NAME');
+  if (unused && unused !== name)
+    warn(
+      { file: '.env', line: 1, path: 'COMPOSE_PROJECT_NAME' },
+      `the project is "${name}", since this file is not in its directory: use -p, or export the variable`,
+    );
   return {
     name,
     directory,
