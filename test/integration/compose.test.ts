@@ -1,6 +1,7 @@
 // "skiff compose up" and "down" against simulated nodes. test/long has the suite with real containers.
 
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { containerRow } from '../../src/cli/compose/shared/container-list.ts';
 import { convertProject } from '../../src/compose/convert/convert.ts';
 import { removeAfterExit } from '../../src/compose/run/auto-remove.ts';
 import { requestStart } from '../../src/compose/run/control.ts';
@@ -106,7 +107,7 @@ test('depends_on and container_name are known without the file', async () => {
     services: {
       db,
       api: { image: 'api', depends_on: { db: dependency } },
-      cli: { image: 'cli', container_name: 'my_cli', depends_on: ['api'] },
+      cli: { image: 'cli', expose: ['53/udp'], container_name: 'my_cli', depends_on: ['api'] },
     },
   });
   const graph = recordedDependencies(await listWorkloads(session()));
@@ -116,7 +117,8 @@ test('depends_on and container_name are known without the file', async () => {
     { name: 'cli', dependsOn: [{ service: 'api', condition: 'service_started', restart: false, required: true }] },
   ]);
   expect(restartedWith(graph, ['db'])).toEqual(['db', 'api']);
-  expect((await selectInstances(session(), [])).map(({ name }) => name)).toEqual(['app-api-1', 'my_cli', 'app-db-1']);
+  const rows = (await selectInstances(session(), [])).map((one) => containerRow(one, [], 0, true));
+  expect(rows.map(({ Name, Ports }) => `${Name} ${Ports}`)).toEqual(['app-api-1 ', 'my_cli 53/udp', 'app-db-1 ']);
 });
 
 test('down --volumes SERVICE deletes the named volumes of a service that was removed before', async () => {

@@ -16,6 +16,7 @@ async function watching(rules: (dir: string) => object[], failures = 0) {
   const web = { build: dir, develop: { watch: rules(dir) } };
   const { services } = composeProject(JSON.stringify({ services: { web } })).project;
   const [actions, reports] = [new Set<string>(), [] as string[]];
+  const dockerLines: string[] = [];
   const stop = new AbortController();
   const done = watchServices(
     triggersOf(services, realFiles, () => {}),
@@ -29,7 +30,12 @@ async function watching(rules: (dir: string) => object[], failures = 0) {
         for (const [path, kind] of removed) actions.add(`remove ${kind} ${path}`);
       },
     },
-    { clock: realClock, signal: stop.signal, report: (line) => reports.push(line) },
+    {
+      clock: realClock,
+      signal: stop.signal,
+      report: (line) => reports.push(line),
+      reportDocker: (line) => dockerLines.push(line),
+    },
   );
   onTestFinished(async () => {
     stop.abort();
@@ -43,17 +49,20 @@ async function watching(rules: (dir: string) => object[], failures = 0) {
     actions.clear();
     return all;
   };
-  return { at: (path: string) => join(dir, path), sees, reports };
+  return { at: (path: string) => join(dir, path), sees, reports, dockerLines };
 }
 
 test('a watched file that an editor replaces is copied each time, and never deleted', async () => {
-  const { at, sees } = await watching((dir) => [{ action: 'sync+restart', path: `${dir}/conf`, target: '/etc/conf' }]);
+  const { at, sees, dockerLines } = await watching((dir) => [
+    { action: 'sync+restart', path: `${dir}/conf`, target: '/etc/conf' },
+  ]);
   for (const text of ['one', 'three']) {
     writeFileSync(at('new'), text);
     renameSync(at('conf'), at('conf~'));
     renameSync(at('new'), at('conf'));
     expect(await sees('restart')).toEqual(['copy /etc/conf', 'restart']);
   }
+  expect(dockerLines).toContain('service(s) ["web"] restarted');
 });
 
 test('follows a directory that is deleted and created again, without deleting its target', async () => {

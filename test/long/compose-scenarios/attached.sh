@@ -16,3 +16,10 @@ states
 silent 8108
 code compose start
 kept web
+# The end of the named service ends the command, although its dependency runs on.
+cat >once.yaml <<END
+services:
+  base: { $idle }
+  once: { image: 'busybox:1.36', command: 'true', depends_on: [base] }
+END
+code compose -f once.yaml up --attach-dependencies once

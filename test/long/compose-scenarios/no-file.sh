@@ -13,6 +13,13 @@ mkdir ../elsewhere
   code compose start web
   states
 )
+cat >failing.yaml <<END
+services:
+  sick: { $idle, healthcheck: { test: 'false', interval: 1s, timeout: 1s, retries: 1 } }
+  client: { $idle, depends_on: { sick: { condition: service_healthy } } }
+END
+compose -f failing.yaml up -d >up.log 2>&1 || echo "exit $?"
+grep -o 'dependency failed to start.*' up.log
 # A detached command's standard input stays open.
 quiet compose run -d --no-deps --name reader web cat
 sleep 1

@@ -1,3 +1,4 @@
+import { UsageError } from '../../../component-base/cli/usage-error.ts';
 import { buildOrder } from '../../../compose/images/decide.ts';
 import { buildOptionsOf } from '../../flags/build.ts';
 import type { ComposeBuildFlags } from '../commands/build.ts';
@@ -6,7 +7,13 @@ import { loadServices } from '../shared/project.ts';
 import { exitCodeOfSignal, withSignals } from '../shared/terminal.ts';
 
 export async function build(flags: ComposeBuildFlags, named: readonly string[]): Promise<number> {
-  const targets = buildOrder(loadServices(flags, named, flags.withDependencies).services);
+  const { services } = loadServices(flags, named, flags.withDependencies);
+  // Docker Compose pushes only the images that the file names.
+  if (flags.push && services.some(({ build, imagePolicy }) => build && (imagePolicy.isNamed || build.tags.length > 0)))
+    throw new UsageError(
+      '--push is not supported: images go straight to the nodes; to publish one, use "docker compose build --push"',
+    );
+  const targets = buildOrder(services);
   if (targets.length === 0) {
     console.error('Warning: none of the services has "build"');
     return 0;

@@ -3,11 +3,11 @@ import { type BuildFlags, withBuildFlags } from '../../flags/build.ts';
 import { type ProjectFlags, progressOption, refusing, subcommand } from './flags.ts';
 
 export interface ComposeBuildFlags extends ProjectFlags, BuildFlags {
+  readonly push?: boolean;
   readonly withDependencies?: boolean;
 }
 
 const UNSUPPORTED = {
-  '--push': 'images go straight to the nodes; to publish one, use "docker compose build --push"',
   '--print': 'use "skiff compose config"',
   '--check': 'use "docker compose build --check"',
   '--sbom [value]': 'the nodes keep no attestations',
@@ -20,6 +20,7 @@ export const addBuild = (compose: Command): Command =>
     .description('Build the images of the services, and load them into the nodes on this machine')
     .argument('[service...]', 'Only these services')
     .option('--with-dependencies', 'Also build their dependencies')
+    .addOption(new Option('--push', 'Refused if a service has "image"').hideHelp())
     .addOption(progressOption().hideHelp())
     .addOption(new Option('--parallel', 'Has no effect, as in Docker Compose').hideHelp())
     .addOption(new Option('--compress', 'Has no effect, as in Docker Compose').hideHelp())

@@ -57,7 +57,8 @@ export async function runAttached(
     for await (const pods of podSnapshots({ ...session, signal: interrupted.signal })) {
       const all = own(instancesOf(pods));
       const cause = all.find((instance) => aborts(instance, project, flags));
-      if (cause || ofServices(all, wanted).every(({ state }) => state === 'exited')) return cause;
+      if (cause || ofServices(all, named.length > 0 ? named : wanted).every(({ state }) => state === 'exited'))
+        return cause;
     }
     return undefined;
   };
