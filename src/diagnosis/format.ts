@@ -18,7 +18,7 @@ function affectsText({ subject, affects, affectedPods }: Problem): string | unde
 export function problemLines(problem: Problem, mark = problem.severity === 'error' ? '✗' : '!'): string[] {
   const { subject, reason, cause, known, evidence, remedy } = problem;
   const rows = (label: string, texts: readonly (string | undefined)[]) =>
-    texts.flatMap((text) => text ?? []).map((text, i) => `  ${(i === 0 ? label : '').padEnd(10)}${text}`);
+    texts.flatMap((text) => text || []).map((text, i) => `  ${(i === 0 ? label : '').padEnd(10)}${text}`);
   const inputs = Object.entries(remedy.inputs).map(([name, meaning]) => `First set ${name} to ${meaning}.`);
   return [
     `${mark} ${objectText(subject)}: ${reason}`,

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { parse, stringify } from 'yaml';
+import { causesOfFailedWait } from '../../diagnosis/collect/failed-wait.ts';
 import { pods, startCluster, type TestCluster } from '../../testing/index.ts';
 import { explainCommand } from './explain.ts';
 
@@ -63,6 +64,13 @@ test.each(['po/web', 'Pods/web', 'pods web'])('explains %s', async (line) =>
 test('a pod by name keeps its scheduling, its exit code and the namespace default', async () => {
   expect(await explain('web')).toMatch(/^0 ✗ .*is not scheduled\. 0 of 1 nodes/s);
   expect(await explain('pod fine')).toMatch(/^0 .*default\/fine runs on/s);
+});
+
+test('a failed wait gets the causes of its own objects, without commands', async () => {
+  const causes = (name: string) =>
+    causesOfFailedWait(cluster.client, namespace, (ref) => ref.name === name, Date.now());
+  expect((await causes('web')).join('\n')).toMatch(/^✗ .*NoMatchingNode(?!.*(kubectl|Remedy))/s);
+  expect(await causes('other')).toEqual([]);
 });
 
 test.each([

@@ -1,5 +1,7 @@
 // The subcommands of "skiff package" that act on a cluster.
+
 import { buffer } from 'node:stream/consumers';
+import type { ObjectRef } from '../../api/machinery/object-ref.ts';
 import type { ClusterFlags } from '../../component-base/addon-cli.ts';
 import { printable } from '../../component-base/cli/printable.ts';
 import { consoleProgress } from '../../component-base/cli/progress.ts';
@@ -7,6 +9,7 @@ import { table } from '../../component-base/cli/table.ts';
 import { UsageError } from '../../component-base/cli/usage-error.ts';
 import { clusterSelector, shellQuote, skiffCommand } from '../../data-dir/invocation.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
+import { causesOfFailedWait } from '../../diagnosis/collect/failed-wait.ts';
 import { type Actions, adviceAfterFailure } from '../../packages/advice.ts';
 import type { Chart } from '../../packages/charts.ts';
 import type { Helm } from '../../packages/helm.ts';
@@ -166,7 +169,11 @@ async function withProgress<T>(
     const history = await findHistory(session, name).catch(() => []);
     const advice = adviceAfterFailure(messageOf(error), history, before, actions);
     if (!advice) throw error;
-    const problems = (await unready()).map((one) => `  ${describe(one)}${one.problem ? `; ${one.problem}` : ''}`);
+    const waiting = await unready();
+    const isWaiting = (ref: ObjectRef) => waiting.some((one) => one.kind === ref.kind && one.name === ref.name);
+    const causes =
+      waiting.length > 0 ? await causesOfFailedWait(session.client, session.namespace, isWaiting, realClock.now()) : [];
+    const problems = [...waiting.map(describe), ...causes].map((line) => `  ${line}`);
     throw new Error([messageOf(error), ...problems, advice].join('\n'));
   }
 }

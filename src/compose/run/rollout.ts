@@ -61,6 +61,9 @@ export class UnmountedVolumesError extends Error {
   }
 }
 
+/** A service has failed, or has not reached its condition in time. */
+export class NotReadyError extends Error {}
+
 /** Brings one workload up, and waits for its conditions. */
 export class Rollout {
   readonly #session: Session;
@@ -234,15 +237,16 @@ export class Rollout {
       }
       const progress = await this.#progress(current, condition, member);
       if (progress.state === 'met') return;
-      const hint = `see "skiff compose logs -p ${project} ${name}" and "kubectl describe pods -n ${objectName(project)}"`;
-      if (progress.state === 'failed') throw new Error(`${name}: ${progress.reason}; ${hint}`);
+      const hint = `see "skiff compose logs -p ${project} ${name}" and "skiff explain -n ${objectName(project)}"`;
+      if (progress.state === 'failed') throw new NotReadyError(`${name}: ${progress.reason}; ${hint}`);
       const { retrying } = progress;
       // Only the node's own readiness is worth the whole --wait-timeout.
       if (retrying && !retrying.startsWith('NetworkPolicyNotReady')) {
         retryUntil ??= clock.now() + RETRY_FOR_MS;
-        if (clock.now() > retryUntil) throw new Error(`${name}: ${retrying}; ${hint}`);
+        if (clock.now() > retryUntil) throw new NotReadyError(`${name}: ${retrying}; ${hint}`);
       }
-      if (clock.now() > deadline) throw new Error(`${name}: not ${GOALS[condition]} within --wait-timeout; ${hint}`);
+      if (clock.now() > deadline)
+        throw new NotReadyError(`${name}: not ${GOALS[condition]} within --wait-timeout; ${hint}`);
       if (clock.now() > explainAt) {
         explainAt = clock.now() + EXPLAIN_AFTER_MS;
         await this.#explain(current);

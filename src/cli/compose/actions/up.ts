@@ -1,9 +1,12 @@
 import { type Application, convertProject } from '../../../compose/convert/convert.ts';
+import { objectName } from '../../../compose/convert/manifest.ts';
 import { located } from '../../../compose/file/tree.ts';
 import { portsInUse } from '../../../compose/run/host-ports.ts';
 import { listReplicas } from '../../../compose/run/ps.ts';
+import { NotReadyError } from '../../../compose/run/rollout.ts';
 import { scaleServices, selectServices } from '../../../compose/run/selection.ts';
 import { up as bringUp, servicesToRecreate } from '../../../compose/run/up.ts';
+import { causesOfFailedWait } from '../../../diagnosis/collect/failed-wait.ts';
 import { isShellJob } from '../../../utils/process/shell-job.ts';
 import { hasContext } from '../../commands/admin-kubeconfig.ts';
 import type { UpFlags } from '../commands/up.ts';
@@ -47,6 +50,16 @@ export async function up(flags: UpFlags, services: readonly string[]): Promise<n
         removeOrphans: flags.removeOrphans ?? flags.removesOrphansOnUp ?? false,
         ignoreOrphans: flags.ignoreOrphans,
         timeoutMs: waitMs(flags),
+      }).catch(async (error: unknown) => {
+        if (error instanceof NotReadyError)
+          for (const line of await causesOfFailedWait(
+            session.client,
+            objectName(project.name),
+            () => true,
+            session.clock.now(),
+          ))
+            console.error(line);
+        throw error;
       });
     const run = (signal: AbortSignal, onImages: () => void) =>
       watching?.watchProject(session, flags, { project, triggers }, { signal, start: () => start(signal, onImages) }) ??
