@@ -1,4 +1,5 @@
 import type { HorizontalPodAutoscaler } from '../../api/autoscaling/v2.gen.ts';
+import { limitranges } from '../../api/core/v1.gen.ts';
 import { refOf } from '../../api/machinery/object-ref.ts';
 import { APPLY_MS, type Cause, NEVER, SLOW_MS, since } from '../model/cause.ts';
 import { type Cluster, WORKLOAD_KINDS } from '../model/cluster.ts';
@@ -68,8 +69,8 @@ export function autoscalerCauses(autoscaler: HorizontalPodAutoscaler, cluster: C
         .filter(({ resources }) => !resources?.requests?.[name] && !resources?.limits?.[name])
         .map((one) => one.name);
     const resource = resources.find((name) => lacking(name).length > 0);
-    // A LimitRange may supply the request, so the condition has to confirm it.
-    if (resource && failure) {
+    // A LimitRange may supply the request, and then the condition has to confirm it.
+    if (resource && (failure || cluster.list(limitranges, subject.namespace)?.length === 0)) {
       const change = template.containerPatch(lacking(resource), () => ({
         resources: { requests: { [resource]: resource === 'cpu' ? '100m' : '128Mi' } },
       }));
