@@ -13,12 +13,14 @@ const SAVE_AFTER_MS = 1000;
 const words = process.argv.slice(process.argv[2] === '--' ? 3 : 2);
 const asksForHelp = words.includes('--help') || words.includes('-h') || words[0] === 'help';
 const component = ['server', 'agent', 'kube-apiserver'].find((name) => words.slice(0, 2).includes(name));
+// These run many times a day, and share little code with the other commands.
+const composeCommand = words[0] === 'compose' ? (words.includes('up') ? 'compose-up' : 'compose') : undefined;
 // A process keeps its bundle's text in memory, so the long-running commands have smaller ones.
 const bundle = words[0] === 'envtest' ? 'server' : (['server', 'agent'].find((name) => name === words[0]) ?? 'program');
 const { script, save } = compileCached(
   join(import.meta.dirname, `${bundle}.js`),
   join(tmpdir(), `skiff-code-${process.getuid?.()}`),
-  component && !asksForHelp ? component : 'command',
+  asksForHelp ? 'command' : (component ?? composeCommand ?? 'command'),
 );
 // scripts/build.ts wraps the bundle in this function.
 const load: (require: NodeJS.Require, url: string) => typeof import('./program.ts') = script.runInThisContext();

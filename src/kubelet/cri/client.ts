@@ -53,6 +53,8 @@ function containerdService(name: string, service: string, proto: string): Method
   return methods(loadProto(packageName, proto), `${packageName}.${service}`);
 }
 
+const snapshots = () => containerdService('snapshots', 'Snapshots', containerdSnapshotsProto);
+
 /** A gRPC client for a container runtime (CRI v1) on a UNIX socket. Connects lazily and reconnects. */
 export class CriClient {
   readonly endpoint: string;
@@ -62,15 +64,6 @@ export class CriClient {
   #sandboxesInCreation = 0;
   readonly #runtime = methods(loadProto('runtime.v1', criProto), 'runtime.v1.RuntimeService');
   readonly #image = methods(loadProto('runtime.v1', criProto), 'runtime.v1.ImageService');
-  readonly #events = methods(
-    loadProto('containerd.services.events.v1', containerdEventsProto),
-    'containerd.services.events.v1.Events',
-  );
-
-  readonly #snapshots = methods(
-    loadProto('containerd.services.snapshots.v1', containerdSnapshotsProto),
-    'containerd.services.snapshots.v1.Snapshots',
-  );
 
   /** `socket` is the path of the runtime's socket. */
   constructor(socket: string) {
@@ -326,7 +319,10 @@ export class CriClient {
     onEvent: (event: { namespace: string; topic: string; event: { value: Buffer } | null }) => void,
     ended: (error?: Error) => void,
   ): () => void {
-    const method = this.#events.Subscribe as MethodDefinition<object, object>;
+    const method = containerdService('events', 'Events', containerdEventsProto).Subscribe as MethodDefinition<
+      object,
+      object
+    >;
     const stream: ClientReadableStream<object> = this.#channel.makeServerStreamRequest(
       method.path,
       method.requestSerialize,
@@ -347,7 +343,7 @@ export class CriClient {
   }
 
   /** Calls a service of containerd in the CRI plugin's namespace. */
-  #containerd<R>(name: string, request: object, service = this.#snapshots, timeoutMs = CALL_TIMEOUT): Promise<R> {
+  #containerd<R>(name: string, request: object, service = snapshots(), timeoutMs = CALL_TIMEOUT): Promise<R> {
     return this.#call(service, name, request, timeoutMs, containerdNamespace());
   }
 

@@ -29,6 +29,7 @@ export function exec(given: ExecFlags, [service = '', ...words]: readonly string
   const start = isExtended ? { env: variables(flags) } : undefined;
   return withContainers(flags, [service], async ({ selected }) =>
     attach(await clusterConfig(flags), chooseInstance(running(selected), service, flags.index), {
+      startFailureCode: 126,
       command,
       flags,
       start,

@@ -94,6 +94,7 @@ function announce({ id }: Instance): number {
 async function runCommand(session: Connection, instance: Instance, flags: RunFlags): Promise<number> {
   const command = extendedCommand({ op: 'main' });
   const code = await attach(await clusterConfig(flags), instance, {
+    startFailureCode: 1,
     command,
     flags,
     start: {},

@@ -47,9 +47,11 @@ export interface Attachment {
   /** The first control message of an extended exec. */
   readonly start?: ExecControl | undefined;
   readonly forwardsSignals?: boolean;
+  /** The exit code if the command cannot be started. */
+  readonly startFailureCode: number;
 }
 
-/** Resolves with the command's exit code, or with a shell's code for a command that cannot be started. */
+/** Resolves with the command's exit code. */
 export async function attach(config: ClientConfig, instance: Instance, attachment: Attachment): Promise<number> {
   const { command, flags, start, forwardsSignals } = attachment;
   const { stdout, stderr } = process;
@@ -87,7 +89,7 @@ export async function attach(config: ClientConfig, instance: Instance, attachmen
     if (isErrno(error, 'EPIPE')) return exitCodeOfSignal('SIGPIPE');
     if (!(error instanceof ExecError && error.message.includes('OCI runtime'))) throw error;
     console.error(`skiff: ${error.message}`);
-    return /executable file not found|no such file/.test(error.message) ? 127 : 126;
+    return attachment.startFailureCode;
   } finally {
     stdout.off('resize', resize);
     if (tty) stdin?.setRawMode(false);
