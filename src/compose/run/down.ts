@@ -28,6 +28,8 @@ import { isAnonymous, reasonToKeep, type VolumeUse } from './volume-fates.ts';
 export interface DownOptions {
   readonly volumes: boolean;
   readonly removeOrphans?: boolean;
+  /** Leave the services of inactive profiles running, and orphans unless `removeOrphans` is set. */
+  readonly onlyEnabled?: boolean | undefined;
   /** The Compose file. Without one, every service and named volume with the project's label counts as part of it. */
   readonly file?: Project;
   /** `file` was found in the working directory although -p names the project, so it may be another project's. */
@@ -51,23 +53,36 @@ export async function down(session: Session, options: DownOptions): Promise<void
   const [workloads, supporting] = [labelledWorkloads.filter(isOwn), labelled.filter(isOwn)];
   const file = options.fileMayBeUnrelated && !describes(options.file, workloads, claims) ? undefined : options.file;
   const isEnabled = (service = '') => !file || file.services.some(({ name }) => name === service);
-  const migrations = await planMigrations(session, (pod) => !(options.volumes && isEnabled(serviceOf(pod))));
+  // Docker Compose leaves these containers in place, and so their volumes.
+  const isSpared = (service = '') =>
+    !isEnabled(service) && (file?.declared.includes(service) || !options.removeOrphans);
+  const left = new Set(options.onlyEnabled ? workloads.map(serviceOf).filter(isSpared) : []);
+  const isRemoved = (service: string | undefined) => left.size === 0 || (service !== undefined && !left.has(service));
+  const migrations = await planMigrations(
+    session,
+    (pod) => isRemoved(serviceOf(pod)) && !(options.volumes && isEnabled(serviceOf(pod))),
+  );
 
   if (workloads.length + supporting.length === 0) report(`The project ${project} is not running.`);
-  await removeWorkloads(session, workloads, migrations);
+  await removeWorkloads(
+    session,
+    workloads.filter((one) => isRemoved(serviceOf(one))),
+    migrations,
+  );
+  if (left.size > 0) report(`Left running, as orphans or in inactive profiles: ${[...left].join(', ')}`);
   const external = new Set(file ? declaredExternal(file).map(keyOf) : []);
-  await Promise.all(supporting.filter((found) => !external.has(keyOf(found))).map((found) => remove(session, found)));
+  await Promise.all(
+    supporting
+      .filter((found) => isRemoved(serviceOf(found)) && !external.has(keyOf(found)))
+      .map((found) => remove(session, found)),
+  );
   const copies = [...labelledWorkloads, ...labelled].filter((found) => !isOwn(found));
   if (copies.length > 0) report(`Kept objects that "up" did not create: ${copies.map(keyOf).join(', ')}`);
 
   if (!options.volumes) return reportKept(session, await findOwn(session, [persistentvolumeclaims]));
   const running = workloads.filter(({ isScaledToZero }) => !isScaledToZero);
   const attached = new Set(running.filter((one) => isEnabled(serviceOf(one))).flatMap(claimsOf));
-  // Docker Compose leaves these containers in place, and so their volumes.
-  const spared = running.filter((one) => {
-    const service = serviceOf(one) ?? '';
-    return !isEnabled(service) && (file?.declared.includes(service) || !options.removeOrphans);
-  });
+  const spared = running.filter((one) => isSpared(serviceOf(one)));
   const usedBy = new Map([
     ...spared.flatMap((one) => claimsOf(one).map((name) => [name, `the service ${serviceOf(one)}`] as const)),
     ...(await otherUsers(session, claims)),

@@ -13,5 +13,6 @@ code compose up -d --remove-orphans
 states
 code compose -p second up -d
 (cd /; show compose -p second ps --services; code compose -p second down)
-code compose down
+# By default, Skiff also removes the services of inactive profiles.
+code env SKIFF_COMPOSE_DEFAULTS=docker compose down
 states

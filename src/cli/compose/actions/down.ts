@@ -23,7 +23,7 @@ export async function down(flags: Omit<DownFlags, 'waitTimeout'>, services: read
       // Another project's file must not choose the images.
       const file = found.fileMayBeUnrelated ? undefined : found.file;
       await thenRemoveImages(session, flags, { file }, () =>
-        takeDown(limited(session, flags), { volumes, removeOrphans, ...found }),
+        takeDown(limited(session, flags), { volumes, removeOrphans, onlyEnabled: flags.dockerDefaults, ...found }),
       );
       if ((await listWorkloads(session)).length === 0) await removeLogins(session);
     });
