@@ -81,8 +81,10 @@ export const trimmedPatterns = (text: string): string =>
 function ignoreFlags({ dockerfile, request: { context }, scratch }: BuildJob): string[] {
   if (!context.startsWith('/')) return [];
   const candidates = [`${dockerfile}.dockerignore`, join(context, '.containerignore'), join(context, '.dockerignore')];
-  const found = candidates.find((path) => existsSync(path));
+  const [found, other] = candidates.filter((path) => existsSync(path));
   if (!found) return [];
+  if (other && found.endsWith('/.containerignore') && !readFileSync(found).equals(readFileSync(other)))
+    console.error(`Warning: ${other} does not apply, since this builder prefers .containerignore: make them the same`);
   writeFileSync(join(scratch, 'ignore'), trimmedPatterns(readTextFile(found, 'ignore file')));
   return [`--ignorefile=${join(scratch, 'ignore')}`];
 }
