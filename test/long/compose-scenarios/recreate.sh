@@ -27,6 +27,11 @@ quiet compose up -d
 compose exec -T db sh -c 'echo row >/data/rows'
 code compose down web
 states
+quiet compose create web
+quiet compose restart web
+mark web
+quiet compose up -d
+kept web
 code compose down
 states
 quiet compose up -d

@@ -3,7 +3,7 @@ import { type ProjectFlags, subcommand, timeoutOption } from './flags.ts';
 
 export interface StartFlags extends ProjectFlags {
   readonly wait?: boolean;
-  readonly waitTimeout: number;
+  readonly waitTimeout?: number;
 }
 
 export const addStart = (compose: Command): Command =>
