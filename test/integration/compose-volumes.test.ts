@@ -6,7 +6,8 @@ import type { ResourceClient } from '../../src/client/client.ts';
 import { manifestsOf } from '../../src/compose/convert/convert.ts';
 import type { NodeFiles } from '../../src/compose/run/inventory.ts';
 import { findOwn, type Session, SUPPORTING_TYPES, WORKLOAD_TYPES } from '../../src/compose/run/inventory.ts';
-import { listReplicas } from '../../src/compose/run/ps.ts';
+import { start, stop } from '../../src/compose/run/lifecycle.ts';
+import { listReplicas, selectInstances } from '../../src/compose/run/ps.ts';
 import { saveImageVolumes } from '../../src/compose/run/save-image-volumes.ts';
 import {
   type Client,
@@ -314,6 +315,18 @@ async function oldDisk(name: string) {
   };
   return { old, destinations, nodeFiles };
 }
+
+test('stop and restart leave a 0.1.0 container alone while its VOLUME data is not in a claim', async () => {
+  await startAsBefore('restarting');
+  const { session, pods: list } = project(
+    'restarting',
+    await oldDisk('restarting').then(({ nodeFiles }) => ({ nodeFiles })),
+  );
+  const instances = await selectInstances(session, []);
+  await expect(stop(session, instances)).rejects.toThrow('first run "skiff compose up -d"');
+  await expect(start(session, instances, { file: undefined, restart: true })).rejects.toThrow('not in a claim yet');
+  expect((await list()).map(({ metadata }) => metadata.annotations?.['control.skiff.dev/db'])).toEqual([undefined]);
+});
 
 test('before the cluster stops, each replica of a 0.1.0 service gets its data as the claims that up mounts', async () => {
   await startAsBefore('stopping', { replicas: 2, anonymous: true });

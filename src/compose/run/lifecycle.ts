@@ -9,12 +9,14 @@ import { reportCondition, reportContainers } from './docker-progress.ts';
 import { type Instance, instancesOf, isLeaving } from './instances.ts';
 import type { Connection } from './inventory.ts';
 import { listWorkloads, type Session, serviceOf, workloadNameOf } from './inventory.ts';
+import { checkRestartable } from './migrate.ts';
 import type { Dependencies } from './order.ts';
 import { allSettled, inReverseOrder, recordedDependencies } from './order.ts';
 import { type Condition, GOALS, podProgress, serviceProgress } from './progress.ts';
 
 /** In reverse dependency order. */
 export async function stop(session: Connection, instances: readonly Instance[], graceSeconds?: number): Promise<void> {
+  await checkRestartable(session, instances);
   const byOwner = Map.groupBy(instances, ({ pod }) => serviceOf(pod));
   const workloads = (await listWorkloads(session)).filter((workload) => byOwner.has(serviceOf(workload)));
   await inReverseOrder(workloads, async (owner) => {
@@ -42,6 +44,10 @@ export interface StartOptions {
 }
 
 export async function start(session: Session, instances: readonly Instance[], options: StartOptions): Promise<void> {
+  await checkRestartable(
+    session,
+    instances.filter(({ state }) => options.restart || state !== 'running'),
+  );
   const byService = Map.groupBy(
     instances.filter(({ pod, index }) => index > 0 && !isLeaving(pod)),
     ({ service }) => objectName(service),

@@ -11,6 +11,7 @@ import { digest, type Manifest, objectName } from '../convert/manifest.ts';
 import { REVISION_ANNOTATION } from './annotations.ts';
 import { ensureClaim } from './claims.ts';
 import {
+  type Connection,
   isOriginal,
   listOwn,
   listWorkloads,
@@ -31,7 +32,7 @@ export interface Migration {
 
 /** Finds the volumes of the pods that are about to be replaced or removed. It changes nothing. */
 export async function planMigrations(
-  session: Session,
+  session: Connection,
   isAffected: (pod: Pod) => boolean,
   { skipRemote = false } = {},
 ): Promise<Migration[]> {
@@ -57,8 +58,24 @@ export async function planMigrations(
   return migrations;
 }
 
+/** A container that starts again gets new VOLUME directories, so its data must be in claims before it stops. */
+export async function checkRestartable(
+  session: Connection,
+  instances: readonly { readonly pod: Pod }[],
+): Promise<void> {
+  const old = instances
+    .filter(({ pod }) => pod.metadata.annotations?.[REQUIRE_MOUNTS_ANNOTATION] === undefined)
+    .map(({ pod }) => pod.metadata.uid);
+  if (old.length === 0) return;
+  const [first] = await planMigrations(session, ({ metadata }) => old.includes(metadata.uid));
+  if (first)
+    throw new Error(
+      `${first.service}: its data in ${first.volume.target} is not in a claim yet, and a restart could lose it: first run "skiff compose up -d", which moves it`,
+    );
+}
+
 /** Whether a pod may have volume data to migrate, if its node's disk cannot be read. */
-async function mayHoldData({ readMountInfo }: Session, pod: Pod): Promise<boolean> {
+async function mayHoldData({ readMountInfo }: Connection, pod: Pod): Promise<boolean> {
   const { annotations = {} } = pod.metadata;
   const statuses = pod.status.containerStatuses ?? [];
   if (annotations[REVISION_ANNOTATION] === undefined || !isPodActive(pod) || !statuses.some(hasStarted)) return false;

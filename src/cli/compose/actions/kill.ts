@@ -3,6 +3,7 @@ import { UsageError } from '../../../component-base/cli/usage-error.ts';
 import { setControl, stopInstances } from '../../../compose/run/control.ts';
 import { reportContainers } from '../../../compose/run/docker-progress.ts';
 import { outputOfExec } from '../../../compose/run/exec.ts';
+import { checkRestartable } from '../../../compose/run/migrate.ts';
 import { clusterConfig } from '../../commands/admin-kubeconfig.ts';
 import type { KillFlags } from '../commands/kill.ts';
 import { running, withContainers } from '../shared/containers.ts';
@@ -28,6 +29,7 @@ export function kill(flags: KillFlags, services: readonly string[]): Promise<voi
       ? candidates.filter(({ state }) => state === 'running' || state === 'restarting')
       : running(candidates);
     if (instances.length === 0) return session.report('No container to kill');
+    await checkRestartable(session, instances);
     const config = await clusterConfig(flags);
     if (isKill) await stopInstances(session, instances, 0);
     for (const instance of isKill ? [] : instances) {
