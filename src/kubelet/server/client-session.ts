@@ -1,8 +1,12 @@
 import { PassThrough, type Readable } from 'node:stream';
 import type { WebSocket } from 'ws';
 import { CHANNELS, type ExecControl, execControlOf } from '../../api/contracts/extended-exec.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import type { ClientSession } from './extended/session.ts';
 import { type ChannelProtocol, Channels } from './websocket.ts';
+
+/** Output that nobody reads is dropped slowly, or a forgotten `yes` would keep the agent busy. */
+const DISCARD_DELAY_MS = 20;
 
 /** A client's WebSocket as streams with backpressure. */
 export class WebSocketSession implements ClientSession {
@@ -10,11 +14,13 @@ export class WebSocketSession implements ClientSession {
   readonly start: Promise<ExecControl>;
   onControl: (control: ExecControl) => void = () => {};
   readonly #channels: Channels;
+  readonly #clock: Clock;
   #writable: Promise<void> | undefined;
   #resume = () => {};
   #isClosed = false;
 
-  constructor(socket: WebSocket, protocol: ChannelProtocol) {
+  constructor(socket: WebSocket, protocol: ChannelProtocol, clock: Clock) {
+    this.#clock = clock;
     const stdin = new PassThrough().on('error', () => {});
     this.stdin = stdin;
     let begin: ((control: ExecControl) => void) | undefined;
@@ -53,6 +59,7 @@ export class WebSocketSession implements ClientSession {
   }
 
   async write(stream: 'stdout' | 'stderr', bytes: Uint8Array): Promise<void> {
+    if (this.#isClosed) return this.#clock.sleep(DISCARD_DELAY_MS);
     this.#channels.send(CHANNELS[stream], bytes);
     await this.#writable;
   }

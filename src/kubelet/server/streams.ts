@@ -130,7 +130,7 @@ async function extendedExec(backend: ServerBackend, of: StreamRequest, request: 
   const hangUp = () => client.terminate();
   signal.addEventListener('abort', hangUp, { once: true });
   client.once('close', () => signal.removeEventListener('abort', hangUp));
-  const session = new WebSocketSession(client, protocol.channels);
+  const session = new WebSocketSession(client, protocol.channels, of.clock);
   const streams = { session, hasStdin: flag(query, 'input'), tty: flag(query, 'tty') };
   const target = { pod, container, instance, socket, directory: join(backend.podsDir, podUid(pod)) };
   await serveExtendedExec({ request, args: query.getAll('command').slice(2), ...target, ...streams, signal });

@@ -6,6 +6,7 @@ import { Socket } from 'node:net';
 import { join } from 'node:path';
 import { run } from '../../../utils/process/run.ts';
 import type { OciProcess, Stdio, Task } from '../../containerd/tasks.ts';
+import { coalescingQueue } from './limits.ts';
 import type { ClientSession } from './session.ts';
 
 /** What is read after the exit without waiting for the client. It is more than the pipes on the way can hold. */
@@ -62,9 +63,10 @@ export async function runAttached({
     const copies = outputs.map((name) => copyOutput(openFifo(name), (bytes) => session.write(name, bytes)));
     const input = hasStdin ? openFifo('stdin') : undefined;
     const started = task.exec(id, process, stdio);
+    const enqueue = coalescingQueue(started);
     session.onControl = ({ Width, Height, signal: number }) => {
-      if (number) started.then(() => task.kill(id, number)).catch(ignore);
-      else if (Width && Height) started.then(() => task.resize(id, Width, Height)).catch(ignore);
+      if (number) enqueue(`signal ${number}`, () => task.kill(id, number));
+      else if (Width && Height) enqueue('resize', () => task.resize(id, Width, Height));
     };
     await started;
     if (input) {

@@ -1,9 +1,10 @@
 // A container's file system, with its volumes, as the kubelet can open it.
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { mkdir, statfs } from 'node:fs/promises';
+import { appendFile, mkdir, stat, statfs } from 'node:fs/promises';
 import { join, posix } from 'node:path';
-import { resolveInRoot } from '../../../utils/fs/in-root.ts';
+import { ignoreErrno } from '../../../utils/errors/errno.ts';
+import { namesOf, resolveInRoot, withDescendant } from '../../../utils/fs/in-root.ts';
 import { type PinnedFile, withPinned } from '../../../utils/fs/pinned-file.ts';
 import { run, systemEnv } from '../../../utils/process/run.ts';
 import { spawnProgram } from '../../../utils/process/spawn-piped.ts';
@@ -33,34 +34,53 @@ export async function withRunningRoot<T>(task: Task, use: UseRoot<T>): Promise<T
 const overlaps = (a: string, b: string) =>
   [posix.relative(a, b), posix.relative(b, a)].some((path) => !/^\.\.(\/|$)/.test(path));
 
+export interface Access {
+  readonly path: string;
+  readonly writes: boolean;
+}
+
+type Mount = (...args: string[]) => Promise<unknown>;
+
 /**
- * Mounts a stopped container's layers, and its volumes that overlap `path`. The mounts are in the namespace of a process
- * that ends with its input, so even a killed kubelet leaves none behind.
+ * Mounts a stopped container's layers and volumes. The mounts are in the namespace of a process that ends with its
+ * input, so even a killed kubelet leaves none behind.
  */
-export async function withStoppedRoot<T>(task: Task, podDirectory: string, path: string, use: UseRoot<T>): Promise<T> {
+export async function withStoppedRoot<T>(
+  task: Task,
+  podDirectory: string,
+  access: Access,
+  use: UseRoot<T>,
+): Promise<T> {
   const [spec, layers] = await Promise.all([task.spec(), task.rootMount()]);
   if (!layers) throw new Error('the snapshotter does not allow access to a stopped container: start it');
   const target = join(podDirectory, 'rootfs');
   await mkdir(target, { recursive: true, mode: 0o700 });
   const { child } = spawnProgram('unshare', ['--mount', 'sh', '-c', 'echo; read _'], { env: systemEnv() });
   const exited = once(child, 'close');
-  const mount = (...args: string[]) => run('nsenter', [`--mount=/proc/${child.pid}/ns/mnt`, 'mount', ...args]);
+  // Since util-linux 2.39, mount(8) prefers move_mount(2), which does not follow /proc/PID/fd/N.
+  const program = ['env', 'LIBMOUNT_FORCE_MOUNT2=always', 'mount', '--no-canonicalize'];
+  const mount: Mount = (...args) => run('nsenter', [`--mount=/proc/${child.pid}/ns/mnt`, ...program, ...args]);
   try {
     const isReady = await Promise.race([once(child.stdout, 'data').then(() => true), exited.then(() => false)]);
     if (!isReady) throw new Error('cannot create a mount namespace');
     const options = [...layers.options, ...(spec.root.readonly ? ['ro'] : [])].join();
     await mount('-t', layers.type === 'bind' ? 'none' : layers.type, '-o', options, '--', layers.source, target);
     return await withPinned(`/proc/${child.pid}/root${target}`, async (root) => {
-      const resolved = async (inside: string) => `/${(await resolveInRoot(root, inside)).join('/')}`;
+      const resolved = (inside: string) =>
+        resolveInRoot(root, inside).then(
+          (names) => `/${names.join('/')}`,
+          () => posix.resolve('/', inside),
+        );
       for (const { type, source, destination, options = [] } of spec.mounts) {
         if (type !== 'bind' || /^\/(dev|proc|sys)\//.test(`${destination}/`)) continue;
-        const point = await resolved(destination).catch(() => destination);
-        if (!existsSync(source)) {
-          const wanted = await resolved(path).catch(() => posix.resolve('/', path));
-          if (overlaps(point, wanted)) throw new Error(`${destination} is not mounted now: start the container`);
-        } else if (existsSync(`${root.path}${point}`)) {
-          await mount('--rbind', '-o', options.includes('ro') ? 'ro' : 'rw', '--', source, join(target, point));
+        const point = await resolved(destination);
+        if (existsSync(source)) {
+          const isReadOnly = access.writes && (options.includes('ro') || options.includes('rro'));
+          const from = isReadOnly ? await readOnlyView(mount, source, podDirectory) : source;
+          if (await bindInRoot(mount, from, root, point)) continue;
         }
+        if (overlaps(point, await resolved(access.path)))
+          throw new Error(`${destination} is not mounted now: start the container`);
       }
       return use(root);
     });
@@ -68,4 +88,26 @@ export async function withStoppedRoot<T>(task: Task, podDirectory: string, path:
     child.stdin.on('error', () => {}).end();
     await exited.catch(() => {});
   }
+}
+
+/**
+ * The container controls the path to a mount point, and a symlink in it must not lead mount(8) to the node's files.
+ * False if the mount point is gone.
+ */
+async function bindInRoot(mount: Mount, source: string, root: PinnedFile, point: string): Promise<boolean | undefined> {
+  const isDirectory = (await stat(source)).isDirectory();
+  return withDescendant(root, namesOf(point), async ({ path, stats }) => {
+    if (stats.isSymbolicLink() || stats.isDirectory() !== isDirectory) return false;
+    await mount('--rbind', '--', source, path.toString().replace('self', String(process.pid)));
+    return true;
+  }).catch(ignoreErrno('ENOENT', 'ENOTDIR'));
+}
+
+/** "-o ro" is a second call on the target, so it needs a path of the kubelet's. Submounts would stay writable. */
+async function readOnlyView(mount: Mount, source: string, podDirectory: string): Promise<string> {
+  const isDirectory = (await stat(source)).isDirectory();
+  const view = join(podDirectory, isDirectory ? 'read-only-directory' : 'read-only-file');
+  await (isDirectory ? mkdir(view, { recursive: true }) : appendFile(view, ''));
+  await mount('--bind', '-o', 'ro', '--', source, view);
+  return view;
 }

@@ -6,11 +6,12 @@ import type { Pod } from '../../../api/core/v1.gen.ts';
 import { messageOf } from '../../../utils/errors/message-of.ts';
 import type { PinnedFile } from '../../../utils/fs/pinned-file.ts';
 import type { ContainerRef } from '../../backend/types.ts';
-import { containerSpec } from '../../container/pod.ts';
+import { containerSpec, podUid } from '../../container/pod.ts';
 import { type OciProcess, Task } from '../../containerd/tasks.ts';
 import { IDLE_PROGRAM } from '../../runtime/deferred-command.ts';
 import { podGroups } from '../../runtime/sandbox-config.ts';
 import { readDatabase, receiveArchive, sendArchive } from './files.ts';
+import { RequestLimit } from './limits.ts';
 import { runAttached, runDetached } from './process.ts';
 import { withRunningRoot, withStoppedRoot } from './root.ts';
 import type { ClientSession } from './session.ts';
@@ -34,10 +35,12 @@ export interface ExtendedExec {
   readonly signal: AbortSignal;
 }
 
+const requests = new RequestLimit();
+
 /** Reports every failure to the client, as the session's status. */
 export async function serveExtendedExec(exec: ExtendedExec): Promise<void> {
-  const outcome = await Task.use(exec.socket, exec.instance.id, (task) => perform(task, exec)).catch(describe);
-  exec.session.finish(outcome);
+  const serve = () => Task.use(exec.socket, exec.instance.id, (task) => perform(task, exec));
+  exec.session.finish(await requests.run(podUid(exec.pod), serve).catch(describe));
 }
 
 /** Without the descriptor paths in the messages of system calls. */
@@ -125,5 +128,5 @@ function withRoot(task: Task, exec: ExtendedExec, path: string, use: (root: Pinn
     throw new Error('copying acts as root, which runAsNonRoot and user namespaces forbid: use "kubectl cp"');
   return exec.instance.state === 'CONTAINER_RUNNING'
     ? withRunningRoot(task, use)
-    : withStoppedRoot(task, exec.directory, path, use);
+    : withStoppedRoot(task, exec.directory, { path, writes: exec.request.op !== 'read' }, use);
 }
