@@ -149,3 +149,11 @@ test('with an external runtime, removes only images that the node added', async 
   await collector.reclaim();
   expect([removeImage.mock.calls, ownImages.removed.mock.calls]).toEqual([[['pulled']], [['pulled']]]);
 });
+
+test('instances that never started do not displace the one with the writable layer', async () => {
+  const states = ['created', 'created', 'created', 'exited', 'exited'] as const;
+  const instances = states.map((state, i) => instance(container('a'), state, { id: String(i) }));
+  const { collector, cri } = setUp({}, { cache: { pods: () => [runtime(instances)], refresh: vi.fn() } });
+  await collector.collectContainers();
+  expect(cri.removeContainer.mock.calls.flat()).toEqual(['2', '4']);
+});

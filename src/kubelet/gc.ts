@@ -79,7 +79,7 @@ export class GarbageCollector {
     this.#stopped = true;
   }
 
-  /** Keeps the newest instance of each container and the one before it, and the newest sandbox of each pod. */
+  /** Keeps the two newest instances of each container and the newest that has run, and the newest sandbox of each pod. */
   async collectContainers(): Promise<void> {
     for (const pod of this.#options.cache.pods())
       await this.#collectPod(pod).catch(this.#warn('remove old containers', { uid: pod.uid }));
@@ -88,13 +88,17 @@ export class GarbageCollector {
   async #collectPod(pod: RuntimePod): Promise<void> {
     const { cri, cache, podsDir } = this.#options;
     const seen = new Map<string, number>();
+    const hasExited = new Set<string>();
     let removed = false;
     const kept = new Set<string>();
     for (const { id, name, state, sandboxId, logPath, terminationLog } of pod.containers) {
       const count = (seen.get(name) ?? 0) + 1;
       seen.set(name, count);
+      // It may still hold the writable layer that its successors were to get.
+      const isLastRun = state === 'exited' && !hasExited.has(name);
+      if (isLastRun) hasExited.add(name);
       // Removal kills, and a container in an unknown state may be running.
-      if (count <= 2 || state === 'running' || state === 'unknown') {
+      if (count <= 2 || isLastRun || state === 'running' || state === 'unknown') {
         kept.add(sandboxId);
         continue;
       }

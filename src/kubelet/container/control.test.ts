@@ -3,6 +3,7 @@ import { type ContainerControl, controlAnnotation } from '../../api/contracts/co
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { podStatus } from '../pods/status.ts';
 import { computePodActions } from './actions.ts';
+import { containerControl, skipsBackoff } from './control.ts';
 import { container, instance, pod, runtime, START, sandbox } from './fixtures.testing.ts';
 import type { RuntimePod } from './state.ts';
 
@@ -58,4 +59,18 @@ test.each<[ContainerControl, RuntimePod, string, number | undefined]>([
   for (let sync = 0; sync < 2; sync++) current = { ...current, status: statusOf(current, undefined) };
   expect(outcome(current, undefined)).toBe(expected);
   expect(current.status.containerStatuses?.[0]?.state.terminated?.exitCode).toBe(exitCode);
+});
+
+test('the annotation has no effect on an init container', () => {
+  const annotations = { [controlAnnotation('guard')]: '{"deferCommand":true}', [controlAnnotation('a')]: '{}' };
+  const of = pod({ initContainers: [container('guard')] }, { annotations });
+  expect([containerControl(of, 'guard'), containerControl(of, 'a')]).toEqual([undefined, {}]);
+});
+
+test("a pending start lifts another container's backoff only for its first run in a new sandbox", () => {
+  const skips = (sandboxId: string) => {
+    const other = instance(container('b'), 'exited', { sandboxId });
+    return skipsBackoff(controlled('Always', { minRestartCount: 1 }), runtime([other, instance(a, 'exited')]), other);
+  };
+  expect([skips('earlier'), skips('s0')]).toEqual([true, false]);
 });

@@ -1,7 +1,13 @@
 // What a container's control annotation overrides in its restart policy.
-import { controlAnnotation, controlOf } from '../../api/contracts/container-control.ts';
+import { type ContainerControl, controlAnnotation, controlOf } from '../../api/contracts/container-control.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { findContainer, type RuntimeContainer, type RuntimePod } from './state.ts';
+
+/** Only for regular containers: a pod's author must not skip or hold an init container that admission has injected. */
+export function containerControl(pod: Pod, name: string): ContainerControl | undefined {
+  const control = controlOf(pod, name);
+  return control && pod.spec.containers.some((one) => one.name === name) ? control : undefined;
+}
 
 interface LastRun {
   readonly restartCount: number;
@@ -21,7 +27,7 @@ const LOST = ['Unknown', 'ContainerStatusUnknown'];
 
 /** Whether a container must start or must not. Undefined leaves it to the restart policy. */
 export function controlledStart(pod: Pod, name: string, instance: RuntimeContainer | undefined): boolean | undefined {
-  const control = controlOf(pod, name);
+  const control = containerControl(pod, name);
   if (!control) return undefined;
   if (control.stop) return false;
   const last = lastRun(pod, name, instance);
@@ -44,3 +50,10 @@ export const hasControlChanged = (before: Pod, after: Pod): boolean =>
   after.spec.containers
     .map(({ name }) => controlAnnotation(name))
     .some((key) => before.metadata.annotations?.[key] !== after.metadata.annotations?.[key]);
+
+/** A requested start has no backoff, nor have the init containers that must succeed again in its new sandbox. */
+export function skipsBackoff(pod: Pod, runtime: RuntimePod | undefined, last: RuntimeContainer): boolean {
+  if (controlledStart(pod, last.name, findContainer(runtime, last.name))) return true;
+  const isRerun = last.exitCode === 0 && last.sandboxId !== runtime?.sandboxes[0]?.id;
+  return isRerun && isStartRequested(pod, runtime);
+}

@@ -1,9 +1,8 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { amountsOf } from '../allocation/amounts.ts';
-import { controlledStart, isStartRequested } from '../container/control.ts';
+import { skipsBackoff } from '../container/control.ts';
 import { containerHash } from '../container/labels.ts';
 import { containerReference, podDescription, podUid } from '../container/pod.ts';
-import { findContainer } from '../container/state.ts';
 import { type ContainerStart, StartError } from '../runtime/executor.ts';
 import { goDuration } from '../util/backoff.ts';
 import type { WorkerContext } from './worker-context.ts';
@@ -49,13 +48,7 @@ function crashBackoff(
 ): Waiting | undefined {
   const { name } = container;
   const last = runtime?.containers.find((c) => c.name === name && c.state === 'exited');
-  if (!last) return undefined;
-  // A requested start also reruns the init containers that have succeeded.
-  if (
-    controlledStart(pod, name, findContainer(runtime, name)) ||
-    (last.exitCode === 0 && isStartRequested(pod, runtime))
-  )
-    return undefined;
+  if (!last || skipsBackoff(pod, runtime, last)) return undefined;
   // A change of spec or resources resets the backoff.
   const key = `${podUid(pod)}_${name}_${containerHash(container)}_${JSON.stringify(container.resources)}`;
   const retryAfter = crashes.remaining(key, last.finishedAt);

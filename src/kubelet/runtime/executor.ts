@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { chmod, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { controlOf } from '../../api/contracts/container-control.ts';
 import { ULIMIT_CAPPED_REASON } from '../../api/contracts/container-options.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
@@ -10,6 +9,7 @@ import type { Clock } from '../../utils/async/clock.ts';
 import { untilAborted } from '../../utils/async/until-aborted.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { removeTree } from '../../utils/fs/remove-tree.ts';
+import { containerControl } from '../container/control.ts';
 import { annotations, containerHash } from '../container/labels.ts';
 import { containerReference, podUid } from '../container/pod.ts';
 import { hostsFile, removeTerminationLog, terminationLogsDir } from '../container/pod-files.ts';
@@ -152,7 +152,7 @@ export class Executor {
       throw error;
     });
     this.#recordEvent(pod, container.name, 'Normal', 'Created', 'Container created');
-    if (controlOf(pod, container.name))
+    if (containerControl(pod, container.name))
       await step('CreateContainerError', () => this.#carryOver(request, id, config, earlier));
     await step('RunContainerError', () => cri.startContainer(id));
     this.#recordEvent(pod, container.name, 'Normal', 'Started', 'Container started');
@@ -210,7 +210,7 @@ export class Executor {
     const hosts = podFileMount(hostsFile(podsDir, podUid(pod)), '/etc/hosts');
     await mkdir(directory, { recursive: true, mode: 0o750 });
     await writeHostsFile(hosts.hostPath, pod, podIPs, settings.clusterDomain);
-    const control = controlOf(pod, container.name);
+    const control = containerControl(pod, container.name);
     const idle = control?.deferCommand
       ? [{ ...podFileMount(await writeIdleProgram(directory), IDLE_PROGRAM), readonly: true }]
       : [];
@@ -312,7 +312,7 @@ export class Executor {
 
 /** The instances whose image and writable layer the next one continues with, newest first. */
 function keptInstances({ pod, container, runtime }: ContainerStart): RuntimeContainer[] {
-  const instances = controlOf(pod, container.name) ? (runtime?.containers ?? []) : [];
+  const instances = containerControl(pod, container.name) ? (runtime?.containers ?? []) : [];
   const own = instances.filter(({ name }) => name === container.name);
   const changed = own.findIndex(({ hash }) => hash !== containerHash(container));
   return changed < 0 ? own : own.slice(0, changed);
