@@ -223,7 +223,7 @@ test('exec, attach and port-forward require the verb create even with GET; logs 
   expect((await server.http1('GET', path('one', 'proxy'))).status).toBe(400);
 });
 
-test('another user and copying require pods/exec-as, which the client cannot claim itself', async () => {
+test('another user, copying and signals require pods/exec-as, which the client cannot claim itself', async () => {
   const url = (request: ExecRequest) =>
     path(
       'one',
@@ -239,6 +239,8 @@ test('another user and copying require pods/exec-as, which the client cannot cla
     { op: 'exec', user: '0' },
     { op: 'read', path: '/' },
     { op: 'write', path: '/' },
+    { op: 'sync' },
+    { op: 'signal', signal: 19 },
   ] as const) {
     const refused = await server.http1('GET', url(request));
     expect([refused.status, json(refused).message]).toEqual([403, expect.stringContaining('pods/exec-as')]);

@@ -1,3 +1,4 @@
+import { controlOf } from '../../../api/contracts/container-control.ts';
 import {
   ELEVATED_PARAMETER,
   ELEVATED_SUBRESOURCE,
@@ -205,7 +206,9 @@ async function session(options: ConnectorOptions, request: Request, pod: Pod, as
     for (const [theirs, kubelets] of Object.entries(streams)) if (asked[theirs as Stream]) wanted.set(kubelets, '1');
     for (const word of asked.command ?? []) wanted.append('command', word);
     const extension = execRequestOf(asked.command ?? []);
-    if (extension && isElevated(extension)) {
+    // From outside, SIGKILL and SIGSTOP reach PID 1, which a command in the container cannot do.
+    const isUninvitedSignal = extension?.op === 'signal' && !controlOf(pod, container);
+    if (extension && (isElevated(extension) || isUninvitedSignal)) {
       await authorize(options.authorizer, { ...request.attributes('create'), subresource: ELEVATED_SUBRESOURCE });
       wanted.set(ELEVATED_PARAMETER, '1');
     }
