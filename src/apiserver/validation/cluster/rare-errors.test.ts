@@ -202,6 +202,14 @@ test.each<[string, object, Expected]>([
     [['metadata.annotations[service.kubernetes.io/topology-mode]', 'when both are specified']],
   ],
   [
+    'Docker network annotations that would have no effect',
+    service({ ports }, annotated({ 'skiff.dev/all-ports': 'yes', 'skiff.dev/resolve-to': `${'a,'.repeat(64)}a` })),
+    [
+      ['metadata.annotations[skiff.dev/all-ports]', '"true", "false"'],
+      ['metadata.annotations[skiff.dev/resolve-to]', 'at most 64 Services'],
+    ],
+  ],
+  [
     'an Ingress of two classes',
     object('networking.k8s.io/v1', 'Ingress')(
       { ingressClassName: 'a', defaultBackend: { resource: { kind: 'K', name: 'n' } } },

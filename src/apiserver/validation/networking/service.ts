@@ -1,5 +1,6 @@
 /** https://kubernetes.io/docs/concepts/services-networking/service/ */
 
+import { ALL_PORTS_ANNOTATION, MAX_RESOLVE_TO, RESOLVE_TO_ANNOTATION } from '../../../api/contracts/docker-network.ts';
 import type { Service, ServicePort } from '../../../api/core/v1.gen.ts';
 import { MAX_ANNOTATION_BYTES } from '../../../api/machinery/annotations.ts';
 import {
@@ -155,13 +156,23 @@ const sourceRanges = define<ServiceSpec, Write<Service>, Service>(() =>
 /** Rules for a Service whose addresses the registry has allocated. */
 export const anyService = define<Service, Write<Service>>(() => ({
   metadata: {
-    annotations: entry(
-      TOPOLOGY_MODE,
-      invalidIf(
-        (mode, { annotations: all }) => mode !== (all?.[HINTS] ?? mode),
-        `must match annotations[${HINTS}] when both are specified`,
+    annotations: [
+      entry(
+        TOPOLOGY_MODE,
+        invalidIf(
+          (mode, { annotations: all }) => mode !== (all?.[HINTS] ?? mode),
+          `must match annotations[${HINTS}] when both are specified`,
+        ),
       ),
-    ),
+      entry(ALL_PORTS_ANNOTATION, oneOf('true', 'false')),
+      entry(
+        RESOLVE_TO_ANNOTATION,
+        invalidIf(
+          (names) => names.split(',', MAX_RESOLVE_TO + 1).length > MAX_RESOLVE_TO,
+          `must name at most ${MAX_RESOLVE_TO} Services`,
+        ),
+      ),
+    ],
   },
   spec: [
     { ports: whenParent((spec) => !isHeadless(spec) && spec.type !== 'ExternalName', required()) },

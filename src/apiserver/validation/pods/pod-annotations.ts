@@ -35,6 +35,7 @@ import { jsonSyntaxError } from '../../../schema/json/json-syntax.ts';
 import { quote } from '../../../schema/messages/quote.ts';
 import { jsonParse } from '../../../utils/json-parse.ts';
 import { type AnyContainer, everyContainer, someContainer } from './pod-scope.ts';
+import { annotatedContainers, skiffAnnotationValues } from './skiff-annotations.ts';
 
 type Annotations = Readonly<Record<string, string>>;
 
@@ -120,6 +121,7 @@ export const podAnnotations = define<Annotations, PodSpec>(() => [
     [],
     when((_, key) => key.startsWith(APPARMOR), appArmorAnnotation),
   ),
+  skiffAnnotationValues,
 ]);
 
 /** A profile, whose context is the annotation that it must agree with. */
@@ -225,6 +227,7 @@ export const annotationUpdate = define<Pod, Update<Pod>>(() =>
         ),
       ),
       annotationsOfPod,
+      annotatedContainers,
     ],
   ),
 );

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Pod } from '../../../api/core/v1.gen.ts';
+import { validatePod } from './pod.ts';
 import { validatePodResize } from './pod-resize.ts';
 import { validateEphemeralContainersUpdate, validatePodUpdate } from './pod-update.ts';
 
@@ -141,4 +142,22 @@ describe('a resize', () => {
       'Invalid value: "BestEffort": Pod QOS Class may not change as a result of resizing',
     );
   });
+});
+
+test.each([
+  ['control.skiff.dev/a', '{"stop":"now","graceSeconds":0,"deferCommand":false}', undefined],
+  ['control.skiff.dev/a', 'stop', 'must be a JSON object'],
+  ['control.skiff.dev/a', `{${' '.repeat(2000)}}`, 'at most 1024 characters'],
+  ['control.skiff.dev/a', '{"stop":true}', 'stop must be "now" or "after-exit"'],
+  ['control.skiff.dev/a', '{"minRestartCount":2147483647}', 'from 0 to 1000000000'],
+  ['control.skiff.dev/a', '{"restart":1}', 'may have only the fields stop,'],
+  ['control.skiff.dev/init', '{}', 'must name one of spec.containers'],
+  ['ulimits.skiff.dev/init', 'nofile=10', undefined],
+  ['ulimits.skiff.dev/typo', 'nofile=10', 'must name a container of the pod'],
+  ['skiff.dev/docker-dns', 'yes', 'supported values: "true", "false"'],
+])('the annotation %s is validated (case %#)', (key, value, problem) => {
+  const plain = pod({ initContainers: [container({ name: 'init' })], terminationGracePeriodSeconds: 30 });
+  const annotated = { ...plain, metadata: { ...plain.metadata, annotations: { [key]: value } } };
+  for (const errors of [validatePod(annotated), validatePodUpdate(annotated, plain)])
+    expect([...new Set(errors.map(({ body }) => body))]).toEqual(problem ? [expect.stringContaining(problem)] : []);
 });

@@ -5,6 +5,7 @@ import { annotationsOfPod, profilesMatchAnnotations } from './pod-annotations.ts
 import { unpaddedImage } from './pod-containers.ts';
 import { podScope } from './pod-scope.ts';
 import { podSpec } from './pod-spec.ts';
+import { annotatedContainers } from './skiff-annotations.ts';
 
 const unpadded = define<readonly Container[]>(() => each({ image: unpaddedImage }));
 
@@ -40,4 +41,5 @@ export const validatePod = validator<Pod>(() => [
     },
   },
   profilesMatchAnnotations,
+  annotatedContainers,
 ]);
