@@ -1,25 +1,16 @@
 // A private host on which `compose` is either `docker compose` or `skiff compose`, with the same images.
-import { existsSync, renameSync, rmSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { rmSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { shellQuote } from '../../src/data-dir/invocation.ts';
 import { busyboxImage } from '../e2e/busybox-image.ts';
 import { PrivateHost } from '../e2e/private-host.ts';
-import { unpackDebianPackage } from './containerd-packages.ts';
+import { cachedDebianPackages } from './containerd-packages.ts';
 
 export type ComposeImplementation = 'docker' | 'skiff';
 
-const CACHE = join(process.env.SKIFF_DRIVER_CACHE ?? join(import.meta.dirname, '../../.tools/driver'), 'compose');
-
-/** Debian 13's engine, Compose and Buildx, unpacked once. Returns their /usr. */
-function dockerPrograms(): string {
-  if (!existsSync(CACHE)) {
-    const staging = `${CACHE}.new`;
-    rmSync(staging, { recursive: true, force: true });
-    unpackDebianPackage(['docker.io', 'docker-cli', 'docker-compose', 'docker-buildx', 'tini'], 'trixie', staging);
-    renameSync(staging, CACHE);
-  }
-  return join(CACHE, 'root/usr');
-}
+/** Debian 13's engine, Compose and Buildx. Returns their /usr. */
+const dockerPrograms = () =>
+  cachedDebianPackages('compose', ['docker.io', 'docker-cli', 'docker-compose', 'docker-buildx', 'tini'], 'trixie');
 
 const startDocker = (usr: string) => `
   ln -s ${usr}/bin/* ${usr}/sbin/* bin/; ln -sf ${usr}/bin/tini-static bin/docker-init

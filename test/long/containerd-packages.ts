@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 const KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg';
@@ -45,6 +45,20 @@ export function unpackDebianPackage(
   return join(dir, 'root/usr/bin');
 }
 
+const CACHE = process.env.SKIFF_DRIVER_CACHE ?? join(import.meta.dirname, '../../.tools/driver');
+
+/** Unpacks packages once, into the cache directory `name`. Returns their /usr. */
+export function cachedDebianPackages(name: string, packages: readonly string[], suite: string): string {
+  const dir = join(CACHE, name);
+  if (!existsSync(dir)) {
+    const staging = `${dir}.new`;
+    rmSync(staging, { recursive: true, force: true });
+    unpackDebianPackage(packages, suite, staging);
+    renameSync(staging, dir);
+  }
+  return join(dir, 'root/usr');
+}
+
 /** Downloads a suite's packages, with the dependencies that the system in `root` lacks. Returns the files' directory. */
 export function downloadForRoot(packages: readonly string[], suite: string, dir: string, root: string): string {
   const apt = aptFor(suite, dir);
@@ -55,3 +69,20 @@ export function downloadForRoot(packages: readonly string[], suite: string, dir:
 }
 
 export const unpackContainerd = (suite: string, dir: string): string => unpackDebianPackage('containerd', suite, dir);
+
+/** A runc that supports user namespaces, installed once. Debian's needs a newer glibc. Returns its directory. */
+export function currentRunc(): string {
+  const prefix = join(CACHE, 'runc');
+  if (!existsSync(join(prefix, 'bin/runc')))
+    execFileSync('micromamba', [
+      'create',
+      '-qy',
+      '-p',
+      prefix,
+      '--override-channels',
+      '-c',
+      'conda-forge',
+      'runc>=1.2',
+    ]);
+  return join(prefix, 'bin');
+}
