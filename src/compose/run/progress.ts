@@ -62,7 +62,7 @@ function obstacle(pod: Pod): string | undefined {
     if (status.name.startsWith(POPULATE_CONTAINER) && exit?.exitCode)
       return 'cannot copy the files of its image into a volume: set "nocopy" on the volume';
     if (exit?.exitCode && pod.status.initContainerStatuses?.includes(status))
-      return `a pre_start step exited with code ${exit.exitCode}: see "kubectl logs -n ${pod.metadata.namespace} ${pod.metadata.name} -c ${status.name}"`;
+      return `a pre_start step exited with code ${exit.exitCode} (pre_start[${Number(/\d+/.exec(status.name)?.[0]) - 1}]): see "kubectl logs -n ${pod.metadata.namespace} ${pod.metadata.name} -c ${status.name}"`;
   }
   return undefined;
 }

@@ -20,6 +20,7 @@ import {
 } from './annotations.ts';
 import { podSnapshots } from './changes.ts';
 import { requestStart, rerunJob, rerunNotice, stopInstances } from './control.ts';
+import { checkPostStart } from './hooks.ts';
 import { type Instance, instancesOf, isLeaving } from './instances.ts';
 import { listWorkloads, podsOf, remove, type Session, workloadNameOf } from './inventory.ts';
 import { apply, existing } from './preflight.ts';
@@ -236,7 +237,7 @@ export class Rollout {
         continue;
       }
       const progress = await this.#progress(current, condition, member);
-      if (progress.state === 'met') return;
+      if (progress.state === 'met') return checkPostStart(this.#session, member, current);
       const hint = `see "skiff compose logs -p ${project} ${name}" and "skiff explain -n ${objectName(project)}"`;
       if (progress.state === 'failed') throw new NotReadyError(`${name}: ${progress.reason}; ${hint}`);
       const { retrying } = progress;
