@@ -59,7 +59,7 @@ export function assemble({ documents, directory, lookup }: ProjectSource, host: 
       files.flatMap((file) => read(file, item)),
       { directory, lookup, trail },
     );
-    return project && withBuildContexts(project, directory);
+    return project && withLookup(withBuildContexts(project, directory), lookup);
   }
 
   function combine(documents: readonly Tree[], scope: Scope): Tree | undefined {
@@ -73,6 +73,11 @@ export function assemble({ documents, directory, lookup }: ProjectSource, host: 
 
   const project = combine(documents, { directory, lookup, trail: [] });
   return project && withBuildContexts(project, directory);
+}
+
+function withLookup(tree: Tree, lookup: Lookup): Tree {
+  if (Array.isArray(tree.value)) return { ...tree, value: tree.value.map((item) => withLookup(item, lookup)) };
+  return tree.value instanceof Map ? mapEntries(tree, (entry) => withLookup(entry, lookup)) : { lookup, ...tree };
 }
 
 const mergeAll = (trees: readonly Tree[]) =>

@@ -12,6 +12,8 @@ export interface Tree {
   readonly value: string | null | Tree[] | Map<string, Tree>;
   /** How it merges: `!reset` removes the earlier value, and `!override` replaces it. */
   readonly tag?: 'reset' | 'override';
+  /** On a single value of an included file: that file's variables, for a value that names one. */
+  readonly lookup?: (name: string) => string | undefined;
 }
 
 export type Warn = (at: Place, message: string) => void;

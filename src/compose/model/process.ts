@@ -37,7 +37,7 @@ export function readVariables(fields: Fields, key: string, lookup: Lookup, inher
   for (const [name, tree] of fields.map(key, (entry) => entry)) {
     if (!/^[ -<>-~]+$/.test(name))
       throw new ComposeError(tree.at, 'a variable name must be printable ASCII without "="');
-    const value = tree.value === null ? lookup(name) : text(tree);
+    const value = tree.value === null ? (tree.lookup ?? lookup)(name) : text(tree);
     if (value === undefined) variables.delete(name);
     else variables.set(name, value);
   }

@@ -202,3 +202,16 @@ test.each([
   ['services: { web: { tty: true } }', 'needs "image" or "build"'],
   ['# nothing', 'the Compose file is empty'],
 ])('rejects malformed file %#', (file, message) => expect(() => composeProject(file)).toThrow(message));
+
+test("an included file's secrets and bare variable names see its env_file, and the including file's do not", () => {
+  const { project } = composeProject({
+    'compose.yaml':
+      'include: [{ path: child.yaml, env_file: child.env }]\nservices: { a: { image: a, environment: [KEY] } }',
+    'child.env': 'KEY=value',
+    'child.yaml':
+      'services: { b: { image: b, environment: [KEY], secrets: [s] } }\nsecrets: { s: { environment: KEY } }',
+  });
+  const [b, a] = project.services;
+  expect([b?.files[0]?.content.data?.toString(), b?.process.environment.get('KEY')]).toEqual(['value', 'value']);
+  expect(a?.process.environment.size).toBe(0);
+});

@@ -130,7 +130,7 @@ function readContent(
     ),
     kind === 'config' ? fields.get('content', (tree) => ({ data: Buffer.from(text(tree)) })) : undefined,
     fields.get('environment', (tree) => {
-      const value = lookup(text(tree));
+      const value = (tree.lookup ?? lookup)(text(tree));
       if (value !== undefined) return { data: Buffer.from(value) };
       return missing(tree, `${text(tree)} is not set: set it in the environment or in .env`);
     }),
