@@ -31,7 +31,10 @@ export async function composeHost(implementation: ComposeImplementation): Promis
   const host = await PrivateHost.create();
   try {
     // runc cannot place buildah's containers in a private host's cgroups.
-    await host.sh('cat >bin/compose; chmod +x bin/compose', `#!/bin/sh\nBUILDAH_ISOLATION=chroot exec ${implementation} compose "$@"\n`);
+    await host.sh(
+      'cat >bin/compose; chmod +x bin/compose',
+      `#!/bin/sh\nBUILDAH_ISOLATION=chroot exec ${implementation} compose "$@"\n`,
+    );
     await host.sh(start);
     const archive = shellQuote(image);
     await host.sh(implementation === 'docker' ? importIntoDocker(archive) : `skiff image load ${archive}`);
