@@ -217,6 +217,22 @@ test('a detached one-off container with --rm takes its objects and anonymous vol
   expect([await names(jobs), await names(persistentvolumeclaims)]).toEqual([[], ['data']]);
 }, 30_000);
 
+test('--remove-orphans spares a one-off container that has no pod', async () => {
+  const { project, application } = composeProject(JSON.stringify({ ...file, services: { db } }));
+  const oneOff = { name: 'once', isAttached: false, withDependencies: true, useAliases: false, publishes: () => false };
+  const options = { prepareImages: async () => new Map(), wait: false, removeOrphans: true, timeoutMs: 20_000 };
+  await up(
+    session(),
+    convertProject(withOneOff(project, 'db', oneOff), () => {}),
+    options,
+  );
+  await cluster.client.resource(jobs).patch(project.name, 'once', { type: 'merge', body: { spec: { suspend: true } } });
+  await cluster.client.resource(pods).deleteCollection(project.name);
+  await cluster.waitFor(async () => (await names(pods)).length === 0);
+  await up(session(), application, options);
+  expect(await names(jobs)).toContain('once');
+}, 30_000);
+
 test('a container that has ended may run again only after a request to start it', async () => {
   const resource = cluster.client.resource(pods);
   const containers = [{ name: 'a', image: 'a' }];

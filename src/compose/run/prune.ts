@@ -26,16 +26,16 @@ export async function prune(
     found.flatMap((one) => serviceOf(one) ?? []).filter((owner) => !services.some(({ name }) => name === owner)),
   );
   // As in Docker Compose, a one-off container becomes an orphan when it exits.
-  const active = found.some(isOneOff)
-    ? (await listOwn(session, pods)).filter((pod) => isOneOff(pod) && isPodActive(pod))
-    : [];
-  const orphans = [...others].filter(
-    (owner) => !declared.includes(owner) && !active.some((pod) => serviceOf(pod) === owner),
-  );
+  const oneOffs = new Set(found.filter(isOneOff).map(serviceOf));
+  const ownPods = oneOffs.size > 0 ? await listOwn(session, pods) : [];
+  // The Job of a concurrent `run` may have no pod yet.
+  const hasExited = (owner: string) => {
+    const own = ownPods.filter((pod) => serviceOf(pod) === owner);
+    return own.length > 0 && !own.some(isPodActive);
+  };
+  const orphans = [...others].filter((owner) => (oneOffs.has(owner) ? hasExited(owner) : !declared.includes(owner)));
   for (const orphan of ignoreOrphans && !removeOrphans ? [] : orphans) {
-    const why = found.some((one) => serviceOf(one) === orphan && isOneOff(one))
-      ? 'left by "run"'
-      : 'no longer in the Compose file';
+    const why = oneOffs.has(orphan) ? 'left by "run"' : 'no longer in the Compose file';
     session.report(`${orphan}: ${why}, ${removeOrphans ? 'removing' : 'but kept (--remove-orphans removes it)'}`);
     if (removeOrphans) others.delete(orphan);
   }

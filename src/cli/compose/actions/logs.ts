@@ -34,6 +34,7 @@ export async function logs(given: LogsFlags, words: readonly string[]): Promise<
     const select = (instance: Instance) =>
       (services.length === 0 || ofServices([instance], services).length > 0) &&
       (!flags.index || instance.index === flags.index);
+    if (!all.some(select) && flags.dockerDefaults) return;
     if (!all.some(select))
       throw new Error(
         `${services.join(', ') || 'the project'} has no containers: see "skiff compose ps -p ${session.project}"`,
