@@ -162,7 +162,10 @@ test('events expire, server leases are dropped, and encryption keys are named', 
 test('backup refuses to overwrite other files or to archive incomplete keys, which tar can bring back', async () => {
   const dir = await TestDataDir.create();
   await expect(dir.backup({ file: dir.path('pki/ca.key') })).rejects.toThrow('is not a Skiff backup');
-  await expect(new TestDataDir().backup()).rejects.toThrow('There is no control plane');
+  const empty = new TestDataDir();
+  await expect(empty.backup()).rejects.toThrow('No cluster in');
+  mkdirSync(empty.paths.dataDir);
+  await expect(empty.backup()).rejects.toThrow('There is no control plane');
   const [file, keys] = [await dir.backup(), keysOf(dir)];
   rmSync(dir.path('pki/sa.key'));
   await expect(dir.backup({ file })).rejects.toThrow(`tar -xzf BACKUP -C ${dir.paths.dataDir} pki/sa.key`);

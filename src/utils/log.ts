@@ -1,5 +1,6 @@
 import { writeSync } from 'node:fs';
 import { type Logger, pino } from 'pino';
+import { jsonParse } from './json-parse.ts';
 
 export type { Logger };
 
@@ -34,7 +35,7 @@ export function createLogger(options: { level?: string; name?: string } = {}): L
 
 /** A logger for a command, which passes on the message of each warning and error. */
 export const warningsTo = (report: (message: string) => void): Logger =>
-  pino({ level: 'warn' }, { write: (line) => report(String(JSON.parse(line).msg)) });
+  pino({ level: 'warn' }, { write: (line) => report(String(jsonParse(line).msg)) });
 
 /** A logger that writes nothing, for tests. */
 export const silent: Logger = pino({ level: 'silent' });

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Target } from '../../src/apiserver/interfaces/core.ts';
 import { type ControlPlane, createControlPlane } from '../../src/cluster/server/control-plane.ts';
 import { LmdbStore } from '../../src/store/lmdb/lmdb-store.ts';
-import { realClock, settle } from '../../src/utils/async/clock.ts';
+import { realClock } from '../../src/utils/async/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 import { generateKey, privateKeyPem } from '../../src/utils/x509/x509.ts';
 
@@ -86,7 +86,7 @@ test('custom resources are served from the moment a restarted control plane is r
   const before = await running(async (plane) => {
     const { core } = plane;
     await core.create(context, at(plane, definitions, PLURAL), { object: definition }, {});
-    for (let i = 0; i < 1000 && !core.resources.find(GROUP, 'v1', 'widgets'); i++) await settle();
+    await expect.poll(() => core.resources.find(GROUP, 'v1', 'widgets')).toBeDefined();
     const object = { apiVersion: `${GROUP}/v1`, kind: 'Widget', metadata: { name: 'a' }, spec: {} };
     await core.create(context, at(plane, GROUP, 'widgets'), { object }, {});
     const condition = { type: 'Ready', status: 'True', reason: 'Made', lastTransitionTime: '2026-01-01T00:00:00Z' };

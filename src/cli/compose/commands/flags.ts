@@ -51,7 +51,7 @@ export const PROGRESS_STYLES = ['auto', 'tty', 'plain', 'quiet'];
 export const progressOption = () =>
   new Option(
     '--progress <style>',
-    '"plain" adds Docker Compose\'s lines, as without a terminal; "quiet" prints none',
+    'Progress lines: "plain" adds Docker Compose\'s, as without a terminal; "quiet" prints none',
   ).choices(PROGRESS_STYLES);
 
 /** Docker Compose reads "-t=0" as "-t 0", where Commander would keep the "=". */
