@@ -72,16 +72,7 @@ const script = {
   footer: { js: 'return module.exports; })' },
 } satisfies BuildOptions;
 /** Most servers never load these. Each is a file in dist/node_modules, so that an install need not fetch its package. */
-const onDemand = [
-  '@grpc/grpc-js',
-  '@grpc/proto-loader',
-  'protobufjs',
-  'ws',
-  'dns-packet',
-  'tar-stream',
-  're2js',
-  'age-encryption',
-];
+const onDemand = ['@grpc/grpc-js', 'protobufjs', 'ws', 'dns-packet', 'tar-stream', 're2js', 'age-encryption'];
 const programs = await Promise.all([
   build({
     ...script,

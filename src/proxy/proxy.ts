@@ -72,6 +72,8 @@ const LISTENERS_POLL_MS = 5000;
 /** A backstop: changes to the table normally arrive as events (network/rule-repair.ts). */
 const CHECK_MS = 60_000;
 const GARBAGE_MS = 1000;
+/** Each listing walks the whole conntrack table, and a rollout changes endpoints many times a second. */
+const MAX_CONNTRACK_PAUSE_MS = 1000;
 /** How long after a full sync `nft monitor` may still be reporting it. */
 const MONITOR_LAG_MS = 10_000;
 
@@ -124,6 +126,7 @@ class ServiceProxy implements RunningProxy {
     this.#tables = families.map((family) => new FamilyTable(family, options, this.#nodeRules, options.run ?? run));
     this.#conntrack = new SyncLoop('conntrack', options, () => this.#cleanConntrack(), {
       failure: 'failed to delete stale UDP conntrack entries, retrying',
+      pauseMs: (elapsedMs) => Math.min(20 * elapsedMs, MAX_CONNTRACK_PAUSE_MS),
     });
     this.metrics = new ProxyMetrics(families, clock);
     this.#healthChecks = new HealthCheckServers(options.nodeIPs, {

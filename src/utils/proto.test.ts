@@ -1,12 +1,5 @@
-import { expect, it } from 'vitest';
+import { assert, expect, it } from 'vitest';
 import { loadProto } from './proto.ts';
-
-interface Method {
-  readonly path: string;
-  readonly responseStream: boolean;
-  requestSerialize(value: object): Buffer;
-  requestDeserialize(bytes: Buffer): object;
-}
 
 it('loads messages, enums and services from text', () => {
   const loaded = loadProto(
@@ -19,8 +12,8 @@ it('loads messages, enums and services from text', () => {
     message Out { bytes data = 1; }
   `,
   );
-  // proto-loader types services and messages as one union; this one is the service above.
-  const { Do } = loaded['a.b.S'] as unknown as { Do: Method };
+  const { Do } = loaded.service('a.b.S');
+  assert(Do);
   expect(Do.path).toBe('/a.b.S/Do');
   expect(Do.responseStream).toBe(true);
   const bytes = Do.requestSerialize({ someName: 'n', list: ['9007199254740993'], things: { k: {} }, kind: 'Y' });

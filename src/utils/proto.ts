@@ -1,17 +1,60 @@
-import { fromJSON, type PackageDefinition } from '@grpc/proto-loader';
+import type { MethodDefinition } from '@grpc/grpc-js';
 import protobuf from 'protobufjs';
 
-/** Sources are constants, and parsing CRI's takes 70 ms. */
-const loaded = new Map<string, PackageDefinition>();
+/** A service's methods by name, for a gRPC client or server. */
+export type Methods = Readonly<Record<string, MethodDefinition<object, object>>>;
+
+export interface Codec {
+  readonly serialize: (message: object) => Buffer;
+  readonly deserialize: (bytes: Buffer) => object;
+}
+
+/** Both take a full name, and throw if it is not defined. */
+export interface Proto {
+  service(name: string): Methods;
+  message(name: string): Codec;
+}
+
+/** Sources are constants. */
+const roots = new Map<string, protobuf.Namespace>();
 
 /**
  * Loads proto3 definitions from a string, since the bundle has no .proto files. Decoded messages have camelCase names,
- * int64 as decimal strings, enums as names, and defaults filled in.
+ * int64 as decimal strings, enums as names, and defaults filled in. `@grpc/proto-loader` would also build descriptors
+ * for reflection, which costs a command 60 ms.
  */
-export function loadProto(packageName: string, source: string): PackageDefinition {
+export function loadProto(packageName: string, source: string): Proto {
   const text = `syntax = "proto3"; package ${packageName}; ${source}`;
-  const definition =
-    loaded.get(text) ?? fromJSON(protobuf.parse(text).root.toJSON(), { longs: String, enums: String, defaults: true });
-  loaded.set(text, definition);
-  return definition;
+  const root = roots.get(text) ?? protobuf.parse(text).root.resolveAll();
+  roots.set(text, root);
+  return {
+    service: (name) => methodsOf(root.lookupService(name), name),
+    message: (name) => codecOf(root.lookupType(name)),
+  };
 }
+
+const codecOf = (type: protobuf.Type): Codec => ({
+  serialize(message) {
+    const { buffer, byteOffset, length } = type.encode(type.fromObject(message)).finish();
+    return Buffer.from(buffer, byteOffset, length);
+  },
+  deserialize: (bytes) => type.toObject(type.decode(bytes), { longs: String, enums: String, defaults: true }),
+});
+
+const methodsOf = (service: protobuf.Service, serviceName: string): Methods =>
+  Object.fromEntries(
+    service.methodsArray.map((method) => {
+      const request = codecOf(service.lookupType(method.requestType));
+      const response = codecOf(service.lookupType(method.responseType));
+      const definition = {
+        path: `/${serviceName}/${method.name}`,
+        requestStream: method.requestStream === true,
+        responseStream: method.responseStream === true,
+        requestSerialize: request.serialize,
+        requestDeserialize: request.deserialize,
+        responseSerialize: response.serialize,
+        responseDeserialize: response.deserialize,
+      };
+      return [method.name, definition];
+    }),
+  );

@@ -1,5 +1,4 @@
 import { Client, credentials, Metadata, type ServiceError } from '@grpc/grpc-js';
-import type { MessageTypeDefinition, MethodDefinition } from '@grpc/proto-loader';
 import { loadProto } from '../../utils/proto.ts';
 
 /** The plugin API (k8s.io/kms/apis/v2/api.proto) and the stored format of encrypted values. */
@@ -52,16 +51,13 @@ export interface EncryptedObject {
   readonly encryptedDekSourceType: number;
 }
 
-// proto-loader types services and messages as one union.
-const message = kmsProto['v2.EncryptedObject'] as MessageTypeDefinition<EncryptedObject, EncryptedObject>;
-const methods = kmsProto['v2.KeyManagementService'] as unknown as Readonly<
-  Record<string, MethodDefinition<object, object>>
->;
+const message = kmsProto.message('v2.EncryptedObject');
+const methods = kmsProto.service('v2.KeyManagementService');
 
 export const encodeEncryptedObject = (object: EncryptedObject): Buffer => message.serialize(object);
 
-/** Throws for invalid protobuf. */
-export const decodeEncryptedObject = (data: Buffer): EncryptedObject => message.deserialize(data);
+/** Throws for invalid protobuf. The interface mirrors the proto text. */
+export const decodeEncryptedObject = (data: Buffer): EncryptedObject => message.deserialize(data) as EncryptedObject;
 
 /**
  * gRPC client for a KMS v2 plugin on a UNIX socket.

@@ -23,7 +23,6 @@ class Plugin {
 
   async listen(socket: string): Promise<void> {
     const server = new Server();
-    type Service = Parameters<Server['addService']>[0];
     const answer =
       <Q, R>(name: string, make: (request: Q) => R) =>
       (call: ServerUnaryCall<Q, R>, done: sendUnaryData<R>) => {
@@ -34,8 +33,7 @@ class Plugin {
           done({ code: status.INTERNAL, details: (error as Error).message });
         }
       };
-    // proto-loader types services and messages as one union.
-    server.addService(kmsProto['v2.KeyManagementService'] as unknown as Service, {
+    server.addService(kmsProto.service('v2.KeyManagementService'), {
       Status: answer('Status', () => ({ version: this.version, healthz: this.healthz, keyId: this.keyId })),
       Encrypt: answer('Encrypt', ({ plaintext }: { plaintext: Buffer }) => {
         const keyId = this.encryptsWith ?? this.keyId;

@@ -1,7 +1,7 @@
 import { constants, openSync, statSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { loadProto } from '../../utils/proto.ts';
-import { callUnary, containerdNamespace, methods, openChannel } from '../util/grpc.ts';
+import { callUnary, containerdNamespace, openChannel } from '../util/grpc.ts';
 
 const PACKAGE = 'containerd.services.tasks.v1';
 const proto = `
@@ -22,7 +22,7 @@ export async function discardExecStdin(
   signal: AbortSignal,
 ): Promise<void> {
   const channel = openChannel(socket);
-  const tasks = methods(loadProto(PACKAGE, proto), `${PACKAGE}.Tasks`);
+  const tasks = loadProto(PACKAGE, proto).service(`${PACKAGE}.Tasks`);
   const answer = await callUnary<{ process: { stdin: string } | null }>(
     channel,
     tasks,

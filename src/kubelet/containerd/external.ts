@@ -7,7 +7,7 @@ import { jsonParse } from '../../utils/json-parse.ts';
 import type { Logger } from '../../utils/log.ts';
 import { loadProto } from '../../utils/proto.ts';
 import type { CgroupDriverName } from '../cgroups/driver.ts';
-import { callUnary, methods, openChannel, RpcError } from '../util/grpc.ts';
+import { callUnary, openChannel, RpcError } from '../util/grpc.ts';
 
 const proto = `
 service RuntimeService {
@@ -44,7 +44,7 @@ export function socketPath(endpoint: string): string {
 
 export async function inspectRuntime(socket: string): Promise<ExternalSettings> {
   const channel = openChannel(socket);
-  const service = methods(loadProto('runtime.v1', proto), 'runtime.v1.RuntimeService');
+  const service = loadProto('runtime.v1', proto).service('runtime.v1.RuntimeService');
   const call = <R>(name: string, request: object) => callUnary<R>(channel, service, name, request, CALL_TIMEOUT);
   try {
     const { info } = await call<{ info: Record<string, string> }>('Status', { verbose: true });
@@ -63,7 +63,7 @@ export async function inspectRuntime(socket: string): Promise<ExternalSettings> 
 /** The JSON of containerd's CRI configuration. Other runtimes may have none. */
 export async function runtimeConfigText(socket: string): Promise<string | undefined> {
   const channel = openChannel(socket);
-  const service = methods(loadProto('runtime.v1', proto), 'runtime.v1.RuntimeService');
+  const service = loadProto('runtime.v1', proto).service('runtime.v1.RuntimeService');
   const status = callUnary<{ info: Record<string, string> }>(
     channel,
     service,

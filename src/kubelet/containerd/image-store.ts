@@ -1,7 +1,7 @@
 import type { Client } from '@grpc/grpc-js';
 import { loadProto } from '../../utils/proto.ts';
 import { isCriNotFound } from '../cri/client.ts';
-import { callUnary, containerdNamespace, methods, openChannel, RpcError } from '../util/grpc.ts';
+import { callUnary, containerdNamespace, openChannel, RpcError } from '../util/grpc.ts';
 
 const PACKAGE = 'containerd.services.images.v1';
 const proto = `
@@ -30,7 +30,7 @@ export interface ImageRecord {
 /** containerd's images service. Unlike CRI it can tag, untag and label. */
 export class ImageStore {
   readonly #channel: Client;
-  readonly #methods = methods(loadProto(PACKAGE, proto), `${PACKAGE}.Images`);
+  readonly #methods = loadProto(PACKAGE, proto).service(`${PACKAGE}.Images`);
 
   constructor(socket: string) {
     this.#channel = openChannel(socket);

@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { loadProto } from '../../utils/proto.ts';
-import { callUnary, containerdNamespace, methods, openChannel } from '../util/grpc.ts';
+import { callUnary, containerdNamespace, openChannel } from '../util/grpc.ts';
 import type { Leak } from './leak-collector.ts';
 
 const PACKAGE = 'containerd.services.leases.v1';
@@ -36,7 +36,7 @@ export interface Leases {
 }
 
 export function leasesOf(socket: string): Leases {
-  const service = methods(loadProto(PACKAGE, proto), `${PACKAGE}.Leases`);
+  const service = loadProto(PACKAGE, proto).service(`${PACKAGE}.Leases`);
   const call = <R>(name: string, request: object) => {
     const channel = openChannel(socket);
     return callUnary<R>(channel, service, name, request, TIMEOUT_MS, containerdNamespace()).finally(() =>

@@ -1,13 +1,13 @@
 // containerd's own API for the processes and files of a container, which CRI does not expose.
 import type { Client } from '@grpc/grpc-js';
 import { parseLiterals } from '../../schema/json/json.ts';
-import { loadProto } from '../../utils/proto.ts';
-import { callUnary, containerdNamespace, type Methods, methods, openChannel } from '../util/grpc.ts';
+import { loadProto, type Methods } from '../../utils/proto.ts';
+import { callUnary, containerdNamespace, openChannel } from '../util/grpc.ts';
 
 const ANY = 'message Any { string type_url = 1; bytes value = 2; }';
 const service = (area: string, name: string, source: string) => {
   const packageName = `containerd.services.${area}.v1`;
-  return methods(loadProto(packageName, source), `${packageName}.${name}`);
+  return loadProto(packageName, source).service(`${packageName}.${name}`);
 };
 const tasks = service(
   'tasks',

@@ -1,5 +1,5 @@
 import { loadProto } from '../../utils/proto.ts';
-import { callUnary, containerdNamespace, methods, openChannel } from '../util/grpc.ts';
+import { callUnary, containerdNamespace, openChannel } from '../util/grpc.ts';
 
 const CONTENT = 'containerd.services.content.v1';
 const contentProto = `
@@ -25,8 +25,8 @@ const TIMEOUT_MS = 30_000;
 /** The sizes of containerd's unfinished downloads and of the layers that it is unpacking. CRI reports no progress. */
 export async function transferProgress(socket: string, snapshotter: string): Promise<string> {
   const channel = openChannel(socket);
-  const content = methods(loadProto(CONTENT, contentProto), `${CONTENT}.Content`);
-  const snapshots = methods(loadProto(SNAPSHOTS, snapshotsProto), `${SNAPSHOTS}.Snapshots`);
+  const content = loadProto(CONTENT, contentProto).service(`${CONTENT}.Content`);
+  const snapshots = loadProto(SNAPSHOTS, snapshotsProto).service(`${SNAPSHOTS}.Snapshots`);
   try {
     const sizes = [await callUnary(channel, content, 'ListStatuses', {}, TIMEOUT_MS, containerdNamespace())];
     const { List: list } = snapshots;

@@ -4,7 +4,7 @@ import { ignoreErrno } from '../../utils/errors/errno.ts';
 import { loadProto } from '../../utils/proto.ts';
 import { labels } from '../container/labels.ts';
 import { type CriClient, isCriNotFound } from '../cri/client.ts';
-import { callUnary, containerdNamespace, methods, openChannel } from '../util/grpc.ts';
+import { callUnary, containerdNamespace, openChannel } from '../util/grpc.ts';
 
 const PACKAGE = 'containerd.services.containers.v1';
 const proto = `
@@ -44,7 +44,7 @@ export async function podsWithUnloadedContainers(
 }
 
 async function getContainer(socket: string, id: string): Promise<Container | undefined> {
-  const service = methods(loadProto(PACKAGE, proto), `${PACKAGE}.Containers`);
+  const service = loadProto(PACKAGE, proto).service(`${PACKAGE}.Containers`);
   const channel = openChannel(socket);
   try {
     const metadata = containerdNamespace();

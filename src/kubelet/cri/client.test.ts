@@ -5,7 +5,6 @@ import type { ServerUnaryCall, sendUnaryData } from '@grpc/grpc-js';
 import { expect, it, onTestFinished } from 'vitest';
 import { loadProto } from '../../utils/proto.ts';
 import { serveSocket } from '../plugins/socket-server.ts';
-import { methods } from '../util/grpc.ts';
 import { CriClient } from './client.ts';
 import { criProto } from './schema.ts';
 
@@ -16,7 +15,7 @@ it('sends a huge grace period without overflow, and a hook without a deadline', 
     calls.push({ timeout: Number(call.request.timeout), deadline: Number(call.getDeadline()) });
     respond(null, {});
   };
-  const service = methods(loadProto('runtime.v1', criProto), 'runtime.v1.RuntimeService');
+  const service = loadProto('runtime.v1', criProto).service('runtime.v1.RuntimeService');
   const server = await serveSocket(join(dir, 's'), (grpc) =>
     grpc.addService(service, { ExecSync: handle, StopContainer: handle }),
   );

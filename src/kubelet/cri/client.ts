@@ -1,8 +1,8 @@
+import type { MethodDefinition } from '@grpc/grpc-js';
 import { type Client, type ClientReadableStream, Metadata } from '@grpc/grpc-js';
-import type { MethodDefinition } from '@grpc/proto-loader';
 import { jsonParse } from '../../utils/json-parse.ts';
-import { loadProto } from '../../utils/proto.ts';
-import { callUnary, containerdNamespace, type Methods, methods, openChannel, RpcError } from '../util/grpc.ts';
+import { loadProto, type Methods } from '../../utils/proto.ts';
+import { callUnary, containerdNamespace, openChannel, RpcError } from '../util/grpc.ts';
 import {
   containerdContainersProto,
   containerdEventsProto,
@@ -50,7 +50,7 @@ interface VerboseSandbox {
 
 function containerdService(name: string, service: string, proto: string): Methods {
   const packageName = `containerd.services.${name}.v1`;
-  return methods(loadProto(packageName, proto), `${packageName}.${service}`);
+  return loadProto(packageName, proto).service(`${packageName}.${service}`);
 }
 
 const snapshots = () => containerdService('snapshots', 'Snapshots', containerdSnapshotsProto);
@@ -62,8 +62,8 @@ export class CriClient {
   onCall: ((method: string, ms: number, failed: boolean) => void) | undefined;
   readonly #channel: Client;
   #sandboxesInCreation = 0;
-  readonly #runtime = methods(loadProto('runtime.v1', criProto), 'runtime.v1.RuntimeService');
-  readonly #image = methods(loadProto('runtime.v1', criProto), 'runtime.v1.ImageService');
+  readonly #runtime = loadProto('runtime.v1', criProto).service('runtime.v1.RuntimeService');
+  readonly #image = loadProto('runtime.v1', criProto).service('runtime.v1.ImageService');
 
   /** `socket` is the path of the runtime's socket. */
   constructor(socket: string) {

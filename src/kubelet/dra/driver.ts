@@ -1,8 +1,9 @@
 import type { Clock } from '../../utils/async/clock.ts';
+import type { Methods } from '../../utils/proto.ts';
 import { PluginConnection } from '../plugins/connection.ts';
 import type { Plugin } from '../plugins/watcher.ts';
 import { retryDelays } from '../util/backoff.ts';
-import { type Methods, rpcMessage } from '../util/grpc.ts';
+import { rpcMessage } from '../util/grpc.ts';
 import { DeviceHealth } from './health.ts';
 import {
   type ClaimReference,

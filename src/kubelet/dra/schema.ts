@@ -1,5 +1,4 @@
-import { loadProto } from '../../utils/proto.ts';
-import { type Methods, methods } from '../util/grpc.ts';
+import { loadProto, type Methods } from '../../utils/proto.ts';
 
 /** As drivers announce them, the preferred one first. Both have the same messages. */
 export const DRA_VERSIONS = ['v1.DRAPlugin', 'v1beta1.DRAPlugin'];
@@ -34,10 +33,10 @@ message HealthReports { repeated HealthReport devices = 1; }
 
 export function draService(version: string): Methods {
   const name = `k8s.io.kubelet.pkg.apis.dra.${version}`;
-  return methods(loadProto(name.slice(0, name.lastIndexOf('.')), pluginProto), name);
+  return loadProto(name.slice(0, name.lastIndexOf('.')), pluginProto).service(name);
 }
 
-export const healthService = (): Methods => methods(loadProto('v1alpha1', healthProto), HEALTH_VERSION);
+export const healthService = (): Methods => loadProto('v1alpha1', healthProto).service(HEALTH_VERSION);
 
 export interface ClaimReference {
   readonly namespace: string;

@@ -1,7 +1,6 @@
 /** For tests: the gRPC server of a plugin, with the service that the plugin watcher calls. */
 import type { Server, UntypedServiceImplementation } from '@grpc/grpc-js';
-import { loadProto } from '../../utils/proto.ts';
-import { type Methods, methods } from '../util/grpc.ts';
+import { loadProto, type Methods } from '../../utils/proto.ts';
 import { type PluginInfo, registrationProto } from './schema.ts';
 import { type SocketServer, serveSocket, unary } from './socket-server.ts';
 
@@ -12,7 +11,7 @@ export class TestPlugin {
   #server: SocketServer | undefined;
 
   constructor(info: PluginInfo) {
-    this.serve(methods(loadProto('pluginregistration', registrationProto), 'pluginregistration.Registration'), {
+    this.serve(loadProto('pluginregistration', registrationProto).service('pluginregistration.Registration'), {
       GetInfo: unary(() => info),
       NotifyRegistrationStatus: unary((status: TestPlugin['registrations'][number]) => {
         this.registrations.push(status);

@@ -7,8 +7,8 @@ import type { Clock } from '../../utils/async/clock.ts';
 import { ignoreErrno } from '../../utils/errors/errno.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
-import { loadProto } from '../../utils/proto.ts';
-import { type Methods, methods, RpcError } from '../util/grpc.ts';
+import { loadProto, type Methods } from '../../utils/proto.ts';
+import { RpcError } from '../util/grpc.ts';
 import { PluginConnection } from './connection.ts';
 import { type PluginInfo, registrationProto } from './schema.ts';
 import { rebase, STANDARD_ROOT } from './standard-root.ts';
@@ -114,8 +114,7 @@ export class PluginWatcher {
 
   async #register(socket: string): Promise<Entry['close'] | undefined> {
     const { log } = this.#options;
-    this.#registration ??= methods(
-      loadProto('pluginregistration', registrationProto),
+    this.#registration ??= loadProto('pluginregistration', registrationProto).service(
       'pluginregistration.Registration',
     );
     const service = this.#registration;

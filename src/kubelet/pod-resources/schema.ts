@@ -1,5 +1,4 @@
-import { loadProto } from '../../utils/proto.ts';
-import { type Methods, methods } from '../util/grpc.ts';
+import { loadProto, type Methods } from '../../utils/proto.ts';
 
 /** Field numbers as in k8s.io/kubelet, pkg/apis/podresources/v1. `memory` is left out: it is the memory manager's. */
 const proto = `
@@ -28,4 +27,4 @@ message ClaimDevice {
 message Claim { string claim_name = 2; string claim_namespace = 3; repeated ClaimDevice claim_resources = 4; }
 `;
 
-export const podResourcesService = (): Methods => methods(loadProto('v1', proto), 'v1.PodResourcesLister');
+export const podResourcesService = (): Methods => loadProto('v1', proto).service('v1.PodResourcesLister');

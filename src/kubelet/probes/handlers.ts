@@ -3,7 +3,6 @@ import { request as httpsRequest } from 'node:https';
 import { connect } from 'node:net';
 import { domainToASCII } from 'node:url';
 import { Client, credentials } from '@grpc/grpc-js';
-import type { MethodDefinition } from '@grpc/proto-loader';
 import type { GRPCAction, HTTPGetAction, TCPSocketAction } from '../../api/core/v1.gen.ts';
 import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
 import { getOrCreate } from '../../utils/collections/get-or-create.ts';
@@ -230,7 +229,6 @@ message HealthCheckRequest { string service = 1; }
 message HealthCheckResponse { ServingStatus status = 1; }
 enum ServingStatus { UNKNOWN = 0; SERVING = 1; NOT_SERVING = 2; SERVICE_UNKNOWN = 3; }
 `;
-let healthCheck: MethodDefinition<object, object> | undefined;
 
 /** The gRPC health checking protocol, without TLS. Never rejects. */
 export function probeGrpc(
@@ -240,12 +238,8 @@ export function probeGrpc(
   seconds: number,
 ): Promise<ProbeOutcome> {
   if (!podIP) return Promise.resolve(NO_ADDRESS);
-  if (!healthCheck) {
-    const service = loadProto('grpc.health.v1', healthProto)['grpc.health.v1.Health'];
-    // proto-loader types services and messages as one union; this one is the service above.
-    healthCheck = (service as unknown as { Check: MethodDefinition<object, object> }).Check;
-  }
-  const method = healthCheck;
+  const method = loadProto('grpc.health.v1', healthProto).service('grpc.health.v1.Health').Check;
+  if (!method) throw new Error('the gRPC health service has no method Check');
   const address = joinHostPort(podIP, action.port);
   const client = new Client(address, credentials.createInsecure(), {
     'grpc.enable_retries': 0,

@@ -57,7 +57,7 @@ export async function setUpDockerDns(
   const route = ['route', 'replace', 'local', DOCKER_RESOLVER, 'dev', 'lo', 'src', source, 'table', 'local'];
   await Promise.all([
     run('nsenter', [...enter, 'ip', ...route]),
-    run('nsenter', [...enter, 'nft', '-f', '-'], redirectScript(server)),
+    run('nsenter', [...enter, 'nft', redirectScript(server)]),
   ]);
 }
 

@@ -4,10 +4,11 @@ import {
   credentials,
   status as grpcStatus,
   Metadata,
+  type MethodDefinition,
   type ServiceError,
 } from '@grpc/grpc-js';
-import type { MethodDefinition, PackageDefinition } from '@grpc/proto-loader';
 import { messageOf } from '../../utils/errors/message-of.ts';
+import type { Methods } from '../../utils/proto.ts';
 
 /** A failed gRPC call. `message` is the status message. */
 export class RpcError extends Error {
@@ -50,12 +51,6 @@ export function containerdNamespace(): Metadata {
   const metadata = new Metadata();
   metadata.set('containerd-namespace', 'k8s.io');
   return metadata;
-}
-
-export type Methods = Readonly<Record<string, MethodDefinition<object, object>>>;
-
-export function methods(loaded: PackageDefinition, service: string): Methods {
-  return loaded[service] as unknown as Methods; // proto-loader types services and messages as one union
 }
 
 /** Rejects with RpcError. `R` is not checked against the service's schema. */

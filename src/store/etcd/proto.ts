@@ -1,4 +1,3 @@
-import type { ServiceDefinition } from '@grpc/proto-loader';
 import { loadProto } from '../../utils/proto.ts';
 
 /**
@@ -177,7 +176,7 @@ const definitions = loadProto('etcdserverpb', proto);
 
 export function method<In extends object, Out extends object>(service: string, name: string): Method<In, Out> {
   // The loader has no types for messages; the interfaces above mirror the proto text.
-  const found = (definitions[`etcdserverpb.${service}`] as ServiceDefinition)[name];
+  const found = definitions.service(`etcdserverpb.${service}`)[name];
   if (!found) throw new Error(`the etcd proto has no method ${service}.${name}`);
   return {
     ...found,

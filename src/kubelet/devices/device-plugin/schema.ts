@@ -1,5 +1,4 @@
-import { loadProto } from '../../../utils/proto.ts';
-import { type Methods, methods } from '../../util/grpc.ts';
+import { loadProto, type Methods } from '../../../utils/proto.ts';
 
 export const API_VERSION = 'v1beta1';
 
@@ -36,7 +35,7 @@ message ContainerResponse {
 `;
 
 export const devicePluginService = (name: 'Registration' | 'DevicePlugin'): Methods =>
-  methods(loadProto(API_VERSION, proto), `${API_VERSION}.${name}`);
+  loadProto(API_VERSION, proto).service(`${API_VERSION}.${name}`);
 
 export interface RegisterRequest {
   readonly version: string;

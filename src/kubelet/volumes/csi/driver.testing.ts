@@ -2,7 +2,6 @@
 import { loadProto } from '../../../utils/proto.ts';
 import { TestPlugin } from '../../plugins/plugin.testing.ts';
 import { unary } from '../../plugins/socket-server.ts';
-import { methods } from '../../util/grpc.ts';
 import type { Capability, NodeInfo } from './driver.ts';
 import { csiProto } from './schema.ts';
 
@@ -30,7 +29,7 @@ export class TestDriver extends TestPlugin {
       await does?.(method, request);
       return {};
     };
-    this.serve(methods(loadProto('csi.v1', csiProto), 'csi.v1.Node'), {
+    this.serve(loadProto('csi.v1', csiProto).service('csi.v1.Node'), {
       NodeGetInfo: unary(() => ({ nodeId: `id-of-${name}`, ...info })),
       NodeGetCapabilities: unary(() => ({ capabilities: capabilities.map((type) => ({ rpc: { type } })) })),
       NodeStageVolume: unary(work('stage')),

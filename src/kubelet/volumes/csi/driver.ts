@@ -1,6 +1,5 @@
 import { loadProto } from '../../../utils/proto.ts';
 import { PluginConnection } from '../../plugins/connection.ts';
-import { methods } from '../../util/grpc.ts';
 import type { VolumeUsage } from '../util/volume-usage.ts';
 import { csiProto } from './schema.ts';
 
@@ -67,7 +66,7 @@ const TIMEOUT = 120_000;
 export class CsiDriver {
   readonly #connection: PluginConnection;
   readonly #seen: (path: string) => string;
-  readonly #node = methods(loadProto('csi.v1', csiProto), 'csi.v1.Node');
+  readonly #node = loadProto('csi.v1', csiProto).service('csi.v1.Node');
   #capabilities: ReadonlySet<Capability> | undefined;
 
   /** `seen` translates a host path to the driver's mount namespace. */
