@@ -248,6 +248,9 @@ describe.skipIf(process.getuid?.() !== 0 || whyNoProgram('buildah'))(
         await skiff(...version(), 'up');
         await state('root1\n1\n');
         await exec('pulled', 'db', 'kill -9 $(pidof sleep)').catch(() => {});
+        // As in Docker, a service without `restart` stays down.
+        await eventually(async () => expect(await skiff(...version(), 'ps', '-a', 'db')).toMatch(/exited.*137/i));
+        await skiff(...version(), 'start', 'db');
         await state('root2\n1\n');
         await skiff('down');
         await cluster.up();

@@ -1,3 +1,4 @@
+import { isPodTerminating } from '../../../api/helpers/pod-status.ts';
 import { parseWait, UsageError } from '../../../component-base/cli/usage-error.ts';
 import type { Instance } from '../../../compose/run/instances.ts';
 import { printLogs } from '../../../compose/run/logs.ts';
@@ -44,7 +45,9 @@ export async function logs(given: LogsFlags, words: readonly string[]): Promise<
       const now = session.clock.now();
       if (instances.length > 0) lastSeen = now;
       if (until !== undefined && now > until) return true;
-      return instances.length > 0 ? instances.every(({ state }) => state === 'exited') : now - lastSeen > GONE_AFTER_MS;
+      if (instances.length === 0) return now - lastSeen > GONE_AFTER_MS;
+      // A pod that is being deleted may have a replacement.
+      return instances.every(({ state, pod }) => state === 'exited' && !isPodTerminating(pod));
     };
     const options = {
       select,
