@@ -10,6 +10,7 @@ import { TLSSocket } from 'node:tls';
 import { WebSocketServer } from 'ws';
 import { Haproxy } from '../../src/addons/ingress/haproxy/haproxy.ts';
 import { killProxy } from '../../src/addons/ingress/haproxy/processes.ts';
+import type { Network } from '../../src/addons/ingress/haproxy/subrequest-router.ts';
 import type { Endpoint, EndpointLookup } from '../../src/addons/ingress/model/endpoints.ts';
 import { readKeyPair } from '../../src/addons/ingress/model/key-pair.ts';
 import type { KeyPair, Listener } from '../../src/addons/ingress/model/model.ts';
@@ -28,6 +29,11 @@ export async function listen(server: Server): Promise<number> {
   return typeof address === 'object' && address ? address.port : 0;
 }
 
+/** Lets subrequests reach the test's servers on loopback. It knows no DNS names. */
+const OPEN_NETWORK: Network = {
+  survey: async () => ({ resolve: () => [], isOwn: () => false, refusal: () => undefined }),
+};
+
 /** The real HAProxy, without a cluster. */
 export function startTestProxy(onExit = () => {}) {
   const dir = mkdtempSync(join(tmpdir(), 'skiff-haproxy-'));
@@ -37,9 +43,9 @@ export function startTestProxy(onExit = () => {}) {
     dir,
     accessLogFile,
     haproxy: create(),
-    async apply(listeners: readonly Listener[], endpoints: EndpointLookup) {
+    async apply(listeners: readonly Listener[], endpoints: EndpointLookup, network = OPEN_NETWORK) {
       const { sockets, problems } = groupListeners(listeners);
-      const result = await proxy.haproxy.apply({ sockets, endpoints, accessLog: true });
+      const result = await proxy.haproxy.apply({ sockets, endpoints, network, accessLog: true });
       return { sockets: result.sockets, problems: [...problems, ...result.problems] };
     },
     /** Forgets all state, as a restart of the agent does. */

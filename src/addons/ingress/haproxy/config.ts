@@ -1,8 +1,10 @@
-import { respond } from './filters.ts';
+import { bufferLines } from './buffers.ts';
 import { MIRROR_FRONTEND } from './frontends.ts';
 import { luaHelpers } from './lua.ts';
 import type { Plan } from './plan.ts';
 import type { Profile } from './profile.ts';
+import { respond } from './respond.ts';
+import { subrequestLua } from './subrequest-lua.ts';
 
 export interface ProcessSettings {
   /** The user that HAProxy becomes, confined to an empty directory. Absent if it is not started as root. */
@@ -33,15 +35,16 @@ export function renderFiles(
   const uses = (text: string) => groups.some(({ profile }) => (profile.text + profile.backendText).includes(text));
   const config = [
     globalSection(settings, uses(' lua.')),
-    ...new Set(groups.flatMap(({ profile }) => profile.sections)),
+    bufferLines(groups.flatMap(({ profile }) => profile.buffer ?? [])),
     COMMON_SECTIONS,
+    ...new Set(groups.flatMap(({ profile }) => profile.sections)),
     plan.frontends,
     uses(' lua.mirror ') ? MIRROR_FRONTEND : '',
     ...groups.map(renderGroup),
   ];
   const files = new Map([
     [CONFIG_FILE, config.join('')],
-    ['helpers.lua', luaHelpers(settings.jail)],
+    ['helpers.lua', luaHelpers(settings.jail) + subrequestLua(settings.jail)],
     ['hosts.map', mapText(plan.hosts)],
     ['wildcards.map', plan.wildcards],
     ['paths.map', mapText(plan.paths)],

@@ -1,5 +1,6 @@
 /** The only ways in which tenants' text enters HAProxy's configuration and runtime API. */
 import { hash } from 'node:crypto';
+import { quoteRegex } from '../model/regex.ts';
 
 const hex = (text: string): string => Buffer.from(text).toString('hex');
 
@@ -25,6 +26,10 @@ export const wholeRegex = (pattern: string): string => word(`(*LIMIT_MATCH=10000
  * Matches text that the pattern definitely does not match. At the backtracking limit it fails, so its negation holds.
  */
 export const otherThanRegex = (pattern: string): string => word(`(*LIMIT_MATCH=100000)^(?!(?:${pattern})$)`);
+
+/** Matches a header's name, also with underscores, which CGI-style backends do not tell from dashes. */
+export const headerNameRegex = (names: readonly string[]): string =>
+  word(`(?i)^(?:${names.map((name) => quoteRegex(name).replace(/[-_]/g, '[-_]')).join('|')})$`);
 
 /** One word of a runtime API command. */
 export const commandWord = (text: string): string => text.replace(/[\\;<]/g, '\\$&');

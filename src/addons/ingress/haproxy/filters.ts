@@ -1,15 +1,12 @@
 import type { Cors, Filter, HeaderChanges, PasswordEntry, PathMatch, PathRewrite, Redirect } from '../model/model.ts';
 import { encodePath, prefixOf } from '../model/paths.ts';
 import { quoteRegex } from '../model/regex.ts';
+import { clientCertificateLines } from './client-certificates.ts';
 import { digest, equalTo, literal, literalWord, wholeRegex, word } from './escape.ts';
-
-export interface FilterContext {
-  readonly path: PathMatch;
-  /** Adds a configuration section that the lines depend on. */
-  addSection(text: string): void;
-  /** Returns the target that serves a mirror's backend. */
-  mirrorTarget(filter: Filter & { type: 'Mirror' }): string;
-}
+import type { FilterContext } from './filter-context.ts';
+import { concurrencyLimitLines, rateLimitLines } from './rate-limits.ts';
+import { respond } from './respond.ts';
+import { errorPageLines, forwardAuthLines } from './subrequest-filters.ts';
 
 export const BODY_LIMIT_FILTER = 'filter lua.body_limit';
 
@@ -17,11 +14,15 @@ export const BODY_LIMIT_FILTER = 'filter lua.body_limit';
 export function renderFilter(filter: Filter, id: string, context: FilterContext): string[] {
   switch (filter.type) {
     case 'RequestHeaders':
-      return headerLines('http-request', filter);
+      return headerLines('http-request', filter, context);
     case 'ResponseHeaders':
-      return headerLines('http-after-response', filter);
+      return headerLines('http-after-response', filter, context);
     case 'Redirect':
-      return redirectLines(filter, context.path);
+      return redirectLines(filter, context.path).map((line) =>
+        filter.unlessSecure
+          ? `${line}${line.includes(' if ') ? '' : ' if'} !{ req.hdr(x-forwarded-proto) https }`
+          : line,
+      );
     case 'RedirectToUrl':
       return [
         `http-request redirect location ${literal(filter.url)}${filter.appendRequest ? '%[pathq]' : ''} code ${filter.status}`,
@@ -58,28 +59,28 @@ export function renderFilter(filter: Filter, id: string, context: FilterContext)
         'http-error status 400 content-type text/plain string "The request body is invalid or too large\\n"',
         'http-after-response set-status 413 if { var(txn.too_large) -m found }',
       ];
+    case 'ForwardAuth':
+      return forwardAuthLines(filter, id, context);
+    case 'ErrorPages':
+      return errorPageLines(filter, id, context);
+    case 'ClientCertificate':
+      return clientCertificateLines(filter, id, context);
+    case 'RateLimit':
+      return rateLimitLines(filter, id, context);
+    case 'ConcurrencyLimit':
+      return concurrencyLimitLines(filter, id, context);
+    case 'HeaderBuffer':
+      context.needBuffer({ message: filter.bytes });
+      return [];
   }
 }
 
-const STATUS_TEXT: Readonly<Record<number, string>> = {
-  400: 'Bad Request',
-  401: 'Unauthorized',
-  403: 'Forbidden',
-  404: 'Not Found',
-  411: 'Length Required',
-  413: 'Content Too Large',
-  421: 'Misdirected Request',
-  500: 'Internal Server Error',
-  503: 'Service Unavailable',
-  504: 'Gateway Timeout',
-};
-
-export function respond(status: number, phase = 'http-request'): string {
-  const text = STATUS_TEXT[status];
-  return `${phase} return status ${status}${text ? ` content-type text/plain string "${status} ${text}\\n"` : ''}`;
-}
-
-function headerLines(phase: string, { set = [], add = [], remove = [] }: HeaderChanges): string[] {
+function headerLines(
+  phase: string,
+  { set = [], add = [], remove = [] }: HeaderChanges,
+  context: FilterContext,
+): string[] {
+  context.needBuffer({ added: Buffer.byteLength(JSON.stringify([set, add])) });
   return [
     ...remove.map((name) => `${phase} del-header ${word(name)}`),
     ...set.map(({ name, value }) => `${phase} set-header ${word(name)} ${literalWord(value)}`),

@@ -4,8 +4,9 @@ import { normalizePath, prefixOf } from '../model/paths.ts';
 import { quoteRegex } from '../model/regex.ts';
 import { restricts } from '../model/restrictions.ts';
 import { isNamed, type Socket, tlsOf } from '../model/sockets.ts';
-import { argument, equalTo, otherThanRegex, wholeRegex, word } from './escape.ts';
-import { respond } from './filters.ts';
+import { argument, digest, equalTo, otherThanRegex, wholeRegex, word } from './escape.ts';
+import { forwardedHeaderLines, proxyProtocolLines } from './forwarded.ts';
+import { respond } from './respond.ts';
 
 /** What the frontends of a socket need besides the socket. */
 export interface FrontendOptions {
@@ -21,6 +22,12 @@ export const crtListOf = (socket: Socket): string => `${socketName(socket)}.list
 
 /** Values of the paths map that hand a TLS connection to the frontend that terminates it. */
 export const TERMINATE = { HTTP: 'https', TLS: 'tls' } as const;
+
+/** The backend through which subrequests reach the routes of a socket. Only Ingresses' sockets have one. */
+export const selfBackendOf = (socket: Socket): string | undefined =>
+  socket.kind !== 'TCP' && socket.listeners.some(({ owner }) => owner.kind === 'IngressClass')
+    ? `self_${digest(socket.key).slice(0, 8)}`
+    : undefined;
 
 const section = (header: string, lines: readonly string[]) =>
   `${header}\n${lines.map((line) => `  ${line}\n`).join('')}`;
@@ -99,7 +106,7 @@ function httpLines(socket: Socket, conditions: readonly string[], options: Front
     'http-request set-var(txn.sni) ssl_fc_sni,lower',
     ...hostLookup('http-request', socket, 'sni', 'sni_vhost'),
     'http-request set-var(txn.listener) var(txn.vhost),field(2,|)',
-    `${respond(421)} if { var(txn.listener) -m found } !{ var(txn.sni_vhost),field(2,|),strcmp(txn.listener) eq 0 }`,
+    `${respond(421)} if { ssl_fc } { var(txn.listener) -m found } !{ var(txn.sni_vhost),field(2,|),strcmp(txn.listener) eq 0 }`,
   ];
   const hostnames = new Set(socket.listeners.filter(isNamed).map(({ hostname }) => hostname));
   return [
@@ -113,10 +120,11 @@ function httpLines(socket: Socket, conditions: readonly string[], options: Front
     // Reject malformed request targets, whose path backends would parse differently.
     `${respond(400)} if { url_sub ${word('#')} } || !{ url_beg / } !{ url_reg ${word('^[A-Za-z]+://')} } !{ url * }`,
     'http-request set-var(txn.query) query if { path_sub % }',
+    // Normalization would change the query too, which may be signed, and refuse a stray "%" in it.
+    'http-request set-query - if { var(txn.query) -m found }',
     ...['percent-to-uppercase', 'percent-decode-unreserved'].map(
       (step) => `http-request normalize-uri ${step} strict if { path_sub % }`,
     ),
-    // Restore the query, which normalization changes too and which may be signed.
     'http-request set-query %[var(txn.query)] if { var(txn.query) -m found }',
     ...['path-strip-dot', 'path-strip-dotdot full'].map(
       (step) => `http-request normalize-uri ${step} if { path_sub /. }`,
@@ -128,12 +136,7 @@ function httpLines(socket: Socket, conditions: readonly string[], options: Front
     ...(port === (secure ? 443 : 80) ? [] : [`http-request set-var(txn.port) str(:${port})`]),
     ...hostLookup('http-request', socket, 'host', 'vhost'),
     ...(secure && hostnames.size > 1 ? misdirected : []),
-    'http-request del-header forwarded',
-    'http-request set-header x-forwarded-for %[src]',
-    'http-request set-header x-real-ip %[src]',
-    'http-request set-header x-forwarded-host %[req.fhdr(host)]',
-    `http-request set-header x-forwarded-port ${port}`,
-    `http-request set-header x-forwarded-proto ${secure ? 'https' : 'http'}`,
+    ...forwardedHeaderLines(socket, port),
     `http-request ${DICE}`,
     'http-request set-var(txn.route) var(txn.vhost),concat(,txn.path,/?),map_beg(paths.map)',
     ...(conditions.length > 0 ? ['http-request allow if { var(txn.route) -m beg 0| }', ...conditions] : []),
@@ -155,17 +158,39 @@ function byServerName(socket: Socket, fetch: string, key: string): string[] {
   ];
 }
 
-/** The frontends of a socket other than UDP. `caFile` holds the CAs of client certificates. */
+interface SocketPlan {
+  readonly conditions: readonly string[];
+  /** The CAs of client certificates for the whole socket. */
+  readonly caFile?: string;
+  /** The crt-list options of hosts that have their own CAs. */
+  readonly clientTrust?: ReadonlyMap<string, string>;
+}
+
+/** The frontends of a socket other than UDP. */
 export function renderFrontends(
   socket: Socket,
-  { conditions, caFile }: { readonly conditions: readonly string[]; readonly caFile?: string },
+  { conditions, caFile, clientTrust = new Map() }: SocketPlan,
   options: FrontendOptions,
 ): string {
   const name = socketName(socket);
   const frontend = (id: string, binds: readonly string[], suffix: string, lines: readonly string[]) =>
-    section(`frontend ${id} from frontends`, [...binds.map((bind) => `bind ${bind}${suffix}`), ...lines]);
+    section(`frontend ${id} from frontends`, [
+      ...binds.map((bind) => `bind ${bind}${suffix}`),
+      ...(id === name ? proxyProtocolLines(socket) : []),
+      ...lines,
+    ]);
+  const self = selfBackendOf(socket);
+  const http = (id: string, on: readonly string[], suffix: string) => {
+    const lines = httpLines(socket, conditions, options);
+    if (!self) return frontend(id, on, suffix, lines);
+    const server = `server self unix@${options.jail}/${self}.sock send-proxy-v2`;
+    return (
+      frontend(id, on, suffix, [`bind ${internalBind(self)} accept-proxy`, ...lines]) +
+      section(`backend ${self} from internal`, ['mode http', 'option http-server-close', server])
+    );
+  };
   const binds = publicBinds(socket, options);
-  if (socket.kind === 'HTTP') return frontend(name, binds, '', httpLines(socket, conditions, options));
+  if (socket.kind === 'HTTP') return http(name, binds, '');
   if (socket.kind === 'TCP') {
     const route = `tcp-request content set-var(txn.route) str(${socket.key}@),map_beg(paths.map)`;
     return frontend(name, binds, '', tcpLines(options, [route]));
@@ -175,7 +200,8 @@ export function renderFrontends(
   const verify = optional ? 'optional ca-ignore-err all crt-ignore-err all' : 'required';
   const ssl = ` ssl crt-list ${crtListOf(socket)}${caFile ? ` ca-file ${caFile} verify ${verify}` : ''}`;
   const https = (id: string, on: readonly string[], suffix: string) =>
-    frontend(id, on, `${suffix}${ssl} alpn h2,http/1.1`, httpLines(socket, conditions, options));
+    http(id, on, `${suffix}${ssl}${clientTrustOptions(clientTrust)} alpn h2,http/1.1`) +
+    clientTrustSection(clientTrust);
   if (socket.listeners.every(({ protocol }) => protocol === 'HTTP')) return https(name, binds, '');
 
   // Passthrough needs the server name before the handshake, so termination happens behind a second, internal socket.
@@ -203,6 +229,39 @@ export function renderFrontends(
   }
   return frontend(name, binds, '', tcpLines(options, routing)) + sections.join('');
 }
+
+/** The rules decide about an invalid certificate, so that the client gets an HTTP answer. */
+function clientTrustOptions(byHost: ReadonlyMap<string, string>): string {
+  if (byHost.size === 0) return '';
+  return ` ca-ignore-err all crt-ignore-err all${hasSeveralCas(byHost) ? ' no-tls-tickets' : ''}`;
+}
+
+/** TLS 1.3 can resume a session under another server name, and would carry over the verdict of the first name's CAs. */
+const hasSeveralCas = (byHost: ReadonlyMap<string, string>) => new Set(byHost.values()).size > 1;
+
+/** The comment makes a change of CAs reload HAProxy, which ends the sessions that the previous ones verified. */
+function clientTrustSection(byHost: ReadonlyMap<string, string>): string {
+  if (byHost.size === 0) return '';
+  const comment = `# client CAs ${digest(JSON.stringify([...byHost]))}`;
+  return section('global', [comment, ...(hasSeveralCas(byHost) ? ['tune.ssl.cachesize 0'] : [])]);
+}
+
+/** Receives the subrequests of Lua actions. The paths map has their backend or target. */
+export const SUBREQUEST_FRONTEND = section('frontend subrequests from frontends', [
+  `bind ${internalBind('subrequests')} accept-proxy`,
+  'mode http',
+  'timeout client 70s',
+  'http-request set-var(txn.route) req.fhdr(x-skiff-target),concat(@),map_beg(paths.map)',
+  'http-request return status 503 unless { var(txn.route) -m found }',
+  'http-request del-header x-skiff-target',
+  // Only a server's response passes the http-response rules.
+  'http-response set-var(txn.answered) bool(true)',
+  'http-response del-header x-skiff-failure',
+  'http-after-response set-header x-skiff-failure no-response unless { var(txn.answered) -m found }',
+  'http-after-response set-header x-skiff-failure unknown-target unless { var(txn.route) -m found }',
+  'use_backend %[var(txn.route)] if { var(txn.route) -m beg self_ }',
+  'use_backend %[var(txn.route),map_beg(targets.map,unmatched)]',
+]);
 
 /** Receives the copies that the Lua action `mirror` sends. */
 export const MIRROR_FRONTEND = section('frontend mirror from frontends', [

@@ -5,17 +5,19 @@ import { createCertificate, generateKey, privateKeyPem } from '../../../utils/x5
 import type { EndpointLookup } from '../model/endpoints.ts';
 import type { Problem } from '../model/model.ts';
 import { listenerProblem, type Socket } from '../model/sockets.ts';
-import { LiveState } from './live-state.ts';
+import { LiveState, type ServerLookup } from './live-state.ts';
 import { renderRouteMetrics } from './metrics.ts';
 import { type Plan, planProxy } from './plan.ts';
 import { hasIPv6, portProblem, portsOf } from './ports.ts';
 import { HaproxyProcess, type ProcessOptions } from './process.ts';
 import { ask, execute } from './runtime-api.ts';
+import { type Network, SubrequestRouter } from './subrequest-router.ts';
 
 export interface ProxyInput {
   /** TCP sockets. */
   readonly sockets: readonly Socket[];
   readonly endpoints: EndpointLookup;
+  readonly network: Network;
   readonly accessLog: boolean;
 }
 
@@ -25,6 +27,7 @@ export interface ProxyResult {
   readonly problems: readonly Problem[];
 }
 
+const NO_ENDPOINTS: readonly never[] = [];
 const YEAR_MS = 365 * 86_400_000;
 
 const without = (all: ReadonlySet<string>, some: ReadonlySet<string>) => [...all].filter((one) => !some.has(one));
@@ -43,6 +46,7 @@ export class Haproxy {
   starts = 0;
   readonly #process: HaproxyProcess;
   readonly #log: Logger;
+  readonly #subrequests: SubrequestRouter;
   readonly #fallbackPem: string;
   readonly #ipv6 = hasIPv6();
   /** Fragments of the plan that HAProxy has refused. */
@@ -54,6 +58,7 @@ export class Haproxy {
   constructor(options: ProcessOptions & { readonly log: Logger }) {
     this.#process = new HaproxyProcess(options);
     this.#log = options.log;
+    this.#subrequests = new SubrequestRouter(options.clock);
     this.#fallbackPem = selfSignedPem(options.clock.now());
   }
 
@@ -65,9 +70,15 @@ export class Haproxy {
       this.#process.retire();
       return { sockets: [], problems };
     }
-    const { accessLog, endpoints } = input;
+    const { accessLog } = input;
     const options = { ipv6, accessLog, jail: this.#process.settings.jail, fallbackPem: this.#fallbackPem };
-    const planWithout = async (rejected: ReadonlySet<string>) => paced(planProxy(sockets, { ...options, rejected }));
+    const planWithout = async (rejected: ReadonlySet<string>) =>
+      this.#subrequests.route(await paced(planProxy(sockets, { ...options, rejected })), { ...input, sockets });
+    const endpoints: ServerLookup = ({ service, fallback, destination }) => {
+      if (destination) return this.#subrequests.endpointsOf(destination);
+      const own = service ? input.endpoints(service, 'TCP') : NO_ENDPOINTS;
+      return own.length === 0 && fallback ? input.endpoints(fallback, 'TCP') : own;
+    };
     let plan = await planWithout(this.#rejected);
     for (const fragment of this.#rejected) if (!plan.fragments.has(fragment)) this.#rejected.delete(fragment);
     if (!(await this.#update(plan, endpoints))) {
@@ -77,6 +88,7 @@ export class Haproxy {
         await this.#reload(plan, endpoints);
       });
     }
+    this.#subrequests.served(plan);
     this.#ports = new Set(sockets.map(({ port }) => port));
     return { sockets: sockets.map(({ key }) => key), problems: [...problems, ...plan.problems] };
   }
@@ -103,7 +115,7 @@ export class Haproxy {
   }
 
   /** Returns false if a reload is needed. */
-  async #update(plan: Plan, endpoints: EndpointLookup): Promise<boolean> {
+  async #update(plan: Plan, endpoints: ServerLookup): Promise<boolean> {
     const { socket } = this.#process;
     const commands = socket && this.#live?.update(plan, endpoints);
     try {
@@ -118,7 +130,7 @@ export class Haproxy {
     return false;
   }
 
-  async #reload(plan: Plan, endpoints: EndpointLookup): Promise<void> {
+  async #reload(plan: Plan, endpoints: ServerLookup): Promise<void> {
     const { state, files } = LiveState.create(plan, endpoints, this.#process.settings);
     await this.#process.replace(files);
     this.#live = state;

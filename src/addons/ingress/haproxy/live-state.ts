@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
 import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import { joinHostPort } from '../../../utils/net/ip.ts';
-import type { Endpoint, EndpointLookup } from '../model/endpoints.ts';
+import type { Endpoint } from '../model/endpoints.ts';
 import type { CertificatePlan } from './certificates.ts';
 import { type BackendGroup, type ProcessSettings, renderFiles } from './config.ts';
 import { commandWord } from './escape.ts';
@@ -23,8 +23,8 @@ const NO_ENDPOINTS: readonly Endpoint[] = [];
 const MAX_COMMANDS = 1000;
 const MIN_GARBAGE = 1000;
 
-const endpointsFor = ({ service }: BackendPlan, lookup: EndpointLookup) =>
-  service ? lookup(service, 'TCP') : NO_ENDPOINTS;
+/** Should return the same array while the endpoints are unchanged. */
+export type ServerLookup = (backend: BackendPlan) => readonly Endpoint[];
 
 const addressesOf = (endpoints: readonly Endpoint[]): string[] =>
   endpoints.flatMap(({ address, port }) => {
@@ -61,7 +61,7 @@ export class LiveState {
   /** Returns the state of a new process, and the files to start it with. */
   static create(
     plan: Plan,
-    lookup: EndpointLookup,
+    lookup: ServerLookup,
     settings: ProcessSettings,
   ): { state: LiveState; files: Map<string, string> } {
     const state = new LiveState(plan);
@@ -71,7 +71,7 @@ export class LiveState {
     let count = 0;
     for (const [key, backend] of plan.targets) {
       const { name } = getOrCreate(state.#backends, backend.key, () => {
-        const endpoints = endpointsFor(backend, lookup);
+        const endpoints = lookup(backend);
         const addresses = addressesOf(endpoints);
         const name = `b${count++}`;
         groupOf(backend.profile).backends.set(
@@ -99,7 +99,7 @@ export class LiveState {
    * Moves to the plan and returns the commands that do the same to the process, ordered so that no request meets a missing
    * entry. Returns undefined if a reload is needed; the state is then of no further use for updates.
    */
-  update(plan: Plan, lookup: EndpointLookup): Command[] | undefined {
+  update(plan: Plan, lookup: ServerLookup): Command[] | undefined {
     const before = this.#plan;
     const garbage = this.#disabledServers + this.#targets.size - before.targets.size;
     if (plan.frontends !== before.frontends || garbage > Math.max(MIN_GARBAGE, plan.targets.size)) return undefined;
@@ -108,7 +108,7 @@ export class LiveState {
     for (const [key, backend] of plan.targets) {
       const live = this.#backends.get(backend.key) ?? this.#takeSpare(backend);
       if (!live) return undefined;
-      this.#syncServers(live, endpointsFor(backend, lookup), commands);
+      this.#syncServers(live, lookup(backend), commands);
       if (this.#targets.has(key)) continue;
       this.#targets.set(key, live.name);
       newTargets.push(`${key} ${live.name}`);

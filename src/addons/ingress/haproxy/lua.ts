@@ -34,6 +34,8 @@ end
 
 function BodyLimit:http_headers(txn, message)
   if message:is_resp() or txn.f:req_fhdr("content-length") then return end
+  -- An upgrade has no body, and HAProxy does not apply the tunnel timeout while a filter reads the data.
+  if txn.f:req_fhdr("upgrade") and not txn.f:req_fhdr("transfer-encoding") then return end
   self.left = txn:get_var("txn.body_limit")
   filter.register_data_filter(self, message.channel)
 end

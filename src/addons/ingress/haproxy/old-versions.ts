@@ -3,7 +3,8 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isOlderThan, minimumVersions, versionIn } from '../../../utils/process/program-versions.ts';
 import { run } from '../../../utils/process/run.ts';
-import { BODY_LIMIT_FILTER, respond } from './filters.ts';
+import { BODY_LIMIT_FILTER } from './filters.ts';
+import { respond } from './respond.ts';
 
 export interface Dialect {
   readonly version: string;

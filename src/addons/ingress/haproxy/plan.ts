@@ -7,10 +7,11 @@ import { ROOT, restricts } from '../model/restrictions.ts';
 import { type Host, hostsOf, type Socket, tlsOf } from '../model/sockets.ts';
 import { matchProblem } from '../model/validate.ts';
 import { type CertificatePlan, planCertificates } from './certificates.ts';
+import { clientTrustOf, trustOptions } from './client-certificates.ts';
 import { digest } from './escape.ts';
 import { conditionLines, crtListOf, type FrontendOptions, renderFrontends, TERMINATE } from './frontends.ts';
 import { addPem } from './profile.ts';
-import { type BackendPlan, httpTarget, streamTarget, type Target } from './targets.ts';
+import { type BackendPlan, httpTarget, type SubrequestTarget, streamTarget, type Target } from './targets.ts';
 
 /**
  * What HAProxy should do, without backend names and endpoints. A request goes through three lookups: its host gives a
@@ -26,6 +27,8 @@ export interface Plan {
   readonly wildcards: string;
   readonly paths: ReadonlyMap<string, string>;
   readonly targets: ReadonlyMap<string, BackendPlan>;
+  /** By name. `SubrequestRouter` adds them to the maps. */
+  readonly subrequests: ReadonlyMap<string, SubrequestTarget>;
   /** By file name. */
   readonly certificates: ReadonlyMap<string, CertificatePlan>;
   /** The ids of everything that is made from tenants' input and that HAProxy could refuse. */
@@ -71,7 +74,7 @@ export function* planProxy(sockets: readonly Socket[], options: PlanOptions): St
   const planner = new Planner(options);
   let frontends = '';
   for (const socket of sockets) frontends += yield* planner.addSocket(socket);
-  const { files, hosts, paths, targets, certificates, fragments } = planner;
+  const { files, hosts, paths, targets, subrequests, certificates, fragments } = planner;
   const wildcards = planner.wildcards
     .sort((a, b) => b.specificity - a.specificity)
     .map(({ line }) => line)
@@ -83,6 +86,7 @@ export function* planProxy(sockets: readonly Socket[], options: PlanOptions): St
     wildcards,
     paths,
     targets,
+    subrequests,
     certificates,
     fragments,
     problems: [...planner.problems.values()],
@@ -95,6 +99,7 @@ class Planner {
   readonly wildcards: { readonly specificity: number; readonly line: string }[] = [];
   readonly paths = new Map<string, string>();
   readonly targets = new Map<string, BackendPlan>();
+  readonly subrequests = new Map<string, SubrequestTarget>();
   readonly certificates = new Map<string, CertificatePlan>();
   readonly fragments = new Set<string>();
   readonly problems = new Map<string, Problem>();
@@ -111,10 +116,13 @@ class Planner {
     const [first] = socket.listeners;
     if (first?.protocol === 'TCP' && first.route) this.paths.set(`${socket.key}@`, this.#streamRoute(first.route));
     const splitsTls = socket.listeners.some(({ protocol }) => protocol === 'TLS');
-    for (const host of hostsOf(socket).values()) {
+    const hosts = hostsOf(socket);
+    const clientTrust = new Map<string, string>();
+    for (const host of hosts.values()) {
       const vhost = this.#addHost(socket, host);
       const { listener, route } = host;
-      if (listener.protocol === 'HTTP') yield* this.#addRules(vhost, host.rules, conditions);
+      const rules = socket.kind === 'TLS' ? this.#withClientTrust(host, clientTrust) : host.rules;
+      if (listener.protocol === 'HTTP') yield* this.#addRules(vhost, rules, conditions);
       else if (route) this.paths.set(`${vhost}${listener.tls ? '@stream@' : '@hello@'}`, this.#streamRoute(route));
       if (splitsTls && listener.tls && (route || listener.protocol === 'HTTP')) {
         this.paths.set(`${vhost}@hello@`, TERMINATE[listener.protocol]);
@@ -129,13 +137,40 @@ class Planner {
         keyPair.source,
         'the certificate',
       );
-    for (const plan of planCertificates(socket, crtListOf(socket), this.#options.fallbackPem, isUsable)) {
+    const verification = { hosts: [...hosts.keys()], options: clientTrust };
+    for (const plan of planCertificates(socket, crtListOf(socket), this.#options.fallbackPem, isUsable, verification)) {
       this.certificates.set(plan.file, plan);
     }
     const caPem = tlsOf(terminating)?.clientValidation?.caPem;
     if (caPem !== undefined && !this.#admit(digest(caPem), terminating.owner, 'the CA certificates')) return '';
     const caFile = caPem === undefined ? undefined : addPem(this.files, caPem);
-    return renderFrontends(socket, { conditions, caFile }, this.#options);
+    return renderFrontends(socket, { conditions, caFile, clientTrust }, this.#options);
+  }
+
+  /** Records the CAs of the host's handshakes. Returns its rules, with those closed that need other CAs. */
+  #withClientTrust({ hostname, listener, rules }: Host, byHost: Map<string, string>): readonly HttpRule[] {
+    const first = rules.find(clientTrustOf);
+    const trust = first && clientTrustOf(first);
+    if (!trust) return rules;
+    const canVerify = hostname !== undefined && !hostname.startsWith('*') && !listener.tls?.clientValidation;
+    const isServed = canVerify && this.#admit(trust.id, first.source, 'the CA certificates or their CRL');
+    if (isServed)
+      byHost.set(
+        hostname,
+        trustOptions(trust, (pem) => addPem(this.files, pem)),
+      );
+    return rules.map((rule) => {
+      const wanted = clientTrustOf(rule);
+      if (!wanted || (isServed && wanted.id === trust.id && !wanted.isMixed)) return rule;
+      const reason = 'client certificates need a host name, and the same valid CAs for all of its rules';
+      this.#report(rule.source, reason);
+      return {
+        source: rule.source,
+        match: rule.match,
+        filters: [{ type: 'Respond', status: 503, reason }],
+        backends: [],
+      };
+    });
   }
 
   /** Returns the virtual host's name. Its second field names the listener, for the check of misdirected requests. */
@@ -193,10 +228,12 @@ class Planner {
 
   #addTarget(source: ObjectRef, wanted: Target, failing: () => Target): string {
     if (wanted.problem) this.#report(source, wanted.problem);
-    const refused = wanted.entries.filter(
-      ([, { profile }]) => !this.#admit(profile.id, source, 'the settings of a rule'),
-    );
-    const { name, entries } = refused.length > 0 ? failing() : wanted;
+    const isRefused = ({ profile }: BackendPlan) => !this.#admit(profile.id, source, 'the settings of a rule');
+    const refused =
+      wanted.entries.filter(([, backend]) => isRefused(backend)).length +
+      (wanted.subrequests?.filter(({ backend }) => isRefused(backend)).length ?? 0);
+    const { name, entries, subrequests } = refused > 0 ? failing() : wanted;
+    for (const subrequest of subrequests ?? []) this.subrequests.set(subrequest.name, subrequest);
     for (const [key, backend] of entries) this.targets.set(key, backend);
     return name;
   }

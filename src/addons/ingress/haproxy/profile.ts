@@ -1,7 +1,11 @@
 import type { Backend, BackendTls, CookieAffinity, Filter, HttpRule } from '../model/model.ts';
 import { MAX_TIMEOUT_MS } from '../model/validate.ts';
+import { addNeeds, type BufferNeeds, exceedingDefaults, NO_NEEDS } from './buffers.ts';
 import { digest, word } from './escape.ts';
-import { type FilterContext, renderFilter, respond } from './filters.ts';
+import type { FilterContext, RuleContext } from './filter-context.ts';
+import { renderFilter } from './filters.ts';
+import { SUBREQUEST_FRONTEND } from './frontends.ts';
+import { respond } from './respond.ts';
 
 /**
  * Everything about an HAProxy backend except its name and servers. HAProxy cannot add backends at run time, so each profile
@@ -16,6 +20,7 @@ export interface Profile {
   readonly serverOptions: string;
   readonly hasCookie: boolean;
   readonly sections: readonly string[];
+  readonly buffer?: BufferNeeds;
   /** Contents by relative path. */
   readonly files: readonly (readonly [string, string])[];
 }
@@ -27,20 +32,36 @@ const TUNNEL_MS = 3_600_000;
 
 type Action = Pick<HttpRule, 'filters' | 'timeouts' | 'retry' | 'affinity'>;
 
-export function httpProfile(action: Action, backend: Backend, context: Omit<FilterContext, 'addSection'>): Profile {
+export function httpProfile(action: Action, backend: Backend, rule: RuleContext): Profile {
   const sections: string[] = [];
   const filters: Filter[] = [...(action.filters ?? []), ...(backend.filters ?? [])];
-  const addSection = (text: string) => void sections.push(text);
+  let needs = NO_NEEDS;
+  let counters = 0;
+  const context: FilterContext = {
+    ...rule,
+    addSection: (text) => void sections.push(text),
+    needBuffer(more) {
+      needs = addNeeds(needs, more);
+    },
+    takeCounter: () => counters++,
+  };
   const lines = [
     'mode http',
     ...connectionLines(action),
     ...(action.affinity ? cookieLines(action.affinity) : []),
-    ...filters.flatMap((filter, index) => renderFilter(filter, `f${index}`, { ...context, addSection })),
+    ...filters.flatMap((filter, index) => renderFilter(filter, `f${index}`, context)),
     ...(backend.service ? [] : [respond(500)]),
   ];
   const h2 = backend.tls ? ['alpn h2 proto h2'] : ['proto h2'];
-  return toProfile(lines, sections, backend.tls, backend.protocol === 'h2' ? h2 : []);
+  const buffer = exceedingDefaults(needs);
+  // The comment gives the profile another id, so that a process with smaller buffers has no spare backend for it.
+  if (buffer) lines.push(`# buffer ${buffer.message} ${buffer.added}`);
+  return { ...toProfile(lines, sections, backend.tls, backend.protocol === 'h2' ? h2 : []), buffer };
 }
+
+/** Each subrequest is the first request of its connection, which by default never gets an idle connection to a server. */
+export const subrequestProfile = (tls: BackendTls | undefined): Profile =>
+  toProfile(['mode http', ...connectionLines({}), 'http-reuse always'], [SUBREQUEST_FRONTEND], tls, []);
 
 export function tcpProfile(backend: Backend): Profile {
   const lines = [
@@ -127,5 +148,5 @@ function tlsOptions({ trust, serverName, verifyName, clientKeyPair }: BackendTls
 export const PLAIN_PROFILE = httpProfile(
   {},
   { service: { namespace: '', name: '', port: 0 } },
-  { path: { type: 'Prefix', value: '/' }, mirrorTarget: () => '' },
+  { path: { type: 'Prefix', value: '/' }, mirrorTarget: () => '', subrequestTarget: () => '' },
 );

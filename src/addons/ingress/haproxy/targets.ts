@@ -1,14 +1,16 @@
 import {
   type Backend,
+  type Destination,
   type HttpRule,
   type ObjectRef,
   refKey,
   type ServicePort,
   type StreamRoute,
+  type Subrequest,
 } from '../model/model.ts';
 import { actionProblem, backendProblem } from '../model/validate.ts';
 import { digest } from './escape.ts';
-import { httpProfile, PLAIN_PROFILE, type Profile, tcpProfile } from './profile.ts';
+import { httpProfile, PLAIN_PROFILE, type Profile, subrequestProfile, tcpProfile } from './profile.ts';
 
 /** One HAProxy backend. Routes do not share backends, so HAProxy's counters are per route. */
 export interface BackendPlan {
@@ -16,6 +18,15 @@ export interface BackendPlan {
   readonly source: ObjectRef;
   readonly profile: Profile;
   readonly service?: ServicePort;
+  readonly fallback?: ServicePort;
+  /** Set if it serves subrequests. */
+  readonly destination?: Destination;
+}
+
+export interface SubrequestTarget {
+  readonly name: string;
+  readonly backend: BackendPlan & { readonly destination: Destination };
+  readonly isSecure: boolean;
 }
 
 /** Where a rule sends requests. The name changes with the contents, so switching to a new target is one map update. */
@@ -24,6 +35,7 @@ export interface Target {
   readonly name: string;
   /** Keys of the targets map: the name, then a prefix of a random number from 10000 to 19999. Includes mirrors. */
   readonly entries: readonly (readonly [string, BackendPlan])[];
+  readonly subrequests?: readonly SubrequestTarget[];
   /** Why it answers 500 instead. */
   readonly problem?: string;
 }
@@ -34,6 +46,7 @@ export function httpTarget(rule: HttpRule): Target {
   const problem = actionProblem(rule);
   if (problem) return { ...httpTarget({ source: rule.source, match: rule.match, backends: [] }), problem };
   const mirrors: Target[] = [];
+  const subrequests: SubrequestTarget[] = [];
   const target = toTarget(rule.source, rule.backends, (backend) =>
     httpProfile(rule, backend, {
       path: rule.match.path,
@@ -42,9 +55,29 @@ export function httpTarget(rule: HttpRule): Target {
         mirrors.push(mirror);
         return mirror.name;
       },
+      subrequestTarget(request) {
+        const subrequest = subrequestTarget(rule.source, request);
+        subrequests.push(subrequest);
+        return subrequest.name;
+      },
     }),
   );
-  return { name: target.name, entries: [target, ...mirrors].flatMap(({ entries }) => entries) };
+  const entries = [target, ...mirrors].flatMap((one) => one.entries);
+  return subrequests.length > 0 ? { name: target.name, entries, subrequests } : { name: target.name, entries };
+}
+
+/** Names of custom resources are DNS subdomains too; this only guards the maps against a faulty source. */
+const routeOf = (source: ObjectRef) => refKey(source).replace(/[^\w./-]/g, '_');
+
+function subrequestTarget(source: ObjectRef, { destination, tls }: Subrequest): SubrequestTarget {
+  const profile = subrequestProfile(tls);
+  const key = digest(JSON.stringify([routeOf(source), profile.id, destination]));
+  const service = destination.type === 'Service' ? destination.service : undefined;
+  return {
+    name: `${routeOf(source)}/${key}`,
+    backend: { key, source, profile, service, destination },
+    isSecure: !!tls,
+  };
 }
 
 export function streamTarget({ source, backends }: StreamRoute): Target {
@@ -53,15 +86,14 @@ export function streamTarget({ source, backends }: StreamRoute): Target {
 }
 
 function toTarget(source: ObjectRef, backends: readonly Backend[], profileOf: (backend: Backend) => Profile): Target {
-  // Names of custom resources are DNS subdomains too; this only guards the maps against a faulty source.
-  const route = refKey(source).replace(/[^\w./-]/g, '_');
+  const route = routeOf(source);
   const weighted = backends.filter(({ weight }) => weight !== 0);
   const choices = (weighted.length > 0 ? weighted : [{}]).map((backend: Backend) => {
-    const { service, weight = 1 } = backend;
+    const { service, fallback, weight = 1 } = backend;
     const own = profileOf(backend);
     const profile = own.id === PLAIN_PROFILE.id ? PLAIN_PROFILE : own;
-    const key = digest(JSON.stringify([route, profile.id, service?.namespace, service?.name, service?.port]));
-    return { weight, plan: { key, source, profile, service } };
+    const key = digest(JSON.stringify([route, profile.id, service?.namespace, service?.name, service?.port, fallback]));
+    return { weight, plan: { key, source, profile, service, fallback } };
   });
   const name = `${route}/${digest(choices.map(({ weight, plan }) => `${plan.key}=${weight}`).join())}`;
   const total = choices.reduce((sum, { weight }) => sum + weight, 0);

@@ -27,6 +27,16 @@ interface ListenerBase {
   readonly externalPort?: number;
   /** The addresses of a Service that forwards to this listener. Only `skiff explain route` reads them. */
   readonly externalAddresses?: readonly string[];
+  /** Applies to the whole socket. The first listener that has it decides. */
+  readonly trustedProxies?: TrustedProxies;
+}
+
+/** The CIDRs of load balancers and proxies in front, by how they pass on the client's address. */
+export interface TrustedProxies {
+  /** Their connections must start with a PROXY protocol header. */
+  readonly proxyProtocol?: readonly string[];
+  /** Their X-Forwarded-For, -Host, -Port and -Proto are believed. */
+  readonly forwardedHeaders?: readonly string[];
 }
 
 export interface HttpListener extends ListenerBase {
@@ -157,6 +167,8 @@ export interface Backend {
   readonly weight?: number;
   /** Absent for an invalid reference: its share gets 500, or is closed. A Service without endpoints gets 503. */
   readonly service?: ServicePort;
+  /** Gets the requests while `service` has no endpoints. */
+  readonly fallback?: ServicePort;
   /** Default "http1", which includes WebSocket. "h2" is h2c without `tls`. */
   readonly protocol?: 'http1' | 'h2';
   readonly tls?: BackendTls;
@@ -218,7 +230,111 @@ export type Filter =
   /** Source CIDR allow-list or deny-list. Denied clients get 403. */
   | { readonly type: 'AllowSources' | 'DenySources'; readonly cidrs: readonly string[] }
   | { readonly type: 'BasicAuth'; readonly realm: string; readonly users: readonly PasswordEntry[] }
-  | { readonly type: 'BodyLimit'; readonly bytes: number };
+  | { readonly type: 'BodyLimit'; readonly bytes: number }
+  | ({ readonly type: 'ForwardAuth' } & ForwardAuth)
+  | ({ readonly type: 'ClientCertificate' } & ClientCertificate)
+  /** A token bucket that holds `burst` requests, and gains `requests` per `periodMs`. */
+  | ({
+      readonly type: 'RateLimit';
+      readonly requests: number;
+      readonly periodMs: number;
+      readonly burst: number;
+    } & Limit)
+  /** Limits the requests in progress. */
+  | ({ readonly type: 'ConcurrencyLimit'; readonly requests: number } & Limit)
+  | ({ readonly type: 'ErrorPages' } & ErrorPages)
+  /** Makes room for this many bytes of headers. The proxy has one buffer size, so the largest applies to all routes. */
+  | { readonly type: 'HeaderBuffer'; readonly bytes: number };
+
+/** Literal text, and values of the client's request. */
+export type Template = readonly (string | { readonly variable: RequestVariable } | { readonly header: string })[];
+
+/**
+ * `host` has no port and `authority` is the Host header. `uri` is path and query. `status` is that of the response which
+ * an error page replaces.
+ */
+export type RequestVariable =
+  | 'scheme'
+  | 'host'
+  | 'authority'
+  | 'method'
+  | 'uri'
+  | 'escapedUri'
+  | 'path'
+  | 'query'
+  | 'clientAddress'
+  | 'status';
+
+/** Where a subrequest goes. The proxy refuses the node's own addresses, except to reach its own routes. */
+export type Destination =
+  | { readonly type: 'Service'; readonly service: ServicePort }
+  /** A DNS name or IP address outside the cluster. */
+  | { readonly type: 'Remote'; readonly hostname: string; readonly port: number }
+  /** The proxy's own route for the subrequest's Host header. */
+  | { readonly type: 'Self' };
+
+/** A request that the proxy makes for a client's request, with that request's headers and no body. */
+export interface Subrequest {
+  readonly destination: Destination;
+  readonly tls?: BackendTls;
+  /** Default GET. */
+  readonly method?: Template;
+  /** Path and query. */
+  readonly uri: Template;
+  /** Replace the client's headers, including Host. An empty value removes one. */
+  readonly headers?: readonly { readonly name: string; readonly value: Template }[];
+  /** Passes on only these headers of the client, besides Host and X-Forwarded-*. */
+  readonly onlyHeaders?: readonly string[];
+}
+
+/** Asks a server about each request, and serves it only after a 2xx. Redirects are not followed. */
+export interface ForwardAuth {
+  readonly request: Subrequest;
+  /** Copied from a 2xx response to the backend's request. The client's own are always removed. */
+  readonly responseHeaders?: readonly string[];
+  /** Gives the client the cookies of a 2xx response. `always`: also if the backend's status is 400 or more. */
+  readonly cookies?: { readonly names?: readonly string[]; readonly always?: boolean };
+  /** Gives the client any other response. Default: 401 and 403 keep their status, and the rest become 500. */
+  readonly relayDenial?: boolean;
+  /** A URL to which a 401 redirects. */
+  readonly signIn?: Template;
+}
+
+/**
+ * Verifies the client's TLS certificate, and describes it to the backend in ssl-client-* headers. The server name must
+ * equal the request's host, or the answer is 421. All rules of a host must have the same CAs.
+ */
+export interface ClientCertificate {
+  readonly caPem: string;
+  readonly crlPem?: string;
+  /** What passes: a valid certificate; that or none; anything. Other requests get 400. */
+  readonly mode: 'required' | 'optional' | 'unverified';
+  /** A regular expression for the whole subject in RFC 2253 form. Other requests get 403. */
+  readonly subject?: string;
+  /** A URL to redirect to in place of the 400. */
+  readonly errorUrl?: string;
+  /** Adds the header ssl-client-cert. */
+  readonly forward?: boolean;
+}
+
+/** Counted on each node, for all rules of the source together. A rule may have three limits. */
+export interface Limit {
+  /** The answer above the limit. */
+  readonly status: number;
+  /** What is counted separately. Default: the client's address. */
+  readonly key?: 'host' | { readonly header: string };
+  /** CIDRs of clients without the limit. */
+  readonly exempt?: readonly string[];
+}
+
+/** Replaces a backend's responses with these statuses, and the 503 for a backend without endpoints. */
+export interface ErrorPages {
+  /** Inclusive ranges. */
+  readonly statuses: readonly (readonly [from: number, to: number])[];
+  readonly request: Subrequest;
+  /** Default: the client gets the status of the page. */
+  readonly keepStatus?: boolean;
+}
 
 export interface Header {
   readonly name: string;
@@ -238,6 +354,8 @@ export interface Redirect {
   readonly hostname?: string;
   readonly port?: number;
   readonly path?: PathRewrite;
+  /** Skips requests that a trusted proxy received over HTTPS. */
+  readonly unlessSecure?: boolean;
 }
 
 export type PathRewrite =

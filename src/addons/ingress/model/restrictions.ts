@@ -3,9 +3,18 @@ import { prefixRegex } from './regex.ts';
 
 export const ROOT: PathMatch = { type: 'Prefix', value: '/' };
 
+const RESTRICTING: readonly Filter['type'][] = [
+  'AllowSources',
+  'DenySources',
+  'BasicAuth',
+  'ForwardAuth',
+  'ClientCertificate',
+  'Respond',
+];
+
 /** Whether the filters keep clients out. Requests for such a rule must never fall through to another. */
 export const restricts = (filters: readonly Filter[] = []): boolean =>
-  filters.some(({ type }) => ['AllowSources', 'DenySources', 'BasicAuth', 'Respond'].includes(type));
+  filters.some(({ type }) => RESTRICTING.includes(type));
 
 /** A match for a superset of a regular expression's paths in any dialect: its literal prefix, ignoring case. */
 export function enclosingPath(pattern: string): PathMatch {

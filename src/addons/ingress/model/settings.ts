@@ -1,6 +1,7 @@
 import { familyOf } from '../../../utils/net/ip.ts';
-import type { ObjectRef, Problem } from './model.ts';
+import type { ObjectRef, Problem, TrustedProxies } from './model.ts';
 import type { References } from './source.ts';
+import { isCidr } from './validate.ts';
 
 export const SETTINGS: ObjectRef = { kind: 'ConfigMap', namespace: 'kube-system', name: 'skiff-ingress' };
 
@@ -18,6 +19,9 @@ export interface Settings {
   readonly acmeNamespaces: readonly string[];
   /** The Secret for server names that no Ingress has a certificate for. */
   readonly defaultCertificate?: { readonly namespace: string; readonly name: string };
+  readonly trustedProxies?: TrustedProxies;
+  /** Whether Ingresses may ask for TLS passthrough, which adds a hop to every connection of the HTTPS port. */
+  readonly sslPassthrough: boolean;
   readonly accessLog: boolean;
   readonly metricsAddress?: { readonly host: string; readonly port: number };
   readonly problems: readonly Problem[];
@@ -51,7 +55,15 @@ export function readSettings(references: Pick<References, 'configMap'>): Setting
   const [namespace, name] = take('default-certificate', '', isReference, 'NAMESPACE/NAME').split('/');
   const isList = (text: string) => /^[-a-z\d,\s]*$/.test(text);
   const solvers = take('acme-namespaces', 'cert-manager,kube-system', isList, 'namespaces, separated by commas');
+  const ranges = (key: string) => {
+    const split = (text: string) => text.split(/[\s,]+/).filter(Boolean);
+    const list = split(take(key, '', (text) => split(text).every(isCidr), 'CIDRs, separated by commas'));
+    return list.length > 0 ? list : undefined;
+  };
+  const proxies = { proxyProtocol: ranges('proxy-protocol-from'), forwardedHeaders: ranges('forwarded-headers-from') };
   const settings = {
+    trustedProxies: proxies.proxyProtocol || proxies.forwardedHeaders ? proxies : undefined,
+    sslPassthrough: flag('ssl-passthrough', true),
     address: take('address', '', (text) => familyOf(text) !== undefined, 'an IP address') || undefined,
     httpPort: port('http-port', '80'),
     httpsPort: port('https-port', '443'),

@@ -1,7 +1,18 @@
 import { isIP } from 'node:net';
 import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import { isDnsName } from './hostnames.ts';
-import type { Backend, Filter, HeaderChanges, HttpMatch, HttpRule, PasswordEntry, PathRewrite } from './model.ts';
+import type {
+  Backend,
+  Filter,
+  HeaderChanges,
+  HttpMatch,
+  HttpRule,
+  Limit,
+  PasswordEntry,
+  PathRewrite,
+  Subrequest,
+  Template,
+} from './model.ts';
 import { regexProblem } from './regex.ts';
 
 type Checks = Iterable<string | undefined>;
@@ -9,6 +20,14 @@ type Checks = Iterable<string | undefined>;
 const MAX_TEXT = 4096;
 /** HAProxy's timers are 31-bit milliseconds. */
 export const MAX_TIMEOUT_MS = 2_000_000_000;
+export const MAX_HEADER_BUFFER = 128 << 10;
+/** HAProxy tracks three counters per request. */
+const MAX_LIMITS = 3;
+const MAX_SUBREQUESTS = 4;
+/** The size of a subrequest's own headers, and their number. */
+const MAX_SUBREQUEST_TEXT = 16_384;
+const MAX_SUBREQUEST_HEADERS = 50;
+const DAY_MS = 86_400_000;
 const TOKEN = /^[\w!#$%&'*+\-.^`|~]{1,256}$/;
 /** Changing these would let a route corrupt the message boundaries of a connection. */
 const FRAMING_HEADERS = ['content-length', 'transfer-encoding'];
@@ -42,6 +61,16 @@ const integer = (value: number | undefined, min: number, max: number) =>
 const oneOf = (value: number, allowed: number[]) =>
   check(allowed.includes(value), value, `one of ${allowed.join(', ')}`);
 
+const changeable = (name: string) =>
+  token(name) ?? check(!FRAMING_HEADERS.includes(name.toLowerCase()), name, 'a header that routes may change');
+const httpUrl = (url: string) => text(url) ?? check(/^(https?:\/\/|\/)\S*$/.test(url), url, 'an HTTP URL');
+const cidrs = (list: readonly string[] = []) => list.map((cidr) => check(isCidr(cidr), cidr, 'an IP address or CIDR'));
+const atMost = (count: number, max: number, what: string) =>
+  count > max ? `there are more than ${max} ${what}` : undefined;
+
+export const isLimit = (filter: Filter): filter is Filter & Limit =>
+  filter.type === 'RateLimit' || filter.type === 'ConcurrencyLimit';
+
 function first(checks: Checks): string | undefined {
   for (const problem of checks) if (problem) return problem;
   return undefined;
@@ -73,6 +102,15 @@ function* checkMatch({ path: { type, value }, method, headers = [], query = [] }
 function* checkAction({ filters = [], backends, timeouts = {}, retry, affinity }: HttpRule): Checks {
   yield* filters.map(filterProblem);
   yield* backends.map(backendProblem);
+  for (const backend of [{}, ...backends] satisfies Backend[]) {
+    const all = [...filters, ...(backend.filters ?? [])];
+    yield atMost(all.filter(isLimit).length, MAX_LIMITS, 'rate and concurrency limits');
+    yield atMost(
+      all.filter((one) => 'request' in one).length,
+      MAX_SUBREQUESTS,
+      'authentication and error page servers',
+    );
+  }
   for (const ms of [timeouts.connect, timeouts.backend, timeouts.request]) yield integer(ms, 0, MAX_TIMEOUT_MS);
   yield integer(retry?.attempts, 0, 100);
   for (const code of retry?.codes ?? []) yield oneOf(code, RETRY_CODES);
@@ -86,6 +124,8 @@ function* checkBackend({ weight, tls, filters = [] }: Backend): Checks {
   yield integer(weight, 0, 1_000_000);
   yield dnsName(tls?.serverName);
   yield dnsName(tls?.verifyName);
+  // The proxy asks for a certificate only where a rule has the filter.
+  yield check(!filters.some(({ type }) => type === 'ClientCertificate'), 'ClientCertificate', 'a filter for backends');
   yield* filters.map(filterProblem);
 }
 
@@ -100,7 +140,7 @@ function* checkFilter(filter: Filter): Checks {
       return yield* [dnsName(filter.hostname), rewriteProblem(filter.path)];
     case 'RedirectToUrl':
       yield oneOf(filter.status, REDIRECT_CODES);
-      return yield text(filter.url) ?? check(/^(https?:\/\/|\/)\S*$/.test(filter.url), filter.url, 'an HTTP URL');
+      return yield httpUrl(filter.url);
     case 'Rewrite':
       return yield* [dnsName(filter.hostname?.replace(/:\d{1,5}$/, '')), rewriteProblem(filter.path)];
     case 'Cors':
@@ -116,18 +156,70 @@ function* checkFilter(filter: Filter): Checks {
       return yield integer(filter.status, 200, 599);
     case 'AllowSources':
     case 'DenySources':
-      return yield* filter.cidrs.map((cidr) => check(isCidr(cidr), cidr, 'an IP address or CIDR'));
+      return yield* cidrs(filter.cidrs);
     case 'BasicAuth':
       yield text(filter.realm);
       return yield* filter.users.map(passwordProblem);
     case 'BodyLimit':
       return yield integer(filter.bytes, 1, Number.MAX_SAFE_INTEGER);
+    case 'ForwardAuth':
+      yield atMost(filter.responseHeaders?.length ?? 0, MAX_SUBREQUEST_HEADERS, 'response headers');
+      yield* (filter.responseHeaders ?? []).map(changeable);
+      yield atMost(filter.cookies?.names?.length ?? 0, MAX_SUBREQUEST_HEADERS, 'cookies');
+      yield* (filter.cookies?.names ?? []).map(token);
+      yield* checkTemplate(filter.signIn);
+      return yield* checkSubrequest(filter.request);
+    case 'ClientCertificate':
+      if (filter.errorUrl !== undefined) yield httpUrl(filter.errorUrl);
+      return yield filter.subject === undefined ? undefined : regexProblem(filter.subject);
+    case 'RateLimit':
+      yield* [integer(filter.requests, 1, 1e6), integer(filter.burst, 1, 5e6), integer(filter.periodMs, 1, DAY_MS)];
+      yield atMost((filter.burst * filter.periodMs) / filter.requests / DAY_MS, 7, 'days of requests in the burst');
+      return yield* checkLimit(filter);
+    case 'ConcurrencyLimit':
+      yield integer(filter.requests, 1, 1e6);
+      return yield* checkLimit(filter);
+    case 'ErrorPages':
+      yield atMost(filter.statuses.length, 300, 'statuses');
+      yield* filter.statuses.flat().map((status) => integer(status, 300, 599));
+      return yield* checkSubrequest(filter.request);
+    case 'HeaderBuffer':
+      return yield integer(filter.bytes, 1, MAX_HEADER_BUFFER);
   }
+}
+
+function* checkLimit({ status, key, exempt }: Limit): Checks {
+  yield integer(status, 400, 599);
+  if (typeof key === 'object') yield token(key.header);
+  yield* cidrs(exempt);
+}
+
+function* checkTemplate(template: Template = []): Checks {
+  yield atMost(template.length, 64, 'parts in a value with variables');
+  for (const part of template) {
+    if (typeof part === 'string') yield text(part);
+    else if ('header' in part) yield token(part.header);
+  }
+}
+
+function* checkSubrequest({ destination, tls, method, uri, headers = [], onlyHeaders = [] }: Subrequest): Checks {
+  if (destination.type === 'Remote') {
+    yield isIP(destination.hostname) ? undefined : dnsName(destination.hostname);
+    yield integer(destination.port, 1, 65535);
+  }
+  yield backendProblem({ tls });
+  for (const part of method ?? []) if (typeof part === 'string') yield token(part);
+  yield atMost(Math.max(headers.length, onlyHeaders.length), MAX_SUBREQUEST_HEADERS, 'headers');
+  yield atMost(JSON.stringify([uri, headers]).length, MAX_SUBREQUEST_TEXT, 'characters in the URL and the headers');
+  yield* onlyHeaders.map(token);
+  for (const { name } of headers)
+    yield changeable(name) ?? check(!/^x-skiff-/i.test(name), name, 'a header that routes may set');
+  for (const template of [method, uri, ...headers.map(({ value }) => value)]) yield* checkTemplate(template);
 }
 
 function* checkHeaders({ set = [], add = [], remove = [] }: HeaderChanges): Checks {
   for (const name of [...remove, ...[...set, ...add].map((header) => header.name)]) {
-    yield token(name) ?? check(!FRAMING_HEADERS.includes(name.toLowerCase()), name, 'a header that routes may change');
+    yield changeable(name);
   }
   for (const { value } of [...set, ...add]) yield text(value);
 }
@@ -138,7 +230,7 @@ function rewriteProblem(rewrite: PathRewrite | undefined): string | undefined {
   return regexProblem(rewrite.pattern) ?? text(rewrite.value);
 }
 
-function isCidr(cidr: string): boolean {
+export function isCidr(cidr: string): boolean {
   const [, address = '', length = '0'] = /^([\da-f.:]+)(?:\/(\d{1,3}))?$/i.exec(cidr) ?? [];
   const family = isIP(address);
   return family !== 0 && Number(length) <= (family === 4 ? 32 : 128);

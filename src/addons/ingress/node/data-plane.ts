@@ -14,6 +14,7 @@ import { Translator } from '../state/translator.ts';
 import { yieldToLoadBalancers } from './load-balancer-ports.ts';
 import { MetricsEndpoint } from './metrics-endpoint.ts';
 import { proxyDirOf, udpTableOf } from './names.ts';
+import { NodeNetwork } from './network.ts';
 import { reserveSockets, retainedSockets } from './reserve-sockets.ts';
 import { UdpProxy } from './udp.ts';
 
@@ -45,6 +46,7 @@ export function startDataPlane(
     log,
     onExit,
   });
+  const network = new NodeNetwork({ clock, services: () => translator.services.store.list(), changed: loop.trigger });
   const udp = new UdpProxy(udpTableOf(context), run);
   const metrics = new MetricsEndpoint(() => haproxy.metrics(), log);
   let verifiedAt = clock.now();
@@ -81,7 +83,9 @@ export function startDataPlane(
       await udp.verify();
     }
     const reports = await Promise.all([
-      attempt(tcp, () => haproxy.apply({ sockets: tcp, endpoints: endpoints.lookup, accessLog: settings.accessLog })),
+      attempt(tcp, () =>
+        haproxy.apply({ sockets: tcp, endpoints: endpoints.lookup, network, accessLog: settings.accessLog }),
+      ),
       attempt(datagram, () => udp.apply(datagram, endpoints.lookup)),
     ]);
     metrics.listen(settings.metricsAddress);
@@ -105,7 +109,7 @@ export function startDataPlane(
       await translator.stop();
     },
     async retire() {
-      await haproxy.apply({ sockets: [], endpoints: endpoints.lookup, accessLog: false });
+      await haproxy.apply({ sockets: [], endpoints: endpoints.lookup, network, accessLog: false });
       await udp.apply([], endpoints.lookup);
       await context.reservePorts([]);
     },

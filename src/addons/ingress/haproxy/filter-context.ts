@@ -1,0 +1,19 @@
+import type { Filter, PathMatch, Subrequest } from '../model/model.ts';
+import type { BufferNeeds } from './buffers.ts';
+
+export interface RuleContext {
+  readonly path: PathMatch;
+  /** Returns the target that serves a mirror's backend. */
+  mirrorTarget(filter: Filter & { type: 'Mirror' }): string;
+  /** Returns the target that serves a subrequest. */
+  subrequestTarget(request: Subrequest): string;
+}
+
+/** What the configuration lines of a filter depend on. */
+export interface FilterContext extends RuleContext {
+  /** Adds a configuration section. */
+  addSection(text: string): void;
+  needBuffer(needs: Partial<BufferNeeds>): void;
+  /** Returns the number of a free stick counter. */
+  takeCounter(): number;
+}

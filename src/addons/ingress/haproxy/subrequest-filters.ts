@@ -1,0 +1,76 @@
+// The configuration lines around the Lua actions of `subrequest-lua.ts`.
+import type { ErrorPages, ForwardAuth, Subrequest, Template } from '../model/model.ts';
+import { LARGE_HEADERS } from './buffers.ts';
+import { headerNameRegex, word } from './escape.ts';
+import type { FilterContext } from './filter-context.ts';
+import { respond } from './respond.ts';
+import { MAX_COOKIES, MAX_PAGE_BYTES } from './subrequest-lua.ts';
+
+/** Valid text has no control characters, so these cannot come from it. */
+const encode = (template: Template): string =>
+  template
+    .map((part) =>
+      typeof part === 'string' ? part : `\x01${'header' in part ? `:${part.header.toLowerCase()}` : part.variable}\x02`,
+    )
+    .join('');
+
+/** An argument of a Lua action cannot be empty. */
+const optional = (text: string | undefined) => (text === undefined ? '-' : word(`+${text}`));
+
+function requestArguments(request: Subrequest, id: string, context: FilterContext): string {
+  const { method = ['GET'], uri, headers = [], onlyHeaders } = request;
+  const lines = [encode(method), encode(uri), ...headers.map(({ name, value }) => `${name}:${encode(value)}`)];
+  const only = optional(onlyHeaders?.join().toLowerCase());
+  return `${id} ${word(context.subrequestTarget(request))} ${word(lines.join('\n'))} ${only}`;
+}
+
+/** The request is gone when its response arrives. */
+const saveRequest = (id: string): string[] =>
+  Object.entries({ headers: 'req.hdrs', uri: 'pathq', method: 'method,concat()', client: 'src,concat()' }).map(
+    ([name, fetch]) => `http-request set-var(txn.${id}_${name}) ${fetch}`,
+  );
+
+export function forwardAuthLines(auth: ForwardAuth, id: string, context: FilterContext): string[] {
+  const { request, responseHeaders = [], cookies, relayDenial, signIn } = auth;
+  context.needBuffer({ added: LARGE_HEADERS });
+  const options = [
+    optional(responseHeaders.join().toLowerCase()),
+    optional(cookies && (cookies.names?.join() ?? '')),
+    relayDenial ? 'relay' : '-',
+    optional(signIn && encode(signIn)),
+  ];
+  const add = (phase: string, name: string, variable: string) =>
+    `${phase} add-header ${word(name)} %[var(txn.${id}_${variable})] if { var(txn.${id}_${variable}) -m found }`;
+  const cookieLines = Array.from(
+    { length: cookies ? MAX_COOKIES : 0 },
+    (_, index) =>
+      add('http-after-response', 'set-cookie', `cookie${index + 1}`) + (cookies?.always ? '' : ' { status lt 400 }'),
+  );
+  return [
+    ...saveRequest(id),
+    `http-request lua.forward_auth ${requestArguments(request, id, context)} ${options.join(' ')}`,
+    // HAProxy goes on to the next rule after an error in Lua.
+    `${respond(500)} unless { var(txn.${id}_allowed) -m found }`,
+    ...(responseHeaders.length > 0 ? [`http-request del-header ${headerNameRegex(responseHeaders)} -m reg`] : []),
+    ...responseHeaders.map((name, index) => add('http-request', name, `header${index + 1}`)),
+    ...cookieLines,
+  ];
+}
+
+export function errorPageLines(
+  { statuses, request, keepStatus }: ErrorPages,
+  id: string,
+  context: FilterContext,
+): string[] {
+  context.needBuffer({ message: MAX_PAGE_BYTES, added: LARGE_HEADERS });
+  const action = `lua.error_page ${requestArguments(request, id, context)} ${keepStatus ? 'keep' : '-'}`;
+  const coversNoEndpoints = statuses.some(([from, to]) => from <= 503 && to >= 503);
+  return [
+    ...saveRequest(id),
+    ...(coversNoEndpoints ? [`http-request ${action} if { be_name,nbsrv eq 0 }`] : []),
+    `acl ${id} always_false`,
+    ...statuses.map(([from, to]) => `acl ${id} status ${from}:${to}`),
+    `http-response set-var(txn.${id}_status) status if ${id}`,
+    `http-response ${action} if ${id}`,
+  ];
+}
