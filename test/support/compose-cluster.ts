@@ -17,6 +17,7 @@ export interface Flags extends Pick<DownOptions, 'removeOrphans' | 'fileMayBeUnr
   readonly alwaysRecreateDeps?: boolean;
   readonly renewAnonVolumes?: boolean;
   readonly wait?: boolean;
+  readonly env?: Record<string, string>;
 }
 
 export function composeCommands(client: Client, overrides: Partial<Session> = {}) {
@@ -34,8 +35,8 @@ export function composeCommands(client: Client, overrides: Partial<Session> = {}
     report: (line) => lines.push(line),
     ...overrides,
   };
-  const load = (file: object, { only, profiles }: Flags) =>
-    composeProject(JSON.stringify(file), { projectName: session.project, services: only, profiles });
+  const load = (file: object, { only, profiles, env }: Flags) =>
+    composeProject(JSON.stringify(file), { projectName: session.project, services: only, profiles, env });
   return {
     lines,
     session,

@@ -16,8 +16,12 @@ export interface ContainerControl {
   readonly minRestartCount?: number;
   /** A failure acts like `stop`. A container that is lost with its node's state still restarts. */
   readonly stopOnFailure?: boolean;
+  /** Like `stopOnFailure`, once the restart count has reached it. */
+  readonly maxRestarts?: number;
   /** The container idles until an exec session starts its command. */
   readonly deferCommand?: boolean;
+  /** The runtime's ID of an instance whose preStop hook a client has run already. */
+  readonly preStopDone?: string;
 }
 
 interface Annotated {
@@ -35,7 +39,9 @@ const EXPECTED = new Map<string, string>(
     graceSeconds: COUNT,
     minRestartCount: COUNT,
     stopOnFailure: 'true or false',
+    maxRestarts: COUNT,
     deferCommand: 'true or false',
+    preStopDone: 'a container ID',
   } satisfies Record<keyof ContainerControl, string>),
 );
 
@@ -57,7 +63,9 @@ const validFields = (value: JsonObject): ContainerControl => ({
   graceSeconds: count(value.graceSeconds),
   minRestartCount: count(value.minRestartCount),
   stopOnFailure: flag(value.stopOnFailure),
+  maxRestarts: count(value.maxRestarts),
   deferCommand: flag(value.deferCommand),
+  preStopDone: typeof value.preStopDone === 'string' ? value.preStopDone : undefined,
 });
 
 /** Undefined without the annotation, or if it is not a JSON object. */
@@ -66,6 +74,13 @@ export function controlOf({ metadata }: Annotated, container: string): Container
   const value = text === undefined ? undefined : objectIn(text);
   return value && validFields(value);
 }
+
+export const hasUsedRestarts = (control: ContainerControl | undefined, restartCount = 0): boolean =>
+  control?.maxRestarts !== undefined && restartCount >= control.maxRestarts;
+
+/** Whether a failure of the instance with this restart count acts like `stop`. */
+export const stopsOnFailure = (control: ContainerControl | undefined, restartCount = 0): boolean =>
+  control?.stopOnFailure === true || hasUsedRestarts(control, restartCount);
 
 /** What is wrong with the annotation's value, if anything. */
 export function controlProblem(text: string): string | undefined {

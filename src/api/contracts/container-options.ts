@@ -1,5 +1,6 @@
 // Pod annotations for container settings that Docker has and the Kubernetes API lacks.
 import { constants } from 'node:os';
+import { jsonParse } from '../../utils/json-parse.ts';
 
 /** "NAME=SOFT:HARD,NAME=SOFT:HARD", with -1 for no limit. */
 export const ulimitsAnnotation = (container: string): string => `ulimits.skiff.dev/${container}`;
@@ -8,6 +9,18 @@ export const pidsLimitAnnotation = (container: string): string => `pids-limit.sk
 export const stopSignalAnnotation = (container: string): string => `stop-signal.skiff.dev/${container}`;
 /** "BYTES:FILES", where either may be empty. They only lower containerLogMaxSize and containerLogMaxFiles. */
 export const logLimitAnnotation = (container: string): string => `log-limit.skiff.dev/${container}`;
+/** A JSON list of the environment variables to remove, such as those of the image. */
+export const unsetEnvAnnotation = (container: string): string => `unset-env.skiff.dev/${container}`;
+
+/** Undefined unless the text is a JSON list of strings. */
+export function parseNames(text: string): string[] | undefined {
+  try {
+    const value: unknown = jsonParse(text);
+    return Array.isArray(value) && value.every((name) => typeof name === 'string') ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}
 
 /** A container needs it in `capabilities.add`, which Pod Security checks, to exceed the runtime's hard limits. */
 export const RAISE_LIMITS_CAPABILITY = 'SYS_RESOURCE';

@@ -7,6 +7,7 @@ import {
   stopSignalAnnotation,
   type UlimitName,
   ulimitsAnnotation,
+  unsetEnvAnnotation,
 } from '../../api/contracts/container-options.ts';
 import { imageUserAnnotation } from '../../api/machinery/annotations.ts';
 import type { Service } from '../model/types.ts';
@@ -30,6 +31,7 @@ export function optionAnnotations({ name, security, limits, process }: Service):
     [ulimitsAnnotation, formatUlimits(ulimits)],
     [pidsLimitAnnotation, pids],
     [stopSignalAnnotation, process.stopSignal],
+    [unsetEnvAnnotation, process.unsetsValueless && process.valueless?.length ? JSON.stringify(process.valueless) : ''],
     [logLimitAnnotation, (logBytes ?? logFiles) && `${logBytes ?? ''}:${logFiles ?? ''}`],
   ];
   return values.flatMap(([key, value]): [string, string][] => (value ? [[key(objectName(name)), String(value)]] : []));

@@ -5,16 +5,16 @@ import { type Manifest, manifest, objectName, selectorOf } from './manifest.ts';
 import { PROTOCOLS } from './services.ts';
 
 /** Separate label prefixes, or a shared network "backend" would admit every project's own network "backend". */
-const labelOf = ({ key, name }: Network) =>
+export const networkLabel = ({ key, name }: Network) =>
   `${name === undefined ? 'network' : 'shared-network'}.compose.skiff.dev/${objectName(name ?? key)}`;
 
 export const networkLabels = ({ networking }: Service): Record<string, string> =>
-  Object.fromEntries(networking.networks.map((network) => [labelOf(network), 'true']));
+  Object.fromEntries(networking.networks.map((network) => [networkLabel(network), 'true']));
 
 /** A network with a name of its own is shared with other projects, as in Docker. */
 function members(network: Network) {
   const shared = network.name !== undefined;
-  const podSelector = { matchLabels: { [labelOf(network)]: 'true' } };
+  const podSelector = { matchLabels: { [networkLabel(network)]: 'true' } };
   return { podSelector, namespaceSelector: shared ? {} : undefined };
 }
 

@@ -140,6 +140,8 @@ function preStartSteps(service: Service): Service[] {
           command,
           workingDir,
           environment: new Map([...process.environment, ...environment]),
+          valueless: process.valueless?.filter((name) => !environment.has(name)),
+          unsetsValueless: process.unsetsValueless,
           stopGracePeriod: process.stopGracePeriod,
         },
         security: {

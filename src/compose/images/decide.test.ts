@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { composeProject } from '../../../test/support/compose.ts';
-import { buildsBeforeStart, explicitPulls, type ImageFlags, pullsBeforeStart } from './decide.ts';
+import { buildsBeforeStart, explicitPulls, type ImageFlags, pullsBeforeStart, pullsForHealthchecks } from './decide.ts';
 
 const servicesOf = (services: object) => composeProject(JSON.stringify({ services })).project.services;
 const image = 'app:1';
@@ -62,4 +62,19 @@ test('pull refreshes each image once, unless a policy says otherwise', () => {
 
 test('an unknown pull_policy is refused', () => {
   expect(() => servicesOf({ web: { image, pull_policy: 'every_day' } })).toThrow('expected one of: always');
+});
+
+test('up pulls a missing image early only if service_healthy depends on its HEALTHCHECK', () => {
+  const awaited = {
+    missing: { image: 'missing' },
+    present: { image: 'present' },
+    tested: { image: 'tested', healthcheck: { test: 'true' } },
+    built: { build },
+  };
+  const depends_on = Object.fromEntries(Object.keys(awaited).map((name) => [name, { condition: 'service_healthy' }]));
+  const pulls = pullsForHealthchecks(
+    servicesOf({ ...awaited, app: { image, depends_on } }),
+    (name) => name === 'present',
+  );
+  expect(pulls).toEqual([{ image: 'missing', policy: 'missing' }]);
 });

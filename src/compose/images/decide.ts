@@ -68,6 +68,16 @@ export function pullsBeforeStart(services: readonly Service[], flags: ImageFlags
   return unique(requests);
 }
 
+/** For `up`: the missing images whose HEALTHCHECK it must read before it creates their pods. */
+export const pullsForHealthchecks = (services: readonly Service[], isPresent: ImageState['isPresent']): PullRequest[] =>
+  unique(
+    services
+      .filter(
+        ({ needsImageHealthcheck, image }) => needsImageHealthcheck && !isPresent(image) && !builderOf(services, image),
+      )
+      .map(({ image }) => ({ image, policy: 'missing' })),
+  );
+
 /** For `up`, after the pulls. */
 export function buildsBeforeStart(
   services: readonly Service[],

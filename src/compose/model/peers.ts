@@ -7,6 +7,7 @@ import { entriesOf, itemsOf, type Tree, textOf } from '../file/tree.ts';
 export class Peers {
   readonly #services: ReadonlyMap<string, Tree>;
   readonly #awaited = new Set<string>();
+  readonly #awaitedHealthy = new Set<string>();
   readonly #aliases = new Map<string, string[]>();
 
   constructor(services: ReadonlyMap<string, Tree>) {
@@ -14,9 +15,11 @@ export class Peers {
     const alias = (name: string, other: string) => this.#aliases.set(name, [...this.aliasesOf(name), other]);
     for (const [name, tree] of services) {
       const fields = entriesOf(tree);
-      for (const [other, dependency] of entriesOf(fields.get('depends_on')))
-        if (entriesOf(dependency).get('condition')?.value === 'service_completed_successfully')
-          this.#awaited.add(other);
+      for (const [other, dependency] of entriesOf(fields.get('depends_on'))) {
+        const condition = entriesOf(dependency).get('condition')?.value;
+        if (condition === 'service_completed_successfully') this.#awaited.add(other);
+        if (condition === 'service_healthy') this.#awaitedHealthy.add(other);
+      }
       for (const [target = '', other] of itemsOf(fields.get('links')).map((link) => textOf(link).split(':')))
         if (other) alias(target, other);
       // Swarm's name for all replicas of a service.
@@ -26,6 +29,10 @@ export class Peers {
 
   isAwaited(name: string): boolean {
     return this.#awaited.has(name);
+  }
+
+  isAwaitedHealthy(name: string): boolean {
+    return this.#awaitedHealthy.has(name);
   }
 
   aliasesOf(name: string): readonly string[] {

@@ -19,7 +19,8 @@ export function readProcess(service: Fields, surroundings: Surroundings): Proces
   return {
     entrypoint,
     command,
-    environment: readEnvironment(service, surroundings),
+    ...readEnvironment(service, surroundings),
+    unsetsValueless: surroundings.dockerDefaults,
     workingDir: service.get('working_dir', text),
     init: service.get('init', flag),
     stdinOpen: service.get('stdin_open', flag),
@@ -32,9 +33,16 @@ export function readProcess(service: Fields, surroundings: Surroundings): Proces
 }
 
 /** A name without a value takes that of the variable, and is left out if there is none. */
-export function readVariables(fields: Fields, key: string, lookup: Lookup, inherited: Strings = new Map()): Strings {
+export const readVariables = (fields: Fields, key: string, lookup: Lookup): Strings =>
+  resolveVariables(
+    fields.map(key, (entry) => entry),
+    lookup,
+    new Map(),
+  );
+
+function resolveVariables(entries: ReadonlyMap<string, Tree>, lookup: Lookup, inherited: Strings): Strings {
   const variables = new Map(inherited);
-  for (const [name, tree] of fields.map(key, (entry) => entry)) {
+  for (const [name, tree] of entries) {
     if (!/^[ -<>-~]+$/.test(name))
       throw new ComposeError(tree.at, 'a variable name must be printable ASCII without "="');
     const value = tree.value === null ? (tree.lookup ?? lookup)(name) : text(tree);
@@ -44,7 +52,10 @@ export function readVariables(fields: Fields, key: string, lookup: Lookup, inher
   return variables;
 }
 
-function readEnvironment(service: Fields, { host, lookup, warn }: Surroundings): Strings {
+function readEnvironment(
+  service: Fields,
+  { host, lookup, warn }: Surroundings,
+): Pick<Process, 'environment' | 'valueless'> {
   const inherited = new Map<string, string>();
   service.list('env_file', (tree) =>
     Fields.read(tree, warn, '', (fields) => {
@@ -57,10 +68,11 @@ function readEnvironment(service: Fields, { host, lookup, warn }: Surroundings):
         inherited.set(name, value);
     }),
   );
-  const variables = readVariables(service, 'environment', lookup, inherited);
+  const entries = service.map('environment', (entry) => entry);
+  const variables = resolveVariables(entries, lookup, inherited);
   for (const [name, value] of variables)
     if (/\{\{ *\.(Service|Node|Task)\./.test(value)) warn(service.at, `Swarm's template in ${name} is not expanded`);
-  return variables;
+  return { environment: variables, valueless: [...entries.keys()].filter((name) => !variables.has(name)) };
 }
 
 function readHook(service: Fields, key: string): string[] | undefined {

@@ -23,7 +23,8 @@ export function loadProject(options: LoadOptions, host: Host, warn: Warn, blocke
   const { name, lookup } = source;
   const tree = assemble({ ...source, documents: [...source.documents, ...(options.overrides ?? [])] }, host, warn);
   if (!tree) throw new Error('the Compose file is empty: add "services"');
-  const surroundings = { host, lookup, warn, blocked };
+  const dockerDefaults = lookup('SKIFF_COMPOSE_DEFAULTS')?.toLowerCase() === 'docker';
+  const surroundings = { host, lookup, warn, blocked, dockerDefaults };
   const { trees, resources } = Fields.read(tree, warn, 'models', (fields) => {
     // `version` is obsolete, and `name` and `include` have been applied already.
     for (const key of ['version', 'name', 'include']) fields.get(key, () => {});
@@ -70,7 +71,7 @@ export function loadProject(options: LoadOptions, host: Host, warn: Warn, blocke
         );
       const needed = ordered.get(other);
       if (needed && condition === 'service_healthy' && !needed.healthcheck && !needed.build)
-        warn(at, `"${other}" has no "healthcheck", and the HEALTHCHECK of a pulled image is not run`);
+        warn(at, `"${other}" has no "healthcheck", so its image needs a HEALTHCHECK`);
       return dependency !== undefined;
     });
     ordered.set(key, { ...service, dependsOn });
@@ -88,6 +89,7 @@ export function loadProject(options: LoadOptions, host: Host, warn: Warn, blocke
     declared: [...trees.keys()],
     external: resources.external,
     volumeGroups: volumeGroups(trees, entriesOf(tree).get('volumes'), peers),
+    dockerDefaults,
   };
 }
 

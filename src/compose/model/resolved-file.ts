@@ -55,9 +55,12 @@ const withPortDefaults = ({
   ...rest,
 });
 
-function serviceOf(tree: Tree | undefined, { process: { environment }, networking }: Service): Mapping {
+function serviceOf(tree: Tree | undefined, { process: { environment, valueless = [] }, networking }: Service): Mapping {
   const entries = [...entriesOf(tree)].filter(([key]) => key !== 'env_file' && key !== 'environment');
-  const variables = [...environment].map(([name, value]) => [name, escaped(value)]);
+  const variables = [
+    ...[...environment].map(([name, value]) => [name, escaped(value)]),
+    ...valueless.map((name) => [name, null]),
+  ];
   const given = mapping(entries);
   const { build, ports } = given;
   return sorted({

@@ -12,6 +12,7 @@ export interface Surroundings {
   readonly warn: Warn;
   /** Reports a mount, secret or config that cannot work. If it returns, that one is left out. */
   readonly blocked: Warn;
+  readonly dockerDefaults: boolean;
 }
 
 export type Find<T> = (key: string, from: Place) => T;

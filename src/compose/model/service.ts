@@ -89,7 +89,8 @@ export function readService(tree: Tree, name: string, context: ServiceContext): 
   const { image, build, imagePolicy, healthSettings } = service;
   const pullPolicy = imagePolicy.pull;
   if (!image && !build) throw new ComposeError(tree.at, 'needs "image" or "build"');
-  if (!build && !healthSettings.command && Object.values(healthSettings).some(Boolean))
+  const needsImageHealthcheck = !healthSettings.command && peers.isAwaitedHealthy(name);
+  if (!build && !healthSettings.command && !needsImageHealthcheck && Object.values(healthSettings).some(Boolean))
     warn(tree.at, 'its "healthcheck" has no "test", and the HEALTHCHECK of a pulled image is not run');
   // A built image must not be replaced by a registry's image of the same name.
   const policy = build || pullPolicy === 'never' ? 'never' : pullPolicy === 'always' ? 'always' : 'missing';
@@ -97,6 +98,7 @@ export function readService(tree: Tree, name: string, context: ServiceContext): 
     ...service,
     image: image || `${project}-${name.toLowerCase()}`,
     pullPolicy: policy,
+    needsImageHealthcheck,
     healthcheck: resolveHealthcheck(healthSettings),
     imagePolicy: { ...imagePolicy, isNamed: !!image },
   };

@@ -14,6 +14,8 @@ export interface Project {
   /** All volumes, secrets and configs that the files call external, whether or not an enabled service uses them. */
   readonly external: readonly ExternalResource[];
   readonly volumeGroups: readonly VolumeGroup[];
+  /** SKIFF_COMPOSE_DEFAULTS=docker: refuse what Docker Compose refuses, although earlier releases ran it. */
+  readonly dockerDefaults: boolean;
 }
 
 /** Services that are connected through volumes, directly or through others, including those that are not enabled. */
@@ -33,6 +35,8 @@ export interface Service {
   readonly watch: readonly WatchRule[];
   /** Another service waits for it to complete. */
   readonly awaited: boolean;
+  /** Another service waits until it is healthy, and the file leaves the test to its image. */
+  readonly needsImageHealthcheck: boolean;
   /** That of its containers. */
   readonly pullPolicy: 'always' | 'missing' | 'never';
   readonly process: Process;
@@ -104,6 +108,10 @@ export interface Process {
   readonly entrypoint?: readonly string[];
   readonly command?: readonly string[];
   readonly environment: Strings;
+  /** Variables that `environment` names without a value. */
+  readonly valueless?: readonly string[];
+  /** Remove those from the image's environment, as Docker does. */
+  readonly unsetsValueless?: boolean;
   readonly workingDir?: string;
   readonly init?: boolean;
   readonly stdinOpen?: boolean;

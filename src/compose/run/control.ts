@@ -13,18 +13,28 @@ import { FIELD_MANAGER, remove, type Session } from './inventory.ts';
 /** How long after the grace period a node may take to report a stop. */
 const STOP_MARGIN_MS = 60_000;
 
-export async function setControl({ client }: Connection, { pod, container }: Instance, change: ContainerControl) {
+/** Returns the instance with the change. */
+export async function setControl(
+  { client }: Connection,
+  instance: Instance,
+  change: ContainerControl,
+): Promise<Instance> {
+  const { pod, container } = instance;
   const { namespace = '', name, uid } = pod.metadata;
   const control = JSON.stringify({ ...controlOf(pod, container.name), ...change });
   const metadata = { uid, annotations: { [controlAnnotation(container.name)]: control } };
-  await client.resource(pods).patch(namespace, name, { type: 'merge', body: { metadata } }).catch(unlessNotFound);
+  const patched = await client
+    .resource(pods)
+    .patch(namespace, name, { type: 'merge', body: { metadata } })
+    .catch(unlessNotFound);
+  return { ...instance, pod: patched ?? pod };
 }
 
 /** Asks for a new instance, in place of a running one. It does not wait. */
-export function requestStart(session: Connection, instance: Instance, graceSeconds?: number): Promise<void> {
+export async function requestStart(session: Connection, instance: Instance, graceSeconds?: number): Promise<void> {
   const { state, status } = instance;
   const minRestartCount = state === 'created' || !status ? undefined : status.restartCount + 1;
-  return setControl(session, instance, { stop: undefined, graceSeconds, minRestartCount });
+  await setControl(session, instance, { stop: undefined, graceSeconds, minRestartCount });
 }
 
 /** Returns once none of them runs. Without `graceSeconds`, each has its service's stop_grace_period. */

@@ -22,6 +22,7 @@ import {
 } from './inventory.ts';
 import { type Migration, migrate, planMigrations } from './migrate.ts';
 import { inReverseOrder } from './order.ts';
+import { runPreStop } from './pre-stop.ts';
 import { isReplaced } from './renew-volumes.ts';
 import { isAnonymous, reasonToKeep, type VolumeUse } from './volume-fates.ts';
 
@@ -90,9 +91,14 @@ export async function down(session: Session, options: DownOptions): Promise<void
   await deleteClaims(session, claims, { file, attached, usedBy });
 }
 
-function removeWorkloads(session: Session, workloads: readonly Found[], migrations: readonly Migration[]) {
+const hasPreStop = ({ template }: FoundWorkload) =>
+  template.spec?.containers.some(({ lifecycle }) => lifecycle?.preStop);
+
+function removeWorkloads(session: Session, workloads: readonly FoundWorkload[], migrations: readonly Migration[]) {
   return inReverseOrder(workloads, async (service, own) => {
     const before = await containersToReport(session, [service]);
+    if (workloads.some((one) => own.includes(one) && hasPreStop(one)))
+      await runPreStop(session, instancesOf(await podsOf(session, service)), session.graceSeconds);
     await migrate(
       session,
       migrations.filter((migration) => migration.service === service),

@@ -1,6 +1,6 @@
 // A project's pods as Docker's containers: their names, replica numbers and states.
 import { createHash } from 'node:crypto';
-import { controlOf } from '../../api/contracts/container-control.ts';
+import { controlOf, hasUsedRestarts, stopsOnFailure } from '../../api/contracts/container-control.ts';
 import type { Container, ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
 import { isPodTerminal, isPodTerminating, podCondition } from '../../api/helpers/pod-status.ts';
 import { objectName, PROJECT_LABEL } from '../convert/manifest.ts';
@@ -33,6 +33,10 @@ export const lastExit = ({ state, lastState }: ContainerStatus) =>
 export const isStartPending = (pod: Pod, { name, restartCount }: ContainerStatus): boolean =>
   !isPodTerminal(pod) && restartCount < (controlOf(pod, name)?.minRestartCount ?? 0);
 
+/** A further restart in this pod would exceed its Job's backoffLimit, so the Job must be created again. */
+export const isOutOfRestarts = ({ pod, container, status }: Instance): boolean =>
+  hasUsedRestarts(controlOf(pod, container.name), status?.restartCount);
+
 /** An evicted pod stays as Failed beside its replacement. */
 export const isLeaving = (pod: Pod): boolean =>
   isPodTerminating(pod) || (pod.status.phase === 'Failed' && podCondition(pod, 'DisruptionTarget')?.status === 'True');
@@ -49,7 +53,9 @@ export function stateOf(pod: Pod, container: Container, status: ContainerStatus 
   const control = controlOf(pod, container.name);
   if (control?.stop) return 'exited';
   if (isStartPending(pod, status) || status.state.waiting) return 'restarting';
-  const policy = control?.stopOnFailure ? 'Never' : (container.restartPolicy ?? pod.spec.restartPolicy);
+  const policy = stopsOnFailure(control, status.restartCount)
+    ? 'Never'
+    : (container.restartPolicy ?? pod.spec.restartPolicy);
   return policy === 'Never' || (policy === 'OnFailure' && exit.exitCode === 0) ? 'exited' : 'restarting';
 }
 

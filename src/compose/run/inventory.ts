@@ -40,6 +40,20 @@ export interface NodeFiles {
   seed(pod: Pod, container: string, destinations: ReadonlyMap<string, string>): Promise<readonly string[]>;
 }
 
+export interface HookRunner {
+  /** Resolves with the exit code. Rejects with an ExecError if the node could not start the command. */
+  exec(
+    target: { readonly pod: Pod; readonly container: { readonly name: string } },
+    command: readonly string[],
+    output: (bytes: Buffer) => Promise<void>,
+    signal: AbortSignal,
+  ): Promise<number>;
+  /** Gets whole lines of output, and never rejects. */
+  write(lines: Buffer): Promise<void>;
+  /** As in Docker Compose, a hook has no time limit, and its failure keeps the container running. */
+  readonly dockerDefaults: boolean;
+}
+
 export interface Session {
   readonly client: Client;
   readonly clock: Clock;
@@ -54,6 +68,8 @@ export interface Session {
   /** Replaces the services' stop_grace_period. */
   readonly graceSeconds?: number | undefined;
   readonly nodeFiles?: NodeFiles;
+  /** Without it, the nodes run the pre_stop hooks. */
+  readonly hooks?: HookRunner;
   /** The content of /proc/self/mountinfo in a running container. Undefined if it cannot be read. */
   readonly readMountInfo?: (pod: Pod, container: string) => Promise<string | undefined>;
 }

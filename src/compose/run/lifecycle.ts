@@ -6,12 +6,13 @@ import type { Project, Service } from '../model/types.ts';
 import { podSnapshots } from './changes.ts';
 import { requestStart, rerunJob, rerunNotice, stopInstances } from './control.ts';
 import { reportCondition, reportContainers } from './docker-progress.ts';
-import { type Instance, instancesOf, isLeaving } from './instances.ts';
+import { type Instance, instancesOf, isLeaving, isOutOfRestarts } from './instances.ts';
 import type { Connection } from './inventory.ts';
 import { listWorkloads, type Session, serviceOf, workloadNameOf } from './inventory.ts';
 import { checkRestartable } from './migrate.ts';
 import type { Dependencies } from './order.ts';
 import { allSettled, inReverseOrder, recordedDependencies } from './order.ts';
+import { runPreStop } from './pre-stop.ts';
 import { type Condition, GOALS, podProgress, serviceProgress } from './progress.ts';
 
 /** In reverse dependency order. */
@@ -21,7 +22,7 @@ export async function stop(session: Connection, instances: readonly Instance[], 
   const workloads = (await listWorkloads(session)).filter((workload) => byOwner.has(serviceOf(workload)));
   await inReverseOrder(workloads, async (owner) => {
     const own = (byOwner.get(owner) ?? []).filter(({ state }) => state !== 'exited');
-    await stopInstances(session, own, graceSeconds);
+    await stopInstances(session, await runPreStop(session, own, graceSeconds), graceSeconds);
     for (const service of new Set(own.map((one) => one.service))) session.report(`${service}: stopped`);
     reportContainers(session, byOwner.get(owner) ?? [], 'Stopped');
   });
@@ -82,13 +83,14 @@ export async function start(session: Session, instances: readonly Instance[], op
     }
     const due = (byService.get(key) ?? []).filter(({ state }) => options.restart || state !== 'running');
     if (options.restart) reportContainers(session, due, 'Restarting');
-    await allSettled(due.map(startInstance));
+    await allSettled((await runPreStop(session, due, options.graceSeconds)).map(startInstance));
     await until(key, 'service_started');
     reportContainers(session, due, 'Started');
     if (due[0]) session.report(`${due[0].service}: ${options.restart ? 'restarted' : 'started'}`);
   };
   const startInstance = (instance: Instance) => {
-    if (!isPodTerminal(instance.pod)) return requestStart(session, instance, options.graceSeconds);
+    if (!isPodTerminal(instance.pod) && !isOutOfRestarts(instance))
+      return requestStart(session, instance, options.graceSeconds);
     const job = workloadNameOf(instance.pod) ?? '';
     if (!reruns.has(job)) {
       session.report(rerunNotice(instance.service));

@@ -1,5 +1,5 @@
 import { pods } from '../../api/core/v1.gen.ts';
-import { unlessNotFound } from '../../api/machinery/errors.ts';
+import { isReason, unlessNotFound } from '../../api/machinery/errors.ts';
 import type { ClientConfig } from '../../client/http/config.ts';
 import { ConnectionPool } from '../../client/http/connection-pool.ts';
 import { query, resourcePath } from '../../client/http/paths.ts';
@@ -9,6 +9,7 @@ import { objectName } from '../convert/manifest.ts';
 import { podSnapshots } from './changes.ts';
 import { type Instance, instancesOf } from './instances.ts';
 import type { Connection } from './inventory.ts';
+import { allSettled } from './order.ts';
 
 /** Longer lines are split. */
 const MAX_LINE_BYTES = 64 * 1024;
@@ -26,15 +27,22 @@ export interface LogOptions {
   readonly prefix: (instance: Instance, all: readonly Instance[]) => string;
   /** Resolves once the bytes are written. */
   readonly write: (bytes: Buffer) => Promise<void>;
+  /** Gets the containers' standard error in place of `write`, if the cluster tells it apart. Excludes `tail`. */
+  readonly writeError?: ((bytes: Buffer) => Promise<void>) | undefined;
   /** Called after the last line of each run of a container that was followed. */
   readonly onExit?: (instance: Instance) => Promise<void>;
 }
+
+/** Undefined is both. */
+type Stream = 'Stdout' | 'Stderr' | undefined;
 
 /** How far a container's log has been printed. A restarted container's log starts with the lines of its earlier runs. */
 interface Cursor {
   /** The runtime's ID of the last run. */
   run?: string;
-  time?: string;
+  /** Of the last line of each stream. */
+  readonly times: Map<Stream, string>;
+  isSplit?: boolean;
   hasExited?: boolean;
   printed: Promise<void>;
 }
@@ -47,25 +55,43 @@ export async function printLogs(session: Connection, config: ClientConfig, optio
   const transport = new Transport(pool, config, clock);
   const over = new AbortController();
   const signal = session.signal ? AbortSignal.any([over.signal, session.signal]) : over.signal;
+  const open = ({ pod, container }: Instance, parameters: Parameters<typeof query>[0]) => {
+    const path = resourcePath(pods, objectName(project), pod.metadata.name, 'log');
+    const search = query({ container: container.name, ...parameters });
+    return transport.open({ method: 'GET', path: path + search, userAgent: 'skiff', accept: '*/*', signal });
+  };
+  // A server that ignores "stream" would send each line twice. One that knows it refuses an invalid value.
+  const splitsStreams = (instance: Instance) =>
+    open(instance, { stream: 'None', tailLines: 0 }).then(
+      () => false,
+      (error: unknown) => isReason(error, 'Invalid'),
+    );
   const print = async (instance: Instance, prefix: string, cursor: Cursor, tailLines: number | undefined) => {
-    const since = options.since?.(instance);
-    const after = cursor.time === undefined ? undefined : nanoseconds(cursor.time);
-    const sinceTime = cursor.time ?? (since === undefined ? undefined : new Date(since).toISOString());
+    cursor.isSplit ??= options.writeError !== undefined && (await splitsStreams(instance));
+    const streams: Stream[] = cursor.isSplit ? ['Stdout', 'Stderr'] : [undefined];
+    await allSettled(streams.map((stream) => printStream(instance, prefix, cursor, { tailLines, stream })));
+  };
+  const printStream = async (
+    instance: Instance,
+    prefix: string,
+    { times }: Cursor,
+    { tailLines, stream }: { readonly tailLines: number | undefined; readonly stream: Stream },
+  ) => {
+    const [since, last] = [options.since?.(instance), times.get(stream)];
+    const after = last === undefined ? undefined : nanoseconds(last);
+    const sinceTime = last ?? (since === undefined ? undefined : new Date(since).toISOString());
     const follow = followUntil !== undefined;
-    const parameters = query({ container: instance.container.name, follow, timestamps: true, tailLines, sinceTime });
-    const path = resourcePath(pods, objectName(project), instance.pod.metadata.name, 'log') + parameters;
-    const stream = await transport
-      .open({ method: 'GET', path, userAgent: 'skiff', accept: '*/*', signal })
-      .catch(unlessNotFound);
+    const log = await open(instance, { follow, timestamps: true, tailLines, sinceTime, stream }).catch(unlessNotFound);
+    const write = (stream === 'Stderr' && options.writeError) || options.write;
     const edit = (line: Buffer) => {
       const end = line.indexOf(' ');
       const time = line.toString('latin1', 0, end);
       if (after !== undefined && nanoseconds(time) <= after) return undefined;
       if (until !== undefined && Date.parse(time) > until) return undefined;
-      cursor.time = time;
+      times.set(stream, time);
       return timestamps ? line : line.subarray(end + 1);
     };
-    if (stream) for await (const lines of prefixLines(stream, prefix, edit)) await options.write(lines);
+    if (log) for await (const lines of prefixLines(log, prefix, edit)) await write(lines);
   };
   const cursors = new Map<string, Cursor>();
   let { tail } = options;
@@ -75,7 +101,7 @@ export async function printLogs(session: Connection, config: ClientConfig, optio
       for (const id of cursors.keys()) if (!current.some((instance) => instance.id === id)) cursors.delete(id);
       for (const instance of current) {
         const [run, lines] = [runOf(instance), tail];
-        const cursor = cursors.get(instance.id) ?? { printed: Promise.resolve() };
+        const cursor: Cursor = cursors.get(instance.id) ?? { times: new Map(), printed: Promise.resolve() };
         cursors.set(instance.id, cursor);
         const prefix = options.prefix(instance, current);
         const queue = (work: () => Promise<void> | undefined) => {

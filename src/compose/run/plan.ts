@@ -40,10 +40,14 @@ export class Plan {
 
   static async create(session: Session, given: Project, images: ReadonlyMap<string, LocalImage>): Promise<Plan> {
     // A pulled image is absent on the first run, so using its HEALTHCHECK would replace the pods on the second.
+    // One that is needed for service_healthy has been pulled beforehand.
     const loaded = new Map([...images].filter(([, { pulled }]) => !pulled));
     const [running, workloads] = await Promise.all([listOwn(session, pods), listWorkloads(session)]);
     const services = given.services.map((service) => ({
-      ...withImageHealthcheck(withPulledImage(service, running, workloads), loaded.get(service.image)?.configuration),
+      ...withImageHealthcheck(
+        withPulledImage(service, running, workloads),
+        (service.needsImageHealthcheck ? images : loaded).get(service.image)?.configuration,
+      ),
       mounts: service.mounts.filter((mount) => !(mount.type === 'bind' && mount.dispensable)),
     }));
     const project = { ...given, services };

@@ -1,6 +1,6 @@
 // Decides from a service's pods whether it meets a `depends_on` condition.
 
-import { controlOf } from '../../api/contracts/container-control.ts';
+import { controlOf, stopsOnFailure } from '../../api/contracts/container-control.ts';
 import { unmountedVolumesIn } from '../../api/contracts/declared-volumes.ts';
 import type { ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
 import { allContainers } from '../../api/helpers/pod-containers.ts';
@@ -113,7 +113,8 @@ export function podProgress(
   if (condition === 'service_completed_successfully' ? completed : status?.ready) return { state: 'met' };
   if (phase === 'Succeeded' && !healthcheck) return { state: 'met' };
   const control = controlOf(pod, objectName(name));
-  const isHeld = control?.stop || (control?.stopOnFailure && exit?.exitCode && status?.state?.terminated);
+  const isHeld =
+    control?.stop || (stopsOnFailure(control, status?.restartCount) && exit?.exitCode && status?.state?.terminated);
   const restarts = (status?.restartCount ?? 0) - (control?.minRestartCount ?? 0);
   if (exit && (isHeld || phase === 'Failed' || phase === 'Succeeded' || restarts >= MAX_RESTARTS))
     return failed(`exited with code ${exit.exitCode}`);

@@ -21,7 +21,7 @@ import {
 import { podSnapshots } from './changes.ts';
 import { requestStart, rerunJob, rerunNotice, stopInstances } from './control.ts';
 import { checkPostStart } from './hooks.ts';
-import { type Instance, instancesOf, isLeaving } from './instances.ts';
+import { type Instance, instancesOf, isLeaving, isOutOfRestarts } from './instances.ts';
 import { listWorkloads, podsOf, remove, type Session, workloadNameOf } from './inventory.ts';
 import { apply, existing } from './preflight.ts';
 import {
@@ -34,6 +34,7 @@ import {
   serviceProgress,
   unmountedVolumes,
 } from './progress.ts';
+import { maxRestartsOf, withSpareRestart } from './restart-limit.ts';
 import { seedFromNode } from './seed.ts';
 
 /** Warning events are shown once a wait has lasted this long. */
@@ -188,14 +189,19 @@ export class Rollout {
     };
     const initContainers = template.spec?.initContainers?.filter(({ name = '' }) => !this.#noShell.includes(name));
     const spec = { ...template.spec, initContainers: initContainers && unlessEmpty(initContainers) };
-    const manifest = workloadManifest(session.project, { ...this.#workload, template: { metadata, spec } });
+    const manifest = workloadManifest(session.project, {
+      ...withSpareRestart(this.#workload),
+      template: { metadata, spec },
+    });
     const current = this.#current(await podsOf(session, this.#name));
     // A container that has run is restarted in its pod instead, which keeps its files.
     const stuck = current.filter((pod) => isStuck(pod) && instancesOf([pod]).every(({ state }) => state === 'created'));
-    const resumable = current.filter((pod) => isPodActive(pod) && !stuck.includes(pod));
+    const hasEnded = (pod: Pod) =>
+      isPodTerminal(pod) || instancesOf([pod]).some((one) => one.state !== 'running' && isOutOfRestarts(one));
+    const resumable = current.filter((pod) => isPodActive(pod) && !hasEnded(pod) && !stuck.includes(pod));
     if (manifest.type === jobs) {
       // A Job is immutable. Like an exited container in Compose, a finished one runs again.
-      if (resumable.length === 0 && current.some(isPodTerminal) && this.#noShell.length === 0)
+      if (resumable.length === 0 && current.some(hasEnded) && this.#noShell.length === 0)
         session.report(rerunNotice(this.#name));
       if (resumable.length === 0) await (this.#keptRevision ? rerunJob(session, manifest.name) : this.#remove());
     } else {
@@ -307,13 +313,15 @@ export class Rollout {
 }
 
 /** Annotations that make the kubelet treat the containers as Docker does, which has no default restart policy. */
-function controlAnnotations({ members, kind, template }: Workload, createOnly = false): Record<string, string> {
+function controlAnnotations(workload: Workload, createOnly = false): Record<string, string> {
+  const { members, kind, template } = workload;
   return Object.fromEntries(
     members.map((member, i) => {
       const mayEnd =
         kind === 'Job' ? members.slice(0, 1).every(mayBeServer) : template.spec?.containers?.[i]?.restartPolicy;
       const control: ContainerControl = {
         stopOnFailure: (mayEnd && !member.deploy.restart) || undefined,
+        maxRestarts: maxRestartsOf(workload),
         stop: createOnly ? 'now' : undefined,
       };
       return [controlAnnotation(objectName(member.name)), JSON.stringify(control)];

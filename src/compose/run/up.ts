@@ -5,7 +5,9 @@ import type { Group } from '../convert/groups.ts';
 import { objectName } from '../convert/manifest.ts';
 import type { Project, Service } from '../model/types.ts';
 import { ensureClaim, releaseExternal } from './claims.ts';
+import { checkAsDocker } from './docker-checks.ts';
 import { reportFailedDependency } from './docker-progress.ts';
+import { reportInheritedVariables } from './inherited-variables.ts';
 import { isWorkloadOf, listWorkloads, remove, type Session, serviceOf } from './inventory.ts';
 import { migrate, planMigrations } from './migrate.ts';
 import { inBatches } from './order.ts';
@@ -58,9 +60,11 @@ export async function up(
   options: UpOptions,
 ): Promise<void> {
   const begin = (): Session => ({ ...connection, deadline: connection.clock.now() + options.timeoutMs });
+  await checkAsDocker(connection, planned.project);
   await awaitRemovals(begin(), planned);
   await preflight(begin(), planned);
   const images = await options.prepareImages(planned.project.services);
+  reportInheritedVariables(connection, planned.project, images);
   await migrateReplaced(begin(), planned.project, options.removeOrphans);
   const session = begin();
   if (options.renewAnonVolumes) await markReplaced(session, options.recreate ?? []);
@@ -92,8 +96,11 @@ export async function up(
         if (restart) inputs.push(rollout ? rollout.revision : await runningRevision(session, other));
         if (!rollout || options.noStart) continue;
         const provider = needed?.members.find(({ name }) => name === other);
-        if (condition === 'service_healthy' && !provider?.healthcheck)
+        if (condition === 'service_healthy' && !provider?.healthcheck) {
+          if (planned.project.dockerDefaults)
+            throw new Error(`${other} has no healthcheck configured: add one, or wait for service_started`);
           session.report(`${other}: has no health check, so it counts as healthy once it runs`);
+        }
         await rollout.until(condition, other);
       } catch (error) {
         session.report(`${service.name}: ${required ? 'not started, since it needs' : 'starting without'} ${other}`);

@@ -44,6 +44,8 @@ test.each<[Pod['spec']['restartPolicy'], ContainerControl, RuntimePod | undefine
   ['OnFailure', { stopOnFailure: true }, exited(0), 'Succeeded'],
   ['OnFailure', { stopOnFailure: true }, exited(255, 'Unknown', false), 'Running start'],
   ['OnFailure', { stopOnFailure: true, minRestartCount: 1 }, exited(1, '', false), 'Running start'],
+  ['OnFailure', { maxRestarts: 0 }, exited(1), 'Running'],
+  ['OnFailure', { maxRestarts: 1 }, exited(1), 'Running start'],
   ['Never', {}, exited(1), 'Failed'],
 ])('restartPolicy %s with %j (case %#)', (policy, control, state, expected) =>
   expect(outcome(controlled(policy, control), state)).toBe(expected),

@@ -1,5 +1,10 @@
 // What a container's control annotation overrides in its restart policy.
-import { type ContainerControl, controlAnnotation, controlOf } from '../../api/contracts/container-control.ts';
+import {
+  type ContainerControl,
+  controlAnnotation,
+  controlOf,
+  stopsOnFailure,
+} from '../../api/contracts/container-control.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { findContainer, type RuntimeContainer, type RuntimePod } from './state.ts';
 
@@ -33,7 +38,7 @@ export function controlledStart(pod: Pod, name: string, instance: RuntimeContain
   const last = lastRun(pod, name, instance);
   if (last && last.restartCount < (control.minRestartCount ?? 0)) return true;
   const hasFailed = last?.exit && last.exit.exitCode !== 0 && !LOST.includes(last.exit.reason ?? '');
-  return control.stopOnFailure && hasFailed ? false : undefined;
+  return hasFailed && stopsOnFailure(control, last.restartCount) ? false : undefined;
 }
 
 const decisions = (pod: Pod, runtime: RuntimePod | undefined) =>

@@ -35,6 +35,7 @@ import { checkRequiredMounts } from './required-mounts.ts';
 import { recordResolvConf } from './resolv-conf-sync.ts';
 import { podLogDir, type SandboxSettings, sandboxConfig } from './sandbox-config.ts';
 import { ignoreNotFound, type Terminator } from './terminator.ts';
+import { variablesToUnset, withoutVariables } from './unset-env.ts';
 
 /** A container could not be started. `reason` is that of its waiting state. */
 export class StartError extends Error {
@@ -134,6 +135,7 @@ export class Executor {
       ]);
     }
     const limits = await step('CreateContainerConfigError', async () => processLimits(pod, container));
+    const unset = await step('CreateContainerConfigError', async () => variablesToUnset(pod, container.name));
     const config = await step('CreateContainerConfigError', () => this.#containerConfig(request, image, isolation));
     if (signal.aborted) throw signal.reason;
 
@@ -145,6 +147,7 @@ export class Executor {
         podSandbox,
       );
       if (limits) await this.#limit(request, created, limits);
+      if (unset.length > 0) await this.#unset(created, unset);
       return created;
     }).catch(async (error: unknown) => {
       const file = config.annotations[annotations.terminationMessageFile];
@@ -193,6 +196,16 @@ export class Executor {
     } catch (error) {
       await cri.removeContainer(id).catch(ignoreNotFound);
       throw new Error(`cannot set ulimits or the PID limit, which need containerd: ${messageOf(error)}`);
+    }
+  }
+
+  async #unset(id: string, names: readonly string[]): Promise<void> {
+    const { cri } = this.#options;
+    try {
+      await cri.editSpec(id, (spec) => withoutVariables(spec, names));
+    } catch (error) {
+      await cri.removeContainer(id).catch(ignoreNotFound);
+      throw new Error(`cannot unset environment variables, which needs containerd: ${messageOf(error)}`);
     }
   }
 

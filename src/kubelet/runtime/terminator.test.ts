@@ -36,6 +36,19 @@ it.each([
   expect(calls).toEqual(expected);
 });
 
+it.each([
+  ['main', '0s main grace 8'],
+  ['earlier', '3s main grace 5'],
+])('skips the preStop hook of only the instance in preStopDone: %s', async (preStopDone, expected) => {
+  const { clock, calls, terminator } = setUp(0);
+  const containers = [container('main', { lifecycle: { preStop: { sleep: { seconds: 3 } } } })];
+  const annotations = { 'control.skiff.dev/main': JSON.stringify({ preStopDone }) };
+  const running = containers.map((c) => instance(c, 'running', { id: c.name }));
+  void terminator.killPod(pod({ containers, terminationGracePeriodSeconds: 8 }, { annotations }), runtime(running));
+  await clock.advance(60_000);
+  expect(calls[0]).toBe(expected);
+});
+
 it('stops each dead sandbox once, unless a container still runs in it', async () => {
   const { calls, terminator } = setUp(0);
   const state = runtime(

@@ -1,3 +1,4 @@
+import { controlOf } from '../../api/contracts/container-control.ts';
 import { signalNumber, stopSignalAnnotation } from '../../api/contracts/container-options.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { type AnyContainer, isSidecar } from '../../api/helpers/pod-containers.ts';
@@ -52,7 +53,7 @@ export class Terminator {
     const grace = override ?? graceSeconds(pod, container, kill.reason);
     const started = clock.now();
     const prepare = async (signal: AbortSignal) => {
-      if (container?.lifecycle?.preStop) {
+      if (container?.lifecycle?.preStop && controlOf(pod, name)?.preStopDone !== id) {
         const context = { cri, clock, pod, container, containerId: id, podIP: podIPs[0] ?? '', signal };
         await runHook(container.lifecycle.preStop, context).catch((error: unknown) => {
           if (!signal.aborted) recorder.event(subject, 'Warning', 'FailedPreStopHook', messageOf(error));

@@ -5,6 +5,7 @@ import {
   pidsLimitAnnotation,
   stopSignalAnnotation,
   ulimitsAnnotation,
+  unsetEnvAnnotation,
 } from '../../../api/contracts/container-options.ts';
 import { DOCKER_DNS_ANNOTATION } from '../../../api/contracts/docker-network.ts';
 import type { Pod, PodSpec } from '../../../api/core/v1.gen.ts';
@@ -12,9 +13,13 @@ import { oneOf, satisfies } from '../../../api/validation/constraints.ts';
 import { define, eachEntry, entry, type Write, when } from '../../../api/validation/rules.ts';
 import { hasName } from '../../../utils/collections/lookup.ts';
 
-const OPTION_PREFIXES = [ulimitsAnnotation, pidsLimitAnnotation, stopSignalAnnotation, logLimitAnnotation].map((key) =>
-  key(''),
-);
+const OPTION_PREFIXES = [
+  ulimitsAnnotation,
+  pidsLimitAnnotation,
+  stopSignalAnnotation,
+  logLimitAnnotation,
+  unsetEnvAnnotation,
+].map((key) => key(''));
 
 /** For pods and templates. */
 export const skiffAnnotationValues = define<Readonly<Record<string, string>>>(() => [

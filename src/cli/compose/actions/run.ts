@@ -7,6 +7,7 @@ import { objectName } from '../../../compose/convert/manifest.ts';
 import { EXIT_CODE_ANNOTATION } from '../../../compose/run/annotations.ts';
 import { removeAfterExit } from '../../../compose/run/auto-remove.ts';
 import { stopInstances } from '../../../compose/run/control.ts';
+import { checkSharedContainers } from '../../../compose/run/docker-checks.ts';
 import { removeServices } from '../../../compose/run/down.ts';
 import type { Instance } from '../../../compose/run/instances.ts';
 import { isLeaving } from '../../../compose/run/instances.ts';
@@ -46,6 +47,7 @@ export async function run(flags: RunFlags, [service = '', ...words]: readonly st
   return connected({ ...flags, ...(flags.quiet && { progress: 'quiet' }) }, project.name, async (session) => {
     if ((await listWorkloads(session)).some((workload) => workload.name === objectName(name)))
       throw new Error(`the name ${name} is in use: choose another, or run "skiff compose down ${name}"`);
+    if (!flags.deps) await checkSharedContainers(session, loaded, [service]);
     const own = async () =>
       (await selectInstances(session, [service])).findLast((one) => one.name === name && !isLeaving(one.pod));
     const interrupted = new AbortController();

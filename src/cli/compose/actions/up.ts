@@ -1,6 +1,7 @@
 import { type Application, convertProject } from '../../../compose/convert/convert.ts';
 import { objectName } from '../../../compose/convert/manifest.ts';
 import { located } from '../../../compose/file/tree.ts';
+import { checkSharedContainers } from '../../../compose/run/docker-checks.ts';
 import { portsInUse } from '../../../compose/run/host-ports.ts';
 import { listReplicas } from '../../../compose/run/ps.ts';
 import { NotReadyError } from '../../../compose/run/rollout.ts';
@@ -31,6 +32,7 @@ export async function up(flags: UpFlags, services: readonly string[]): Promise<n
     console.error(`Warning: ${problem}`);
   }
   return connected(flags, project.name, async (session) => {
+    if (flags.deps === false && services.length > 0) await checkSharedContainers(session, project, services);
     const start = (signal?: AbortSignal, onImages?: () => void) =>
       bringUp({ ...session, signal, graceSeconds: flags.timeout }, application, {
         prepareImages: async (all) => {

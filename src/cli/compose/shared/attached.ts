@@ -1,5 +1,6 @@
 // `up` in the foreground: prints the logs until the containers exit, and stops them on Ctrl-C.
 
+import { fstatSync } from 'node:fs';
 import { objectName } from '../../../compose/convert/manifest.ts';
 import type { Project } from '../../../compose/model/types.ts';
 import { podSnapshots } from '../../../compose/run/changes.ts';
@@ -29,6 +30,8 @@ export async function runAttached(
   const own = (all: readonly Instance[]) =>
     ofServices(all, services).filter(({ index, pod }) => index > 0 && !isLeaving(pod));
   const current = async () => own(await selectInstances(session, []));
+  // As in Docker Compose, the dependencies of named services keep running.
+  const stoppable = async () => ofServices(await current(), named.length > 0 ? named : services);
   const [began, before] = [session.clock.now(), new Map((await current()).map((one) => [one.id, one]))];
   const write = writeTo(process.stdout);
   let isOver = false;
@@ -39,13 +42,15 @@ export async function runAttached(
     timestamps: flags.timestamps ?? false,
     prefix: logPrefix(flags, containerName),
     write,
+    // One request keeps the order of the lines.
+    writeError: isSameFile(process.stdout.fd, process.stderr.fd) ? undefined : writeTo(process.stderr),
     onExit: (instance) => write(Buffer.from(`${shortName(instance)} exited with code ${instance.exitCode}\n`)),
   }).catch((error: unknown) => session.report(`cannot print the logs: ${messageOf(error)}`));
 
   const interrupted = new AbortController();
   const onSignal = () => {
     if (interrupted.signal.aborted)
-      void current()
+      void stoppable()
         .then((all) => stopInstances(session, all, 0))
         .catch(() => {});
     else session.report('Stopping the services; press Ctrl-C again to kill them');
@@ -69,7 +74,7 @@ export async function runAttached(
       });
       if (cause) session.reportDocker?.('Aborting on container exit...');
       if (cause) session.report(`Stopping the services, since ${shortName(cause)} has exited`);
-      if (cause || interrupted.signal.aborted) await stop(session, await current(), flags.timeout);
+      if (cause || interrupted.signal.aborted) await stop(session, await stoppable(), flags.timeout);
       if (interrupted.signal.aborted) return exitCodeOfSignal('SIGINT');
       const [source] = flags.exitCodeFrom ? ofServices(await current(), [flags.exitCodeFrom]) : [cause];
       return source?.exitCode ?? (source ? 1 : 0);
@@ -78,6 +83,11 @@ export async function runAttached(
       await logs;
     }
   });
+}
+
+function isSameFile(one: number, other: number): boolean {
+  const [a, b] = [fstatSync(one), fstatSync(other)];
+  return a.dev === b.dev && a.ino === b.ino;
 }
 
 /** A container that had exited before this command, and has not been started again yet. */

@@ -7,6 +7,7 @@ import {
   type ImageFlags,
   imagesOf,
   pullsBeforeStart,
+  pullsForHealthchecks,
 } from '../../../compose/images/decide.ts';
 import { pullImages } from '../../../compose/images/pull.ts';
 import type { Service } from '../../../compose/model/types.ts';
@@ -57,9 +58,9 @@ export function buildImages(
   });
 }
 
-/** Without builds, a server that has no node on this machine is fine. */
-async function listLocal(flags: ProjectFlags, hasBuilds: boolean): Promise<ClusterImage[]> {
-  let found: ClusterImage[] = [];
+/** Without builds, a server that has no node on this machine is fine, and the result is undefined. */
+async function listLocal(flags: ProjectFlags, hasBuilds: boolean): Promise<ClusterImage[] | undefined> {
+  let found: ClusterImage[] | undefined;
   if (!hasBuilds && hasContext(flags)) return found;
   await withClusterImages(localDataDir(flags), async (images) => {
     found = await images.list();
@@ -76,7 +77,8 @@ export async function prepareImages(
   services: readonly Service[],
 ): Promise<Map<string, LocalImage>> {
   const hasBuilds = flags.build !== false && services.some(({ build }) => build);
-  const before = await listLocal(flags, hasBuilds);
+  const local = await listLocal(flags, hasBuilds);
+  const before = local ?? [];
   const isPresent = (image: string) => findImage(before, image) !== undefined;
   const running = services.some(({ imagePolicy }) => imagePolicy.pull === 'refresh')
     ? await listOwn(connection, pods)
@@ -100,10 +102,15 @@ export async function prepareImages(
   for (const failure of failures) console.error(`Warning: ${pullFailure(...failure)}`);
 
   const pulled = new Set(pulls.flatMap((request) => (failures.has(request) ? [] : request.image)));
-  const builds = buildsBeforeStart(services, flags, (image) => isPresent(image) || pulled.has(image));
+  const isAvailable = (image: string) => isPresent(image) || pulled.has(image);
+  const inspected = local ? pullsForHealthchecks(services, isAvailable) : [];
+  // The service's own pod reports a failure, unless its node has the image.
+  await pullImages(connection, inspected, { hasCredentials, quiet: flags.quietPull });
+  const builds = buildsBeforeStart(services, flags, isAvailable);
   if (builds.length > 0)
     await buildImages(flags, builds, { quiet: flags.quietBuild, usesStdout: flags.buildsToStdout });
-  return describe(flags, builds.length + pulls.length > 0 ? await listLocal(flags, hasBuilds) : before, services);
+  const hasChanged = builds.length + pulls.length + inspected.length > 0;
+  return describe(flags, hasChanged ? ((await listLocal(flags, hasBuilds)) ?? []) : before, services);
 }
 
 async function describe({ dataDir }: ProjectFlags, present: readonly ClusterImage[], services: readonly Service[]) {

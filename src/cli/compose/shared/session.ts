@@ -1,4 +1,7 @@
-import type { Connection, Session } from '../../../compose/run/inventory.ts';
+import { extendedCommand } from '../../../api/contracts/extended-exec.ts';
+import type { ClientConfig } from '../../../client/http/config.ts';
+import { exec } from '../../../compose/run/exec.ts';
+import type { Connection, HookRunner, Session } from '../../../compose/run/inventory.ts';
 import { readMountInfo } from '../../../compose/run/mount-info.ts';
 import { TransientVolumes } from '../../../host/teardown/transient-volumes.ts';
 import { realClock } from '../../../utils/async/clock.ts';
@@ -31,6 +34,20 @@ export const limited = (
 export const waitMs = ({ waitTimeout = DEFAULT_WAIT_SECONDS }: { readonly waitTimeout?: number }): number =>
   waitTimeout * 1000 || Number.POSITIVE_INFINITY;
 
+/** An extended exec, which other clusters refuse: their nodes would run the hook a second time. */
+const hookRunner = (config: ClientConfig, { dockerDefaults = false }: ProjectFlags): HookRunner => ({
+  exec: (target, command, output, signal) =>
+    exec(config, target, {
+      command: extendedCommand({ op: 'exec' }, command),
+      onOpen: (send) => send({}),
+      stdout: output,
+      stderr: output,
+      signal,
+    }),
+  write: (lines) => new Promise((resolve) => process.stderr.write(lines, () => resolve())),
+  dockerDefaults,
+});
+
 export async function connected<T>(
   flags: ProjectFlags,
   project: string,
@@ -46,6 +63,7 @@ export async function connected<T>(
         report: (line) => (flags.progress === 'quiet' && STEP.test(line) ? undefined : console.error(line)),
         reportDocker: dockerReporter(flags),
         nodeFiles: new TransientVolumes(flags.dataDir),
+        hooks: hookRunner(config, flags),
         readMountInfo: (pod, container) => readMountInfo(config, pod, container),
       }),
     NO_TIMEOUT_MS,
