@@ -66,6 +66,8 @@ export class ImageManager {
   readonly #waiting: (() => void)[] = [];
   /** Image IDs by pod UID. A container can restart even while its pull secret cannot be read. */
   readonly #allowed = new Map<string, Set<string>>();
+  /** Why the last pull failed, by pod UID and image name. */
+  readonly #failures = new Map<string, Map<string, string>>();
   #free: number;
 
   constructor(options: ImageManagerOptions) {
@@ -122,7 +124,9 @@ export class ImageManager {
     if (wait > 0) {
       const message = `Back-off pulling image ${JSON.stringify(name)}`;
       emitEvent('Normal', 'BackOff', message);
-      throw new ImageError('ImagePullBackOff', message, wait);
+      // The status would otherwise lose the cause, often before a client has seen it.
+      const cause = this.#failures.get(podUid(pod))?.get(name);
+      throw new ImageError('ImagePullBackOff', cause ? `${message}: ErrImagePull: ${cause}` : message, wait);
     }
     emitEvent('Normal', 'Pulling', `Pulling image ${JSON.stringify(name)}`);
     const asked = clock.now();
@@ -144,6 +148,7 @@ export class ImageManager {
       emitEvent('Warning', 'Failed', `Failed to pull image ${JSON.stringify(name)}: ${why}`);
       emitEvent('Warning', 'Failed', 'Error: ErrImagePull');
       this.#backoff.next(key, clock.now());
+      getOrCreate(this.#failures, podUid(pod), () => new Map<string, string>()).set(name, why);
       throw new ImageError('ErrImagePull', why, this.#backoff.remainingSinceUpdate(key));
     }
   }
@@ -151,6 +156,7 @@ export class ImageManager {
   forget(uid: string): void {
     this.#backoff.forget(`${uid}_`);
     this.#allowed.delete(uid);
+    this.#failures.delete(uid);
   }
 
   async #pull(
