@@ -128,4 +128,10 @@ test("pre_stop shows its output, and its failure fails down only with Docker's d
   );
   await lenient.down(undefined);
   expect(lenient.lines.slice(-2)).toEqual([expect.stringContaining('a hook exited with status 3'), 'a: removed']);
+
+  await strict.up({ services: { a: { ...a, pre_stop: [{ command: 'dump' }] } } });
+  await expect(strict.down({ services: { a: { ...a, pre_stop: [{ command: 'new' }] } } })).rejects.toThrow('status 3');
+  expect(output.at(-1)).toBe('a-1 ->  | new\n');
+  await strict.down({ services: { a } });
+  expect(await selectInstances(strict.session, [])).toEqual([]);
 });

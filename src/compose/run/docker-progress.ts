@@ -59,8 +59,8 @@ export function reportChanges(session: Connection, before: readonly Instance[], 
 
 /** Says why a dependency did not meet its condition, if it has run at all. */
 export async function reportFailedDependency(session: Connection, service: string, isRequired: boolean): Promise<void> {
-  const subject = isRequired ? 'dependency' : `optional dependency "${service}"`;
   for (const { name, exitCode, state, status, container } of await containersToReport(session, [service])) {
+    const subject = isRequired ? 'dependency' : ` Container ${name} Skipped: optional dependency "${service}"`;
     const health = container.readinessProbe ? !status?.ready && 'is unhealthy' : 'has no healthcheck configured';
     const problem = exitCode !== undefined ? `exited (${exitCode})` : state === 'running' && health;
     if (problem) session.reportDocker?.(`${subject} failed to start: container ${name} ${problem}`);

@@ -22,7 +22,7 @@ import {
 } from './inventory.ts';
 import { type Migration, migrate, planMigrations } from './migrate.ts';
 import { inReverseOrder } from './order.ts';
-import { runPreStop } from './pre-stop.ts';
+import { runPreStop, withHooksOf } from './pre-stop.ts';
 import { isReplaced } from './renew-volumes.ts';
 import { isAnonymous, reasonToKeep, type VolumeUse } from './volume-fates.ts';
 
@@ -66,7 +66,7 @@ export async function down(session: Session, options: DownOptions): Promise<void
 
   if (workloads.length + supporting.length === 0) report(`The project ${project} is not running.`);
   await removeWorkloads(
-    session,
+    withHooksOf(session, file),
     workloads.filter((one) => isRemoved(serviceOf(one))),
     migrations,
   );
@@ -97,7 +97,7 @@ const hasPreStop = ({ template }: FoundWorkload) =>
 function removeWorkloads(session: Session, workloads: readonly FoundWorkload[], migrations: readonly Migration[]) {
   return inReverseOrder(workloads, async (service, own) => {
     const before = await containersToReport(session, [service]);
-    if (workloads.some((one) => own.includes(one) && hasPreStop(one)))
+    if (workloads.some(hasPreStop) || session.hooks?.file?.services.some(({ process }) => process.preStop))
       await runPreStop(session, instancesOf(await podsOf(session, service)), session.graceSeconds);
     await migrate(
       session,

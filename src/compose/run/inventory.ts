@@ -10,6 +10,7 @@ import type { Client } from '../../client/client.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { keyOf } from '../convert/convert.ts';
 import { objectName, PROJECT_LABEL, SERVICE_LABEL } from '../convert/manifest.ts';
+import type { Project } from '../model/types.ts';
 import { snapshots } from './changes.ts';
 
 export const POLL_MS = 200;
@@ -52,6 +53,8 @@ export interface HookRunner {
   write(lines: Buffer): Promise<void>;
   /** As in Docker Compose, a hook has no time limit, and its failure keeps the container running. */
   readonly dockerDefaults: boolean;
+  /** Its hooks replace those of the pods, so that correcting one needs no new container. */
+  readonly file?: Project | undefined;
 }
 
 export interface Session {

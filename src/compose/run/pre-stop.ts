@@ -2,6 +2,8 @@
 import { PassThrough } from 'node:stream';
 import { controlOf } from '../../api/contracts/container-control.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
+import { objectName } from '../convert/manifest.ts';
+import type { Project } from '../model/types.ts';
 import { setControl } from './control.ts';
 import { ExecError } from './exec.ts';
 import type { Instance } from './instances.ts';
@@ -10,6 +12,11 @@ import { prefixLines } from './logs.ts';
 import { allSettled } from './order.ts';
 
 const DEFAULT_SECONDS = 10;
+
+export const withHooksOf = <T extends Connection>(session: T, file: Project | undefined): T => ({
+  ...session,
+  hooks: session.hooks && { ...session.hooks, file },
+});
 
 /** Call it before the containers are stopped. Returns them with the annotation by which their nodes skip the hook. */
 export async function runPreStop(
@@ -25,9 +32,12 @@ export async function runPreStop(
 async function runOne(session: Connection, instance: Instance, graceSeconds: number | undefined): Promise<Instance> {
   const { hooks, clock, report } = session;
   const { pod, container, status, state, service } = instance;
-  const command = container.lifecycle?.preStop?.exec?.command;
+  const own = container.lifecycle?.preStop?.exec?.command;
+  const definition = hooks?.file?.services.find(({ name }) => objectName(name) === objectName(service));
+  const command = definition ? definition.process.preStop : own;
   const id = status?.containerID?.replace(/^.*:\/\//, '');
-  if (!hooks || !command || !id || state !== 'running' || !controlOf(pod, container.name)) return instance;
+  if (!hooks || !(command ?? own) || !id || state !== 'running' || !controlOf(pod, container.name)) return instance;
+  if (!command) return setControl(session, instance, { preStopDone: id });
   // A timeout of 0 is meant for the process, and would leave the hook no time.
   const seconds = graceSeconds || pod.spec.terminationGracePeriodSeconds || DEFAULT_SECONDS;
   const [timeout, done] = [new AbortController(), new AbortController()];

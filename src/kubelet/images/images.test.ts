@@ -132,7 +132,7 @@ describe('pulling', () => {
         throw error;
       });
     };
-    return { clock, told, ensure };
+    return { clock, told, ensure, manager };
   }
 
   it('pulls a missing image and records events', async () => {
@@ -161,6 +161,14 @@ describe('pulling', () => {
     expect(await ensure('IfNotPresent')).toBe(image);
     expect(await ensure('IfNotPresent')).toBe(image);
     expect(pulls).toBe(1);
+  });
+
+  it('keeps the cause of a failure in the back-off message', async () => {
+    const { ensure, manager } = set(false, () => Promise.reject(new RpcError('NotFound', 'no such image')));
+    await ensure('IfNotPresent');
+    await expect(manager.ensure(pod(), container('a'))).rejects.toThrow(
+      'Back-off pulling image "busybox": ErrImagePull: rpc error: code = NotFound desc = no such image',
+    );
   });
 
   it('backs off after failures', async () => {

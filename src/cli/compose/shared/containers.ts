@@ -4,6 +4,7 @@ import { locateForDown } from '../../../compose/model/down-project.ts';
 import type { Project } from '../../../compose/model/types.ts';
 import type { Instance } from '../../../compose/run/instances.ts';
 import type { Connection } from '../../../compose/run/inventory.ts';
+import { withHooksOf } from '../../../compose/run/pre-stop.ts';
 import { selectInstances } from '../../../compose/run/ps.ts';
 import type { ProjectFlags } from '../commands/flags.ts';
 import { loadOptions, projectHost } from './project.ts';
@@ -47,6 +48,6 @@ export function withContainers<T>(
     if (unknown !== undefined)
       throw new Error(`no such service: ${unknown} has no containers; see "skiff compose ps -p ${found.name}"`);
     const names = services.length > 0 ? services : file?.services.map(({ name }) => name);
-    return work({ session, file, all, selected: names ? ofServices(all, names) : all });
+    return work({ session: withHooksOf(session, file), file, all, selected: names ? ofServices(all, names) : all });
   });
 }
