@@ -78,6 +78,7 @@ export async function run(flags: RunFlags, [service = '', ...words]: readonly st
         const quiet = {
           ...session,
           reportDocker: undefined,
+          hooks: undefined,
           report: (line: string) => line.endsWith(': removed') || session.report(line),
         };
         await removeServices(limited(quiet, {}), new Set([name]), { volumes: 'anonymous' });
