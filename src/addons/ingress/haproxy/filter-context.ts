@@ -1,4 +1,4 @@
-import type { Filter, PathMatch, Subrequest } from '../model/model.ts';
+import type { Filter, PathMatch, ServicePort, Subrequest } from '../model/model.ts';
 import type { BufferNeeds } from './buffers.ts';
 
 export interface RuleContext {
@@ -11,6 +11,7 @@ export interface RuleContext {
 
 /** What the configuration lines of a filter depend on. */
 export interface FilterContext extends RuleContext {
+  readonly service?: ServicePort;
   /** Adds a configuration section. */
   addSection(text: string): void;
   needBuffer(needs: Partial<BufferNeeds>): void;

@@ -39,6 +39,7 @@ export function httpProfile(action: Action, backend: Backend, rule: RuleContext)
   let counters = 0;
   const context: FilterContext = {
     ...rule,
+    service: backend.service,
     addSection: (text) => void sections.push(text),
     needBuffer(more) {
       needs = addNeeds(needs, more);

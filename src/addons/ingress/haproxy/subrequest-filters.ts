@@ -1,25 +1,36 @@
 // The configuration lines around the Lua actions of `subrequest-lua.ts`.
-import type { ErrorPages, ForwardAuth, Subrequest, Template } from '../model/model.ts';
+import type { ErrorPages, ForwardAuth, RequestVariable, Subrequest, Template } from '../model/model.ts';
 import { LARGE_HEADERS } from './buffers.ts';
 import { headerNameRegex, word } from './escape.ts';
 import type { FilterContext } from './filter-context.ts';
 import { respond } from './respond.ts';
 import { MAX_COOKIES, MAX_PAGE_BYTES } from './subrequest-lua.ts';
 
-/** Valid text has no control characters, so these cannot come from it. */
-const encode = (template: Template): string =>
-  template
-    .map((part) =>
-      typeof part === 'string' ? part : `\x01${'header' in part ? `:${part.header.toLowerCase()}` : part.variable}\x02`,
-    )
-    .join('');
+/** Valid text has no control characters, so the markers of variables cannot come from it. */
+function encode(template: Template, { service }: FilterContext): string {
+  const known: Partial<Record<RequestVariable, string>> = {
+    serviceName: service?.name,
+    servicePort: service && String(service.port),
+  };
+  const parts = template.map((part) => {
+    if (typeof part === 'string') return part;
+    return 'header' in part
+      ? `\x01:${part.header.toLowerCase()}\x02`
+      : (known[part.variable] ?? `\x01${part.variable}\x02`);
+  });
+  return parts.join('');
+}
 
 /** An argument of a Lua action cannot be empty. */
 const optional = (text: string | undefined) => (text === undefined ? '-' : word(`+${text}`));
 
 function requestArguments(request: Subrequest, id: string, context: FilterContext): string {
   const { method = ['GET'], uri, headers = [], onlyHeaders } = request;
-  const lines = [encode(method), encode(uri), ...headers.map(({ name, value }) => `${name}:${encode(value)}`)];
+  const lines = [
+    encode(method, context),
+    encode(uri, context),
+    ...headers.map(({ name, value }) => `${name}:${encode(value, context)}`),
+  ];
   const only = optional(onlyHeaders?.join().toLowerCase());
   return `${id} ${word(context.subrequestTarget(request))} ${word(lines.join('\n'))} ${only}`;
 }
@@ -37,7 +48,7 @@ export function forwardAuthLines(auth: ForwardAuth, id: string, context: FilterC
     optional(responseHeaders.join().toLowerCase()),
     optional(cookies && (cookies.names?.join() ?? '')),
     relayDenial ? 'relay' : '-',
-    optional(signIn && encode(signIn)),
+    optional(signIn && encode(signIn, context)),
   ];
   const add = (phase: string, name: string, variable: string) =>
     `${phase} add-header ${word(name)} %[var(txn.${id}_${variable})] if { var(txn.${id}_${variable}) -m found }`;

@@ -162,7 +162,8 @@ withProxy('no host, path, annotation or htpasswd file of an Ingress affects anot
   const annotationNames =
     `rewrite-target app-root permanent-redirect temporal-redirect upstream-vhost x-forwarded-prefix
     auth-realm whitelist-source-range cors-allow-origin cors-allow-headers cors-allow-methods session-cookie-name
-    session-cookie-path proxy-body-size proxy-read-timeout backend-protocol`.split(/\s+/);
+    session-cookie-path proxy-body-size proxy-read-timeout backend-protocol auth-signin auth-request-redirect
+    auth-response-headers limit-whitelist`.split(/\s+/);
   const arbitrary = fc.record({
     key: fc.constantFrom(...annotationNames),
     lead: fc.constantFrom('', '/', 'http://x/'),
@@ -179,6 +180,7 @@ withProxy('no host, path, annotation or htpasswd file of an Ingress affects anot
       affinity: 'cookie',
       'use-regex': String(odd > 6),
       ...auth,
+      ...(/^auth-(signin|request|response)/.test(key) && { 'auth-url': 'http://a/' }),
     };
     const ingress = ingressOf(`i${i}`, {
       host: odd === 0 ? `h${i}${path}` : `h${i}`,

@@ -50,6 +50,8 @@ export interface HttpListener extends ListenerBase {
   readonly tls?: ServerTls;
   /** Only the most specific match is searched, so it must repeat the rules that it inherits from others. */
   readonly virtualHosts: readonly VirtualHost[];
+  /** With `tls`: hosts whose connections are not decrypted. They must not have a virtual host. */
+  readonly passthrough?: readonly PassthroughRoute[];
   /** Hosts that other owners' listeners on the socket may not serve. */
   readonly reservedHosts?: readonly Hostname[];
   /** Problems reported on other owners' routes whose requests this listener takes. */
@@ -82,6 +84,10 @@ export interface StreamRoute {
   readonly source: ObjectRef;
   /** `protocol` and `filters` do not apply. */
   readonly backends: readonly Backend[];
+}
+
+export interface PassthroughRoute extends StreamRoute {
+  readonly hostname: Hostname;
 }
 
 /**
@@ -251,7 +257,7 @@ export type Template = readonly (string | { readonly variable: RequestVariable }
 
 /**
  * `host` has no port and `authority` is the Host header. `uri` is path and query. `status` is that of the response which
- * an error page replaces.
+ * an error page replaces. The Service is the backend's.
  */
 export type RequestVariable =
   | 'scheme'
@@ -263,7 +269,9 @@ export type RequestVariable =
   | 'path'
   | 'query'
   | 'clientAddress'
-  | 'status';
+  | 'status'
+  | 'serviceName'
+  | 'servicePort';
 
 /** Where a subrequest goes. The proxy refuses the node's own addresses, except to reach its own routes. */
 export type Destination =

@@ -44,7 +44,7 @@ export const listenerProblem = ({ owner, name }: Listener, reason: Problem['reas
 export function groupListeners(listeners: readonly Listener[]): { sockets: Socket[]; problems: Problem[] } {
   const sockets = new Map<string, Socket & { listeners: Listener[] }>();
   const problems: Problem[] = [];
-  for (const listener of listeners) {
+  for (const listener of listeners.flatMap(withPassthrough)) {
     const { address, port } = listener;
     if (!isValid(listener)) {
       problems.push(listenerProblem(listener, 'Invalid', 'the address, port or hostname is invalid'));
@@ -62,6 +62,12 @@ export function groupListeners(listeners: readonly Listener[]): { sockets: Socke
   for (const problem of new Set(listeners.filter(isHttp).flatMap((one) => one.routeProblems ?? [])))
     problems.push(problem);
   return { sockets: [...sockets.values()], problems };
+}
+
+function withPassthrough(listener: Listener): Listener[] {
+  if (!isHttp(listener) || !listener.passthrough?.length) return [listener];
+  const { owner, name, address, port, externalPort, hostname, passthrough: routes } = listener;
+  return [listener, { owner, name, address, port, externalPort, hostname, protocol: 'TLS', routes }];
 }
 
 function isValid(listener: Listener): boolean {

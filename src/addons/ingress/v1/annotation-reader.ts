@@ -10,6 +10,16 @@ import {
 
 const NGINX = 'nginx.ingress.kubernetes.io/';
 
+/** Ignoring an invalid value of these would serve requests that the Ingress means to turn away. */
+const GUARDS =
+  /^(limit-(rps|rpm|connections|burst-multiplier)|proxy-body-size|(permanent|temporal)-redirect|custom-headers)$/;
+
+/** Bytes, from nginx's form such as 8m. */
+export function parseSize(text: string): number | undefined {
+  const [, digits, unit = ''] = /^(\d+)([kmg]?)$/.exec(text.toLowerCase()) ?? [];
+  return digits === undefined ? undefined : Number(digits) * 1024 ** ['', 'k', 'm', 'g'].indexOf(unit);
+}
+
 export interface Warning {
   /** The reason of the event. */
   readonly reason: string;
@@ -80,7 +90,13 @@ export class AnnotationReader {
   invalid(name: string, why: string): void {
     const key = NGINX + name;
     // A value such as "none" does not switch off an annotation that is invalid.
-    this.#refuse('InvalidAnnotation', key, `is invalid: ${why}`, restrictionOf(key, { [key]: 'invalid' }));
+    const restriction = GUARDS.test(name) && this.text(name) ? 'paths' : restrictionOf(key, { [key]: 'invalid' });
+    this.#refuse('InvalidAnnotation', key, `is invalid: ${why}`, restriction);
+  }
+
+  /** Reports an annotation that has only a part of its effect in ingress-nginx. */
+  differs(name: string, how: string): void {
+    this.warnings.push({ reason: 'AnnotationDiffers', message: `Annotation ${NGINX}${name} differs: ${how}.` });
   }
 
   /** Reports the annotations that were not read. */

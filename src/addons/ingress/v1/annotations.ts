@@ -2,8 +2,9 @@ import type { Ingress } from '../../../api/networking/v1.gen.ts';
 import { secretText } from '../model/key-pair.ts';
 import type { Backend, CookieAffinity, Filter, HttpRule, PasswordEntry, Timeouts } from '../model/model.ts';
 import type { References } from '../model/source.ts';
-import { MAX_TIMEOUT_MS } from '../model/validate.ts';
-import { AnnotationReader, type Warning } from './annotation-reader.ts';
+import { filterProblem, MAX_TIMEOUT_MS } from '../model/validate.ts';
+import { AnnotationReader, parseSize, type Warning } from './annotation-reader.ts';
+import { readFeatures, type SharedFeatures } from './features/read-features.ts';
 
 /** What the annotations of an Ingress mean for its rules. */
 export interface RuleOptions extends Pick<HttpRule, 'timeouts' | 'affinity'> {
@@ -15,7 +16,9 @@ export interface RuleOptions extends Pick<HttpRule, 'timeouts' | 'affinity'> {
   readonly sslRedirect?: boolean;
   readonly forceSslRedirect: boolean;
   readonly backend?: Pick<Backend, 'protocol' | 'tls'>;
-  /** A canary Ingress, whose rules are not served. */
+  readonly fallback?: Backend['fallback'];
+  readonly features?: SharedFeatures;
+  /** A canary Ingress, which has no rules of its own. */
   readonly canary: boolean;
   readonly blockedBy?: string;
   readonly hostsBlockedBy?: string;
@@ -29,16 +32,22 @@ const BACKENDS = {
   GRPCS: { protocol: 'h2', tls: {} },
 } as const;
 
-export function readAnnotations({ metadata }: Ingress, references: References): RuleOptions {
+export function readAnnotations(ingress: Ingress, references: References): RuleOptions {
+  const { metadata } = ingress;
   const read = new AnnotationReader(metadata.annotations);
+  const features = readFeatures(read, ingress, references);
   // In the order in which they apply. A CORS preflight carries no credentials.
   const filters = [
+    ...features.first,
     ...sourceRanges(read),
     ...cors(read),
+    ...features.limits,
     ...basicAuth(read, metadata.namespace ?? '', references),
+    ...features.auth,
     ...bodyLimit(read),
     ...redirect(read, 'temporal-redirect', 302),
     ...redirect(read, 'permanent-redirect', 301),
+    ...features.errorPages,
     ...requestHeaders(read),
   ];
   const appRoot = read.parsed('app-root', 'an absolute path', (text) => (/^\/[^/]/.test(text) ? text : undefined));
@@ -52,14 +61,22 @@ export function readAnnotations({ metadata }: Ingress, references: References): 
     ),
     sslRedirect: read.flag('ssl-redirect'),
     forceSslRedirect: read.flag('force-ssl-redirect') ?? false,
-    backend: protocol && BACKENDS[protocol],
+    backend: features.backend(protocol && BACKENDS[protocol]),
+    fallback: features.fallback,
     timeouts: timeouts(read),
     affinity: affinity(read),
-    canary: read.flag('canary') ?? false,
+    canary: features.shared?.canary !== undefined,
   };
   read.finish();
   const { blockedBy, hostsBlockedBy, httpsOnly, warnings } = read;
-  return { ...options, forceSslRedirect: options.forceSslRedirect || httpsOnly, blockedBy, hostsBlockedBy, warnings };
+  return {
+    ...options,
+    features: features.shared && { ...features.shared, filters, blockedBy },
+    forceSslRedirect: options.forceSslRedirect || httpsOnly,
+    blockedBy,
+    hostsBlockedBy,
+    warnings,
+  };
 }
 
 function sourceRanges(read: AnnotationReader): Filter[] {
@@ -76,7 +93,15 @@ function sourceRanges(read: AnnotationReader): Filter[] {
 }
 
 function cors(read: AnnotationReader): Filter[] {
-  const origins = read.list('cors-allow-origin') ?? ['*'];
+  const origins = (read.list('cors-allow-origin') ?? ['*']).filter((origin) => {
+    const problem = filterProblem({ type: 'Cors', origins: [origin] });
+    if (problem)
+      read.warnings.push({
+        reason: 'InvalidAnnotation',
+        message: `In cors-allow-origin, ${problem}. The other origins apply.`,
+      });
+    return !problem;
+  });
   const defaultHeaders =
     'DNT Keep-Alive User-Agent X-Requested-With If-Modified-Since Cache-Control Content-Type Range Authorization';
   const filter: Filter = {
@@ -122,10 +147,7 @@ function parseHtpasswd(text: string): PasswordEntry[] {
 }
 
 function bodyLimit(read: AnnotationReader): Filter[] {
-  const bytes = read.parsed('proxy-body-size', 'a size such as 8m', (text) => {
-    const [, digits, unit = ''] = /^(\d+)([kmg]?)$/.exec(text.toLowerCase()) ?? [];
-    return digits === undefined ? undefined : Number(digits) * 1024 ** ['', 'k', 'm', 'g'].indexOf(unit);
-  });
+  const bytes = read.parsed('proxy-body-size', 'a size such as 8m', parseSize);
   return bytes ? read.checked('proxy-body-size', { type: 'BodyLimit', bytes }) : [];
 }
 

@@ -1,4 +1,5 @@
 // Reports which paths of an Ingress or route another rule hides.
+import { deepEqual } from '../../../schema/json/equal.ts';
 import type { HttpRule, ObjectRef } from '../model/model.ts';
 import { normalizePath, prefixOf } from '../model/paths.ts';
 import { CHALLENGE_GUARD } from './acme.ts';
@@ -43,6 +44,11 @@ export function reportHidden(ordered: readonly RankedEntry[], host: string, repo
         const isCertain = expression?.isCatchAll ?? true;
         const message = `Path ${path} of ${host} ${causeOf(hider, current, isCertain ? 'is' : 'may be')}.`;
         report(https.source, { reason: isCertain ? 'PathConflict' : 'PathOverlap', message });
+      }
+      const twin = winner?.entry.https.source === https.source ? winner.entry : undefined;
+      if (twin?.path !== undefined && twin.path !== path && !twin.role && https.source.kind === 'Ingress') {
+        const message = `Path ${path} of ${host} matches the same requests as the earlier path ${twin.path}, which gets them. Remove one.`;
+        if (!deepEqual(twin.https.backends, https.backends)) report(https.source, { reason: 'PathOverlap', message });
       }
       // Gateway API defines the precedence among routes.
       if (https.source.kind !== 'Ingress') continue;

@@ -12,6 +12,9 @@ const MAX_LIST_ITEMS = 100_000;
 function itemsOf(filter: Filter): number {
   if ('cidrs' in filter) return filter.cidrs.length;
   if ('users' in filter) return filter.users.length;
+  if ('exempt' in filter) return filter.exempt?.length ?? 0;
+  // Text counts by the length of an address's line.
+  if (filter.type === 'ResponseHeaders' || 'request' in filter) return Math.floor(JSON.stringify(filter).length / 30);
   if (filter.type !== 'Cors') return 0;
   return [filter.origins, filter.methods, filter.headers, filter.exposeHeaders].flat().length;
 }

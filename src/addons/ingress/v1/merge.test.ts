@@ -234,7 +234,8 @@ describe('a wildcard', () => {
 
   test.each([
     [staff, 'all'],
-    [{ 'auth-url': 'http://login' }, 503],
+    [{ 'auth-url': 'http://login' }, 'all'],
+    [{ 'auth-url': 'http://localhost' }, 503],
     [{ 'auth-tls-secret': 'ca' }, 503],
     [{ [RESERVE_ANNOTATION]: 'true' }, 'all'],
     [{ [RESERVE_ANNOTATION]: 'yes' }, 'all'],

@@ -13,11 +13,12 @@ import type { References } from '../model/source.ts';
 import { isSolver, isTrustedSolver } from './acme.ts';
 import type { Warning } from './annotation-reader.ts';
 import { OWNER } from './class.ts';
+import { HostFeatures } from './features/host-features.ts';
 import { type Report, reportHiddenRoutes } from './hidden-paths.ts';
 import { ownersCertificates } from './host-certificates.ts';
 import { decideOwners, type Reservation, reservedMessage } from './host-claims.ts';
 import { GATEWAY, type HostOwners } from './host-owners.ts';
-import { type HostEntries, type HostUse, orderEntries } from './host-rules.ts';
+import { type HostEntries, type HostUse, orderEntries, sharesWith } from './host-rules.ts';
 import { routeHosts, sharedListeners } from './route-hosts.ts';
 import type { TranslatedIngress } from './translate-ingress.ts';
 
@@ -90,6 +91,12 @@ export function mergeIngresses(
       if (object) warnRoute(object, { message: reservedMessage(hostname, source, object.namespace) });
   }
 
+  const features = new HostFeatures(ingresses, settings, report);
+  const served = features.apply(hosts, (hostname) => {
+    const [use, owner] = [uses.get(hostname), owners.get(hostname)];
+    return use && owner && !settings.shareHosts ? sharesWith(use, owner) : () => settings.shareHosts;
+  });
+
   const { defaultCertificate: name, address, httpPort, httpsPort } = settings;
   const secret = name && references.secret(name.namespace, name.name);
   const keyPair = secret && readKeyPair(secret).value;
@@ -103,7 +110,7 @@ export function mergeIngresses(
   }
   const listener = (name: 'http' | 'https', port: number | undefined): HttpListener[] => {
     if (!port) return [];
-    const virtualHosts = hosts
+    const virtualHosts = served
       .filter(({ isHttpOnly }) => name === 'http' || !isHttpOnly)
       .map(({ hostname, first, last, fallsThrough }) => ({
         hostname,
@@ -120,6 +127,8 @@ export function mergeIngresses(
         port,
         tls: name === 'https' ? { certificates } : undefined,
         virtualHosts,
+        passthrough: name === 'https' ? features.passthrough : undefined,
+        trustedProxies: settings.trustedProxies,
         reservedHosts: [...reserved.keys()],
         routeProblems: [...problems.values()],
       },

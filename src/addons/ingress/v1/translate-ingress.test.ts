@@ -190,7 +190,7 @@ describe('annotations', () => {
   });
 
   test.each<Record<string, string>>([
-    { 'auth-url': 'http://auth' },
+    { 'auth-url': 'http://localhost' },
     { 'auth-tls-secret': 'ca' },
     { 'auth-tls-match-cn': 'CN=a' },
     { 'auth-method': 'GET' },
@@ -216,9 +216,8 @@ describe('annotations', () => {
   test.each<[Record<string, string>, string]>([
     [{ 'proxy-buffering': 'on' }, 'UnsupportedAnnotation'],
     [{ 'mirror-target': 'http://mirror' }, 'UnsupportedAnnotation'],
-    [{ 'proxy-body-size': 'big' }, 'InvalidAnnotation'],
     [{ 'rewrite-target': '/$host' }, 'InvalidAnnotation'],
-    [{ 'permanent-redirect': 'https://a', 'permanent-redirect-code': '200' }, 'InvalidAnnotation'],
+    [{ 'custom-http-errors': '404' }, 'InvalidAnnotation'],
   ])('%j is reported and ignored', (annotations, reason) => {
     const { entries, warnings } = translate({ annotations });
     expect(entries[0]?.http).toMatchObject({ filters: undefined, backends: [{ service: { name: 'web' } }] });
@@ -233,7 +232,7 @@ test.each<[IngressOptions, string]>([
   [{ paths: ['/a)|(b'], annotations: { 'use-regex': 'true' } }, 'is not an RE2 regular expression'],
   [{ tls: [{ secretName: 'absent' }] }, 'Secret default/absent does not exist'],
   [{ tls: [{ secretName: 'mismatched' }] }, 'tls.key of Secret default/mismatched is invalid: it does not belong'],
-  [{ annotations: { canary: 'true' } }, 'A canary Ingress is not served'],
+  [{ annotations: { 'proxy-buffer-size': '256k' } }, 'response headers may have at most 128k'],
 ])('%j gets a warning', (options, message) => {
   expect(translate(options).warnings).toMatchObject([{ message: expect.stringContaining(message) }]);
 });

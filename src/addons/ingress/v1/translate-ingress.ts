@@ -10,6 +10,7 @@ import type { References } from '../model/source.ts';
 import { actionProblem } from '../model/validate.ts';
 import type { Warning } from './annotation-reader.ts';
 import { type RuleOptions, readAnnotations } from './annotations.ts';
+import type { SharedFeatures } from './features/read-features.ts';
 import { restrictingKey } from './foreign-annotations.ts';
 import { RESERVE_ANNOTATION, SHARE_ANNOTATION } from './host-owners.ts';
 import { sizeProblem } from './limits.ts';
@@ -39,6 +40,7 @@ export interface TranslatedIngress {
   readonly reservesHosts?: boolean;
   readonly usesRegex?: boolean;
   readonly entries: readonly IngressEntry[];
+  readonly features?: SharedFeatures;
   readonly certificates: readonly Certificate[];
   readonly warnings: readonly Warning[];
 }
@@ -93,12 +95,10 @@ export function* translateIngress(
     source,
     created,
     reservesHosts,
+    features: options.features,
     sharedWith: sharedWith ? new Set(sharedWith.split(/[\s,]+/)) : undefined,
   };
-  if (options.canary) {
-    warn('UnsupportedAnnotation', 'A canary Ingress is not served. Use an HTTPRoute with weighted backends.');
-    return { ...base, entries: NONE, certificates: NONE, warnings };
-  }
+  if (options.canary) return { ...base, entries: NONE, certificates: NONE, warnings };
 
   const closed = (path: PathMatch, reason: string): HttpRule => ({
     source,
@@ -236,5 +236,6 @@ function toBackend(
   const byAppProtocol: RuleOptions['backend'] = H2_PROTOCOLS.includes(servicePort.appProtocol ?? '')
     ? { protocol: 'h2' }
     : {};
-  return { service: { namespace, name, port }, ...(options.backend ?? byAppProtocol) };
+  const { fallback } = options;
+  return { service: { namespace, name, port }, ...(fallback && { fallback }), ...(options.backend ?? byAppProtocol) };
 }

@@ -1,0 +1,65 @@
+import { familyOf, isHostLocal } from '../../../../utils/net/ip.ts';
+import type { Parsed } from '../../model/key-pair.ts';
+import type { Destination, Subrequest, Template } from '../../model/model.ts';
+import type { References } from '../../model/source.ts';
+
+export interface AuthServer extends Pick<Subrequest, 'destination' | 'tls'> {
+  /** The value of the Host header. */
+  readonly host: Template;
+  /** Path and query, as written. */
+  readonly path: string;
+}
+
+/** Where an authentication URL leads. The node checks the addresses again, because DNS and endpoints change. */
+export function readAuthUrl(
+  text: string,
+  namespace: string,
+  references: Pick<References, 'service'>,
+): Parsed<AuthServer> {
+  const [, scheme, authority = '', rest = ''] = /^(https?):\/\/([^/?#\s]+)([^#\s]*)$/i.exec(text) ?? [];
+  if (!scheme) return { error: 'it must be an http or https URL without a fragment' };
+  const isSecure = scheme.toLowerCase() === 'https';
+  const common = { tls: isSecure ? {} : undefined, path: rest.startsWith('/') ? rest : `/${rest}` };
+  if (/^\$\{?(best_http_|http_)?host\}?(:\d+)?$/.test(authority))
+    return { value: { ...common, destination: { type: 'Self' }, host: [{ variable: 'host' }] } };
+  if (authority.includes('$')) return { error: 'its host must be a fixed name or $host' };
+  // This also gives other spellings of an IP address, such as 0x7f.1, their usual form.
+  const url = URL.parse(`${scheme}://${authority}`);
+  if (!url || /[@\\]/.test(authority)) return { error: 'its host is invalid, or has a user name' };
+  const hostname = url.hostname.replace(/^\[|\]$|\.$/g, '');
+  const port = Number(url.port || (isSecure ? 443 : 80));
+  const { value: destination, error } = destinationOf(hostname, port, namespace, references);
+  if (!destination) return { error };
+  const tls = isSecure && !familyOf(hostname) ? { serverName: hostname } : common.tls;
+  return { value: { ...common, tls, destination, host: [url.hostname.replace(/\.$/, '')] } };
+}
+
+function destinationOf(
+  hostname: string,
+  port: number,
+  own: string,
+  references: Pick<References, 'service'>,
+): Parsed<Destination> {
+  const [name = '', namespace = own, zone] = hostname.split('.');
+  const mayBeService = !familyOf(hostname) && hostname !== 'localhost' && (zone ?? 'svc') === 'svc';
+  const service = mayBeService ? references.service(namespace, name) : undefined;
+  if (!service) {
+    const isInternal = mayBeService && (hostname === name || /^[^.]+\.[^.]+\.svc(\.cluster\.local)?$/.test(hostname));
+    return isInternal ? { error: `namespace ${namespace} has no Service ${name}` } : remote(hostname, port);
+  }
+  const { type, externalName = '', clusterIP, ports = [] } = service.spec;
+  if (type === 'ExternalName') return remote(externalName.replace(/\.$/, ''), port);
+  // The name of a headless Service resolves to its pods.
+  const found = ports.find(
+    (one) =>
+      (one.protocol ?? 'TCP') === 'TCP' && (one.port === port || (clusterIP === 'None' && one.targetPort === port)),
+  );
+  if (!found) return { error: `Service ${namespace}/${name} has no TCP port ${port}` };
+  return { value: { type: 'Service', service: { namespace, name, port: found.port } } };
+}
+
+function remote(hostname: string, port: number): Parsed<Destination> {
+  if (hostname === 'localhost' || (familyOf(hostname) && isHostLocal(hostname)))
+    return { error: `${hostname} is a loopback, link-local or reserved address; use NAME.NAMESPACE.svc of a Service` };
+  return { value: { type: 'Remote', hostname, port } };
+}
