@@ -98,8 +98,12 @@ function missingClass(ingress: Ingress, classes: readonly IngressClass[], found:
     name === undefined
       ? 'It names no class, and no IngressClass is the default, so nothing serves it.'
       : `Its IngressClass ${name} does not exist, so nothing serves it.`;
+  const canServe =
+    /^[-a-z]{0,30}(nginx|traefik)[-a-z]{0,30}$/.test(name ?? '') &&
+    classes.some(({ spec }) => spec.controller === 'skiff.dev/ingress');
+  const serve = canServe ? `Serve it unchanged with "skiff ingress serve ${name}", or use` : 'Use';
   const fix = other
-    ? { text: `Use the class ${other}.`, commands: [useClass(ingress, other)] }
+    ? { text: `${serve} the class ${other}.`, commands: [useClass(ingress, other)] }
     : { text: 'Install an ingress controller. On Skiff: "skiff addon enable ingress".' };
   return found('IngressClassNotFound', cause, fix, {
     evidence: [`The cluster's classes: ${listed(classes.map(({ metadata }) => metadata.name))}`],

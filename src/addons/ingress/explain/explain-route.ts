@@ -1,6 +1,7 @@
 import { isIP } from 'node:net';
 import type { Endpoint, EndpointLookup } from '../model/endpoints.ts';
 import type { Backend, Filter, HttpRule, Listener, ObjectRef, Problem } from '../model/model.ts';
+import { matchesRegex } from '../model/regex.ts';
 import { type RouteRequest, routeRequest } from '../model/route-request.ts';
 import { groupListeners, type Socket } from '../model/sockets.ts';
 import { actionProblem } from '../model/validate.ts';
@@ -95,7 +96,7 @@ function explainSocket(socket: Socket, state: RoutingState, request: RouteReques
       ...base,
       rule: { source, match, filters: filters.map(({ type }) => type) },
       backends,
-      ...outcomeOf(rule, backends),
+      ...outcomeOf(rule, backends, request.url),
     },
   ];
 }
@@ -114,12 +115,17 @@ function explainBackends(backends: readonly Backend[], { endpoints }: RoutingSta
 function outcomeOf(
   rule: HttpRule,
   backends: readonly BackendExplanation[],
+  url: URL,
 ): Pick<RouteExplanation, 'status' | 'reason'> {
   const problem = actionProblem(rule);
   if (problem) return { status: 500, reason: `The rule is invalid: ${problem}.` };
   for (const filter of rule.filters ?? []) {
     if (filter.type === 'Respond') return { status: filter.status, reason: filter.reason };
-    if (filter.type === 'Redirect' || filter.type === 'RedirectToUrl')
+    if (
+      filter.type === 'Redirect' ||
+      filter.type === 'RedirectToUrl' ||
+      (filter.type === 'RedirectRegex' && matchesRegex(filter.pattern, url.href))
+    )
       return { status: filter.status, reason: 'The rule redirects.' };
   }
   if (!backends.some(({ service }) => service))

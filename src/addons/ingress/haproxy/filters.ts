@@ -2,6 +2,7 @@ import type { Cors, Filter, HeaderChanges, PasswordEntry, PathMatch, PathRewrite
 import { encodePath, prefixOf } from '../model/paths.ts';
 import { quoteRegex } from '../model/regex.ts';
 import { clientCertificateLines } from './client-certificates.ts';
+import { compatLines } from './compat-filters.ts';
 import { digest, equalTo, literal, literalWord, wholeRegex, word } from './escape.ts';
 import type { FilterContext } from './filter-context.ts';
 import { concurrencyLimitLines, rateLimitLines } from './rate-limits.ts';
@@ -23,6 +24,13 @@ export function renderFilter(filter: Filter, id: string, context: FilterContext)
           ? `${line}${line.includes(' if ') ? '' : ' if'} !{ req.hdr(x-forwarded-proto) https }`
           : line,
       );
+    case 'RedirectRegex':
+    case 'ReplacePath':
+    case 'CopyHeader':
+    case 'RequestId':
+    case 'Compress':
+    case 'ContentLengthLimit':
+      return compatLines(filter, id);
     case 'RedirectToUrl':
       return [
         `http-request redirect location ${literal(filter.url)}${filter.appendRequest ? '%[pathq]' : ''} code ${filter.status}`,

@@ -82,7 +82,7 @@ export function conditionLines(vhost: string, rank: number, rule: HttpRule, id: 
   const pathTest = {
     Regex: () => (isNegated ? `-m reg ${otherThanRegex(path.value)}` : compare('Regex', path.value)),
     Exact: () => equalTo(normalizePath(path.value)),
-    Prefix: () => compare('Regex', `${quoteRegex(prefixOf(path.value))}(?:/.*)?`),
+    Prefix: () => compare('Regex', `${quoteRegex(prefixOf(path.value))}${path.partial ? '.*' : '(?:/.*)?'}`),
   }[path.type]();
   const tests = [
     `var(txn.path) ${pathTest}`,

@@ -66,7 +66,8 @@ function compileRule(rule: HttpRule): CompiledRule {
   // The frontend looks up the path followed by "/?", so the longest prefix is an exact match or ends at a segment.
   return {
     ...compiled,
-    pathKey: path.type === 'Exact' ? `${normalizePath(path.value)}/?` : `${prefixOf(path.value)}/`,
+    pathKey:
+      path.type === 'Exact' ? `${normalizePath(path.value)}/?` : prefixOf(path.value) + (path.partial ? '' : '/'),
   };
 }
 
@@ -187,6 +188,7 @@ class Planner {
 
   *#addRules(vhost: string, rules: readonly HttpRule[], conditions: string[]): Steps<void> {
     let rank = 0;
+    const partialLengths = new Set<number>();
     for (const rule of rules) {
       if (++this.#rules % RULES_PER_STEP === 0) yield;
       const { target, matchProblem, pathKey, matchId } = getOrCreate(compiledRules, rule, compileRule);
@@ -202,7 +204,8 @@ class Planner {
       if (matchId) {
         conditions.push(...conditionLines(vhost, rank, rule, `c${conditions.length}`));
         this.paths.set(`${vhost}@${rank++}@`, `0|${this.#httpRoute(rule, target)}`);
-      } else if (pathKey && !this.#isShadowed(vhost, pathKey)) {
+      } else if (pathKey && !this.#isShadowed(vhost, pathKey, partialLengths)) {
+        if (rule.match.path.partial) partialLengths.add(pathKey.length);
         this.paths.set(vhost + pathKey, `${rank}|${this.#httpRoute(rule, target)}`);
       }
     }
@@ -210,7 +213,8 @@ class Planner {
   }
 
   /** The map finds the longest prefix, so a rule that an earlier one covers must stay out of it. */
-  #isShadowed(vhost: string, pathKey: string): boolean {
+  #isShadowed(vhost: string, pathKey: string, partialLengths: ReadonlySet<number>): boolean {
+    for (const length of partialLengths) if (this.paths.has(vhost + pathKey.slice(0, length))) return true;
     for (let end = pathKey.indexOf('/'); end >= 0; end = pathKey.indexOf('/', end + 1)) {
       if (this.paths.has(vhost + pathKey.slice(0, end + 1))) return true;
     }

@@ -9,11 +9,15 @@ import { ingressclasses, ingresses } from '../../../api/networking/v1.gen.ts';
 import { rolebindings, roles } from '../../../api/rbac/v1.gen.ts';
 import { realClock } from '../../../utils/async/clock.ts';
 import { ingress } from '../addon.ts';
+import { judge } from '../commands/judge.ts';
+import { judgeCluster } from '../commands/read-cluster.ts';
+import { serveClass } from '../commands/serve.ts';
 import { checkIngress } from '../explain/health.ts';
 import type { Problem } from '../model/model.ts';
 import { encodeReport, getStatus, STATUS, sourcesIn } from '../state/status.ts';
 import { DEFAULT_ANNOTATION, OWNER } from '../v1/class.ts';
 import { OWNERS } from '../v1/host-owners.ts';
+import { traefikTypes } from '../v1/traefik/resources.ts';
 import { syncGrants } from './grants.ts';
 
 const subjectaccessreviews: ResourceType<SubjectAccessReview> = {
@@ -172,4 +176,37 @@ test("does not mistake a user's Role or RoleBinding with the grant label for its
   expect((await client.resource(roles).list('default')).items.map((role) => role.rules?.length ?? 0)).toEqual([0, 1]);
   const { items } = await client.resource(rolebindings).list('default');
   expect(items.map(({ subjects }) => subjects?.length ?? 0)).toEqual([0, 1]);
+});
+
+test('the class traefik is served only on request, and until then its Ingress has an event with the remedy', async () => {
+  const { client, enable, create, report, addresses } = await start();
+  await enable();
+  const annotations = { 'traefik.ingress.kubernetes.io/router.middlewares': 'default-gzip@kubernetescrd' };
+  await create('shop', { ingressClassName: 'traefik', annotations });
+  const messages = async () => (await client.resource(events).list('default')).items.map(({ message }) => message);
+  await expect.poll(messages).toEqual([expect.stringContaining('Run "skiff ingress serve traefik"')]);
+  expect(await getStatus(client)).toBeUndefined();
+
+  await serveClass(client, 'traefik', {}, async () => {});
+  await report();
+  await expect.poll(async () => (await addresses('shop'))?.[0]?.ports?.[0]?.error).toBe('InvalidAnnotation');
+  expect((await judgeCluster(client, '', judge)).summary.refused).toBe(1);
+  for (const type of traefikTypes)
+    await client.resource(type).create('default', { metadata: { name: 'gzip' }, spec: { compress: {} } });
+  await expect.poll(() => addresses('shop')).toEqual([{ ip: '192.0.2.1' }]);
+  expect((await judgeCluster(client, '', judge)).ingresses).toMatchObject([{ verdict: 'works', assumed: [] }]);
+});
+
+test('a class is not taken from another controller', async () => {
+  const { client, create, createClass } = await start();
+  const serve = (name: string, options = {}) => serveClass(client, name, options, async () => {});
+  await createClass({ [DEFAULT_ANNOTATION]: 'true' });
+  await expect(serve('nginx', { force: true })).rejects.toThrow('belongs to the controller k8s.io/ingress-nginx');
+  await expect(serve('nginx-2', { default: true })).rejects.toThrow('IngressClass nginx is the default');
+  const theirs = await create('theirs', { annotations: { 'kubernetes.io/ingress.class': 'nginx-2' } });
+  await client
+    .resource(ingresses)
+    .updateStatus({ ...theirs, status: { loadBalancer: { ingress: [{ ip: '192.0.2.9' }] } } });
+  await expect(serve('nginx-2')).rejects.toThrow('another controller serves the class');
+  await expect(serve('nginx-2', { force: true })).resolves.toContain('like ingress-nginx (1 Ingress)');
 });

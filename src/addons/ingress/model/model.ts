@@ -1,3 +1,5 @@
+import type { CompatFilter } from './compat-filters.ts';
+
 /**
  * The routing model: what every source of routes translates to, and all that the proxy knows. Values are immutable plain
  * data. Strings hold tenants' text unescaped. Work on a rule or certificate is cached by object identity, so a source
@@ -160,6 +162,8 @@ export interface HttpMatch {
 export interface PathMatch {
   readonly type: 'Exact' | 'Prefix' | 'Regex';
   readonly value: string;
+  /** The prefix may end within a segment, so /app matches /apple. It must not end in a slash. */
+  readonly partial?: boolean;
 }
 
 export interface ValueMatch {
@@ -223,6 +227,7 @@ export interface CookieAffinity {
 }
 
 export type Filter =
+  | CompatFilter
   | ({ readonly type: 'RequestHeaders' | 'ResponseHeaders' } & HeaderChanges)
   | ({ readonly type: 'Redirect' } & Redirect)
   /** `appendRequest` adds the request's path and query to the URL. */

@@ -28,6 +28,7 @@ function matches({ path, method, headers = [], query = [] }: HttpMatch, request:
   if ((method ?? request.method) !== request.method || !headers.every(hasHeader) || !query.every(hasParameter))
     return false;
   if (path.type === 'Regex') return matchesRegex(path.value, actual);
+  if (path.partial) return actual.startsWith(prefixOf(path.value));
   return path.type === 'Exact'
     ? actual === normalizePath(path.value)
     : `${actual}/`.startsWith(`${prefixOf(path.value)}/`);

@@ -138,6 +138,16 @@ function* checkFilter(filter: Filter): Checks {
       yield oneOf(filter.status, REDIRECT_CODES);
       yield integer(filter.port, 1, 65535);
       return yield* [dnsName(filter.hostname), rewriteProblem(filter.path)];
+    case 'RedirectRegex':
+      yield* [oneOf(filter.status, REDIRECT_CODES), oneOf(filter.otherStatus ?? filter.status, REDIRECT_CODES)];
+      return yield regexProblem(filter.pattern) ?? text(filter.value);
+    case 'ReplacePath':
+      yield* checkHeaders({ set: filter.header && [{ value: '', ...filter.header }] });
+      return yield regexProblem(filter.pattern) ?? text(filter.value);
+    case 'CopyHeader':
+      return yield* checkHeaders({ remove: [filter.from, filter.to] });
+    case 'ContentLengthLimit':
+      return yield integer(filter.bytes, 1, Number.MAX_SAFE_INTEGER);
     case 'RedirectToUrl':
       yield oneOf(filter.status, REDIRECT_CODES);
       return yield httpUrl(filter.url);

@@ -136,7 +136,7 @@ function basicAuth(read: AnnotationReader, namespace: string, references: Refere
   return read.checked('auth-secret', { type: 'BasicAuth', realm, users });
 }
 
-function parseHtpasswd(text: string): PasswordEntry[] {
+export function parseHtpasswd(text: string): PasswordEntry[] {
   const lines = text.split(/[\r\n]+/).map((line) => line.trim());
   return lines
     .filter((line) => line !== '' && !line.startsWith('#'))

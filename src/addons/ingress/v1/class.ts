@@ -1,24 +1,46 @@
 import { isFederationTemplate } from '../../../api/contracts/federation-template.ts';
-import { isDefaultClass } from '../../../api/helpers/default-class.ts';
+import { defaultClass, isDefaultClass } from '../../../api/helpers/default-class.ts';
 import type { Ingress, IngressClass } from '../../../api/networking/v1.gen.ts';
 import type { ObjectRef } from '../model/model.ts';
 
 export const CLASS_NAME = 'skiff';
 export const CONTROLLER_NAME = 'skiff.dev/ingress';
+/** Whose defaults and matching rules a class has. */
+export type Dialect = 'skiff' | 'nginx' | 'traefik';
+/** A class has its dialect from its controller, so only someone who may create IngressClasses can turn one on. */
+export const CONTROLLERS: Readonly<Record<Dialect, string>> = {
+  skiff: CONTROLLER_NAME,
+  nginx: 'skiff.dev/ingress-nginx',
+  traefik: 'skiff.dev/traefik',
+};
+/** The controllers that the dialects stand in for. */
+export const ORIGINAL_CONTROLLERS: ReadonlyMap<string | undefined, Dialect> = new Map([
+  ['k8s.io/ingress-nginx', 'nginx'],
+  ['traefik.io/ingress-controller', 'traefik'],
+]);
+export const DIALECTS = ['nginx', 'traefik', 'skiff'] as const;
 export const DEFAULT_ANNOTATION = 'ingressclass.kubernetes.io/is-default-class';
 
-export const isOwnClass = ({ spec }: IngressClass): boolean => spec.controller === CONTROLLER_NAME;
+export const dialectOf = ({ spec }: IngressClass): Dialect | undefined =>
+  DIALECTS.find((dialect) => CONTROLLERS[dialect] === spec.controller);
 
-/** Returns a test for the Ingresses that Skiff serves: those of any class with its controller. */
-export function ownershipTest(classes: readonly IngressClass[]): (ingress: Ingress) => boolean {
+/** The dialect that a class name such as "nginx-internal" suggests. */
+export const dialectNamed = (name: string): Dialect | undefined => DIALECTS.find((dialect) => name.includes(dialect));
+
+export const isOwnClass = (ingressClass: IngressClass): boolean => dialectOf(ingressClass) !== undefined;
+
+export const classNameOf = ({ metadata, spec }: Ingress): string | undefined =>
+  spec.ingressClassName ?? metadata.annotations?.['kubernetes.io/ingress.class'];
+
+/** Returns a lookup of the class with which Skiff serves an Ingress. It finds none for other controllers' Ingresses. */
+export function ownClassLookup(classes: readonly IngressClass[]): (ingress: Ingress) => IngressClass | undefined {
   const own = classes.filter(isOwnClass);
-  const names = new Set(own.map(({ metadata }) => metadata.name));
-  const servesUnclassed = own.some(isDefaultClass);
+  const byName = new Map(own.map((one) => [one.metadata.name, one]));
+  const fallback = defaultClass(own);
   return (ingress) => {
-    if (isFederationTemplate(ingress)) return false;
-    const { metadata, spec } = ingress;
-    const name = spec.ingressClassName ?? metadata.annotations?.['kubernetes.io/ingress.class'];
-    return name === undefined ? servesUnclassed : names.has(name);
+    if (isFederationTemplate(ingress)) return undefined;
+    const name = classNameOf(ingress);
+    return name === undefined ? fallback : byName.get(name);
   };
 }
 

@@ -10,14 +10,20 @@ import {
   isOwnClass,
   mayBecomeDefault,
   mustYieldDefault,
-  ownershipTest,
+  ownClassLookup,
 } from './class.ts';
+import { traefikTypes } from './traefik/resources.ts';
+import { watchUnserved } from './unserved.ts';
 
 const apiGroups = ['networking.k8s.io'];
 
 export const ingressSource: SourceDefinition = {
   name: 'ingress',
-  readRules: [{ apiGroups, resources: ['ingresses', 'ingressclasses'], verbs: ['list', 'watch'] }],
+  readRules: [
+    { apiGroups, resources: ['ingresses', 'ingressclasses'], verbs: ['list', 'watch'] },
+    { apiGroups: ['traefik.io'], resources: traefikTypes.map(({ resource }) => resource), verbs: ['list', 'watch'] },
+    { apiGroups: ['apiextensions.k8s.io'], resources: ['customresourcedefinitions'], verbs: ['list', 'watch'] },
+  ],
   leaderRules: [
     { apiGroups, resources: ['ingresses/status'], verbs: ['update'] },
     { apiGroups, resources: ['ingressclasses'], verbs: ['create'] },
@@ -39,7 +45,7 @@ function watch(context: AddonContext, setActive: (active: boolean) => void): Run
   const loop = startLoop(context, 'ingress-class', async () => {
     if (!classInformer.synced || !ingressInformer.synced) return;
     const classes = classInformer.store.list();
-    active ||= ingressInformer.store.list().some(ownershipTest(classes));
+    active ||= ingressInformer.store.list().some(ownClassLookup(classes));
     setActive(active);
     const own = classInformer.store.get('', CLASS_NAME);
     if (!own) {
@@ -54,6 +60,7 @@ function watch(context: AddonContext, setActive: (active: boolean) => void): Run
       });
     }
   });
+  const unserved = watchUnserved(context);
   const onClass = () => loop.trigger();
   const onIngress = () => active || loop.trigger();
   const removers = [
@@ -64,7 +71,7 @@ function watch(context: AddonContext, setActive: (active: boolean) => void): Run
   return {
     async stop() {
       for (const remove of removers) remove();
-      await loop.stop();
+      await Promise.all([loop.stop(), unserved.stop()]);
     },
   };
 }
@@ -72,7 +79,7 @@ function watch(context: AddonContext, setActive: (active: boolean) => void): Run
 async function cleanUp({ client }: AddonContext): Promise<void> {
   const classes = (await client.resource(ingressclasses).list('')).items;
   const { items } = await client.resource(ingresses).list('');
-  for (const ingress of items.filter(ownershipTest(classes))) {
+  for (const ingress of items.filter(ownClassLookup(classes))) {
     if (ingress.status.loadBalancer.ingress)
       await client.resource(ingresses).updateStatus({ ...ingress, status: { loadBalancer: {} } });
   }

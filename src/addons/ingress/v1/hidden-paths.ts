@@ -32,12 +32,14 @@ export function reportHidden(ordered: readonly RankedEntry[], host: string, repo
   for (const current of ordered) {
     const { path, role, https } = current.entry;
     const { type, value } = https.match.path;
-    const key = `${type} ${type === 'Regex' ? value : type === 'Prefix' ? prefixOf(value) : normalizePath(value)}`;
+    const key = `${current.entry.only ?? ''}${type} ${type === 'Regex' ? value : type === 'Prefix' ? prefixOf(value) : normalizePath(value)}`;
     if (path !== undefined && !role) {
       const text = type === 'Regex' ? (/^\^?([\w\-.~/]*)/.exec(path)?.[1] ?? '') : normalizePath(path);
       const segments = current.rank > 0 ? text.split('/', MAX_SEGMENTS) : [''];
       const covering = segments.map((_, i) => `Prefix ${segments.slice(0, i + 1).join('/')}`);
-      const winner = [key, ...covering].map((one) => earlier.get(one)).find((one) => one !== undefined);
+      const winner = [key, key.replace(/^https?/, ''), ...covering]
+        .map((one) => earlier.get(one))
+        .find((one) => one !== undefined);
       const expression = winner ? undefined : expressionBefore(text, current.rank, expressions);
       const hider = winner ?? expression;
       if (hider && hider.entry.https.source !== https.source) {

@@ -35,13 +35,18 @@ export function sharesWith({ ingresses }: HostUse, owner: string): (namespace: s
 }
 
 /** Match order: a host that fails closed, exact paths, longer before shorter paths, then default backends. */
-function precedence({ path, role, https: { match } }: IngressEntry): number {
+function precedence({ path, role, precedence: given, https: { match } }: IngressEntry): number {
   if (role === 'closes-host') return Number.MAX_SAFE_INTEGER;
-  if (path === undefined) return -1;
+  if (path === undefined) return Number.MIN_SAFE_INTEGER;
+  if (given !== undefined) return given;
   if (match.path.type === 'Exact') return Number.MAX_SAFE_INTEGER - 1;
   // Escapes and repeated slashes must not put a prefix before a longer one.
   return (match.path.type === 'Prefix' && !role ? prefixOf(path) : path.replace(/\/$/, '')).length;
 }
+
+/** Of two expressions of equal length, ingress-nginx tries the later one in the alphabet first. */
+const regexOrder = ({ path: a = '', when }: IngressEntry, { path: b = '', when: other }: IngressEntry) =>
+  when === 'regex-host' && other === when ? Number(b > a) - Number(b < a) : 0;
 
 export function orderEntries(
   use: HostUse,
@@ -69,7 +74,7 @@ export function orderEntries(
   const ordered: RankedEntry[] = use.entries
     .filter(({ role }) => isRegexHost || role !== 'regex-guard')
     .map((entry) => ({ entry, rank: rankOf(entry), precedence: precedence(entry) }))
-    .sort((a, b) => a.rank - b.rank || b.precedence - a.precedence);
+    .sort((a, b) => a.rank - b.rank || b.precedence - a.precedence || regexOrder(a.entry, b.entry));
   const own = ordered.filter(({ rank }) => rank === RANK.owner);
   const others = ordered.slice(own.length);
   const routesBehind = owner === GATEWAY ? [] : (route?.rules ?? []);

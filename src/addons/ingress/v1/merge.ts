@@ -1,3 +1,4 @@
+import type { Ingress } from '../../../api/networking/v1.gen.ts';
 import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import { readKeyPair } from '../model/key-pair.ts';
 import {
@@ -19,8 +20,9 @@ import { ownersCertificates } from './host-certificates.ts';
 import { decideOwners, type Reservation, reservedMessage } from './host-claims.ts';
 import { GATEWAY, type HostOwners } from './host-owners.ts';
 import { type HostEntries, type HostUse, orderEntries, sharesWith } from './host-rules.ts';
+import { HostVariants } from './host-variants.ts';
 import { routeHosts, sharedListeners } from './route-hosts.ts';
-import type { TranslatedIngress } from './translate-ingress.ts';
+import type { IngressEntry, TranslatedIngress } from './translate-ingress.ts';
 
 /** Maximum number of conflict warnings per Ingress. */
 const MAX_CONFLICTS = 20;
@@ -38,6 +40,10 @@ interface MergedHost extends HostEntries {
   /** A TLSRoute serves this host on the HTTPS port. */
   readonly isHttpOnly?: boolean;
 }
+
+const compare = (a = '', b = '') => Number(a > b) - Number(a < b);
+export const oldestFirst = ({ metadata: a }: Ingress, { metadata: b }: Ingress): number =>
+  compare(a.creationTimestamp, b.creationTimestamp) || compare(a.namespace, b.namespace) || compare(a.name, b.name);
 
 /** Combines Ingresses, oldest first, into the HTTP and HTTPS listeners. */
 export function mergeIngresses(
@@ -62,28 +68,31 @@ export function mergeIngresses(
   const warnRoute = (object: ObjectRef, { message }: { readonly message: string }) =>
     getOrCreate(problems, refKey(object), (): Problem => ({ object, reason: 'Invalid', message }));
   const fallback = uses.get(undefined)?.entries.find(({ path, role }) => path === undefined && !role);
+  const variants = new HostVariants(ingresses, uses, settings, report);
   const hosts = [...uses.values()].flatMap((use): MergedHost[] => {
     const { hostname } = use;
     const reservation = hostname === undefined ? undefined : reserved.get(hostname);
     if (hostname !== undefined && reservation) return reservedHost(use, hostname, reservation, settings, report);
     const owner = owners.get(hostname ?? '') ?? use.ingresses[0]?.source.namespace ?? '';
     const route = routes.get(hostname);
-    const { first, last } = orderEntries(use, owner, route, settings, report);
+    const { first, last: behind } = orderEntries(variants.select(use, owner), owner, route, settings, report);
     if (!route && /^[^?]/.test(hostname ?? '') && use.ingresses.every(isSolver))
-      return [{ hostname, first, last, fallsThrough: true }];
+      return [{ hostname, first, last: behind, fallsThrough: true }];
     // Another namespace's default backend would get the host's requests and cookies.
     const mayFallBack = settings.shareHosts || [owner, 'kube-system'].includes(fallback?.https.source.namespace ?? '');
-    const rest = fallback && hostname !== undefined && mayFallBack ? [fallback] : [];
+    const hasOwnClass = use.ingresses.some(({ dialect = 'skiff' }) => dialect === 'skiff');
+    const rest = fallback && hostname !== undefined && mayFallBack && hasOwnClass ? [fallback] : [];
+    const unmatched = variants.unmatched(use, owner);
     const stream = route?.stream;
     if (owner === GATEWAY) {
       for (const { source } of use.ingresses.filter((one) => !isSolver(one)))
         if (stream) report(source, { reason: 'PathConflict', message: httpsTaken(hostname, stream) });
-      return [{ hostname, first, last: [...last, ...rest], isHttpOnly: stream !== undefined }];
+      return [{ hostname, first, last: [...behind, ...rest, ...unmatched], isHttpOnly: stream !== undefined }];
     }
     const entries = [...first, ...rest];
     if (stream && first[0]) warnRoute(stream, { message: httpsTaken(hostname, first[0].https.source) });
     if (route) reportHiddenRoutes(entries, route.rules, hostname ?? 'every host', warnRoute);
-    return [{ hostname, first: entries, last }];
+    return [{ hostname, first: entries, last: [...behind, ...unmatched] }];
   });
   for (const [hostname, { source }] of reserved) {
     const route = routes.get(hostname);
@@ -110,13 +119,15 @@ export function mergeIngresses(
   }
   const listener = (name: 'http' | 'https', port: number | undefined): HttpListener[] => {
     if (!port) return [];
+    const rulesOf = (entries: readonly IngressEntry[]) =>
+      entries.filter(({ only = name }) => only === name).map((entry) => entry[name]);
     const virtualHosts = served
       .filter(({ isHttpOnly }) => name === 'http' || !isHttpOnly)
       .map(({ hostname, first, last, fallsThrough }) => ({
         hostname,
         fallsThrough,
-        rules: first.map((entry) => entry[name]),
-        lastRules: last.length > 0 ? last.map((entry) => entry[name]) : undefined,
+        rules: rulesOf(first),
+        lastRules: last.length > 0 ? rulesOf(last) : undefined,
       }));
     return [
       {

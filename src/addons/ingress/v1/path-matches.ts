@@ -21,7 +21,8 @@ export function toPathMatch(
     : { type: exact ? 'Exact' : 'Prefix', value: path };
   const problem = (isRegex ? budget.problem(path) : undefined) ?? matchProblem({ path: match });
   const { rewriteTarget: value } = options;
-  if (value === undefined) return { match, rewrite: [], problem };
+  // ingress-nginx does not rewrite a path to itself.
+  if (value === undefined || value === path) return { match, rewrite: [], problem };
   return {
     match,
     rewrite: [{ type: 'Rewrite', path: { type: 'Regex', pattern: isRegex ? pattern : '.*', value } }],

@@ -1,21 +1,23 @@
-import { type Ingress, ingressclasses, ingresses } from '../../../api/networking/v1.gen.ts';
+import { ingressclasses, ingresses } from '../../../api/networking/v1.gen.ts';
 import { ObjectGuard } from '../../../client/object-guard.ts';
 import { readSettings } from '../model/settings.ts';
 import type { RouteSource, SourceContext } from '../model/source.ts';
-import { ownershipTest } from './class.ts';
+import { dialectOf, ownClassLookup } from './class.ts';
 import { recordedOwners, recordOwners } from './host-owners.ts';
-import { mergeIngresses } from './merge.ts';
+import { mergeIngresses, oldestFirst } from './merge.ts';
+import { ServedClasses } from './served-class.ts';
 import { StatusWriter } from './status-writer.ts';
+import { TraefikWatch } from './traefik/watch.ts';
 import { TranslationCache } from './translation-cache.ts';
-
-const compare = (a = '', b = '') => Number(a > b) - Number(a < b);
-const oldestFirst = ({ metadata: a }: Ingress, { metadata: b }: Ingress) =>
-  compare(a.creationTimestamp, b.creationTimestamp) || compare(a.namespace, b.namespace) || compare(a.name, b.name);
 
 export async function startIngressSource(context: SourceContext): Promise<RouteSource> {
   const { informers, changed } = context;
   const [ingressInformer, classInformer] = [informers.informer(ingresses), informers.informer(ingressclasses)];
   await Promise.all([ingressInformer.hasSynced, classInformer.hasSynced]);
+  const traefik = new TraefikWatch(context);
+  const hasTraefikClass = () => classInformer.store.list().some((one) => dialectOf(one) === 'traefik');
+  if (hasTraefikClass()) await traefik.start();
+  const servedClasses = new ServedClasses();
   const cache = new TranslationCache(new ObjectGuard('ingress', changed));
   let writer: StatusWriter | undefined;
   const removers = [
@@ -30,8 +32,13 @@ export async function startIngressSource(context: SourceContext): Promise<RouteS
   return {
     *translate(references, later) {
       const settings = readSettings(references);
-      const own = ingressInformer.store.list().filter(ownershipTest(classInformer.store.list())).sort(oldestFirst);
-      const translated = yield* cache.translate(own, references, settings);
+      if (hasTraefikClass()) traefik.start().catch(() => {});
+      const classOf = ownClassLookup(classInformer.store.list());
+      const own = ingressInformer.store.list().filter(classOf).sort(oldestFirst);
+      const { objects } = traefik;
+      const translated = yield* cache.translate(own, references, settings, (one) =>
+        servedClasses.get(classOf(one), objects),
+      );
       const recorded = recordedOwners(references);
       const merged = mergeIngresses(translated, references, settings, recorded, later);
       return {
@@ -47,6 +54,7 @@ export async function startIngressSource(context: SourceContext): Promise<RouteS
     },
     async stop() {
       for (const remove of removers) remove();
+      traefik.stop();
       await writer?.stop();
     },
   };

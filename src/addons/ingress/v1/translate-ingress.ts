@@ -8,13 +8,18 @@ import { enclosingPath, ROOT, restricts } from '../model/restrictions.ts';
 import type { Settings } from '../model/settings.ts';
 import type { References } from '../model/source.ts';
 import { actionProblem } from '../model/validate.ts';
+import { hasLogin, isChallengePath, withoutLogin } from './acme.ts';
 import type { Warning } from './annotation-reader.ts';
-import { type RuleOptions, readAnnotations } from './annotations.ts';
+import type { RuleOptions } from './annotations.ts';
+import type { Dialect } from './class.ts';
+import { readDialect } from './dialects.ts';
 import type { SharedFeatures } from './features/read-features.ts';
 import { restrictingKey } from './foreign-annotations.ts';
 import { RESERVE_ANNOTATION, SHARE_ANNOTATION } from './host-owners.ts';
 import { sizeProblem } from './limits.ts';
-import { type Guard, literalGuard, regexGuard, toPathMatch, usesRegex } from './path-matches.ts';
+import { hostnameOf } from './own-dialect.ts';
+import { type Guard, literalGuard, regexGuard } from './path-matches.ts';
+import { OWN_CLASS } from './served-class.ts';
 
 /** One path or default backend of an Ingress. */
 export interface IngressEntry {
@@ -25,8 +30,17 @@ export interface IngressEntry {
    * - `guard`: more requests that a restricted path claims.
    * - `regex-guard`: the same, only on a host whose paths are regular expressions.
    * - `closes-host`: answers 503 for the whole host.
+   * - `unmatched`: gets the requests that no other rule of the host wants.
    */
-  readonly role?: 'guard' | 'regex-guard' | 'closes-host';
+  readonly role?: 'guard' | 'regex-guard' | 'closes-host' | 'unmatched';
+  /** Applies only if the host's paths are, or are not, regular expressions as in ingress-nginx. */
+  readonly when?: 'regex-host' | 'plain-host';
+  /** Replaces the order by length; higher comes first. */
+  readonly precedence?: number;
+  /** The only listener that serves it. */
+  readonly only?: 'http' | 'https';
+  /** Replaces `http` if another Ingress gives the host TLS. */
+  readonly httpWithTls?: HttpRule;
   readonly http: HttpRule;
   readonly https: HttpRule;
 }
@@ -39,6 +53,9 @@ export interface TranslatedIngress {
   /** Its wildcard hosts reserve the names under them against other namespaces. */
   readonly reservesHosts?: boolean;
   readonly usesRegex?: boolean;
+  readonly dialect?: Dialect;
+  /** The hosts that it serves with TLS; `undefined` stands for all of its own. */
+  readonly tlsHosts?: ReadonlySet<Hostname | undefined>;
   readonly entries: readonly IngressEntry[];
   readonly features?: SharedFeatures;
   readonly certificates: readonly Certificate[];
@@ -50,8 +67,10 @@ const MAX_WARNINGS = 20;
 const PATHS_PER_STEP = 8;
 const H2_PROTOCOLS = ['kubernetes.io/h2c', 'h2c', 'grpc'];
 
-const hostnameOf = (host: string | undefined): Hostname | undefined => host?.replace(/^\*/, '?') || undefined;
 const hostnamesOf = (rules: readonly IngressRule[]) => new Set(rules.map(({ host }) => hostnameOf(host)));
+const leavesPaths = ({ host, http }: IngressRule) =>
+  host &&
+  !http?.paths.some(({ path = '', pathType }) => isChallengePath(path) || (path.length < 2 && pathType !== 'Exact'));
 const unavailable = (reason: string): Filter[] => [{ type: 'Respond', status: 503, reason }];
 
 /**
@@ -74,11 +93,13 @@ export function* translateIngress(
   ingress: Ingress,
   references: References,
   settings: Settings,
+  served = OWN_CLASS,
 ): Steps<TranslatedIngress> {
   const { namespace = '', name, creationTimestamp: created, annotations } = ingress.metadata;
   const { rules = [], tls = [], defaultBackend } = ingress.spec;
   const source = { kind: 'Ingress', namespace, name };
-  const options = readAnnotations(ingress, references);
+  const dialect = readDialect(ingress, references, settings, served);
+  const { options } = dialect;
   const warnings = options.warnings.slice(0, MAX_WARNINGS);
   const warn = (reason: string, message: string) => {
     if (warnings.length < 2 * MAX_WARNINGS && !warnings.some((known) => known.message === message))
@@ -96,6 +117,7 @@ export function* translateIngress(
     created,
     reservesHosts,
     features: options.features,
+    dialect: served.dialect,
     sharedWith: sharedWith ? new Set(sharedWith.split(/[\s,]+/)) : undefined,
   };
   if (options.canary) return { ...base, entries: NONE, certificates: NONE, warnings };
@@ -130,8 +152,9 @@ export function* translateIngress(
     const match = { path };
     if (options.blockedBy) return closed(path, options.blockedBy);
     const filters = last.length > 0 ? [...options.filters, ...last] : options.filters;
-    const target = toBackend(backend, namespace, options, references);
-    const { timeouts, affinity } = options;
+    const forService = dialect.serviceOptions?.(backend, warn) ?? options;
+    const target = typeof forService === 'string' ? forService : toBackend(backend, namespace, forService, references);
+    const { timeouts, affinity } = typeof forService === 'string' ? options : forService;
     const rule =
       typeof target === 'string'
         ? { source, match, filters: [...filters, ...unavailable(warn('InvalidBackend', target))], backends: NONE }
@@ -140,21 +163,25 @@ export function* translateIngress(
     return problem ? closed(path, warn('InvalidRule', `${problem}.`)) : rule;
   };
   const entries: IngressEntry[] = [];
-  const tlsHosts = new Set(tls.flatMap(({ hosts }) => (hosts?.length ? hosts.map(hostnameOf) : undefined)));
-  const hasPassword = options.filters.some(({ type }) => type === 'BasicAuth');
-  const sslRedirect = options.sslRedirect ?? (settings.sslRedirect || hasPassword);
+  const { tlsHosts } = dialect;
   const add = (
     hostname: Hostname | undefined,
     path: string | undefined,
-    https: HttpRule,
+    rule: HttpRule,
     role?: IngressEntry['role'],
+    more?: Pick<IngressEntry, 'when' | 'precedence'> & { readonly keepsScheme?: boolean },
   ) => {
     const hasTls = [undefined, hostname, hostname?.replace(/^[^.]*/, '?')].some((one) => tlsHosts.has(one));
-    const redirects = options.forceSslRedirect || (hasTls && sslRedirect);
-    const { httpsPort: port } = settings;
-    const filters: Filter[] = [{ type: 'Redirect', status: 308, scheme: 'https', port }];
-    const http = redirects ? { source, match: https.match, filters, backends: NONE } : https;
-    entries.push({ hostname, path, role, https, http });
+    const { when, precedence, keepsScheme } = more ?? {};
+    const policy = keepsScheme ? undefined : dialect.redirect;
+    const redirect = policy && { source, match: rule.match, filters: policy.filters, backends: NONE };
+    const redirects = policy?.when === 'always' || hasTls;
+    const http = redirect && redirects ? redirect : rule;
+    const httpWithTls = http === rule && policy?.when === 'host-has-tls' ? redirect : undefined;
+    const https = dialect.httpsFilters
+      ? { ...rule, filters: [...dialect.httpsFilters, ...(rule.filters ?? NONE)] }
+      : rule;
+    entries.push({ hostname, path, role, https, http, httpWithTls, when, precedence, only: dialect.only });
   };
 
   const budget = new RegexBudget();
@@ -164,36 +191,72 @@ export function* translateIngress(
     for (const { path: written = '/', pathType, backend } of http?.paths ?? []) {
       if (++paths % PATHS_PER_STEP === 0) yield;
       const path = written || '/';
-      const { match, rewrite, problem } = toPathMatch(path, pathType === 'Exact', options, budget);
+      const {
+        match,
+        rewrite,
+        problem,
+        variants,
+        guardAs = pathType,
+        isPublic,
+        ...order
+      } = dialect.readPath(path, pathType, hostname, budget);
       if (problem) {
         const effect = isRestricted ? 'It is restricted, so all that it may match answers 503' : 'It is not served';
         const message = warn('InvalidPath', `A path is invalid: ${problem}. ${effect}.`);
-        if (isRestricted) add(hostname, path, closed(enclosingPath(path), message), 'guard');
+        if (isRestricted)
+          add(hostname, path, closed(enclosingPath(path), message), 'guard', { precedence: order.precedence });
         continue;
       }
-      add(hostname, path, toRule(match, backend, rewrite));
+      const addPublic = (one: PathMatch, last: readonly Filter[]) =>
+        add(hostname, path, withoutLogin(toRule(one, backend, last)), undefined, { keepsScheme: true });
+      // A certificate authority has no password. Only the token's own URL is opened, without a rewrite.
+      if (isChallengePath(path) && (isPublic || (served.dialect === 'skiff' && hasLogin(options.filters)))) {
+        addPublic({ type: 'Exact', value: path }, NONE);
+        if (match.type === 'Exact' || isPublic) continue;
+      } else if (isPublic) {
+        addPublic(match, rewrite);
+        continue;
+      }
+      add(hostname, path, toRule(match, backend, rewrite), undefined, order);
+      for (const { match: other, answer, ...more } of variants ?? NONE) {
+        if (answer)
+          add(hostname, path, { source, match: { path: other }, filters: answer, backends: NONE }, 'guard', more);
+        else add(hostname, path, toRule(other, backend, rewrite), undefined, more);
+      }
       if (!isRestricted || (path === '/' && pathType !== 'Exact')) continue;
       const addGuard = (guard: Guard | undefined, role: IngressEntry['role']) => {
         if (!guard || guard.match.value === match.value) return;
         const reason = `Other spellings of the restricted path ${path} cannot be matched, so all that begins like it answers 503.`;
         if (guard.isApproximate && role === 'guard') warn('InvalidPath', reason);
         const rule = guard.isApproximate ? closed(guard.match, reason) : toRule(guard.match, backend, rewrite);
-        add(hostname, path, rule, role);
+        add(hostname, path, rule, role, { precedence: order.precedence });
       };
-      if (match.type !== 'Regex') addGuard(literalGuard(path, pathType, budget), 'guard');
+      if (match.type !== 'Regex') addGuard(literalGuard(path, guardAs, budget), 'guard');
       // An annotation that blocks may be for a controller that reads the path as an expression or a glob.
       const mayBePattern = options.blockedBy !== undefined && /[\\^$*+?()[\]{}|~]/.test(path);
-      addGuard(regexGuard(path, budget), mayBePattern ? 'guard' : 'regex-guard');
+      if (mayBePattern || served.dialect !== 'traefik')
+        addGuard(regexGuard(path, budget), mayBePattern ? 'guard' : 'regex-guard');
     }
   }
   if (options.hostsBlockedBy) entries.push(...closeHosts(options.hostsBlockedBy));
   const hostnames = hostnamesOf(rules);
   for (const hostname of options.appRoot ? hostnames : []) {
     const filters = options.appRoot && [options.appRoot];
-    add(hostname, '/', { source, match: { path: { type: 'Exact', value: '/' } }, filters, backends: NONE });
+    add(hostname, '/', { source, match: { path: { type: 'Exact', value: '/' } }, filters, backends: NONE }, undefined, {
+      keepsScheme: served.dialect === 'nginx',
+    });
   }
-  for (const hostname of defaultBackend ? hostnames.add(undefined) : []) {
-    if (defaultBackend) add(hostname, undefined, toRule(ROOT, defaultBackend, NONE));
+  if (defaultBackend) {
+    for (const hostname of dialect.defaultBackendHosts(hostnames))
+      add(hostname, undefined, toRule(ROOT, defaultBackend, NONE));
+  } else if (served.dialect === 'nginx' && !options.blockedBy) {
+    // ingress-nginx applies the annotations to the host's other paths too, so an Ingress can redirect without a path.
+    const filters: Filter[] = [
+      ...options.filters,
+      { type: 'Respond', status: 404, reason: 'No path of the host matches.' },
+    ];
+    const rule = { source, match: { path: ROOT }, filters, backends: NONE };
+    for (const hostname of hostnamesOf(rules.filter(leavesPaths))) add(hostname, undefined, rule, 'unmatched');
   }
 
   const certificates = tls.flatMap(({ hosts, secretName }): Certificate[] => {
@@ -207,7 +270,8 @@ export function* translateIngress(
   });
   return {
     ...base,
-    usesRegex: usesRegex(options),
+    usesRegex: dialect.usesRegex,
+    tlsHosts: tlsHosts.size > 0 ? tlsHosts : undefined,
     entries,
     certificates: certificates.length > 0 ? certificates : NONE,
     warnings: warnings.length > 0 ? warnings : NONE,

@@ -5,10 +5,12 @@ import { deepEqual } from '../../../schema/json/equal.ts';
 import type { Steps } from '../../../utils/async/turns.ts';
 import type { Settings } from '../model/settings.ts';
 import type { References } from '../model/source.ts';
+import { OWN_CLASS, type ServedClass } from './served-class.ts';
 import { closeIngress, type TranslatedIngress, translateIngress } from './translate-ingress.ts';
 
 interface Entry {
   ingress: Ingress;
+  readonly served: ServedClass;
   readonly translated: TranslatedIngress;
   /** What the translation looked up, and what it got. */
   readonly lookups: readonly (readonly [kind: keyof References, namespace: string, name: string, result: unknown])[];
@@ -29,15 +31,21 @@ export class TranslationCache {
     return a === b || (deepEqual(a.spec, b.spec) && deepEqual(a.metadata.annotations, b.metadata.annotations));
   }
 
-  *translate(ingresses: readonly Ingress[], references: References, settings: Settings): Steps<TranslatedIngress[]> {
+  *translate(
+    ingresses: readonly Ingress[],
+    references: References,
+    settings: Settings,
+    classOf = (_: Ingress) => OWN_CLASS,
+  ): Steps<TranslatedIngress[]> {
     const previous = deepEqual(settings, this.#settings) ? this.#entries : undefined;
     this.#settings = settings;
     this.#entries = new Map();
     const translated: TranslatedIngress[] = [];
     for (const ingress of ingresses) {
       const known = previous?.get(ingress.metadata.uid);
+      const served = classOf(ingress);
       const isCurrent =
-        known &&
+        known?.served === served &&
         TranslationCache.isSame(known.ingress, ingress) &&
         known.lookups.every(([kind, namespace, name, result]) => references[kind](namespace, name) === result);
       if (!isCurrent && this.#guard.skips(ingressType, keyOf(ingress))) {
@@ -46,7 +54,11 @@ export class TranslationCache {
       }
       const entry = isCurrent
         ? known
-        : yield* this.#guard.runSteps(ingressType, keyOf(ingress), translateRecording(ingress, references, settings));
+        : yield* this.#guard.runSteps(
+            ingressType,
+            keyOf(ingress),
+            translateRecording(ingress, references, settings, served),
+          );
       entry.ingress = ingress;
       this.#entries.set(ingress.metadata.uid, entry);
       translated.push(entry.translated);
@@ -56,7 +68,12 @@ export class TranslationCache {
   }
 }
 
-function* translateRecording(ingress: Ingress, references: References, settings: Settings): Steps<Entry> {
+function* translateRecording(
+  ingress: Ingress,
+  references: References,
+  settings: Settings,
+  served: ServedClass,
+): Steps<Entry> {
   const lookups: Entry['lookups'][number][] = [];
   const recording =
     <T>(kind: keyof References, lookup: (namespace: string, name: string) => T) =>
@@ -71,5 +88,10 @@ function* translateRecording(ingress: Ingress, references: References, settings:
     configMap: recording('configMap', references.configMap),
   };
   // The copy drops the array's spare capacity.
-  return { ingress, translated: yield* translateIngress(ingress, recorder, settings), lookups: lookups.slice() };
+  return {
+    ingress,
+    served,
+    translated: yield* translateIngress(ingress, recorder, settings, served),
+    lookups: lookups.slice(),
+  };
 }

@@ -33,4 +33,4 @@ export const allTypes: readonly ResourceType[] = [
   ...routeTypes,
 ];
 
-export const crdName = (type: ResourceType): string => `${type.resource}.${GROUP}`;
+export const crdName = (type: ResourceType): string => `${type.resource}.${type.group}`;

@@ -1,0 +1,30 @@
+import type { ConfigMap, Secret, Service } from '../../../api/core/v1.gen.ts';
+import type { Ingress, IngressClass } from '../../../api/networking/v1.gen.ts';
+import type { TraefikObject } from '../v1/traefik/resources.ts';
+
+export interface Referenced {
+  readonly service: Service;
+  readonly secret: Secret;
+  readonly configMap: ConfigMap;
+}
+
+/** What `skiff ingress check` reads from files or a cluster. */
+export interface Inventory {
+  /** Oldest first. */
+  readonly ingresses: readonly Ingress[];
+  readonly classes: readonly IngressClass[];
+  readonly traefik: readonly TraefikObject[];
+  /** The global settings of ingress-nginx. */
+  readonly controllerSettings: readonly ConfigMap[];
+  /** Why an API server would not accept an Ingress. */
+  readonly rejected?: ReadonlyMap<Ingress, string>;
+  /** "FILE:LINE" */
+  readonly places?: ReadonlyMap<Ingress, string>;
+  readonly notes: readonly string[];
+  /** "unknown" if the object may exist, but cannot be read. */
+  readonly lookups: {
+    readonly [K in keyof Referenced]: (namespace: string, name: string) => Referenced[K] | 'unknown' | undefined;
+  };
+}
+
+export const NGINX_LABEL = { key: 'app.kubernetes.io/name', value: 'ingress-nginx' };

@@ -1,0 +1,52 @@
+import { expect, test } from 'vitest';
+import { type IngressOptions, ingressOf } from '../../../../test/support/ingress-fixtures.ts';
+import { inventoryFrom } from '../../../../test/support/ingress-manifests.ts';
+import { formatReport } from './check.ts';
+import { judge } from './judge.ts';
+import { inventoryOf } from './read-files.ts';
+
+const judged = (text: string) => judge(inventoryOf([{ name: 'app.yaml', text }]));
+const MIDDLEWARE = { 'traefik.ingress.kubernetes.io/router.middlewares': 'default-absent@kubernetescrd' };
+
+test.each<[IngressOptions, string, string]>([
+  [{}, 'skiff', 'works'],
+  [{ ingressClassName: 'nginx', tls: [{ secretName: 'tls' }] }, 'nginx', 'works'],
+  [{ annotations: { 'auth-type': 'basic', 'auth-secret': 'users', 'auth-secret-type': 'auth-map' } }, 'nginx', 'works'],
+  [{ ingressClassName: 'traefik', annotations: { 'rewrite-target': '/' } }, 'traefik', 'works'],
+  [{ ingressClassName: 'nginx', annotations: { 'mirror-target': 'http://mirror' } }, 'nginx', 'differs'],
+  [{ ingressClassName: 'nginx-internal' }, 'nginx', 'differs'],
+  [{ ingressClassName: 'alb' }, 'skiff', 'differs'],
+  [{ annotations: { 'configuration-snippet': 'deny all;' } }, 'nginx', 'refused'],
+  [{ annotations: { 'use-regex': 'true' }, paths: ['/(?!api)'] }, 'nginx', 'refused'],
+  [{ annotations: MIDDLEWARE }, 'traefik', 'refused'],
+  [{ paths: ['relative'] }, 'skiff', 'refused'],
+])('%j is checked like %s, and %s', (options, like, verdict) => {
+  const [checked] = judge(inventoryFrom([ingressOf('web', options)])).ingresses;
+  expect(checked).toMatchObject({ like, verdict });
+});
+
+test('reads lists and several documents, and names the place, the cause and the next step', () => {
+  const list = { apiVersion: 'v1', kind: 'List', items: [ingressOf('web', { ingressClassName: 'nginx' })] };
+  const text = `${JSON.stringify(list)}\r\n---\r\napiVersion: extensions/v1beta1\r\nkind: Ingress\r\nmetadata: {name: old}\r\n---\r\n`;
+  expect(formatReport(judged(`\ufeff${text}`)).split('\n')).toEqual([
+    'works    default/web (like nginx, app.yaml:1)',
+    'refused  default/old (like skiff, app.yaml:2)',
+    '         - An API server rejects it: extensions/v1beta1 is no longer served; convert it to networking.k8s.io/v1.',
+    '',
+    'Works: 1. Differs: 0. Refused: 1.',
+    'Not read, and assumed to be valid: Service default/web.',
+    'On Skiff, run: skiff ingress serve nginx',
+  ]);
+});
+
+test('uses the Services and Secrets of the files', () => {
+  const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'users' }, stringData: { auth: 'ann:plain' } };
+  const web = ingressOf('web', { annotations: { 'auth-type': 'basic', 'auth-secret': 'users' } });
+  const report = judge(inventoryFrom([web, secret]));
+  expect(report.summary.refused).toBe(1);
+  expect(JSON.stringify(report)).not.toContain('plain');
+});
+
+test('a template is an error with the remedy', () => {
+  expect(() => judged('kind: Ingress\n{{- if .Values.on }}\nspec: {}\n')).toThrow(/^app\.yaml: .*helm template/s);
+});

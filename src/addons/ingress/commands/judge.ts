@@ -1,0 +1,146 @@
+// Judges Ingresses by the controller's own translation.
+import { defaultClass } from '../../../api/helpers/default-class.ts';
+import type { Ingress, IngressClass } from '../../../api/networking/v1.gen.ts';
+import { atOnce } from '../../../utils/async/turns.ts';
+import { readSettings } from '../model/settings.ts';
+import type { Warning } from '../v1/annotation-reader.ts';
+import { classNameOf, type Dialect, dialectNamed, dialectOf, ORIGINAL_CONTROLLERS } from '../v1/class.ts';
+import { IGNORED, NGINX_PREFIX, TRAEFIK_PREFIX } from '../v1/class-annotations.ts';
+import { mergeIngresses } from '../v1/merge.ts';
+import { TraefikObjects } from '../v1/traefik/resources.ts';
+import { type TranslatedIngress, translateIngress } from '../v1/translate-ingress.ts';
+import { serveCommand } from '../v1/unserved.ts';
+import type { Inventory } from './inventory.ts';
+import { referencesFor } from './stand-ins.ts';
+
+export const VERDICTS = ['works', 'differs', 'refused'] as const;
+export type Verdict = (typeof VERDICTS)[number];
+
+export interface Finding extends Warning {
+  readonly verdict: Verdict;
+}
+
+export interface CheckedIngress {
+  readonly namespace: string;
+  readonly name: string;
+  /** "FILE:LINE" */
+  readonly file?: string;
+  readonly class?: string;
+  /** Whose defaults and matching rules it was checked with. */
+  readonly like: Dialect;
+  /** The worst of the findings. */
+  readonly verdict: Verdict;
+  readonly findings: readonly Finding[];
+  /** Objects that could not be read, and were taken to exist and be valid. */
+  readonly assumed: readonly string[];
+}
+
+export interface CheckReport {
+  readonly ingresses: readonly CheckedIngress[];
+  readonly summary: Readonly<Record<Verdict, number>>;
+  readonly notes: readonly string[];
+}
+
+const REFUSALS = ['InvalidBackend', 'InvalidPath', 'InvalidRule', 'PathConflict', 'HostReserved'];
+/** Settings of ingress-nginx that only its admission webhook reads. */
+const WEBHOOK_SETTINGS = ['allow-snippet-annotations', 'annotations-risk-level', 'strict-validate-path-type'];
+
+function verdictOf({ reason, message }: Warning): Verdict {
+  // The original controllers also serve the default certificate while a Secret is missing.
+  if (reason === IGNORED || (reason === 'InvalidCertificate' && message.includes('does not exist'))) return 'works';
+  return REFUSALS.includes(reason) || /answers? 503|is not served/.test(message) ? 'refused' : 'differs';
+}
+
+/** The controller that an Ingress was written for, if Skiff can stand in for it. */
+function writtenFor(ingress: Ingress, found: IngressClass | undefined): Dialect | undefined {
+  if (found) return dialectOf(found) ?? ORIGINAL_CONTROLLERS.get(found.spec.controller);
+  const name = classNameOf(ingress);
+  const keys = Object.keys(ingress.metadata.annotations ?? {});
+  const count = (prefix: string) => keys.filter((key) => key.startsWith(prefix)).length;
+  const [nginx, traefik] = [count(NGINX_PREFIX), count(TRAEFIK_PREFIX)];
+  const byAnnotations = traefik > nginx ? 'traefik' : nginx > 0 ? 'nginx' : undefined;
+  return name === undefined ? (byAnnotations ?? 'skiff') : (dialectNamed(name) ?? byAnnotations);
+}
+
+function classFindings(
+  name: string | undefined,
+  found: IngressClass | undefined,
+  like: Dialect | undefined,
+): Finding[] {
+  const differs = (reason: string, message: string): Finding[] => [{ verdict: 'differs', reason, message }];
+  if (found && dialectOf(found)) return [];
+  if (!like) {
+    const message = `The class ${name} is not known to be one of ingress-nginx or Traefik, so its controller's defaults may differ. If it is, pass --like.`;
+    return differs('UnknownClass', message);
+  }
+  return /internal|private/.test(name ?? '')
+    ? differs(
+        'SharedPorts',
+        `The class ${name} may have its own address. On Skiff all classes share the nodes' ports, so add an allow-list.`,
+      )
+    : [];
+}
+
+export function judge(inventory: Inventory, override?: Dialect): CheckReport {
+  const { classes, rejected, places } = inventory;
+  const shared = referencesFor(inventory);
+  const settings = readSettings(shared);
+  const traefik = new TraefikObjects(inventory.traefik);
+  const steps = new Set<string>();
+  const translations = inventory.ingresses.map((ingress) => {
+    const given = classNameOf(ingress);
+    const found = given === undefined ? defaultClass(classes) : classes.find(({ metadata }) => metadata.name === given);
+    const name = given ?? found?.metadata.name;
+    const like = override ?? writtenFor(ingress, found);
+    const dialect = like ?? 'skiff';
+    const assumed = new Set<string>();
+    const problem = rejected?.get(ingress);
+    if (problem) {
+      const findings: Finding[] = [
+        { verdict: 'refused', reason: 'InvalidIngress', message: `An API server rejects it: ${problem}.` },
+      ];
+      return { ingress, name, dialect, assumed, findings };
+    }
+    if (dialect !== 'skiff' && (!found || dialectOf(found) !== dialect))
+      steps.add(serveCommand(name ?? dialect, dialect) + (given === undefined ? ' --default' : ''));
+    const served = { dialect, traefik, annotations: dialect === 'skiff' ? undefined : found?.metadata.annotations };
+    const translated = atOnce(translateIngress(ingress, referencesFor(inventory, ingress, assumed), settings, served));
+    return { ingress, name, dialect, assumed, translated, findings: classFindings(name, found, like) };
+  });
+  const all = translations.flatMap(({ translated }): TranslatedIngress[] => (translated ? [translated] : []));
+  const { conflicts } = mergeIngresses(all, shared, settings);
+  const checked = translations.map(({ ingress, name: className, dialect, assumed, translated, findings: own }) => {
+    const { namespace = '', name } = ingress.metadata;
+    const warnings = translated ? [...translated.warnings, ...(conflicts.get(translated.source) ?? [])] : [];
+    const rank = ({ verdict }: Finding) => VERDICTS.indexOf(verdict);
+    const findings = [...own, ...warnings.map((warning) => ({ verdict: verdictOf(warning), ...warning }))].sort(
+      (a, b) => rank(b) - rank(a),
+    );
+    const verdict = findings[0]?.verdict ?? 'works';
+    return {
+      namespace,
+      name,
+      file: places?.get(ingress),
+      class: className,
+      like: dialect,
+      verdict,
+      findings,
+      assumed: [...assumed],
+    };
+  });
+  const count = (wanted: Verdict) => checked.filter(({ verdict }) => verdict === wanted).length;
+  return {
+    ingresses: checked,
+    summary: { works: count('works'), differs: count('differs'), refused: count('refused') },
+    notes: [
+      ...inventory.notes,
+      ...inventory.controllerSettings.flatMap(({ metadata, data = {} }) => {
+        const keys = Object.keys(data).filter((key) => !WEBHOOK_SETTINGS.includes(key));
+        return keys.length > 0
+          ? `Skiff does not read the global settings in ConfigMap ${metadata.namespace}/${metadata.name}: ${keys.join(', ')}. Annotations on the IngressClass can replace many.`
+          : [];
+      }),
+      ...Array.from(steps, (step) => `On Skiff, run: ${step}`),
+    ],
+  };
+}

@@ -1,0 +1,78 @@
+import { isFederationTemplate } from '../../../api/contracts/federation-template.ts';
+import { configmaps, secrets, services } from '../../../api/core/v1.gen.ts';
+import { isNotFound, isReason } from '../../../api/machinery/errors.ts';
+import type { KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
+import { ingressclasses, ingresses } from '../../../api/networking/v1.gen.ts';
+import type { Client } from '../../../client/client.ts';
+import { isDnsName } from '../model/hostnames.ts';
+import { oldestFirst } from '../v1/merge.ts';
+import { traefikTypes } from '../v1/traefik/resources.ts';
+import { type Inventory, NGINX_LABEL } from './inventory.ts';
+
+const CONCURRENT_READS = 16;
+
+/** Runs `judge` until every object that it looks up has been read. It only reads, and needs no access to Secrets. */
+export async function judgeCluster<T>(
+  client: Client,
+  namespace: string,
+  judge: (inventory: Inventory) => T,
+): Promise<T> {
+  const notes: string[] = [];
+  const list = async <O extends KubeObject>(type: ResourceType<O>, labelSelector?: string): Promise<readonly O[]> => {
+    try {
+      return (await client.resource(type).list('', { labelSelector })).items;
+    } catch (error) {
+      if (isNotFound(error)) return [];
+      if (!isReason(error, 'Forbidden')) throw error;
+      if (type.namespaced && namespace) {
+        const own = await client
+          .resource(type)
+          .list(namespace, { labelSelector })
+          .catch(() => undefined);
+        if (own) return own.items;
+      }
+      notes.push(`You may not list ${type.resource}, so the check ran without them.`);
+      return [];
+    }
+  };
+  const pending: (() => Promise<void>)[] = [];
+  const lookup = <O extends KubeObject>(type: ResourceType<O>) => {
+    const known = new Map<string, O | 'unknown' | undefined>();
+    return (inNamespace: string, name: string) => {
+      const key = `${inNamespace}/${name}`;
+      if (!known.has(key) && isDnsName(inNamespace) && isDnsName(name)) {
+        known.set(key, undefined);
+        pending.push(async () => {
+          const object = await client
+            .resource(type)
+            .get(inNamespace, name)
+            .catch((error: unknown) => {
+              if (isReason(error, 'Forbidden')) return 'unknown' as const;
+              if (isNotFound(error)) return undefined;
+              throw error;
+            });
+          known.set(key, object);
+        });
+      }
+      return known.get(key);
+    };
+  };
+  const { items } = await client.resource(ingresses).list(namespace);
+  const inventory: Inventory = {
+    ingresses: items.filter((one) => !isFederationTemplate(one)).sort(oldestFirst),
+    classes: await list(ingressclasses),
+    traefik: (await Promise.all(traefikTypes.map((type) => list(type)))).flat(),
+    controllerSettings: await list(configmaps, `${NGINX_LABEL.key}=${NGINX_LABEL.value}`),
+    notes,
+    lookups: { service: lookup(services), secret: lookup(secrets), configMap: lookup(configmaps) },
+  };
+  for (;;) {
+    const result = judge(inventory);
+    if (pending.length === 0) return result;
+    const reads = pending.splice(0).values();
+    const work = async () => {
+      for (const read of reads) await read();
+    };
+    await Promise.all(Array.from({ length: CONCURRENT_READS }, work));
+  }
+}

@@ -1,0 +1,76 @@
+import { isDefaultClass } from '../../../api/helpers/default-class.ts';
+import { type Ingress, type IngressClass, ingressclasses, ingresses } from '../../../api/networking/v1.gen.ts';
+import type { Client } from '../../../client/client.ts';
+import type { ClusterFlags, CommandHost } from '../../../component-base/addon-cli.ts';
+import { UsageError } from '../../../component-base/cli/usage-error.ts';
+import { installCrds } from '../../../component-base/install-crds.ts';
+import { realClock } from '../../../utils/async/clock.ts';
+import {
+  CLASS_NAME,
+  CONTROLLERS,
+  classNameOf,
+  DEFAULT_ANNOTATION,
+  type Dialect,
+  dialectNamed,
+  dialectOf,
+  ownClassLookup,
+} from '../v1/class.ts';
+import { traefikCrds } from '../v1/traefik/crds.ts';
+
+interface ServeOptions {
+  readonly like?: Dialect;
+  readonly default?: boolean;
+  readonly force?: boolean;
+}
+
+const TIMEOUT_MS = 120_000;
+const TITLES = { nginx: 'ingress-nginx', traefik: 'Traefik', skiff: "Skiff's own class" };
+
+export async function serve(host: CommandHost, name: string, flags: ClusterFlags & ServeOptions): Promise<void> {
+  const work = (client: Client) => serveClass(client, name, flags, () => host.enable(client));
+  console.log(await host.withClient(flags, work, TIMEOUT_MS));
+}
+
+/** Creates the IngressClass, unless another controller has it. Returns text for the user. */
+export async function serveClass(
+  client: Client,
+  name: string,
+  options: ServeOptions,
+  enable: () => Promise<void>,
+): Promise<string> {
+  const api = client.resource(ingressclasses);
+  const [{ items: classes }, { items }] = await Promise.all([api.list(''), client.resource(ingresses).list('')]);
+  const existing = classes.find(({ metadata }) => metadata.name === name);
+  const like = options.like ?? dialectNamed(name) ?? (existing && dialectOf(existing));
+  if (!like) throw new UsageError(`The name "${name}" suggests no controller. Add --like nginx or --like traefik.`);
+  const members = items.filter((one) => (classNameOf(one) ?? (options.default && name)) === name);
+  const obstacle = obstacleTo({ name, like, options }, classes, members);
+  if (obstacle) throw new Error(obstacle);
+  await enable();
+  if (like === 'traefik') await installCrds(client, realClock, { addon: 'ingress', crds: [], shared: traefikCrds });
+  const metadata = { name, annotations: options.default ? { [DEFAULT_ANNOTATION]: 'true' } : undefined };
+  if (!existing) await api.create('', { metadata, spec: { controller: CONTROLLERS[like] } });
+  else if (options.default) await api.patch('', name, { type: 'merge', body: { metadata } });
+  const count = `${members.length} ${members.length === 1 ? 'Ingress' : 'Ingresses'}`;
+  return `Skiff serves the class ${name} like ${TITLES[like]} (${count}). To stop: kubectl delete ingressclass ${name}`;
+}
+
+function obstacleTo(
+  { name, like, options }: { name: string; like: Dialect; options: ServeOptions },
+  classes: readonly IngressClass[],
+  members: readonly Ingress[],
+): string | undefined {
+  const existing = classes.find(({ metadata }) => metadata.name === name);
+  if (existing && dialectOf(existing) !== like) {
+    const first = dialectOf(existing) ? 'To change that, run' : 'Uninstall that controller, run';
+    return `IngressClass ${name} belongs to the controller ${existing.spec.controller}. ${first} "kubectl delete ingressclass ${name}", and try again.`;
+  }
+  const rival = classes.find((one) => isDefaultClass(one) && ![name, CLASS_NAME].includes(one.metadata.name));
+  if (options.default && rival)
+    return `IngressClass ${rival.metadata.name} is the default. Remove its annotation ${DEFAULT_ANNOTATION}, or leave out --default.`;
+  // Both controllers serve the annotation kubernetes.io/ingress.class without an IngressClass.
+  const isOwn = ownClassLookup(classes);
+  const { metadata } = members.find((one) => one.status.loadBalancer.ingress?.length && !isOwn(one)) ?? {};
+  if (!metadata || options.force) return undefined;
+  return `Ingress ${metadata.namespace}/${metadata.name} has an address, so another controller serves the class ${name}. If you have removed that controller, add --force.`;
+}

@@ -1,0 +1,34 @@
+import type { Ingress } from '../../../api/networking/v1.gen.ts';
+import type { Filter, Hostname } from '../model/model.ts';
+import type { Settings } from '../model/settings.ts';
+import type { References } from '../model/source.ts';
+import { readAnnotations } from './annotations.ts';
+import type { IngressDialect } from './dialect.ts';
+import { toPathMatch, usesRegex } from './path-matches.ts';
+
+export const hostnameOf = (host: string | undefined): Hostname | undefined => host?.replace(/^\*/, '?') || undefined;
+
+export const listedTlsHosts = ({ spec: { tls = [] } }: Ingress): Set<Hostname | undefined> =>
+  new Set(tls.flatMap(({ hosts }) => (hosts?.length ? hosts.map(hostnameOf) : undefined)));
+
+export const httpsRedirect = ({ httpsPort: port }: Settings): Filter => ({
+  type: 'Redirect',
+  status: 308,
+  scheme: 'https',
+  port,
+});
+
+export function ownDialect(ingress: Ingress, references: References, settings: Settings): IngressDialect {
+  const options = readAnnotations(ingress, references);
+  const hasPassword = options.filters.some(({ type }) => type === 'BasicAuth');
+  const isAsked = options.sslRedirect ?? settings.sslRedirect;
+  const when = options.forceSslRedirect ? 'always' : hasPassword ? 'host-has-tls' : isAsked && 'ingress-has-tls';
+  return {
+    options,
+    usesRegex: usesRegex(options),
+    tlsHosts: listedTlsHosts(ingress),
+    redirect: when ? { when, filters: [httpsRedirect(settings)] } : undefined,
+    readPath: (path, pathType, _, budget) => toPathMatch(path, pathType === 'Exact', options, budget),
+    defaultBackendHosts: (ofRules) => new Set(ofRules).add(undefined),
+  };
+}

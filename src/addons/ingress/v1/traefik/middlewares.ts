@@ -1,0 +1,203 @@
+import { hash } from 'node:crypto';
+import type { Replacement } from '../../model/compat-filters.ts';
+import { secretText } from '../../model/key-pair.ts';
+import type { Filter, PasswordEntry } from '../../model/model.ts';
+import { quoteRegex, RegexBudget } from '../../model/regex.ts';
+import type { Settings } from '../../model/settings.ts';
+import type { References } from '../../model/source.ts';
+import { filterProblem } from '../../model/validate.ts';
+import type { Warning } from '../annotation-reader.ts';
+import { parseHtpasswd } from '../annotations.ts';
+import { headerFilters } from './headers.ts';
+import { inFlightLimit, rateLimit } from './limits.ts';
+import { firstMatchReplacement, groupsOf, matchesOnce } from './replacement.ts';
+import type { TraefikObject, TraefikObjects } from './resources.ts';
+import { Refusal, SpecReader } from './spec-reader.ts';
+import { errorPages, forwardAuth } from './subrequests.ts';
+
+/** Per Ingress, with those of chains. */
+const MAX_MIDDLEWARES = 32;
+/** Without these, a backend is slower or less protected from load, but gets requests from the same clients. */
+const OPTIONAL_KINDS = ['circuitBreaker', 'contentType'];
+/** An unknown field of these may restrict access. */
+const GUARD_KINDS = ['basicAuth', 'forwardAuth', 'ipAllowList', 'ipWhiteList'];
+
+export interface MiddlewareContext {
+  /** The Ingress's. */
+  readonly namespace: string;
+  readonly objects: TraefikObjects;
+  readonly references: References;
+  readonly settings: Settings;
+}
+
+/** Translates the Middlewares of one Ingress, in order. Throws Refusal. */
+export class MiddlewareChain {
+  readonly filters: Filter[] = [];
+  readonly httpsFilters: Filter[] = [];
+  readonly warnings: Warning[] = [];
+  readonly #context: MiddlewareContext;
+  readonly #budget = new RegexBudget();
+  #count = 0;
+
+  constructor(context: MiddlewareContext) {
+    this.#context = context;
+  }
+
+  add(reference: string, from = this.#context.namespace): void {
+    if (++this.#count > MAX_MIDDLEWARES)
+      throw new Refusal(`there are more than ${MAX_MIDDLEWARES} Middlewares, or a chain contains itself`);
+    const found = this.#context.objects.find('Middleware', reference, from);
+    if (typeof found === 'string') throw new Refusal(found);
+    const { namespace = '', name } = found.metadata;
+    const title = `Middleware ${namespace}/${name}`;
+    const warn = (what: string) =>
+      void this.warnings.push({ reason: 'UnsupportedMiddleware', message: `${title}: ${what}.` });
+    let members: string[];
+    try {
+      members = this.#read(found, warn);
+    } catch (error) {
+      throw error instanceof Refusal ? new Refusal(`${title}: ${error.message}`) : error;
+    }
+    for (const member of members) this.add(member, namespace);
+  }
+
+  /** Returns the members of a chain. */
+  #read({ metadata: { namespace = '' }, spec: value }: TraefikObject, warn: (what: string) => void): string[] {
+    const root = new SpecReader(value, 'spec');
+    const [kind, second] = root.keys;
+    const spec = kind && root.object(kind);
+    if (!spec || second) throw new Refusal('spec must have exactly one field');
+    if (kind === 'chain') {
+      return spec.objects('middlewares').map((member) => {
+        const name = member.required('name');
+        return name.includes('@') ? name : `${member.text('namespace') ?? namespace}-${name}@kubernetescrd`;
+      });
+    }
+    const filters = this.#filtersOf(kind, spec, namespace, warn);
+    if (!filters && !OPTIONAL_KINDS.includes(kind)) root.refuse(kind, 'is not supported');
+    for (const field of filters ? spec.unread.slice(0, 10) : [`spec.${kind}`]) {
+      if (GUARD_KINDS.includes(kind)) throw new Refusal(`${field} is not supported`);
+      warn(`${field} is not supported, and is ignored`);
+    }
+    for (const filter of filters ?? []) {
+      const problem = ('pattern' in filter && this.#budget.problem(filter.pattern)) || filterProblem(filter);
+      if (problem) throw new Refusal(problem);
+      this.filters.push(filter);
+    }
+    return [];
+  }
+
+  #filtersOf(kind: string, spec: SpecReader, namespace: string, warn: (what: string) => void): Filter[] | undefined {
+    const checked = (regex: string) => {
+      const problem = this.#budget.problem(regex);
+      return problem ? spec.refuse('regex', `is invalid: ${problem}`) : regex;
+    };
+    const replacement = () => {
+      const regex = checked(spec.required('regex').trim());
+      if (!matchesOnce(regex)) warn('only the first match of its regex is replaced; begin the regex with ^');
+      return firstMatchReplacement(regex, spec.text('replacement')?.trim() ?? '');
+    };
+    switch (kind) {
+      case 'addPrefix':
+        return [{ type: 'ReplacePath', pattern: '(.*)', value: `${plain(spec.required('prefix'))}$1` }];
+      case 'replacePath':
+        return replacePath({ pattern: '.*', value: plain(spec.required('path')) });
+      case 'replacePathRegex':
+        return replacePath(replacement());
+      case 'stripPrefix':
+        spec.skip('forceSlash');
+        return stripPrefix(spec.texts('prefixes').map(quoteRegex));
+      case 'stripPrefixRegex':
+        return stripPrefix(spec.texts('regex').map(checked));
+      case 'redirectRegex':
+        return [{ type: 'RedirectRegex', ...replacement(), ...redirectCodes(spec) }];
+      case 'redirectScheme':
+        return [redirectScheme(spec, this.#context.settings)];
+      case 'ipAllowList':
+      case 'ipWhiteList':
+        return [allowList(spec)];
+      case 'basicAuth':
+        return basicAuth(spec, namespace, this.#context.references);
+      case 'forwardAuth':
+        return [forwardAuth(spec, namespace, this.#context.references)];
+      case 'errors':
+        return [errorPages(spec, namespace, this.#context.references)];
+      case 'rateLimit':
+        return rateLimit(spec);
+      case 'inFlightReq':
+        return inFlightLimit(spec);
+      case 'headers': {
+        const { filters, httpsFilters } = headerFilters(spec, namespace !== this.#context.namespace, warn);
+        this.httpsFilters.push(...httpsFilters);
+        return filters;
+      }
+      case 'buffering': {
+        spec.skip('memRequestBodyBytes', 'memResponseBodyBytes');
+        const bytes = spec.count('maxRequestBodyBytes');
+        return bytes ? [{ type: 'BodyLimit', bytes }] : [];
+      }
+      case 'compress':
+        spec.skip('minResponseBodyBytes', 'encodings');
+        return this.filters.some(({ type }) => type === 'Compress') ? [] : [{ type: 'Compress' }];
+      case 'retry':
+        // Skiff retries failed connections and idempotent requests anyway, on another endpoint and without a pause.
+        spec.skip('attempts', 'initialInterval');
+        return [];
+      default:
+        return undefined;
+    }
+  }
+}
+
+/** Text for a replacement, in which "$" is special. */
+const plain = (text: string) => text.replaceAll('$', '%24');
+
+const replacePath = (replacement: Replacement): Filter[] => [
+  { type: 'ReplacePath', ...replacement, header: { name: 'x-replaced-path' } },
+];
+
+function stripPrefix(patterns: readonly string[]): Filter[] {
+  const any = patterns.map((pattern) => `(?:${pattern})`).join('|');
+  const rest = groupsOf(any).length + 2;
+  if (patterns.length === 0 || rest > 9) throw new Refusal('it needs at least one prefix, and at most 7 groups');
+  const header = { name: 'x-forwarded-prefix', value: '$1' };
+  return [{ type: 'ReplacePath', pattern: `(${any})(.*)`, value: `$${rest}`, header }];
+}
+
+const redirectCodes = (spec: SpecReader) =>
+  spec.flag('permanent') ? { status: 301, otherStatus: 308 } : { status: 302, otherStatus: 307 };
+
+function redirectScheme(spec: SpecReader, { httpPort, httpsPort }: Settings): Filter {
+  const scheme = spec.required('scheme');
+  if (scheme !== 'http' && scheme !== 'https') spec.refuse('scheme', 'must be http or https');
+  const [usual, own = usual] = scheme === 'http' ? [80, httpPort] : [443, httpsPort];
+  const port = spec.text('port') ?? String(own);
+  if (!/^\d{1,5}$/.test(port)) spec.refuse('port', 'must be a number');
+  const other = scheme === 'http' ? 'https' : 'http';
+  return {
+    type: 'RedirectRegex',
+    pattern: String.raw`${other}://([^/]*?)(?::\d+)?(/.*)`,
+    value: `${scheme}://$1${Number(port) === usual ? '' : `:${port}`}$2`,
+    ...redirectCodes(spec),
+  };
+}
+
+function allowList(spec: SpecReader): Filter {
+  const cidrs = spec.texts('sourceRange').map((cidr) => cidr.trim());
+  return cidrs.length > 0 ? { type: 'AllowSources', cidrs } : spec.refuse('sourceRange', 'is empty');
+}
+
+function basicAuth(spec: SpecReader, namespace: string, references: References): Filter[] {
+  const name = spec.required('secret');
+  const secret = references.secret(namespace, name) ?? spec.refuse('secret', `names a Secret that does not exist`);
+  const keys = Object.keys(secret.data ?? {});
+  const key = keys.length === 1 ? keys[0] : 'users';
+  const password = secretText(secret, 'password');
+  const users: PasswordEntry[] =
+    secret.type === 'kubernetes.io/basic-auth' && password
+      ? [{ name: secretText(secret, 'username'), hash: `{SHA}${hash('sha1', password, 'base64')}` }]
+      : parseHtpasswd(secretText(secret, key ?? ''));
+  if (users.length === 0) spec.refuse('secret', 'must name a Secret with one key, which holds htpasswd lines');
+  const filter: Filter = { type: 'BasicAuth', realm: spec.text('realm') ?? 'traefik', users };
+  return spec.flag('removeHeader') ? [filter, { type: 'RequestHeaders', remove: ['authorization'] }] : [filter];
+}

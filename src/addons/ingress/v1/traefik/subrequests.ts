@@ -1,0 +1,69 @@
+// The Middlewares "forwardAuth" and "errors".
+import { findPort } from '../../model/endpoints.ts';
+import type { BackendTls, Filter, Template } from '../../model/model.ts';
+import type { References } from '../../model/source.ts';
+import { readAuthUrl } from '../features/auth-url.ts';
+import type { SpecReader } from './spec-reader.ts';
+import { caOf } from './tls-option.ts';
+
+export function forwardAuth(spec: SpecReader, namespace: string, references: References): Filter {
+  const { value: server, error } = readAuthUrl(spec.required('address'), namespace, references);
+  if (!server) return spec.refuse('address', `is invalid: ${error}`);
+  const options = spec.object('tls');
+  const caSecret = options?.text('caSecret');
+  const trust: BackendTls['trust'] = options?.flag('insecureSkipVerify')
+    ? undefined
+    : options && caSecret
+      ? { caPem: caOf(options, 'caSecret', references.secret(namespace, caSecret)) }
+      : 'system';
+  if (server.tls && trust && !server.tls.serverName)
+    spec.refuse('address', 'needs a DNS name to verify the certificate for');
+  // The proxy has already replaced the forwarded headers of clients that it does not trust.
+  spec.skip('trustForwardHeader', 'maxResponseBodySize', 'maxBodySize', 'headerField', 'preserveLocationHeader');
+  const [only, cookies] = [spec.texts('authRequestHeaders'), spec.texts('addAuthCookiesToResponse')];
+  const signIn = spec.text('authSigninURL');
+  return {
+    type: 'ForwardAuth',
+    request: {
+      destination: server.destination,
+      tls: server.tls && { ...server.tls, trust },
+      method: spec.flag('preserveRequestMethod') ? [{ variable: 'method' }] : undefined,
+      uri: [server.path],
+      headers: [
+        { name: 'host', value: server.host },
+        { name: 'x-forwarded-method', value: [{ variable: 'method' }] },
+        { name: 'x-forwarded-uri', value: [{ variable: 'uri' }] },
+      ],
+      onlyHeaders: only.length > 0 ? only : undefined,
+    },
+    responseHeaders: [...new Set(spec.texts('authResponseHeaders').map((name) => name.toLowerCase()))],
+    cookies: cookies.length > 0 ? { names: cookies, always: true } : undefined,
+    relayDenial: true,
+    signIn: signIn ? [signIn] : undefined,
+  };
+}
+
+export function errorPages(spec: SpecReader, own: string, references: References): Filter {
+  const statuses = spec
+    .texts('status')
+    .flatMap((text) => text.split(','))
+    .map((range) => {
+      const [from = 0, to = from] = range.split('-').map(Number);
+      return [from, to] as const;
+    });
+  const wanted = spec.object('service') ?? spec.refuse('service', 'is missing');
+  const [name, given] = [wanted.required('name'), wanted.required('port')];
+  const namespace = wanted.text('namespace') ?? own;
+  if (namespace !== own) wanted.refuse('namespace', "must be the Middleware's");
+  if ((wanted.text('kind') ?? 'Service') !== 'Service') wanted.refuse('kind', 'must be Service');
+  const port = Number(given) || given;
+  if (!findPort(references.service(namespace, name), port, 'TCP'))
+    wanted.refuse('name', `names no Service with the port ${port}`);
+  const query = spec.text('query')?.replace(/^\/?/, '/') ?? '/';
+  if (query.includes('{url}')) spec.refuse('query', 'has {url}, which is not supported');
+  const uri: Template = query
+    .split(/(\{(?:status|originalStatus)\})/)
+    .map((part, i) => (i % 2 ? { variable: 'status' } : part));
+  const destination = { type: 'Service', service: { namespace, name, port } } as const;
+  return { type: 'ErrorPages', statuses, request: { destination, uri }, keepStatus: true };
+}

@@ -1,0 +1,85 @@
+import type { Secret } from '../../../../api/core/v1.gen.ts';
+import { fieldOf } from '../../../../schema/json/fields.ts';
+import { readCaBundle, secretText } from '../../model/key-pair.ts';
+import type { References } from '../../model/source.ts';
+import type { Warning } from '../annotation-reader.ts';
+import type { ClientCertificateFilter } from '../features/tls.ts';
+import type { TraefikObject, TraefikObjects } from './resources.ts';
+import { Refusal, SpecReader } from './spec-reader.ts';
+
+const MAX_SECRETS = 10;
+const MODES = new Map([
+  ['RequireAndVerifyClientCert', 'required'],
+  ['VerifyClientCertIfGiven', 'optional'],
+] as const);
+
+export function caOf(spec: SpecReader, key: string, secret: Secret | undefined): string {
+  if (!secret) return spec.refuse(key, 'names a Secret that does not exist');
+  const { value, error } = readCaBundle(secretText(secret, 'tls.ca') || secretText(secret, 'ca.crt'));
+  return value ?? spec.refuse(key, `names a Secret without a valid tls.ca or ca.crt: ${error}`);
+}
+
+/** A tenant's "default" must not apply to other namespaces, as it would in Traefik. Throws Refusal. */
+export function findTlsOption(
+  reference: string | undefined,
+  namespace: string,
+  objects: TraefikObjects,
+  warnings: Warning[],
+): TraefikObject | undefined {
+  if (reference && reference !== 'default') {
+    const found = objects.find('TLSOption', reference, namespace);
+    if (typeof found === 'string') throw new Refusal(found);
+    return found;
+  }
+  const all = objects.defaultTlsOptions;
+  const [found] = [namespace, 'kube-system'].flatMap((one) => all.filter(({ metadata }) => metadata.namespace === one));
+  const other = found ? undefined : all.find(({ spec }) => fieldOf(spec, 'clientAuth'));
+  const message = `TLSOption ${other?.metadata.namespace}/default asks for client certificates, but applies to other namespaces only from kube-system. Move it there.`;
+  if (other) warnings.unshift({ reason: 'UnsupportedTLSOption', message });
+  return found;
+}
+
+/** The client certificates that a TLSOption asks for. Throws Refusal. */
+export function readTlsOption(
+  { metadata: { namespace = '', name }, spec: value }: TraefikObject,
+  references: References,
+  warnings: Warning[],
+): ClientCertificateFilter | undefined {
+  const title = `TLSOption ${namespace}/${name}`;
+  try {
+    const spec = new SpecReader(value ?? {}, 'spec');
+    const auth = spec.object('clientAuth');
+    const filter = auth && clientCertificate(auth, (secret) => references.secret(namespace, secret));
+    const minimum = spec.text('minVersion') ?? 'VersionTLS12';
+    spec.skip('preferServerCipherSuites');
+    for (const field of [...(minimum === 'VersionTLS12' ? [] : ['spec.minVersion']), ...spec.unread.slice(0, 10)])
+      warnings.push({
+        reason: 'UnsupportedTLSOption',
+        message: `${title}: ${field} is not supported, and is ignored.`,
+      });
+    return filter;
+  } catch (error) {
+    throw error instanceof Refusal ? new Refusal(`${title}: ${error.message}`) : error;
+  }
+}
+
+function clientCertificate(
+  auth: SpecReader,
+  secretOf: (name: string) => Secret | undefined,
+): ClientCertificateFilter | undefined {
+  const names = auth.texts('secretNames');
+  const type = auth.text('clientAuthType') ?? (names.length > 0 ? 'RequireAndVerifyClientCert' : 'NoClientCert');
+  const [unknown] = auth.unread;
+  if (unknown) throw new Refusal(`${unknown} is not supported`);
+  // Without passTLSClientCert, nothing sees a certificate that is only requested.
+  if (type === 'NoClientCert' || type === 'RequestClientCert') return undefined;
+  const [, mode] =
+    [...MODES].find(([known]) => known === type) ?? auth.refuse('clientAuthType', `${type} is not supported`);
+  if (names.length === 0 || names.length > MAX_SECRETS)
+    auth.refuse('secretNames', `must have 1 to ${MAX_SECRETS} Secrets`);
+  return {
+    type: 'ClientCertificate',
+    mode,
+    caPem: names.map((name) => caOf(auth, 'secretNames', secretOf(name))).join(''),
+  };
+}

@@ -1,0 +1,91 @@
+import { isFederationTemplate } from '../../../api/contracts/federation-template.ts';
+import { defaultClass } from '../../../api/helpers/default-class.ts';
+import { type Ingress, type IngressClass, ingressclasses, ingresses } from '../../../api/networking/v1.gen.ts';
+import { createEventRecorder, type EventBroadcaster } from '../../../client/recorder.ts';
+import type { AddonContext } from '../../../component-base/addon.ts';
+import type { Running } from '../../../component-base/component.ts';
+import type { Timer } from '../../../utils/async/clock.ts';
+import { startLoop } from '../state/loop.ts';
+import type { Warning } from './annotation-reader.ts';
+import { CLASS_NAME, classNameOf, dialectNamed, isOwnClass, ORIGINAL_CONTROLLERS } from './class.ts';
+
+/** How long another controller may take to give an Ingress an address. */
+const GRACE_MS = 300_000;
+/** Events expire after an hour. */
+const REPEAT_MS = 3_000_000;
+
+/** The command that makes Skiff serve a class. */
+export const serveCommand = (name: string, like = dialectNamed(name)): string =>
+  `skiff ingress serve ${name}${like && like === dialectNamed(name) ? '' : ` --like ${like ?? 'nginx'}`}`;
+
+const hasAddress = ({ status }: Ingress) => Boolean(status.loadBalancer.ingress?.length);
+
+/** Why nothing serves an Ingress, with the remedy. An address shows that some controller does, even without a class. */
+export function unservedWarning(ingress: Ingress, classes: readonly IngressClass[], now: number): Warning | undefined {
+  if (hasAddress(ingress) || isFederationTemplate(ingress)) return undefined;
+  const name = classNameOf(ingress);
+  const found = name === undefined ? defaultClass(classes) : classes.find(({ metadata }) => metadata.name === name);
+  const useOwn = `set spec.ingressClassName to ${CLASS_NAME}`;
+  if (!found) {
+    const message =
+      name === undefined
+        ? `The Ingress names no class, and no IngressClass is the default, so Skiff does not serve it. To serve it, ${useOwn}.`
+        : /^[a-z\d][-a-z\d.]{0,252}$/.test(name)
+          ? `IngressClass ${name} does not exist, so Skiff does not serve the Ingress. Run "${serveCommand(name)}", or ${useOwn}.`
+          : `The Ingress's class is not a valid name, so Skiff does not serve it. To serve it, ${useOwn}.`;
+    return { reason: 'IngressClassNotFound', message };
+  }
+  if (isOwnClass(found) || now - Date.parse(ingress.metadata.creationTimestamp) < GRACE_MS) return undefined;
+  const { metadata, spec } = found;
+  const like = ORIGINAL_CONTROLLERS.get(spec.controller);
+  const remedy = like ? `delete the IngressClass and run "${serveCommand(metadata.name, like)}"` : useOwn;
+  return {
+    reason: 'IngressNotServed',
+    message: `The controller ${spec.controller} of IngressClass ${metadata.name} has not given the Ingress an address. If it is not installed, ${remedy}.`,
+  };
+}
+
+/** Records an event for each Ingress that nothing serves. */
+export function watchUnserved(context: AddonContext): Running {
+  const { informers, clock } = context;
+  const [classInformer, ingressInformer] = [informers.informer(ingressclasses), informers.informer(ingresses)];
+  let recorder: EventBroadcaster | undefined;
+  /** When each warning that still holds was recorded, by UID and message. */
+  let recorded = new Map<string, number>();
+  let timer: Timer | undefined;
+  const loop = startLoop(context, 'ingress-unserved', async () => {
+    const classes = classInformer.store.list();
+    // Skiff's class is about to be created, and may become the default.
+    if (!classInformer.synced || !ingressInformer.synced || !classInformer.store.get('', CLASS_NAME)) return;
+    const [now, before] = [clock.now(), recorded];
+    const waiting = ingressInformer.store.list().filter((ingress) => !hasAddress(ingress));
+    recorded = new Map();
+    for (const ingress of waiting) {
+      const warning = unservedWarning(ingress, classes, now);
+      if (!warning) continue;
+      const key = `${ingress.metadata.uid} ${warning.message}`;
+      const last = before.get(key) ?? -REPEAT_MS;
+      const isDue = now - last >= REPEAT_MS;
+      recorded.set(key, isDue ? now : last);
+      recorder ??= createEventRecorder({ ...context, component: 'skiff-ingress' });
+      if (isDue) recorder.event(ingress, 'Warning', warning.reason, warning.message);
+    }
+    timer?.stop();
+    if (waiting.length > 0) timer = clock.after(GRACE_MS, () => loop.trigger());
+  });
+  const trigger = () => loop.trigger();
+  const onIngress = (ingress: Ingress) => hasAddress(ingress) || trigger();
+  const removers = [
+    classInformer.addHandler({ onAdd: trigger, onUpdate: trigger, onDelete: trigger }),
+    ingressInformer.addHandler({ onAdd: onIngress, onUpdate: (_, ingress) => onIngress(ingress) }),
+  ];
+  Promise.all([classInformer.hasSynced, ingressInformer.hasSynced]).then(trigger, () => {});
+  return {
+    async stop() {
+      for (const remove of removers) remove();
+      await loop.stop();
+      timer?.stop();
+      await recorder?.stop();
+    },
+  };
+}

@@ -1,0 +1,36 @@
+import { inventoryOf } from '../../src/addons/ingress/commands/read-files.ts';
+import { referencesFor } from '../../src/addons/ingress/commands/stand-ins.ts';
+import { readSettings } from '../../src/addons/ingress/model/settings.ts';
+import { classNameOf, dialectNamed } from '../../src/addons/ingress/v1/class.ts';
+import { mergeIngresses } from '../../src/addons/ingress/v1/merge.ts';
+import { TraefikObjects } from '../../src/addons/ingress/v1/traefik/resources.ts';
+import { translateIngress } from '../../src/addons/ingress/v1/translate-ingress.ts';
+import { atOnce } from '../../src/utils/async/turns.ts';
+
+export const inventoryFrom = (objects: readonly object[]) =>
+  inventoryOf([{ name: 'test', text: JSON.stringify(objects) }]);
+
+export const traefikObject = (name: string, spec: unknown, namespace = 'default', kind = 'Middleware') => ({
+  apiVersion: 'traefik.io/v1alpha1',
+  kind,
+  metadata: { namespace, name },
+  spec,
+});
+
+/** Translates manifests, oldest first. A class's name selects its dialect, and missing Services and Secrets exist. */
+export function translateManifests(objects: readonly object[], settingsData: Record<string, string> = {}) {
+  const metadata = { namespace: 'kube-system', name: 'skiff-ingress' };
+  const inventory = inventoryFrom([...objects, { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: settingsData }]);
+  const references = referencesFor(inventory);
+  const settings = readSettings(references);
+  const traefik = new TraefikObjects(inventory.traefik);
+  const translated = inventory.ingresses.map((ingress) => {
+    const name = classNameOf(ingress) ?? '';
+    const annotations = inventory.classes.find((one) => one.metadata.name === name)?.metadata.annotations;
+    const served = { dialect: dialectNamed(name) ?? 'skiff', annotations, traefik };
+    return atOnce(translateIngress(ingress, referencesFor(inventory, ingress), settings, served));
+  });
+  const { listeners, conflicts } = mergeIngresses(translated, references, settings);
+  const warnings = translated.flatMap((one) => [...one.warnings, ...(conflicts.get(one.source) ?? [])]);
+  return { listeners, warnings };
+}
