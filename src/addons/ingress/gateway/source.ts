@@ -55,6 +55,9 @@ export async function startGatewaySource(context: SourceContext): Promise<RouteS
         routes: routes.flatMap((informer) => informer.list()),
         policies: policies.list(),
         bundleVersions: [...new Set(bundleVersions())].sort(),
+        hasExperimentalRoutes:
+          crds.store.get('', `httproutes.${api.GROUP}`)?.metadata.annotations?.[`${api.GROUP}/channel`] ===
+          'experimental',
         grantsIn: (namespace: string) => grants.list(namespace),
         namespaceLabels: (name: string) => namespaceInformer.store.get('', name)?.metadata.labels,
         references,

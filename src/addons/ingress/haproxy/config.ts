@@ -1,3 +1,4 @@
+import { ALT_NAMES_LUA } from './alt-names.ts';
 import { bufferLines } from './buffers.ts';
 import { MIRROR_FRONTEND } from './frontends.ts';
 import { luaHelpers } from './lua.ts';
@@ -40,11 +41,11 @@ export function renderFiles(
     ...new Set(groups.flatMap(({ profile }) => profile.sections)),
     plan.frontends,
     uses(' lua.mirror ') ? MIRROR_FRONTEND : '',
-    ...groups.map(renderGroup),
+    ...groups.map((group) => renderGroup(group, settings)),
   ];
   const files = new Map([
     [CONFIG_FILE, config.join('')],
-    ['helpers.lua', luaHelpers(settings.jail) + subrequestLua(settings.jail)],
+    ['helpers.lua', luaHelpers(settings.jail) + subrequestLua(settings.jail) + ALT_NAMES_LUA],
     ['hosts.map', mapText(plan.hosts)],
     ['wildcards.map', plan.wildcards],
     ['paths.map', mapText(plan.paths)],
@@ -90,7 +91,7 @@ backend closed from internal
   mode tcp
 `;
 
-function renderGroup({ profile, backends }: BackendGroup): string {
+function renderGroup({ profile, backends }: BackendGroup, { jail }: ProcessSettings): string {
   const lines = [`defaults ${profile.id}\n${profile.text}`];
   // A server added at run time can only use the files that were loaded at start.
   let preload = profile.serverOptions.startsWith('ssl')
@@ -100,6 +101,7 @@ function renderGroup({ profile, backends }: BackendGroup): string {
     lines.push(
       `backend ${name} from ${profile.id}\n${profile.backendText}`,
       preload,
+      profile.relay ? `  server relay unix@${jail}/${profile.relay}.sock ${profile.serverOptions}\n` : '',
       ...servers.map((server) => `  server ${server}\n`),
     );
     preload = '';

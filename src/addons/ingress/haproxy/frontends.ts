@@ -4,6 +4,7 @@ import { normalizePath, prefixOf } from '../model/paths.ts';
 import { quoteRegex } from '../model/regex.ts';
 import { restricts } from '../model/restrictions.ts';
 import { isNamed, type Socket, tlsOf } from '../model/sockets.ts';
+import { MAX_TIMEOUT_MS } from '../model/validate.ts';
 import { argument, digest, equalTo, otherThanRegex, wholeRegex, word } from './escape.ts';
 import { forwardedHeaderLines, proxyProtocolLines } from './forwarded.ts';
 import { respond } from './respond.ts';
@@ -262,6 +263,15 @@ export const SUBREQUEST_FRONTEND = section('frontend subrequests from frontends'
   'use_backend %[var(txn.route)] if { var(txn.route) -m beg self_ }',
   'use_backend %[var(txn.route),map_beg(targets.map,unmatched)]',
 ]);
+
+/** Passes the connections to an internal socket on to the TCP backend of a target. */
+export const relayFrontend = (socket: string, target: string): string =>
+  section(`frontend ${socket} from frontends`, [
+    `bind ${internalBind(socket)}`,
+    'mode tcp',
+    `timeout client ${MAX_TIMEOUT_MS}`,
+    `use_backend %[str(${target}),map_beg(targets.map,closed)]`,
+  ]);
 
 /** Receives the copies that the Lua action `mirror` sends. */
 export const MIRROR_FRONTEND = section('frontend mirror from frontends', [

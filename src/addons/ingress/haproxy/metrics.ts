@@ -46,7 +46,7 @@ export function renderRouteMetrics(csv: string, backends: ReadonlyMap<string, Ba
   const series = new Map<string, string[][]>();
   for (const row of rows) {
     const backend = backends.get(row[0] ?? '');
-    if (!backend) continue;
+    if (!backend || backend.isRelay) continue;
     const { source, service } = backend;
     const labels = labelText({ ...source, service: service ? `${service.namespace}/${service.name}` : '' });
     getOrCreate(series, labels, () => []).push(row);

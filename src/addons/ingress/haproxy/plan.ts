@@ -6,6 +6,7 @@ import { normalizePath, prefixOf } from '../model/paths.ts';
 import { ROOT, restricts } from '../model/restrictions.ts';
 import { type Host, hostsOf, type Socket, tlsOf } from '../model/sockets.ts';
 import { matchProblem } from '../model/validate.ts';
+import { ALT_NAMES_FILTER } from './alt-names.ts';
 import { type CertificatePlan, planCertificates } from './certificates.ts';
 import { clientTrustOf, trustOptions } from './client-certificates.ts';
 import { digest } from './escape.ts';
@@ -232,7 +233,14 @@ class Planner {
 
   #addTarget(source: ObjectRef, wanted: Target, failing: () => Target): string {
     if (wanted.problem) this.#report(source, wanted.problem);
-    const isRefused = ({ profile }: BackendPlan) => !this.#admit(profile.id, source, 'the settings of a rule');
+    const isRefused = ({ profile }: BackendPlan) => {
+      const checksNames = profile.backendText.includes(ALT_NAMES_FILTER);
+      return !this.#admit(
+        profile.id,
+        source,
+        checksNames ? 'subjectAltNames, which need HAProxy 2.6' : 'the settings of a rule',
+      );
+    };
     const refused =
       wanted.entries.filter(([, backend]) => isRefused(backend)).length +
       (wanted.subrequests?.filter(({ backend }) => isRefused(backend)).length ?? 0);

@@ -1,10 +1,11 @@
 import type { Backend, BackendTls, CookieAffinity, Filter, HttpRule } from '../model/model.ts';
 import { MAX_TIMEOUT_MS } from '../model/validate.ts';
+import { altNamesLines } from './alt-names.ts';
 import { addNeeds, type BufferNeeds, exceedingDefaults, NO_NEEDS } from './buffers.ts';
 import { digest, word } from './escape.ts';
 import type { FilterContext, RuleContext } from './filter-context.ts';
 import { renderFilter } from './filters.ts';
-import { SUBREQUEST_FRONTEND } from './frontends.ts';
+import { relayFrontend, SUBREQUEST_FRONTEND } from './frontends.ts';
 import { respond } from './respond.ts';
 
 /**
@@ -21,6 +22,8 @@ export interface Profile {
   readonly hasCookie: boolean;
   readonly sections: readonly string[];
   readonly buffer?: BufferNeeds;
+  /** The internal socket that is its only server. */
+  readonly relay?: string;
   /** Contents by relative path. */
   readonly files: readonly (readonly [string, string])[];
 }
@@ -32,7 +35,13 @@ const TUNNEL_MS = 3_600_000;
 
 type Action = Pick<HttpRule, 'filters' | 'timeouts' | 'retry' | 'affinity'>;
 
-export function httpProfile(action: Action, backend: Backend, rule: RuleContext): Profile {
+/** A TCP backend that makes the TLS connections for an HTTP backend, which cannot hold a request back for a filter. */
+export interface Relay {
+  readonly socket: string;
+  readonly target: string;
+}
+
+export function httpProfile(action: Action, backend: Backend, rule: RuleContext, relay?: Relay): Profile {
   const sections: string[] = [];
   const filters: Filter[] = [...(action.filters ?? []), ...(backend.filters ?? [])];
   let needs = NO_NEEDS;
@@ -53,11 +62,20 @@ export function httpProfile(action: Action, backend: Backend, rule: RuleContext)
     ...filters.flatMap((filter, index) => renderFilter(filter, `f${index}`, context)),
     ...(backend.service ? [] : [respond(500)]),
   ];
-  const h2 = backend.tls ? ['alpn h2 proto h2'] : ['proto h2'];
+  if (relay) lines.push(`${respond(503)} if { str(${relay.target}),map_beg(targets.map),nbsrv eq 0 }`);
+  const tls = relay ? undefined : backend.tls;
+  const h2 = tls ? ['alpn h2 proto h2'] : ['proto h2'];
   const buffer = exceedingDefaults(needs);
   // The comment gives the profile another id, so that a process with smaller buffers has no spare backend for it.
   if (buffer) lines.push(`# buffer ${buffer.message} ${buffer.added}`);
-  return { ...toProfile(lines, sections, backend.tls, backend.protocol === 'h2' ? h2 : []), buffer };
+  return { ...toProfile(lines, sections, tls, backend.protocol === 'h2' ? h2 : []), buffer, relay: relay?.socket };
+}
+
+/** The HTTP backend in front has the timeouts. */
+export function relayProfile({ tls, protocol }: Backend, { socket, target }: Relay): Profile {
+  const lines = ['mode tcp', `timeout connect ${DEFAULT_CONNECT_MS}`, `timeout server ${MAX_TIMEOUT_MS}`, 'retries 1'];
+  const options = protocol === 'h2' ? ['alpn h2'] : [];
+  return toProfile([...lines, `# ${socket}`, ...altNamesLines(tls)], [relayFrontend(socket, target)], tls, options);
 }
 
 /** Each subrequest is the first request of its connection, which by default never gets an idle connection to a server. */
@@ -71,7 +89,7 @@ export function tcpProfile(backend: Backend): Profile {
     `timeout server ${TUNNEL_MS}`,
     `timeout tunnel ${TUNNEL_MS}`,
   ];
-  return toProfile([...lines, 'retries 3'], [], backend.tls, []);
+  return toProfile([...lines, 'retries 3', ...altNamesLines(backend.tls)], [], backend.tls, []);
 }
 
 function toProfile(lines: string[], sections: string[], tls: BackendTls | undefined, options: string[]): Profile {

@@ -47,15 +47,16 @@ export class SubrequestRouter {
     for (const [name, { until }] of this.#lingering) if (until < this.#clock.now()) this.#lingering.delete(name);
     const all = [...new Map([...this.#lingering, ...this.#current, ...plan.subrequests]).values()];
     if (all.length === 0) return plan;
-    const hostnames = all.flatMap(({ backend: { destination: to } }) => (to.type === 'Remote' ? to.hostname : []));
+    const hostnames = all.flatMap(({ backend: { destination: to } }) => (to?.type === 'Remote' ? to.hostname : []));
     const view = await input.network.survey(new Set(hostnames));
     const [paths, targets, problems] = [new Map(plan.paths), new Map(plan.targets), new Map<string, Problem>()];
     const endpoints = new Map<string, readonly Endpoint[]>();
     for (const target of all) {
       const { name, backend } = target;
-      const { self, allowed, message } = chooseServers(target, input, view);
-      paths.set(`${name}@`, self ?? name);
       targets.set(name, backend);
+      if (!backend.destination) continue;
+      const { self, allowed, message } = chooseServers(backend.destination, target.isSecure, input, view);
+      paths.set(`${name}@`, self ?? name);
       if (!self) endpoints.set(keyOf(backend.destination), allowed);
       if (message && plan.subrequests.has(name))
         problems.set(name, { object: backend.source, reason: 'Invalid', message });
@@ -86,11 +87,7 @@ interface Choice {
   readonly message?: string;
 }
 
-function chooseServers(
-  { backend: { destination }, isSecure }: SubrequestTarget,
-  input: Input,
-  view: NetworkView,
-): Choice {
+function chooseServers(destination: Destination, isSecure: boolean, input: Input, view: NetworkView): Choice {
   const own = input.sockets.filter(selfBackendOf);
   const matching = own.filter(({ kind }) => (kind === 'TLS') === isSecure);
   if (destination.type === 'Self') {

@@ -10,7 +10,15 @@ import {
 } from '../model/model.ts';
 import { actionProblem, backendProblem } from '../model/validate.ts';
 import { digest } from './escape.ts';
-import { httpProfile, PLAIN_PROFILE, type Profile, subrequestProfile, tcpProfile } from './profile.ts';
+import {
+  httpProfile,
+  PLAIN_PROFILE,
+  type Profile,
+  type Relay,
+  relayProfile,
+  subrequestProfile,
+  tcpProfile,
+} from './profile.ts';
 
 /** One HAProxy backend. Routes do not share backends, so HAProxy's counters are per route. */
 export interface BackendPlan {
@@ -21,11 +29,14 @@ export interface BackendPlan {
   readonly fallback?: ServicePort;
   /** Set if it serves subrequests. */
   readonly destination?: Destination;
+  /** Its connections are not the route's requests. */
+  readonly isRelay?: boolean;
 }
 
+/** What HAProxy reaches through an internal socket: a subrequest's destination, or a relay. */
 export interface SubrequestTarget {
   readonly name: string;
-  readonly backend: BackendPlan & { readonly destination: Destination };
+  readonly backend: BackendPlan;
   readonly isSecure: boolean;
 }
 
@@ -47,20 +58,35 @@ export function httpTarget(rule: HttpRule): Target {
   if (problem) return { ...httpTarget({ source: rule.source, match: rule.match, backends: [] }), problem };
   const mirrors: Target[] = [];
   const subrequests: SubrequestTarget[] = [];
+  const relayOf = (backend: Backend): Relay | undefined => {
+    const { service, tls, protocol } = backend;
+    if (!service || !tls?.altNames) return undefined;
+    const key = digest(JSON.stringify([routeOf(rule.source), service, tls, protocol]));
+    const relay = { socket: `r${key}`, target: `${routeOf(rule.source)}/${key}` };
+    const plan = { key, source: rule.source, profile: relayProfile(backend, relay), service, isRelay: true };
+    subrequests.push({ name: relay.target, backend: plan, isSecure: true });
+    return relay;
+  };
   const target = toTarget(rule.source, rule.backends, (backend) =>
-    httpProfile(rule, backend, {
-      path: rule.match.path,
-      mirrorTarget(filter) {
-        const mirror = httpTarget({ source: rule.source, match: rule.match, backends: [filter.backend] });
-        mirrors.push(mirror);
-        return mirror.name;
+    httpProfile(
+      rule,
+      backend,
+      {
+        path: rule.match.path,
+        mirrorTarget(filter) {
+          const mirror = httpTarget({ source: rule.source, match: rule.match, backends: [filter.backend] });
+          mirrors.push(mirror);
+          subrequests.push(...(mirror.subrequests ?? []));
+          return mirror.name;
+        },
+        subrequestTarget(request) {
+          const subrequest = subrequestTarget(rule.source, request);
+          subrequests.push(subrequest);
+          return subrequest.name;
+        },
       },
-      subrequestTarget(request) {
-        const subrequest = subrequestTarget(rule.source, request);
-        subrequests.push(subrequest);
-        return subrequest.name;
-      },
-    }),
+      relayOf(backend),
+    ),
   );
   const entries = [target, ...mirrors].flatMap((one) => one.entries);
   return subrequests.length > 0 ? { name: target.name, entries, subrequests } : { name: target.name, entries };

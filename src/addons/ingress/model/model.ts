@@ -197,8 +197,10 @@ export interface BackendTls {
   readonly trust?: { readonly caPem: string } | 'system';
   /** Sent as SNI; the certificate must be valid for it. */
   readonly serverName?: string;
-  /** The DNS name to verify when no `serverName` is sent. HAProxy can verify neither a second name nor a URI. */
+  /** The DNS name to verify when no `serverName` is sent. */
   readonly verifyName?: string;
+  /** With `trust`: the certificate must also have one of these subject alternative names. Not for subrequests. */
+  readonly altNames?: readonly { readonly type: 'DNS' | 'URI'; readonly value: string }[];
   readonly clientKeyPair?: KeyPair;
 }
 

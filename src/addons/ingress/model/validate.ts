@@ -124,6 +124,9 @@ function* checkBackend({ weight, tls, filters = [] }: Backend): Checks {
   yield integer(weight, 0, 1_000_000);
   yield dnsName(tls?.serverName);
   yield dnsName(tls?.verifyName);
+  yield integer(tls?.altNames?.length, 1, 16);
+  for (const { type, value } of tls?.altNames ?? [])
+    yield type === 'DNS' ? dnsName(value.replace(/^\*\./, '')) : text(value);
   // The proxy asks for a certificate only where a rule has the filter.
   yield check(!filters.some(({ type }) => type === 'ClientCertificate'), 'ClientCertificate', 'a filter for backends');
   yield* filters.map(filterProblem);
@@ -217,7 +220,7 @@ function* checkSubrequest({ destination, tls, method, uri, headers = [], onlyHea
     yield isIP(destination.hostname) ? undefined : dnsName(destination.hostname);
     yield integer(destination.port, 1, 65535);
   }
-  yield backendProblem({ tls });
+  yield backendProblem({ tls }) ?? check(!tls?.altNames, 'altNames', 'supported for subrequests');
   for (const part of method ?? []) if (typeof part === 'string') yield token(part);
   yield atMost(Math.max(headers.length, onlyHeaders.length), MAX_SUBREQUEST_HEADERS, 'headers');
   yield atMost(JSON.stringify([uri, headers]).length, MAX_SUBREQUEST_TEXT, 'characters in the URL and the headers');

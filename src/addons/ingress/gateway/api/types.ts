@@ -108,7 +108,11 @@ export interface BackendTlsPolicy extends KubeObject {
       readonly hostname: string;
       readonly caCertificateRefs?: readonly Reference[];
       readonly wellKnownCACertificates?: string;
-      readonly subjectAltNames?: readonly { readonly type: string; readonly hostname?: string }[];
+      readonly subjectAltNames?: readonly {
+        readonly type: string;
+        readonly hostname?: string;
+        readonly uri?: string;
+      }[];
     };
     readonly options?: StringMap;
   };
@@ -139,6 +143,8 @@ export interface RouteRule {
   readonly filters?: readonly RouteFilter[];
   readonly backendRefs?: readonly BackendRef[];
   readonly timeouts?: { readonly request?: string; readonly backendRequest?: string };
+  /** Only the experimental channel's CRD has it. */
+  readonly retry?: { readonly codes?: readonly number[]; readonly attempts?: number; readonly backoff?: string };
 }
 
 export interface NamedMatch {

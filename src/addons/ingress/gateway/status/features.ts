@@ -1,6 +1,8 @@
-/** For `status.supportedFeatures` of a GatewayClass, which must be sorted. */
-export const SUPPORTED_FEATURES = [
+import type { Input } from '../translate/input.ts';
+
+const STANDARD_FEATURES = [
   'BackendTLSPolicy',
+  'BackendTLSPolicySANValidation',
   'GRPCRoute',
   'GRPCRouteNamedRouteRule',
   'Gateway',
@@ -44,4 +46,8 @@ export const SUPPORTED_FEATURES = [
   'TLSRouteModeMixed',
   'TLSRouteModeTerminate',
   'UDPRoute',
-].map((name) => ({ name }));
+];
+
+/** For `status.supportedFeatures` of a GatewayClass, which must be sorted. */
+export const supportedFeatures = ({ hasExperimentalRoutes }: Input): { name: string }[] =>
+  [...STANDARD_FEATURES, ...(hasExperimentalRoutes ? ['HTTPRouteRetry'] : [])].sort().map((name) => ({ name }));

@@ -5,9 +5,9 @@ import { BUNDLE_VERSION, CLASS_NAME, CONTROLLER_NAME, GROUP } from '../api/resou
 import type { BackendTlsPolicy, ControllerEntry, Gateway, GatewayClass, Route } from '../api/types.ts';
 import { type Failure, failure, holds, mergeConditions, type Verdict, warning } from '../translate/conditions.ts';
 import { classFailure, isOwnClass } from '../translate/gateways.ts';
-import { namespaceOf, oldestFirst, refOf } from '../translate/input.ts';
+import { type Input, namespaceOf, oldestFirst, refOf } from '../translate/input.ts';
 import type { GatewayTranslation } from '../translate/translate.ts';
-import { SUPPORTED_FEATURES } from './features.ts';
+import { supportedFeatures } from './features.ts';
 import { gatewayStatuses } from './gateway-status.ts';
 import { type Observed, stampOf } from './observed.ts';
 
@@ -27,7 +27,7 @@ export function statusUpdates(translation: GatewayTranslation, observed: Observe
   const offer = <T extends WithStatus>(before: T | undefined, after: T | undefined) => {
     if (after && !deepEqual(before?.status, after.status)) updates.push(after);
   };
-  for (const one of input.classes.filter(isOwnClass)) offer(one, classStatus(one, input.bundleVersions, observed));
+  for (const one of input.classes.filter(isOwnClass)) offer(one, classStatus(one, input, observed));
   for (const placement of placements) {
     const { gateway, sets } = gatewayStatuses(translation, placement, observed);
     offer(placement.gateway.object, gateway);
@@ -43,16 +43,16 @@ export function statusUpdates(translation: GatewayTranslation, observed: Observe
   return updates;
 }
 
-function classStatus(object: GatewayClass, versions: readonly string[], observed: Observed): GatewayClass {
+function classStatus(object: GatewayClass, input: Input, observed: Observed): GatewayClass {
   const minor = BUNDLE_VERSION.replace(/\d+$/, '');
-  const others = versions.filter((version) => !version.startsWith(minor));
+  const others = input.bundleVersions.filter((version) => !version.startsWith(minor));
   const message = `found CRDs of version ${others.join(', ')}; Skiff supports ${minor}x, and reads only kinds served as v1`;
   const verdicts = [
     holds('Accepted', classFailure(object)),
     holds('SupportedVersion', others.length > 0 ? failure('UnsupportedVersion', message) : undefined),
   ];
   const conditions = mergeConditions(object.status?.conditions, verdicts, stampOf(object, observed));
-  return { ...object, status: { conditions, supportedFeatures: SUPPORTED_FEATURES } };
+  return { ...object, status: { conditions, supportedFeatures: supportedFeatures(input) } };
 }
 
 export function notServed(object: Gateway, message: string, now: string): Gateway {

@@ -1,6 +1,7 @@
 import type { Service, ServicePort } from '../../../../api/core/v1.gen.ts';
 import { getOrCreate } from '../../../../utils/collections/get-or-create.ts';
 import type { BackendTls } from '../../model/model.ts';
+import { backendProblem } from '../../model/validate.ts';
 import type { BackendTlsPolicy, Gateway } from '../api/types.ts';
 import { type Failure, failure, unsupportedField } from './conditions.ts';
 import { type Input, namespaceOf, oldestFirst } from './input.ts';
@@ -81,18 +82,27 @@ function targetFailure(
 function resolvePolicy(input: Input, policy: BackendTlsPolicy): ResolvedPolicy {
   const { hostname: serverName, caCertificateRefs = [], wellKnownCACertificates } = policy.spec.validation;
   const { pem, failure: unresolved } = resolveCaBundle(input, policy, caCertificateRefs, 'InvalidKind');
-  const problem = specProblem(policy);
+  const altNames = altNamesOf(policy);
+  const problem = specProblem(policy) ?? backendProblem({ tls: { altNames } });
   if (problem) return { unresolved, rejected: failure('Invalid', problem) };
-  if (wellKnownCACertificates) return { tls: { trust: 'system', serverName } };
-  if (pem) return { unresolved, tls: { trust: { caPem: pem }, serverName } };
+  if (wellKnownCACertificates) return { tls: { trust: 'system', serverName, altNames } };
+  if (pem) return { unresolved, tls: { trust: { caPem: pem }, serverName, altNames } };
   return { unresolved, rejected: failure('NoValidCACertificate', unresolved?.message ?? 'caCertificateRefs is empty') };
 }
 
+/** HAProxy always verifies the server name that it sends, so a list with that name needs no further check. */
+function altNamesOf({ spec: { validation } }: BackendTlsPolicy): BackendTls['altNames'] {
+  const names = (validation.subjectAltNames ?? []).map(({ type, hostname = '', uri = '' }) =>
+    type === 'URI' ? ({ type, value: uri } as const) : ({ type: 'DNS', value: hostname } as const),
+  );
+  const isImplied = names.some(({ type, value }) => type === 'DNS' && value === validation.hostname);
+  return names.length === 0 || isImplied ? undefined : names;
+}
+
 function specProblem({ spec }: BackendTlsPolicy): string | undefined {
-  const { hostname, wellKnownCACertificates = 'System', subjectAltNames = [] } = spec.validation;
+  const { wellKnownCACertificates = 'System', subjectAltNames = [] } = spec.validation;
   if (wellKnownCACertificates !== 'System') return 'wellKnownCACertificates must be System';
-  if (subjectAltNames.some((name) => name.type !== 'Hostname' || name.hostname !== hostname)) {
-    return 'subjectAltNames is not supported: the certificate is verified against validation.hostname; remove it';
-  }
+  if (!subjectAltNames.every(({ type, hostname, uri }) => (type === 'Hostname' ? hostname : type === 'URI' && uri)))
+    return 'each of subjectAltNames must have the type Hostname and a hostname, or the type URI and a uri';
   return unsupportedField(spec.options ?? {}, [], 'spec.options')?.message;
 }

@@ -12,6 +12,8 @@ export interface Input {
   readonly policies: readonly BackendTlsPolicy[];
   /** The distinct bundle versions of the installed CRDs. */
   readonly bundleVersions: readonly string[];
+  /** The CRD of HTTPRoute is from the experimental channel. */
+  readonly hasExperimentalRoutes?: boolean;
   grantsIn(namespace: string): readonly ReferenceGrant[];
   namespaceLabels(namespace: string): Readonly<Record<string, string>> | undefined;
   readonly references: References;

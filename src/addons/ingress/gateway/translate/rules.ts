@@ -1,4 +1,4 @@
-import type { Backend, Filter, HttpRule, StreamRoute, Timeouts } from '../../model/model.ts';
+import type { Backend, Filter, HttpRule, Retry, StreamRoute, Timeouts } from '../../model/model.ts';
 import { RegexBudget } from '../../model/regex.ts';
 import { actionProblem } from '../../model/validate.ts';
 import type { BackendRef, RouteRule } from '../api/types.ts';
@@ -37,7 +37,7 @@ const OPEN_FILTERS = [
   'RequestMirror',
   'CORS',
 ];
-const RULE_FIELDS = ['name', 'matches', 'filters', 'backendRefs', 'timeouts'];
+const RULE_FIELDS = ['name', 'matches', 'filters', 'backendRefs', 'timeouts', 'retry'];
 
 export function translateRoute(context: RouteContext): TranslatedRoute {
   const { kind, spec } = context.route;
@@ -79,7 +79,7 @@ function httpRule(
   const filters = translateFilters(context, spec.filters, problems);
   const backends = (spec.backendRefs ?? []).map((ref) => httpBackend(context, ref, problems));
   if (context.route.kind === 'GRPCRoute' && backends.length === 0) filters.push(unavailable('the rule has no backend'));
-  const action = { source, filters, backends, timeouts: timeoutsOf(spec, problems) };
+  const action = { source, filters, backends, timeouts: timeoutsOf(spec, problems), retry: retryOf(spec, problems) };
   const matches = (spec.matches?.length ? spec.matches : [{}]).map((match) => translateMatch(match, budget));
   const cause = [
     ...problems,
@@ -114,6 +114,12 @@ function httpBackend(context: RouteContext, ref: BackendRef, problems: string[])
   if (backend.service) return filters.length > 0 ? { ...backend, filters } : backend;
   if (context.route.kind !== 'GRPCRoute') return backend;
   return { ...backend, filters: [unavailable(`the backend ${ref.name} is invalid`)] };
+}
+
+function retryOf({ retry }: RouteRule, problems: string[]): Retry | undefined {
+  if (/[1-9]/.test(retry?.backoff ?? ''))
+    problems.push('retry.backoff is not supported, because HAProxy retries at once; remove it');
+  return retry && { attempts: retry.attempts ?? 3, codes: retry.codes };
 }
 
 const UNIT_MS: Readonly<Record<string, number>> = { h: 3_600_000, m: 60_000, s: 1000, ms: 1 };

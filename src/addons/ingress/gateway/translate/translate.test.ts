@@ -136,7 +136,7 @@ describe('HTTP routing', () => {
     expect(ruleFor('http://h/gone/Get')?.backends[0]?.filters).toMatchObject([{ type: 'Respond', status: 503 }]);
   });
 
-  test('translates timeouts, redirects and mirrors', () => {
+  test('translates timeouts, retries, redirects and mirrors', () => {
     const filters = [
       {
         type: 'RequestMirror',
@@ -147,10 +147,11 @@ describe('HTTP routing', () => {
     ];
     const { ruleFor, conditions } = run([
       gateway('main'),
-      route('HTTPRoute', 'r', [{ filters, timeouts: { request: '1m30s5ms' } }]),
+      route('HTTPRoute', 'r', [{ filters, timeouts: { request: '1m30s5ms' }, retry: { codes: [500], attempts: 2 } }]),
     ]);
     expect(ruleFor('http://h/')).toMatchObject({
       timeouts: { request: 90_005, backend: 90_005 },
+      retry: { codes: [500], attempts: 2 },
       filters: [
         { type: 'Mirror', fraction: 0.25 },
         { type: 'Redirect', status: 302, path: { type: 'Prefix', value: '/n' } },
@@ -177,6 +178,8 @@ describe('invalid routes', () => {
       { filters: [{ type: 'RequestHeaderModifier', requestHeaderModifier: { set: [{ name: 'a', value: '\n' }] } }] },
       'control characters',
     ],
+    ['a backoff', { retry: { backoff: '100ms' } }, 'retry.backoff is not supported'],
+    ['a status that cannot be retried', { retry: { codes: [429] } }, '429 is not one of'],
     ['a bad duration', { timeouts: { request: '1d' } }, '"1d" is not a duration'],
   ])('reports a rule with %s, and does not let its requests fall through', (_, fields, message) => {
     const bad = { ...prefix('/admin'), ...toService('a'), ...fields };
@@ -384,9 +387,22 @@ describe('BackendTLSPolicy', () => {
     expect(reasons).toEqual(['True Accepted', 'True Accepted', 'False Conflicted', 'False TargetNotFound']);
   });
 
+  test('subjectAltNames are checked unless the hostname is one of them', () => {
+    const uri = { type: 'URI', uri: 'spiffe://a' };
+    const namesFor = (hostname: string) =>
+      run([...base, policy('p', { subjectAltNames: [uri, { type: 'Hostname', hostname }] })]).ruleFor('http://h/')
+        ?.backends[0]?.tls;
+    const altNames = [
+      { type: 'URI', value: 'spiffe://a' },
+      { type: 'DNS', value: 'b.test' },
+    ];
+    expect(namesFor('b.test')).toMatchObject({ serverName: 'p.test', altNames });
+    expect(namesFor('p.test')).toMatchObject({ serverName: 'p.test', altNames: undefined });
+  });
+
   test.each([
     ['NoValidCACertificate', { caCertificateRefs: [{ group: '', kind: 'ConfigMap', name: 'missing' }] }],
-    ['Invalid', { subjectAltNames: [{ type: 'URI', uri: 'spiffe://a' }] }],
+    ['Invalid', { subjectAltNames: [{ type: 'URI', hostname: 'a' }] }],
   ])('a policy rejected with %s never falls back to plain text', (reason, validation) => {
     const result = run([...base, policy('p', validation)]);
     expect(result.conditions('p').Accepted).toBe(`False ${reason}`);
