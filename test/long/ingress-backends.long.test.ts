@@ -109,6 +109,25 @@ describe.skipIf(!hasHaproxy)('backends of the proxy', () => {
     expect([(await send(port, '/untrusted')).status, (await send(port, '/absent')).status]).toEqual([502, 503]);
   });
 
+  test('an authentication server with an untrusted certificate denies the request', async () => {
+    const trusting = (caPem: string): Pick<HttpRule, 'filters'> => {
+      const service = { namespace: 'default', name: 'secure', port: 80 };
+      return {
+        filters: [
+          {
+            type: 'ForwardAuth',
+            request: { destination: { type: 'Service', service }, uri: ['/'], tls: { trust: { caPem } } },
+          },
+        ],
+      };
+    };
+    await serve([
+      rule('/a', to('flaky'), trusting(ca.cert)),
+      rule('/b', to('flaky'), trusting(testAuthority('other').cert)),
+    ]);
+    expect([(await send(port, '/a')).status, (await send(port, '/b')).status]).toEqual([200, 500]);
+  });
+
   test('a retry repeats the listed statuses up to its attempts', async () => {
     await serve([
       rule('/one', to('flaky'), { retry: { attempts: 3, codes: [500] } }),

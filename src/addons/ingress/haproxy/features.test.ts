@@ -26,6 +26,8 @@ import type {
   VirtualHost,
 } from '../model/model.ts';
 
+import { filterProblem } from '../model/validate.ts';
+
 const owner = { kind: 'IngressClass', namespace: '', name: 'skiff' };
 const service = (name: string) => ({ namespace: 'default', name, port: 80 });
 const toService = (name: string) => ({ type: 'Service', service: service(name) }) as const;
@@ -109,6 +111,12 @@ describe.skipIf(!hasHaproxy)('external authentication', () => {
       { name: 'X-Original-URL', value: [{ variable: 'scheme' }, '://', { variable: 'host' }, { variable: 'uri' }] },
       { name: 'x-text', value: [odd] },
     ] as const;
+    const upgrade = Object.entries({
+      connection: 'upgrade',
+      upgrade: 'websocket',
+      'sec-websocket-version': '13',
+      'sec-websocket-key': btoa('k'.repeat(16)),
+    }).map(([name, value]) => ({ name, value: [value] }));
     await serveRules(
       rule('/app', [
         auth({ responseHeaders: ['X-Auth-Request-User', 'X-Groups', 'Authorization'], cookies: {} }, { headers }),
@@ -119,7 +127,7 @@ describe.skipIf(!hasHaproxy)('external authentication', () => {
       ]),
       rule('/down', [auth({ relayDenial: true }, { destination: toService('absent') })]),
       rule('/tls', [auth({}, { destination: toService('secure'), tls: {} })]),
-      rule('/untrusted', [auth({}, { destination: toService('secure'), tls: { trust: { caPem: otherCa.cert } } })]),
+      rule('/upgrade', [auth({}, { destination: toService('app'), headers: upgrade })]),
       rule('/self', [auth({}, { destination: { type: 'Self' } })]),
       rule('/loop', [auth({}, { destination: { type: 'Self' }, uri: ['/loop'] })]),
       rule('/oauth2', [], 'auth'),
@@ -132,11 +140,17 @@ describe.skipIf(!hasHaproxy)('external authentication', () => {
     expect(denied).toMatchObject({ status: 401, headers: { 'www-authenticate': 'Bearer' } });
     const others = await Promise.all([403, 302, 404, 500].map((status) => statusOf('/app', as(`status-${status}`))));
     expect(others).toEqual([403, 500, 500, 500]);
-    expect(await Promise.all(['/down', '/untrusted', '/loop'].map((path) => statusOf(path, as('ann'))))).toEqual([
+    expect(await Promise.all(['/down', '/upgrade', '/loop'].map((path) => statusOf(path, as('ann'))))).toEqual([
       500, 500, 500,
     ]);
     expect(backends.app?.requests.length).toBe(before);
     expect(await statusOf('/tls', as('ann'))).toBe(200);
+  });
+
+  test('a route cannot remove the header that stops a loop', () => {
+    expect(filterProblem({ type: 'RequestHeaders', remove: ['X-Skiff-Subrequest'] })).toContain(
+      'not a header that routes may change',
+    );
   });
 
   test('clients cannot forge the response headers, or the headers that describe the request', async () => {

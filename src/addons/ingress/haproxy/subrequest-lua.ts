@@ -76,9 +76,10 @@ local function request_text(request, target, template, only, dropped)
 end
 
 -- The peer is HAProxy, so the head is well-formed and fits a buffer.
-local function read_head(socket)
+local function read_head(socket, interim)
   local status = tonumber((socket:receive("*l") or ""):match("^HTTP/1%.%d (%d%d%d)"))
-  if not status then return nil end
+  -- After a 101, the bytes are the server's own.
+  if not status or status == 101 or interim > 4 then return nil end
   local headers = {}
   while true do
     local line = socket:receive("*l")
@@ -89,7 +90,7 @@ local function read_head(socket)
     headers[name] = headers[name] or {}
     table.insert(headers[name], value)
   end
-  if status < 200 then return read_head(socket) end
+  if status < 200 then return read_head(socket, interim + 1) end
   return { status = status, headers = headers }
 end
 
@@ -124,7 +125,7 @@ local function subrequest(request, text, limit_for)
   for _ = 1, 100 do
     local socket = core.tcp()
     socket:settimeout(65)
-    local response = socket:connect("unix@${jail}/subrequests.sock") and socket:send(text) and read_head(socket)
+    local response = socket:connect("unix@${jail}/subrequests.sock") and socket:send(text) and read_head(socket, 0)
     local limit = response and not text:find("^[^\n]*\nHEAD ") and limit_for(response)
     if limit then response.body = read_body(socket, response, limit) end
     socket:close()

@@ -31,6 +31,8 @@ const DAY_MS = 86_400_000;
 const TOKEN = /^[\w!#$%&'*+\-.^`|~]{1,256}$/;
 /** Changing these would let a route corrupt the message boundaries of a connection. */
 const FRAMING_HEADERS = ['content-length', 'transfer-encoding'];
+/** These route subrequests, and stop them from looping. */
+const INTERNAL_HEADER = /^x[-_]skiff[-_](target|subrequest)$/i;
 const REDIRECT_CODES = [301, 302, 303, 307, 308];
 const RETRY_CODES = [401, 403, 404, 408, 425, 500, 501, 502, 503, 504];
 /** The proxy hashes on its event loop, so the costs are limited: bcrypt to 10, SHA-crypt to 99,999 rounds. */
@@ -62,7 +64,12 @@ const oneOf = (value: number, allowed: number[]) =>
   check(allowed.includes(value), value, `one of ${allowed.join(', ')}`);
 
 const changeable = (name: string) =>
-  token(name) ?? check(!FRAMING_HEADERS.includes(name.toLowerCase()), name, 'a header that routes may change');
+  token(name) ??
+  check(
+    !FRAMING_HEADERS.includes(name.toLowerCase()) && !INTERNAL_HEADER.test(name),
+    name,
+    'a header that routes may change',
+  );
 const httpUrl = (url: string) => text(url) ?? check(/^(https?:\/\/|\/)\S*$/.test(url), url, 'an HTTP URL');
 const cidrs = (list: readonly string[] = []) => list.map((cidr) => check(isCidr(cidr), cidr, 'an IP address or CIDR'));
 const atMost = (count: number, max: number, what: string) =>
@@ -225,8 +232,7 @@ function* checkSubrequest({ destination, tls, method, uri, headers = [], onlyHea
   yield atMost(Math.max(headers.length, onlyHeaders.length), MAX_SUBREQUEST_HEADERS, 'headers');
   yield atMost(JSON.stringify([uri, headers]).length, MAX_SUBREQUEST_TEXT, 'characters in the URL and the headers');
   yield* onlyHeaders.map(token);
-  for (const { name } of headers)
-    yield changeable(name) ?? check(!/^x-skiff-/i.test(name), name, 'a header that routes may set');
+  for (const { name } of headers) yield changeable(name);
   for (const template of [method, uri, ...headers.map(({ value }) => value)]) yield* checkTemplate(template);
 }
 

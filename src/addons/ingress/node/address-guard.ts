@@ -1,5 +1,6 @@
 // Which addresses a tenant's authentication URL must not reach through the proxy, which runs in the node's network.
 import type { Service } from '../../../api/core/v1.gen.ts';
+import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import { canonicalAddress, familyOf, isHostLocal, rangesContain } from '../../../utils/net/ip.ts';
 import type { NetworkView } from '../haproxy/subrequest-router.ts';
 
@@ -32,7 +33,10 @@ export function addressGuard(local: readonly string[], services: readonly Servic
       ...(status?.loadBalancer?.ingress?.flatMap(({ ip }) => ip ?? []) ?? []),
     ]),
   );
-  const isOwn = (address: string) => rangesContain([...LOOPBACK, ...local], address);
+  // Every pod's interface has a link-local address, and those are refused anyway.
+  const own = [...new Set([...LOOPBACK, ...local])].filter((range) => !range.startsWith('fe80:'));
+  const known = new Map<string, boolean>();
+  const isOwn = (address: string) => getOrCreate(known, address, () => rangesContain(own, address));
   return {
     isOwn,
     refusal(address) {

@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import type { Service } from '../../../api/core/v1.gen.ts';
 import type { Clock } from '../../../utils/async/clock.ts';
 import { familyOf } from '../../../utils/net/ip.ts';
+import { localAddresses } from '../../../utils/net/local-addresses.ts';
 import type { Network, NetworkView } from '../haproxy/subrequest-router.ts';
 import { addressGuard, localRanges } from './address-guard.ts';
 
@@ -62,7 +63,10 @@ export class NodeNetwork implements Network {
     if (firstLookups.length > 0) await Promise.race([Promise.all(firstLookups), clock.sleep(FIRST_LOOKUP_MS)]);
     // No event reports a change to DNS records or to the node's addresses.
     changed(REFRESH_MS);
-    const local = localRanges(await readFile('/proc/net/fib_trie', 'utf8'), await readOptional('/proc/net/if_inet6'));
+    const local = [
+      ...localRanges(await readOptional('/proc/net/fib_trie'), await readOptional('/proc/net/if_inet6')),
+      ...localAddresses().map((address) => `${address}/${address.includes(':') ? 128 : 32}`),
+    ];
     return {
       ...addressGuard(local, services()),
       resolve: (name) => (familyOf(name) ? [name] : this.#names.get(name)?.addresses),

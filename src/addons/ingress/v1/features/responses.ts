@@ -5,6 +5,8 @@ import { parseSize } from '../annotation-reader.ts';
 import { configMapOf, type FeatureInput } from './references.ts';
 
 const MAX_CUSTOM_HEADERS = 50;
+/** The errors that HAProxy itself gives after a failed attempt or a denial. Lua cannot fetch a page for those. */
+const PROXY_STATUSES = [401, 403, 413, 502, 503, 504];
 
 export function customHeaders(input: FeatureInput): Filter[] {
   const entries = Object.entries(configMapOf(input, 'custom-headers')?.data ?? {});
@@ -43,6 +45,12 @@ export function errorPages({ read, namespace, name }: FeatureInput, service: Ser
     read.invalid('custom-http-errors', 'it needs the annotation default-backend, the Service that has the pages');
     return [];
   }
+  const own = codes.filter((code) => PROXY_STATUSES.includes(code)).join(', ');
+  if (own)
+    read.differs(
+      'custom-http-errors',
+      `${own} get a page only if the backend gives that status, not if the proxy does`,
+    );
   const headers: Record<string, Template> = {
     'x-code': [{ variable: 'status' }],
     'x-format': [{ header: 'accept' }],
