@@ -275,7 +275,7 @@ describe.skipIf(!hasHaproxy)('client certificates', () => {
     expect((await received('/unverified', at('a.example', mallory)))?.['ssl-client-verify']).toMatch(/^FAILED/);
   });
 
-  test('a handshake for another server name does not count, even if its session is resumed', async () => {
+  test('a handshake for another server name does not count, and no session is resumed', async () => {
     for (const servername of ['b.example', 'open.example', ''])
       expect(await statusOf('/', at('a.example', mallory, servername))).toBe(421);
     const request = async (servername: string, session?: Buffer) => {
@@ -291,10 +291,13 @@ describe.skipIf(!hasHaproxy)('client certificates', () => {
       socket
         .on('session', (data) => (ticket = data))
         .write(`GET / HTTP/1.1\r\nhost: ${servername}\r\nconnection: close\r\n\r\n`);
-      return { status: (await text(socket)).slice(9, 12), ticket };
+      await once(socket, 'secureConnect');
+      const isResumed = socket.isSessionReused();
+      return { isResumed, status: (await text(socket)).slice(9, 12), ticket };
     };
     const first = await request('b.example');
-    expect([first.status, (await request('a.example', first.ticket)).status]).toEqual(['200', '400']);
+    expect(await request('b.example', first.ticket)).toMatchObject({ status: '200', isResumed: false });
+    expect(await request('a.example', first.ticket)).toMatchObject({ status: '400', isResumed: false });
   });
 });
 
