@@ -44,6 +44,16 @@ test('starts when the CRDs appear, also with some missing or too old', async () 
   await eventually(async () => expect(await resolvedRefs()).toBe('ResolvedRefs'));
 });
 
+test('lists HTTPRouteRetry only with the experimental CRD', async () => {
+  const features = async () => JSON.stringify((await get(gatewayclasses, 'skiff')).status);
+  expect(await features()).not.toContain('HTTPRouteRetry');
+  const body = { metadata: { annotations: { 'gateway.networking.k8s.io/channel': 'experimental' } } };
+  await client
+    .resource(customresourcedefinitions)
+    .patch('', 'httproutes.gateway.networking.k8s.io', { type: 'merge', body });
+  await eventually(async () => expect(await features()).toContain('HTTPRouteRetry'));
+});
+
 test("the leader records a route's host, so editing an older Ingress cannot take it over", async () => {
   const owners = async () => (await client.resource(configmaps).get(OWNERS.namespace, OWNERS.name)).data?.owners;
   await patch(httproutes, 'web', { spec: { hostnames: ['first.test'] } });
