@@ -41,7 +41,7 @@ describe.skipIf(!hasHaproxy)('backends of the proxy', () => {
       altNames: values.map((value) => ({ type: value.includes(':') ? 'URI' : 'DNS', value })),
     },
   });
-  async function serve(rules: HttpRule[], stream = to('absent')) {
+  async function serve(rules: HttpRule[], stream = to('absent'), messages: string[] = []) {
     const common = { owner: { ...source, kind: 'Gateway' }, address: '127.0.0.1' };
     const { problems } = await proxy.apply(
       [
@@ -50,7 +50,7 @@ describe.skipIf(!hasHaproxy)('backends of the proxy', () => {
       ],
       ({ name }) => endpoints[name] ?? [],
     );
-    expect(problems).toEqual([]);
+    expect(problems.map(({ message }) => message)).toEqual(messages);
   }
 
   beforeAll(async () => {
@@ -126,6 +126,18 @@ describe.skipIf(!hasHaproxy)('backends of the proxy', () => {
       rule('/b', to('flaky'), trusting(testAuthority('other').cert)),
     ]);
     expect([(await send(port, '/a')).status, (await send(port, '/b')).status]).toEqual([200, 500]);
+  });
+
+  test('settings that HAProxy refuses fail only their rule, also behind a condition or beside another backend', async () => {
+    const broken = to('secure', { tls: { trust: { caPem: 'no certificate' } } });
+    const conditional = {
+      match: { path: { type: 'Prefix', value: '/a' }, method: 'GET' },
+      backends: [broken, to('flaky')],
+    } as const;
+    await serve([rule('/a', broken, conditional), rule('/', to('flaky'))], undefined, [
+      'HAProxy refuses the settings of a rule',
+    ]);
+    expect([(await send(port, '/a')).status, (await send(port, '/')).status]).toEqual([500, 200]);
   });
 
   test('a retry repeats the listed statuses up to its attempts', async () => {

@@ -144,8 +144,14 @@ export class Haproxy {
       const partial = await planWithout(new Set(without(plan.fragments, new Set(fragments))));
       return this.#process.check(LiveState.create(partial, () => [], this.#process.settings).files);
     };
+    // The accepted ones stay in, because a rule's settings are in the configuration only together with its match.
+    let accepted: readonly string[] = [];
     const search = async (fragments: readonly string[]): Promise<string[]> => {
-      if (await accepts(fragments)) return [];
+      const candidates = [...accepted, ...fragments];
+      if (await accepts(candidates)) {
+        accepted = candidates;
+        return [];
+      }
       if (fragments.length <= 1) return [...fragments];
       const half = fragments.length >> 1;
       return [...(await search(fragments.slice(0, half))), ...(await search(fragments.slice(half)))];

@@ -233,18 +233,13 @@ class Planner {
 
   #addTarget(source: ObjectRef, wanted: Target, failing: () => Target): string {
     if (wanted.problem) this.#report(source, wanted.problem);
-    const isRefused = ({ profile }: BackendPlan) => {
-      const checksNames = profile.backendText.includes(ALT_NAMES_FILTER);
-      return !this.#admit(
-        profile.id,
-        source,
-        checksNames ? 'subjectAltNames, which need HAProxy 2.6' : 'the settings of a rule',
-      );
-    };
-    const refused =
-      wanted.entries.filter(([, backend]) => isRefused(backend)).length +
-      (wanted.subrequests?.filter(({ backend }) => isRefused(backend)).length ?? 0);
-    const { name, entries, subrequests } = refused > 0 ? failing() : wanted;
+    const profiles = new Set(wanted.entries.map(([, { profile }]) => profile));
+    for (const { backend } of wanted.subrequests ?? []) profiles.add(backend.profile);
+    // One fragment for all, because none of them is in the configuration without the others.
+    const fragment = Array.from(profiles, ({ id }) => id).join();
+    const checksNames = profiles.values().some(({ backendText }) => backendText.includes(ALT_NAMES_FILTER));
+    const what = checksNames ? 'subjectAltNames, which need HAProxy 2.6' : 'the settings of a rule';
+    const { name, entries, subrequests } = this.#admit(fragment, source, what) ? wanted : failing();
     for (const subrequest of subrequests ?? []) this.subrequests.set(subrequest.name, subrequest);
     for (const [key, backend] of entries) this.targets.set(key, backend);
     return name;
