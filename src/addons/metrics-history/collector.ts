@@ -1,5 +1,6 @@
 import { isSimulated } from '../../api/contracts/simulated-usage.ts';
 import { type Node, nodes, type Pod, pods } from '../../api/core/v1.gen.ts';
+import { machineOf } from '../../api/helpers/node-machine.ts';
 import type { Informer } from '../../client/informer.ts';
 import { indexByNode, podsOnNode } from '../../client/node-pods.ts';
 import type { AddonContext, ScrapeKubelet } from '../../component-base/addon.ts';
@@ -46,6 +47,11 @@ export class Collector {
     };
     await Promise.all(Array.from({ length: Math.min(names.length, MAX_CONCURRENT_SCRAPES) }, work));
     return result;
+  }
+
+  machineOf(name: string): string {
+    const node = this.#nodes.store.get('', name);
+    return node ? machineOf(node) : name;
   }
 
   #stateOf(node: string) {

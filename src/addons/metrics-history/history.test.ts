@@ -133,6 +133,23 @@ const warnOf = (kind: string, name: string, namespace = 'shop') =>
 const cores = ({ points = [] }: { points?: readonly { cpuNanoCores?: number }[] }) =>
   points.map(({ cpuNanoCores }) => cpuNanoCores && Math.round(cpuNanoCores / 1e7) / 100);
 
+it('counts a machine once in the cluster, however many nodes run on it', async () => {
+  const nodeInfo = {
+    ...{ machineID: 'm', systemUUID: 'm', bootID: 'b', kernelVersion: '', osImage: '', containerRuntimeVersion: '' },
+    ...{ kubeletVersion: '', kubeProxyVersion: '', operatingSystem: '', architecture: '' },
+  };
+  for (const name of ['b', 'c'])
+    await api(nodes).create('', {
+      metadata: { name },
+      status: { daemonEndpoints: { kubeletEndpoint: { Port: 1 } }, nodeInfo },
+    });
+  await runPod('bare');
+  await steps(2);
+  expect(cores(await api(nodehistories).get('', 'c')).at(-1)).toBe(0.25);
+  // Node a, and the machine of b and c.
+  expect(cores(await api(clusterhistories).get('', 'cluster')).at(-1)).toBe(0.5);
+});
+
 it('sums pods by workload and namespace, also after they are deleted', async () => {
   await createReplicaSet('web-1', '1');
   await runPod('one', 'web-1');

@@ -10,6 +10,7 @@ export function recordStep(
   workloads: Pick<Workloads, 'of'>,
   time: number,
   nodes: ReadonlyMap<string, NodeValues>,
+  machineOf: (node: string) => string,
 ): void {
   const sums = new Map<Entry, Values>();
   const add = (entry: Entry, values: Values) => {
@@ -20,10 +21,18 @@ export function recordStep(
     }
   };
   const cluster = database.open('');
+  const machines = new Set<string>();
   for (const [nodeName, { node, pods }] of nodes) {
     if (cluster && Object.keys(node).length > 0) {
       add(cluster.open('node', nodeName), node);
-      add(cluster.open('cluster', 'cluster'), node);
+      // Nodes on one machine each report all of its CPU and memory usage.
+      const total = { ...node };
+      for (const field of ['cpuNanoCores', 'memoryBytes', 'peakMemoryBytes'] as const) {
+        const key = `${field} ${machineOf(nodeName)}`;
+        if (machines.has(key)) total[field] = undefined;
+        else if (node[field] !== undefined) machines.add(key);
+      }
+      add(cluster.open('cluster', 'cluster'), total);
     }
     for (const [{ metadata }, values] of pods) {
       const { namespace = '', name } = metadata;

@@ -66,7 +66,8 @@ async function run(context: ServerAddonContext, scrape: ScrapeKubelet, signal: A
       // After a suspend or a clock change, the time is not the one that was due.
       const time = Math.floor(clock.now() / STEP_MS) * STEP_MS;
       if (signal.aborted) break;
-      recordStep(database, workloads, time, await untilAborted(collector.collect(), signal));
+      const values = await untilAborted(collector.collect(), signal);
+      recordStep(database, workloads, time, values, (node) => collector.machineOf(node));
       prune(time);
       if (Math.abs(time - saved) < SAVE_INTERVAL_MS) continue;
       saved = time;

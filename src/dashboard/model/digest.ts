@@ -1,5 +1,6 @@
 import { daemonsets, deployments, replicasets, statefulsets } from '../../api/apps/v1.gen.ts';
 import { type NodeSystemInfo, nodes, type Pod, pods, services } from '../../api/core/v1.gen.ts';
+import { machineOf } from '../../api/helpers/node-machine.ts';
 import { podTotals } from '../../api/helpers/pod-resources.ts';
 import { isPodReady, isPodTerminal } from '../../api/helpers/pod-status.ts';
 import { isKind, type ObjectRef, refOf } from '../../api/machinery/object-ref.ts';
@@ -26,6 +27,7 @@ export interface Digest extends ObjectRef {
   };
   readonly node?: {
     readonly ready: boolean;
+    readonly machine: string;
     readonly allocatable: Amounts & { readonly pods: number };
     readonly info: Partial<NodeSystemInfo>;
   };
@@ -44,6 +46,7 @@ function details(object: KubeObject): Partial<Digest> {
     return {
       node: {
         ready: !!conditions?.some(({ type, status }) => type === 'Ready' && status === 'True'),
+        machine: machineOf(object),
         allocatable: { ...amountsOf(allocatable), pods: quantityNumber(allocatable?.pods ?? '0') },
         info: nodeInfo ?? {},
       },
@@ -67,6 +70,10 @@ function details(object: KubeObject): Partial<Digest> {
   }
   return { route: routeOf(object) };
 }
+
+/** A running pod that is not ready gets no traffic, so "Running" alone would mislead. */
+export const podStatusText = ({ status, ready }: { readonly status: string; readonly ready: boolean }): string =>
+  status === 'Running' && !ready ? 'Running, not ready' : status;
 
 function podDetails(pod: Pod): Digest['pod'] {
   const { metadata, spec, status } = pod;

@@ -4,7 +4,6 @@ import { buildMap } from './resource-map.ts';
 import { Topology } from './topology.ts';
 
 const CREATED = '2026-01-01T00:00:00Z';
-const LOADED = new Set(['Pod', 'Service']);
 
 function digest(apiVersion: string, kind: string, name: string, fields: object, owner?: string) {
   const [ownerKind = '', ownerName = ''] = owner?.split('/') ?? [];
@@ -42,7 +41,12 @@ const workload = [
 
 describe('map', () => {
   const map = (all: ReturnType<typeof digest>[], name = '') =>
-    buildMap(new Topology(all), LOADED, (ref) => ref.name.includes(name), []);
+    buildMap(
+      new Topology(all),
+      () => true,
+      (ref) => ref.name.includes(name),
+      [],
+    );
   const application = [ingress('s'), service('s', 'web'), ...workload];
 
   test('a path runs from the route to the node in one row', () => {
@@ -67,8 +71,53 @@ describe('map', () => {
 
   test('its size is bounded', () => {
     expect(map(Array.from({ length: 1000 }, (_, i) => pod(`p${i}`, READY)))).toMatchObject({
-      boxes: { length: 151 },
+      // 150 pods, and their node beside every five.
+      boxes: { length: 180 },
       omitted: 850,
+    });
+  });
+
+  test('each workload has its own box of a node, so no edge leaves its rows', () => {
+    const pods = ['a', 'b'].flatMap((owner) => [0, 1].map((i) => pod(owner + i, READY, `StatefulSet/${owner}`)));
+    const { boxes, edges } = map(pods);
+    const rowOf = (key: string) => boxes.find((box) => box.key === key)?.row ?? Number.NaN;
+    expect(boxes.flatMap(({ ref, row }) => (ref.kind === 'Node' ? row : []))).toEqual([0, 2]);
+    expect(Math.max(...edges.map(([from, to]) => Math.abs(rowOf(from) - rowOf(to))))).toBe(1);
+  });
+
+  test('a pod behind two Services has one edge to its node', () => {
+    const { edges } = map([service('a', 'web'), service('b', 'web'), pod('p', READY)]);
+    expect(edges).toHaveLength(3);
+  });
+
+  test('host names are wrapped, not cut', () => {
+    const hosts = ['checkout.staging.eu-west.shop.example.com', 'x'.repeat(30), 'c.example', 'd.example'];
+    const route = digest('networking.k8s.io/v1', 'Ingress', 'i', { spec: { rules: hosts.map((host) => ({ host })) } });
+    expect(map([route]).boxes[0]?.lines).toEqual([
+      'checkout.staging.eu-',
+      'west.shop.example.com',
+      'x'.repeat(24),
+      'x'.repeat(6),
+      'c.example',
+      'and 1 more host',
+    ]);
+  });
+
+  test('a Service is called missing only where Services were listed', () => {
+    const detail = (covered: boolean) =>
+      buildMap(
+        new Topology([ingress('s')]),
+        () => covered,
+        () => true,
+        [],
+      ).boxes[1]?.detail;
+    expect([detail(true), detail(false)]).toEqual(['Service not found', 'Service']);
+  });
+
+  test('a running pod that is not ready is not green', () => {
+    expect(map([pod('p', { phase: 'Running' })]).boxes[0]).toMatchObject({
+      detail: 'Running, not ready',
+      tone: 'warning',
     });
   });
 });

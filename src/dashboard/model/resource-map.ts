@@ -1,6 +1,6 @@
 import { type ObjectRef, refKey } from '../../api/machinery/object-ref.ts';
 import type { Problem } from '../../diagnosis/model/problem.ts';
-import type { Digest } from './digest.ts';
+import { type Digest, podStatusText } from './digest.ts';
 import { problemsByObject } from './findings.ts';
 import { count } from './format.ts';
 import type { Tone } from './table.ts';
@@ -13,6 +13,8 @@ export interface MapBox {
   readonly ref: ObjectRef;
   readonly title: string;
   readonly detail: string;
+  /** Further lines: the host names of a route. */
+  readonly lines?: readonly string[];
   readonly tone: Tone;
   readonly column: number;
   readonly row: number;
@@ -25,22 +27,26 @@ export interface ResourceMap {
   readonly omitted: number;
 }
 
+const NODE_COLUMN = MAP_COLUMNS.indexOf('Nodes');
 const MAX_PODS_PER_WORKLOAD = 5;
 const MAX_PATHS = 150;
+const MAX_HOSTS = 3;
+/** What fits into a route's box at the map's smallest width. */
+const LINE_LENGTH = 24;
 
 type Step = Omit<MapBox, 'row' | 'column'> | undefined;
 
 /** Lays out the paths route, Service, workload, pod, node that pass through an object that `matches`. */
 export function buildMap(
   topology: Topology,
-  loaded: ReadonlySet<string>,
+  covers: (ref: ObjectRef) => boolean,
   matches: (ref: ObjectRef) => boolean,
   problems: readonly Problem[],
 ): ResourceMap {
   const byObject = problemsByObject(problems);
   const all = pathsOf(topology).filter((path) => path.some((ref) => ref && matches(ref)));
   const step = (ref: ObjectRef | Digest | undefined): Step =>
-    ref && describe(ref, topology, loaded, byObject.get(refKey(ref)));
+    ref && describe(ref, topology, covers, byObject.get(refKey(ref)));
   const paths: Step[][] = [];
   let omitted = 0;
   const groups = Map.groupBy(all, (path) =>
@@ -58,9 +64,11 @@ export function buildMap(
     }
     // Pods that are not ready are the ones to look at.
     const sorted = group.toSorted((a, b) => Number(!!a[3]?.pod?.ready) - Number(!!b[3]?.pod?.ready));
+    // Pods of one node are neighbours, so that their edges do not cross.
+    const byNode = (shown: readonly Path[]) => [...Map.groupBy(shown, (path) => path[3]?.pod?.node).values()].flat();
     const [route, service, workload] = group[0] ?? [];
     const limit = workload ? MAX_PODS_PER_WORKLOAD : MAX_PATHS - paths.length;
-    paths.push(...sorted.slice(0, limit).map((path) => path.map(step)));
+    paths.push(...byNode(sorted.slice(0, limit)).map((path) => path.map(step)));
     const more = Math.max(0, group.length - limit);
     if (!workload) omitted += more;
     if (!workload || more === 0) continue;
@@ -116,41 +124,72 @@ function pathsOf(topology: Topology): Path[] {
   return paths;
 }
 
-function describe(one: Digest, topology: Topology, loaded: ReadonlySet<string>, problem: Problem | undefined): Step {
+/** Breaks a host name into lines, after a dot or hyphen where there is one. */
+const wrapHost = (host: string): string[] =>
+  host.match(new RegExp(`.{1,${LINE_LENGTH}}$|.{1,${LINE_LENGTH - 1}}[.-]|.{${LINE_LENGTH}}`, 'g')) ?? [];
+
+const hostLines = (hosts: readonly string[]): string[] => [
+  ...hosts.slice(0, MAX_HOSTS).flatMap(wrapHost),
+  ...(hosts.length > MAX_HOSTS ? [`and ${count(hosts.length - MAX_HOSTS, 'more host')}`] : []),
+];
+
+function describe(
+  one: Digest,
+  topology: Topology,
+  covers: (ref: ObjectRef) => boolean,
+  problem: Problem | undefined,
+): Step {
   const { pod, node, replicas, service, route, kind, name } = one;
   // The pods of a workload differ in their last characters.
   const title = pod && name.length > 20 ? `${name.slice(0, 11)}…${name.slice(-6)}` : name;
   const base = { key: refKey(one), ref: one, title };
   if (!pod && !topology.find(one)) {
-    const missing =
-      kind === 'Service' && loaded.has(kind) && topology.all.some(({ namespace }) => namespace === one.namespace);
+    const missing = kind === 'Service' && covers(one);
     return { ...base, detail: missing ? 'Service not found' : kind, tone: missing ? 'error' : 'neutral' };
   }
   const healthy = pod ? pod.ready : node ? node.ready : !replicas || replicas.ready >= replicas.desired;
   const state =
     (replicas && `${replicas.ready}/${replicas.desired} ready`) ??
     problem?.reason ??
-    pod?.status ??
+    (pod && podStatusText(pod)) ??
     (node && (node.ready ? 'Ready' : 'NotReady')) ??
-    service?.ports ??
-    route?.hosts.join(', ');
+    service?.ports;
   const detail = pod || node ? (state ?? '') : [kind, state].filter(Boolean).join(' · ');
-  return { ...base, detail, tone: problem?.severity ?? (healthy ? 'good' : 'warning') };
+  return {
+    ...base,
+    detail,
+    lines: route && hostLines(route.hosts),
+    tone: problem?.severity ?? (healthy ? 'good' : 'warning'),
+  };
 }
 
-/** Each path starts below the last, and a box stays in the row where it first occurs. */
+/**
+ * Each path starts below the last, and a box stays in the row where it first occurs. Only a node is repeated, beside each
+ * few pods of a workload: the edges of all pods to a single box would merge into one bundle.
+ */
 function layOut(paths: readonly Step[][]): Pick<ResourceMap, 'boxes' | 'edges'> {
   const boxes = new Map<string, MapBox>();
   const edges = new Map<string, readonly [string, string]>();
+  const nodeKeys = new Map<string, string>();
   let row = 0;
   for (const path of paths) {
     const before = boxes.size;
+    const [, , workload, pod, node] = path;
+    // A pod that an earlier path has placed already has its edge to the node.
+    const steps = pod && boxes.has(pod.key) ? path.slice(0, NODE_COLUMN) : path;
     let previous: string | undefined;
-    for (const [column, step] of path.entries()) {
+    for (const [column, step] of steps.entries()) {
       if (!step) continue;
-      if (!boxes.has(step.key)) boxes.set(step.key, { ...step, column, row });
-      if (previous) edges.set(`${previous} ${step.key}`, [previous, step.key]);
-      previous = step.key;
+      let { key } = step;
+      if (step === node) {
+        const group = `${key} ${workload?.key}`;
+        const near = boxes.get(nodeKeys.get(group) ?? '');
+        key = near && row - near.row < MAX_PODS_PER_WORKLOAD ? near.key : `${key} ${row}`;
+        nodeKeys.set(group, key);
+      }
+      if (!boxes.has(key)) boxes.set(key, { ...step, key, column, row });
+      if (previous) edges.set(`${previous} ${key}`, [previous, key]);
+      previous = key;
     }
     if (boxes.size > before) row++;
   }

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { formatAge, formatBytes, formatCores, pluralKind } from './format.ts';
-import { cellText, RowSorter, searchRows } from './table.ts';
+import { cellText, RowSorter, rowTone, searchRows } from './table.ts';
 
 const row = (name: string, cell: string | number = name) => ({
   name,
@@ -11,6 +11,16 @@ const row = (name: string, cell: string | number = name) => ({
   cells: [cell],
 });
 const column = (name: string) => ({ name, type: 'string', priority: 0, description: '', index: 0 });
+
+test.each([
+  ['Running', '1/1', 'good'],
+  ['Running', '1/2', 'warning'],
+  ['Running', 'True', 'good'],
+  ['Completed', '0/1', 'neutral'],
+  ['CrashLoopBackOff', '0/1', 'error'],
+])('the status %s with Ready %s is %s', (status, ready, tone) => {
+  expect(rowTone(status, row('p', ready), [column('Ready')])).toBe(tone);
+});
 
 test.each([
   [['web-2', 'web-10', 'Worker']],

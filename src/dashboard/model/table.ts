@@ -96,9 +96,16 @@ export function searchRows(rows: readonly Row[], search: string): readonly Row[]
   });
 }
 
+/** The colour of a row's status. A pod is Running also while its Ready column says 0/1. */
+export function rowTone(status: string, row: Row, columns: readonly ListColumn[]): Tone {
+  const column = status === 'Running' && columns.find(({ name }) => name === 'Ready');
+  const [ready, all = ready] = column ? rawText(row, column).split('/') : [];
+  return ready === all ? toneOf(status) : 'warning';
+}
+
 /** The colour of a status such as Running or CrashLoopBackOff. */
 export function toneOf(status: string): Tone {
   if (/Err|BackOff|Fail|OOMKilled|Evicted|NotReady|Lost|Invalid|Unknown|^OutOf|Denied/.test(status)) return 'error';
-  if (/Pending|Creating|Terminating|Init|Warning|Disabled|Gated|Suspended/.test(status)) return 'warning';
+  if (/Pending|Creating|Terminating|Init|Warning|Disabled|Gated|Suspended|not ready/.test(status)) return 'warning';
   return /^(Running|Ready|Active|Bound|Available|Approved)/.test(status) ? 'good' : 'neutral';
 }

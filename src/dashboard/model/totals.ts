@@ -1,4 +1,4 @@
-import { type Amounts, sumAmounts } from './amounts.ts';
+import { type Amounts, sumAmounts, sumByMachine } from './amounts.ts';
 import type { Topology } from './topology.ts';
 
 export interface Readiness {
@@ -13,7 +13,9 @@ export interface Totals {
   readonly workloads: Readiness;
   /** The requests of scheduled pods. */
   readonly requests: Amounts;
+  /** Nodes that share a machine count once. */
   readonly allocatable: Amounts;
+  readonly machines: number;
 }
 
 const readiness = (states: readonly boolean[]): Readiness => ({
@@ -32,6 +34,7 @@ export function totalsOf({ all, pods }: Topology): Totals {
     pods: readiness(active.map(({ ready }) => ready)),
     workloads: readiness(workloads.map(({ ready, desired }) => ready >= desired)),
     requests: sumAmounts(active.flatMap(({ node, requests }) => (node ? requests : []))),
-    allocatable: sumAmounts(nodes.map(({ allocatable }) => allocatable)),
+    allocatable: sumByMachine(nodes.map(({ machine, allocatable }) => [machine, allocatable])),
+    machines: new Set(nodes.map(({ machine }) => machine)).size,
   };
 }

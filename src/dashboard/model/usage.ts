@@ -1,4 +1,5 @@
 import type { HistoryPoint } from '../../api/history/v1.gen.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 
 /** Usage at a time in seconds. CPU is in cores; the rest in bytes, or bytes per second. */
 export interface Sample {
@@ -37,6 +38,29 @@ export const sampleOf = (point: HistoryPoint): Sample => ({
   sent: point.transmitBytesPerSecond,
   restarts: point.restarts,
 });
+
+const MEASURES = ['cpu', 'memory', 'received', 'sent', 'restarts'] as const;
+
+/** The total of histories of the same range. Their samples fall on the same steps. */
+export function sumUsage(all: readonly Usage[]): Usage | undefined {
+  const [first] = all;
+  if (!first || all.length === 1) return first;
+  type Sum = { -readonly [K in keyof Sample]: Sample[K] };
+  const sums = new Map<number, Sum>();
+  for (const sample of all.flatMap(({ samples }) => samples)) {
+    const sum = getOrCreate(sums, sample.time, (): Sum => ({ time: sample.time }));
+    for (const measure of MEASURES) {
+      const value = sample[measure];
+      if (value !== undefined) sum[measure] = (sum[measure] ?? 0) + value;
+    }
+  }
+  const byTime = (a: { time: number }, b: { time: number }) => a.time - b.time;
+  return {
+    ...first,
+    samples: [...sums.values()].sort(byTime),
+    markers: all.flatMap(({ markers }) => markers).sort(byTime),
+  };
+}
 
 /** Times, and a column of values for each measure. Null breaks the line where samples are missing. */
 export function chartData({ samples, step }: Usage, measures: readonly Measure[]): [number[], ...(number | null)[][]] {

@@ -223,6 +223,15 @@ describe('streams', () => {
     expect(updates.filter((update) => 'failure' in update)).toEqual([]);
   });
 
+  test('a log whose lines come after its headers is not reported as empty first', async () => {
+    answer = (_, response) => {
+      response.flushHeaders();
+      setTimeout(() => response.write('2026-01-01T00:00:01.5Z late\n'), 50);
+    };
+    const updates = await ui.stream({ type: 'logs', namespace: 'a', pod: 'b', container: 'c', tailLines: 10 });
+    await expect.poll(() => updates).toEqual([{ start: true }, { lines: [[expect.any(String), 'late']] }]);
+  });
+
   test('a log continues after a broken connection without repeating lines', async () => {
     const line = (second: number) => `2026-01-01T00:00:0${second}.5Z line ${second}\n`;
     answer = (_, response) =>

@@ -3,9 +3,10 @@ import { clusterprofiles } from '../../../api/contracts/federation/cluster-profi
 import { type Placement, placements } from '../../../api/contracts/federation/placement.ts';
 import type { Tone } from '../../../dashboard/model/table.ts';
 import { SearchBox } from '../../../dashboard/ui/components/controls.tsx';
+import { FailedNamespaces } from '../../../dashboard/ui/components/failed-namespaces.tsx';
 import { Badge, Card, ObjectLink, PageHeader, SimpleTable } from '../../../dashboard/ui/components/layout.tsx';
 import { Empty, FailureState, Loading, Notice } from '../../../dashboard/ui/components/states.tsx';
-import { namespace } from '../../../dashboard/ui/data/cluster.ts';
+import { namespaces } from '../../../dashboard/ui/data/cluster.ts';
 import { param, withParams } from '../../../dashboard/ui/data/location.ts';
 import { type Objects, useObjects } from '../../../dashboard/ui/data/use-watch.ts';
 import { HUB_NAMESPACE } from '../api/names.ts';
@@ -27,7 +28,7 @@ const states: readonly (readonly [string, Tone, (placement: Placement) => boolea
 const rankOf = (placement: Placement) => states.findIndex(([, , applies]) => applies(placement));
 
 export function FederationPage() {
-  const all = useObjects(placements, { namespace: namespace.value });
+  const all = useObjects(placements, { namespaces: namespaces.value });
   const selected = all.items.find((placement) => idOf(placement) === param('why'));
   return (
     <>
@@ -36,6 +37,7 @@ export function FederationPage() {
       </PageHeader>
       <Members placed={all.items} />
       {selected && <Why placement={selected} />}
+      <FailedNamespaces what="Placements" failed={all.failedNamespaces} />
       <Card title="Templates" flush>
         <Templates {...all} />
       </Card>

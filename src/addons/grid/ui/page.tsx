@@ -1,6 +1,7 @@
 import { Grid3x3 } from 'lucide-preact';
 import type { KubeList } from '../../../api/machinery/resource.ts';
 import type { Tone } from '../../../dashboard/model/table.ts';
+import { FailedNamespaces } from '../../../dashboard/ui/components/failed-namespaces.tsx';
 import {
   Age,
   Badge,
@@ -11,7 +12,7 @@ import {
   SimpleTable,
 } from '../../../dashboard/ui/components/layout.tsx';
 import { Empty, FailureState, Loading, Notice } from '../../../dashboard/ui/components/states.tsx';
-import { api, namespace, resourcePath } from '../../../dashboard/ui/data/cluster.ts';
+import { api, namespaces, resourcePath } from '../../../dashboard/ui/data/cluster.ts';
 import { context, param, withParams } from '../../../dashboard/ui/data/location.ts';
 import { useAsync } from '../../../dashboard/ui/data/use-async.ts';
 import { type Objects, useObjects } from '../../../dashboard/ui/data/use-watch.ts';
@@ -39,11 +40,12 @@ const scoreCells = ({ name, running, credit, invalid, errors, timeouts }: Accoun
 ];
 
 export function GridPage() {
-  const all = useObjects(batches, { namespace: namespace.value });
+  const all = useObjects(batches, { namespaces: namespaces.value });
   const selected = all.items.find((batch) => idOf(batch) === param('batch'));
   return (
     <>
       <PageHeader title="Grid" subtitle="Batches that run on volunteers' machines and on idle nodes." />
+      <FailedNamespaces what="Batches" failed={all.failedNamespaces} />
       <Card title="Batches" flush>
         <Batches {...all} />
       </Card>

@@ -1,4 +1,6 @@
 import type { AddonUi } from '../../../dashboard/ui/extension/addon-ui.ts';
+import { CONTROLLER_NAME } from '../v1/class.ts';
+import { listenerPorts } from './ports.ts';
 import { RouteAnswer } from './route-answer.tsx';
 
 export const ui: AddonUi = {
@@ -17,4 +19,5 @@ export const ui: AddonUi = {
     },
   ],
   diagnosis: RouteAnswer,
+  ingressController: { name: CONTROLLER_NAME, ports: listenerPorts },
 };

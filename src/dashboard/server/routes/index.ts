@@ -1,6 +1,7 @@
 import { addons } from '../../../addons/catalog.ts';
 import { diagnoseRoute } from '../../../diagnosis/collect/route.ts';
 import { stringField } from '../http/messages.ts';
+import { certificate } from './certificate.ts';
 import { clusterInfo } from './cluster-info.ts';
 import { diagnosis } from './diagnosis.ts';
 import { explainScheduling, explainTraffic } from './explain.ts';
@@ -37,6 +38,7 @@ export function routeTable(entries: readonly (readonly [string, Route])[]): Read
 /** What the UI reaches with `call(NAME, body)`. */
 export const routes = routeTable([
   ['info', clusterInfo],
+  ['certificate', certificate],
   ['manifest/read', readManifest],
   ['manifest/edit', editManifest],
   ['manifest/apply', applyManifests],

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type SignedInDashboard, signedInDashboard } from '../../../../test/support/dashboard.ts';
 import { configmaps, secrets, startCluster, type TestCluster } from '../../../testing/index.ts';
+import { createCertificate, generateKey } from '../../../utils/x509/x509.ts';
 
 let cluster: TestCluster;
 let ui: SignedInDashboard;
@@ -176,6 +177,59 @@ test.each([
   "ValidatingAdmissionPolicy 'p' with binding 'b; id' denied request: no",
 ])('suggests no command for %s', async (message) => {
   expect(await ui.call('explain/denied', { message })).toEqual([]);
+});
+
+test('the diagnosis of several namespaces has the findings of each, and their number is limited', async () => {
+  for (const namespace of ['kube-public', 'kube-node-lease', 'kube-system'])
+    await apply('{apiVersion: v1, kind: Service, metadata: {name: s}, spec: {selector: {a: b}, ports: [{port: 80}]}}', {
+      namespace,
+    });
+  expect((await ui.call('diagnosis', { namespace: 'kube-public,kube-node-lease' })).notes).toMatchObject([
+    { subject: { namespace: 'kube-public' } },
+    { subject: { namespace: 'kube-node-lease' } },
+  ]);
+  expect(await ui.call('diagnosis', { namespace: [...'abcdefghijk'].join() })).toMatchObject({
+    message: 'Select at most 10 namespaces, or all.',
+  });
+});
+
+describe('the certificate of a TLS Secret', () => {
+  const { publicKey, privateKey: signingKey } = generateKey();
+  const dates = { notBefore: Date.UTC(2026, 0, 1), notAfter: Date.UTC(2051, 2, 4) };
+  const names = { dns: ['shop.example', '*.shop.example'] };
+  const pem = createCertificate({
+    subject: { commonName: 'cn.example', organizations: [] },
+    publicKey,
+    signingKey,
+    usages: [],
+    names,
+    ...dates,
+  });
+  const describeSecret = async (name: string, text: string, hosts = '') => {
+    await cluster.client.resource(secrets).create('default', { metadata: { name }, stringData: { 'tls.crt': text } });
+    return ui.call('certificate', { namespace: 'default', name, hosts });
+  };
+
+  test.each([
+    ['plain', pem],
+    ['crlf', pem.replaceAll('\n', '\r\n')],
+    ['preamble', `Bag Attributes\n    friendlyName: shop\n${pem}`],
+    ['key-first', `${signingKey.export({ type: 'pkcs8', format: 'pem' })}${pem}`],
+  ])('is described with the hosts that it lacks: %s', async (name, text) => {
+    const hosts = 'shop.example,a.shop.example,*.shop.example,a.b.shop.example,cn.example';
+    expect(await describeSecret(name, text, hosts)).toEqual({
+      ...dates,
+      issuer: 'cn.example',
+      uncovered: ['a.b.shop.example', 'cn.example'],
+    });
+  });
+
+  test('is not quoted if it is invalid', async () => {
+    expect(await describeSecret('invalid', 'hunter2')).toEqual({
+      code: 422,
+      message: 'No valid certificate in tls.crt',
+    });
+  });
 });
 
 test('the diagnosis of a namespace and of an object has commands for the context of the page', async () => {

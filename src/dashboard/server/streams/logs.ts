@@ -1,5 +1,6 @@
 import { pods } from '../../../api/core/v1.gen.ts';
 import { query, resourcePath } from '../../../client/http/paths.ts';
+import type { Timer } from '../../../utils/async/clock.ts';
 import type { LogRequest, LogUpdate } from '../../model/protocol.ts';
 import { failureOf } from '../http/messages.ts';
 import type { Cluster } from '../kube/cluster.ts';
@@ -7,6 +8,8 @@ import { LogParser } from './log-parser.ts';
 
 const MIN_RETRY_MS = 1000;
 const MAX_RETRY_MS = 8000;
+/** The headers of a log come before its lines. Only after this long is it reported as empty. */
+const EMPTY_AFTER_MS = 2000;
 
 /** Follows a container's log across restarts of the container and of the API server, until the signal aborts. */
 export async function streamLogs(
@@ -26,13 +29,15 @@ export async function streamLogs(
       timestamps: true,
       ...(sinceTime ? { sinceTime } : { tailLines }),
     };
+    let empty: Timer | undefined;
     try {
       const path = resourcePath(pods, namespace, pod, 'log') + query(options);
       const response = await cluster.open(path, { accept: '*/*', signal });
-      await send({ lines: [] });
+      empty = cluster.clock.after(EMPTY_AFTER_MS, () => void send({ lines: [] }));
       for await (const chunk of response.setEncoding('utf8')) {
         const lines = parser.push(chunk);
         if (lines.length === 0) continue;
+        empty.stop();
         delay = MIN_RETRY_MS;
         await send({ lines });
       }
@@ -40,6 +45,8 @@ export async function streamLogs(
       if (previous) return;
     } catch (error) {
       if (!signal.aborted) await send({ failure: failureOf(error) });
+    } finally {
+      empty?.stop();
     }
     await cluster.clock.sleep(delay, signal);
   }

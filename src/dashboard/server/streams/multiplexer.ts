@@ -1,12 +1,14 @@
 import type { WebSocket } from 'ws';
 import { isJsonObject, type JsonObject } from '../../../schema/json/json.ts';
+import { MAX_NAMESPACES } from '../../model/namespaces.ts';
 import type { StreamRequest } from '../../model/protocol.ts';
 import { failureOf, HttpError, parseObject, stringField } from '../http/messages.ts';
 import type { KubeContexts } from '../kube/contexts.ts';
 import { streamLogs } from './logs.ts';
 import { streamWatch } from './watch.ts';
 
-const MAX_STREAMS = 200;
+/** The overview with the command palette open has about 25 watches for each selected namespace. */
+const MAX_STREAMS = 30 * MAX_NAMESPACES;
 
 /** Carries all watches and logs of a tab on one WebSocket, because browsers open only six HTTP connections to a host. */
 export function serveStreams(socket: WebSocket, contexts: KubeContexts): void {

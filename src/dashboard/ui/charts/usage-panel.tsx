@@ -26,6 +26,7 @@ function useLiveView(target: UsageTarget | undefined) {
   const whole = target?.kind === 'cluster' || target?.kind === 'namespace';
   const { items } = useObjects(samples?.length ? events : undefined, {
     namespace: target?.namespace,
+    namespaces: target?.namespaces,
     fieldSelector: whole ? 'type=Warning' : fieldIs('involvedObject.name', name ?? ''),
   });
   const to = Date.now() / 1000;

@@ -53,6 +53,16 @@ export function CopyButton({ text, label, children }: Props) {
   );
 }
 
+/** Values that each have a copy button. Undefined without any, so that `Facts` leaves the entry out. */
+export const copyableList = (texts: readonly string[] = []): ComponentChildren =>
+  texts.length > 0 ? (
+    <span class="row">
+      {texts.map((text) => (
+        <Copyable key={text} text={text} />
+      ))}
+    </span>
+  ) : undefined;
+
 /** A value with a copy button after it. `children` replace the plain text, for example with a link. */
 export function Copyable({
   text,

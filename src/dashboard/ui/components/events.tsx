@@ -1,6 +1,7 @@
 import { useMemo } from 'preact/hooks';
 import type { Event } from '../../../api/core/v1.gen.ts';
 import { groupOf } from '../../../api/machinery/object-ref.ts';
+import { describeFailures } from '../../model/namespaces.ts';
 import type { Objects } from '../data/use-watch.ts';
 import { Age, ObjectLink } from './layout.tsx';
 import { FailureState, Loading } from './states.tsx';
@@ -17,13 +18,21 @@ interface Props {
 }
 
 /** The latest events, newest first. */
-export function EventList({ events: { items, loaded, failure }, limit, compact, none }: Props) {
+export function EventList({ events: { items, loaded, failure, failedNamespaces }, limit, compact, none }: Props) {
   const latest = useMemo(
     () => items.map((event) => ({ event, time: eventTime(event) })).sort((a, b) => b.time - a.time),
     [items],
   );
   if (failure && items.length === 0) return <FailureState failure={failure} />;
-  if (items.length === 0) return loaded ? <p class="muted padded">{none}</p> : <Loading lines={2} />;
+  const missing = describeFailures('Events', failedNamespaces).join(' ');
+  if (items.length === 0)
+    return loaded ? (
+      <p class="muted padded">
+        {none} {missing}
+      </p>
+    ) : (
+      <Loading lines={2} />
+    );
   return (
     <ul class="findings">
       {latest.slice(0, limit).map(({ event, time }) => {
@@ -43,6 +52,7 @@ export function EventList({ events: { items, loaded, failure }, limit, compact, 
           </li>
         );
       })}
+      {missing && <li class="muted">{missing}</li>}
     </ul>
   );
 }

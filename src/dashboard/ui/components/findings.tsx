@@ -2,6 +2,7 @@ import { refKey } from '../../../api/machinery/object-ref.ts';
 import type { Finding } from '../../model/findings.ts';
 import { count } from '../../model/format.ts';
 import { Badge, ObjectLink } from './layout.tsx';
+import { Answer } from './states.tsx';
 
 const MAX_SHOWN = 50;
 const MAX_AFFECTED_SHOWN = 6;
@@ -35,7 +36,9 @@ function Details({ finding: { evidence, remedy } }: { readonly finding: Finding 
           {line}
         </p>
       ))}
-      {remedy.commands.length > 0 && <pre class="answer">{[...inputs, ...remedy.commands].join('\n')}</pre>}
+      {remedy.commands.length > 0 && (
+        <Answer label="commands" lines={[...inputs, ...remedy.commands]} copied={remedy.commands} />
+      )}
     </>
   );
 }
@@ -69,7 +72,9 @@ export function Findings({
               {!known && ' The cause is not known.'}
             </p>
             <Affected finding={finding} />
-            <p>{remedy.text}</p>
+            <p>
+              <strong>Remedy:</strong> {remedy.text}
+            </p>
             {expanded ? (
               <Details finding={finding} />
             ) : (

@@ -133,6 +133,10 @@ export function SimpleTable({
   );
 }
 
+/** Says that a table shows only its first rows. */
+export const MoreRows = ({ total, shown }: { readonly total: number; readonly shown: number }) =>
+  total > shown ? <p class="muted padded">And {(total - shown).toLocaleString('en')} more.</p> : null;
+
 /** An area that may scroll, and so must be reachable by keyboard. */
 export function Scroller({
   label,

@@ -1,7 +1,7 @@
 import { ArrowDown, ArrowUp } from 'lucide-preact';
 import { useMemo, useRef } from 'preact/hooks';
 import type { Resource } from '../../model/protocol.ts';
-import { cellText, type ListColumn, toneOf } from '../../model/table.ts';
+import { cellText, type ListColumn, rowTone } from '../../model/table.ts';
 import { now, objectHref } from '../data/cluster.ts';
 import { setParams } from '../data/location.ts';
 import { themeValue } from '../data/theme.ts';
@@ -109,7 +109,7 @@ export function ResourceTable({ resource, table }: { readonly resource: Resource
                             {text || row.name}
                           </a>
                         ) : isStatus(column, resource) && text ? (
-                          <span class={`status ${toneOf(text)}`}>{text}</span>
+                          <span class={`status ${rowTone(text, row, columns)}`}>{text}</span>
                         ) : none ? (
                           '–'
                         ) : (

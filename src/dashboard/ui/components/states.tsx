@@ -1,10 +1,12 @@
 import { CircleAlert, Inbox, Lock, type LucideIcon, SearchX, Unplug } from 'lucide-preact';
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
+import { failureText } from '../../model/failure-text.ts';
 import type { Failure } from '../../model/protocol.ts';
 import type { Tone } from '../../model/table.ts';
 import { call } from '../data/cluster.ts';
 import { useAsync } from '../data/use-async.ts';
+import { CopyButton } from './copy-button.tsx';
 
 export function Loading({ lines = 4 }: { readonly lines?: number }) {
   return (
@@ -54,7 +56,7 @@ export function FailureState({
   const [explained, setExplained] = useState(false);
   return (
     <Empty title={title} icon={icon} tone={STATES.has(failure.code) ? 'neutral' : 'error'}>
-      <p>{failure.message}</p>
+      <p>{failureText(failure)}</p>
       {children}
       {failure.code === 403 && !explained && (
         <button type="button" onClick={() => setExplained(true)}>
@@ -97,14 +99,25 @@ export function FailureNotice({
   if (!failure) return null;
   return (
     <Notice tone="error">
-      <p>{failure.message}</p>
+      <p>{failureText(failure)}</p>
       {failure.code >= 400 && <Denial message={failure.message} namespace={namespace} />}
     </Notice>
   );
 }
 
-export const Answer = ({ lines }: { readonly lines: readonly string[] }) => (
-  <pre class="answer">{lines.join('\n')}</pre>
+interface AnswerProps {
+  readonly lines: readonly string[];
+  readonly label?: string;
+  /** The lines to copy, if not all. An interactive zsh would run a comment as a command. */
+  readonly copied?: readonly string[];
+}
+
+/** Preformatted text with a copy button. */
+export const Answer = ({ lines, label = 'answer', copied = lines }: AnswerProps) => (
+  <div class="with-copy">
+    <pre class="answer">{lines.join('\n')}</pre>
+    <CopyButton text={copied.join('\n')} label={label} />
+  </div>
 );
 
 /** The answer of "skiff explain denied". Nothing if the message is not a denial. */
@@ -131,7 +144,7 @@ export function Explanation({
     [route, JSON.stringify(body), version],
   );
   if (failure?.code === 403) return <p class="muted">The explanation needs more access: {failure.message}</p>;
-  if (failure) return <Notice tone="warning">{failure.message}</Notice>;
+  if (failure) return <Notice tone="warning">{failureText(failure)}</Notice>;
   if (value?.length === 0)
     return <Notice tone="neutral">This is not a denial by RBAC, admission or authentication.</Notice>;
   return value ? <Answer lines={value} /> : <Loading lines={2} />;

@@ -6,8 +6,8 @@ import { Card, ObjectLink } from './layout.tsx';
 const SHOWN = 5;
 
 /** The pods that use the most CPU. Nothing if there are no metrics. */
-export function TopPods({ namespace }: { readonly namespace: string }) {
-  const { value: usage = [] } = useMetrics('Pod', { namespace });
+export function TopPods({ namespaces }: { readonly namespaces: readonly string[] }) {
+  const { value: usage = [] } = useMetrics('Pod', { namespaces });
   const top = [...usage].sort(([, a], [, b]) => b.cpu - a.cpu || b.memory - a.memory).slice(0, SHOWN);
   if (top.length === 0) return null;
   return (

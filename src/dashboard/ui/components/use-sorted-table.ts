@@ -1,11 +1,12 @@
 import { useMemo } from 'preact/hooks';
 import type { Amounts } from '../../model/amounts.ts';
+import type { Collection } from '../../model/collection.ts';
 import { formatBytes, formatCores } from '../../model/format.ts';
 import type { Resource, Row } from '../../model/protocol.ts';
 import { type ListColumn, NAMESPACE_COLUMN, RowSorter } from '../../model/table.ts';
 import { param } from '../data/location.ts';
 import { MAX_POLLED_OBJECTS, useMetrics } from '../data/use-metrics.ts';
-import type { Collection, Filter } from '../data/use-watch.ts';
+import { type Filter, namespacesOf } from '../data/use-watch.ts';
 
 export interface SortedTable {
   readonly columns: readonly ListColumn[];
@@ -39,18 +40,19 @@ export function useSortedTable(
   const { kind, group, namespaced } = resource;
   const polled = usage && group === '' && collection.loaded && collection.items.size <= MAX_POLLED_OBJECTS;
   const metrics = useMetrics(polled && (kind === 'Pod' || kind === 'Node') ? kind : undefined, filter).value;
+  const oneNamespace = namespacesOf(filter).length === 1;
   const columns = useMemo(() => {
     const shown: ListColumn[] = collection.columns
       .map((column, index) => ({ ...column, index }))
       .filter(
         ({ priority, name }) => wide || !priority || (kind === 'Pod' && name === 'Node' && !filter.fieldSelector),
       );
-    if (namespaced && !filter.namespace && shown.length > 0) shown.splice(1, 0, NAMESPACE_COLUMN);
+    if (namespaced && !oneNamespace && shown.length > 0) shown.splice(1, 0, NAMESPACE_COLUMN);
     // In a narrow window, only the first two columns are in view.
     const status = innerWidth < NARROW_PX ? shown.findIndex(({ name }) => name === 'Status') : -1;
     if (status > 1) shown.splice(1, 0, ...shown.splice(status, 1));
     return [...shown, ...usageColumns(metrics)];
-  }, [collection.columns, wide, filter.namespace, metrics?.size && metrics]);
+  }, [collection.columns, wide, oneNamespace, metrics?.size && metrics]);
   const descending = param('sort').startsWith('-');
   const sortedBy = columns.find(({ name }) => name === param('sort').replace(/^-/, '')) ?? columns[0];
   const order = [collection, sortedBy?.index, sortedBy?.computed, descending];

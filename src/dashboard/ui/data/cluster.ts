@@ -1,6 +1,7 @@
 import { computed, signal } from '@preact/signals';
 import type { ObjectRef } from '../../../api/machinery/object-ref.ts';
 import { groupResourceName } from '../../../api/machinery/resource.ts';
+import { parseNamespaces } from '../../model/namespaces.ts';
 import type { ClusterInfo, Contexts, Failure, Resource } from '../../model/protocol.ts';
 import { context, pageHref, param } from './location.ts';
 import { failureOf, type RequestOptions, request, sessionPath } from './session.ts';
@@ -43,11 +44,21 @@ export async function refreshInfo(): Promise<void> {
   }
 }
 
-/** The selected namespace; "" means all. A user who cannot list pods everywhere starts in the context's namespace. */
-export const namespace = computed(() => {
-  const selected = param('ns');
-  if (selected) return selected === '*' ? '' : selected;
-  return info.value?.clusterWide === false ? info.value.namespace : '';
+const selectionText = computed(() => param('ns'));
+const fallbackNamespace = computed(() => (info.value?.clusterWide === false ? info.value.namespace : ''));
+
+/** A user who cannot list pods everywhere starts in the context's namespace. */
+export const selection = computed(() =>
+  parseNamespaces(selectionText.value, fallbackNamespace.value ? [fallbackNamespace.value] : []),
+);
+
+/** The selected namespaces. Empty means all. */
+export const namespaces = computed(() => selection.value.names);
+
+/** For what needs a single namespace: the context's, unless only others are selected. */
+export const defaultNamespace = computed(() => {
+  const own = info.value?.namespace ?? 'default';
+  return namespaces.value.includes(own) ? own : (namespaces.value[0] ?? own);
 });
 
 const byName = computed(() => new Map(info.value?.resources.map((one) => [groupResourceName(one), one])));

@@ -27,6 +27,9 @@ export function navigate(href: string, replace = false): void {
   history[replace ? 'replaceState' : 'pushState'](null, '', url.value);
 }
 
+/** Commas need no escaping in a query, and ns=a,b is easier to read. */
+const withCommas = (search: string) => search.replaceAll('%2C', ',');
+
 /** The current URL with some parameters changed. An empty value removes one. */
 export function withParams(changes: Readonly<Record<string, string>>): string {
   const next = new URL(url.value);
@@ -34,14 +37,14 @@ export function withParams(changes: Readonly<Record<string, string>>): string {
     if (value) next.searchParams.set(name, value);
     else next.searchParams.delete(name);
   }
-  return next.pathname + next.search;
+  return next.pathname + withCommas(next.search);
 }
 
 export const setParams = (changes: Readonly<Record<string, string>>): void => navigate(withParams(changes), true);
 
 const namespaceParam = computed(() => param('ns'));
 
-/** The URL of a page. It keeps the selected namespace. */
+/** The URL of a page. It keeps the selected namespaces. */
 export function pageHref(
   path: readonly string[],
   params: Readonly<Record<string, string>> = {},
@@ -50,7 +53,7 @@ export function pageHref(
   const search = new URLSearchParams(
     Object.entries({ ns: namespaceParam.value, ...params }).filter(([, value]) => value),
   );
-  return `/${['c', inContext, ...path].map(encodeURIComponent).join('/')}${search.size > 0 ? `?${search}` : ''}`;
+  return `/${['c', inContext, ...path].map(encodeURIComponent).join('/')}${search.size > 0 ? withCommas(`?${search}`) : ''}`;
 }
 
 /** Makes every link to a page navigate without a reload. */

@@ -34,6 +34,12 @@ export interface RequestOptions {
 
 /** Resolves with the parsed JSON, or with the text of any other response. */
 export async function request<T>(url: string, { method, body, contentType, signal }: RequestOptions = {}): Promise<T> {
+  const unanswered = () => {
+    const message = signal?.aborted
+      ? 'The API server does not answer. Check that the cluster is running and reachable.'
+      : 'The command "skiff dashboard" is not running. Start it again.';
+    throw new RequestError({ code: 0, message });
+  };
   const response = await fetch(url, {
     method: method ?? (body === undefined ? 'GET' : 'POST'),
     headers: {
@@ -43,14 +49,9 @@ export async function request<T>(url: string, { method, body, contentType, signa
     },
     body: body === undefined ? undefined : JSON.stringify(body),
     signal,
-  }).catch(() => {
-    const message = signal?.aborted
-      ? 'The API server does not answer.'
-      : 'The command "skiff dashboard" is not running.';
-    throw new RequestError({ code: 0, message });
-  });
+  }).catch(unanswered);
   const isJson = response.headers.get('content-type') === 'application/json';
-  const text = await response.text();
+  const text = await response.text().catch(unanswered);
   const value = isJson ? jsonParse(text) : text;
   if (response.ok) return value;
   if (response.status === 401 && !response.headers.has(REQUEST_HEADER)) signedOut.value = true;

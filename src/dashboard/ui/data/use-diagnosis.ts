@@ -5,7 +5,7 @@ import { call } from './cluster.ts';
 import { type Loaded, useAsync } from './use-async.ts';
 
 interface Question {
-  /** "" means all. */
+  /** Without `object`, several may be joined by commas. "" means all. */
   readonly namespace: string;
   readonly object?: { readonly resource: Resource; readonly name: string };
 }

@@ -1,9 +1,11 @@
 import { type NodeMetrics, nodes, type PodMetrics, pods } from '../../../api/metrics/v1beta1.gen.ts';
 import { query } from '../../../client/http/paths.ts';
 import { type Amounts, amountsOf, sumAmounts } from '../../model/amounts.ts';
+import { loadNamespaces } from '../../model/namespaces.ts';
 import { api, resourcePath, servesGroup } from './cluster.ts';
+import { failureOf } from './session.ts';
 import { type Loaded, useAsync } from './use-async.ts';
-import type { Filter } from './use-watch.ts';
+import { type Filter, namespacesOf } from './use-watch.ts';
 
 export const METRICS_STEP_SECONDS = 15;
 
@@ -13,18 +15,24 @@ export const MAX_POLLED_OBJECTS = 3000;
 /** Current usage by "namespace/name", from metrics.k8s.io. Empty without a `kind`, or if the cluster serves no metrics. */
 export function useMetrics(
   kind: 'Pod' | 'Node' | undefined,
-  { namespace = '', ...selectors }: Filter = {},
+  filter: Filter = {},
 ): Loaded<ReadonlyMap<string, Amounts>> {
-  const path =
-    kind && servesGroup('metrics.k8s.io') && resourcePath(kind === 'Node' ? nodes : pods, namespace) + query(selectors);
+  const type = kind && servesGroup('metrics.k8s.io') && (kind === 'Node' ? nodes : pods);
+  const names = kind === 'Pod' ? namespacesOf(filter) : [];
+  const search = query({ labelSelector: filter.labelSelector, fieldSelector: filter.fieldSelector });
   const load = async (signal: AbortSignal) => {
-    const { items } = path ? await api<{ items?: (NodeMetrics | PodMetrics)[] | null }>(path, { signal }) : {};
+    const list = async (namespace: string) => {
+      if (!type) return [];
+      const path = resourcePath(type, namespace) + search;
+      return (await api<{ items?: (NodeMetrics | PodMetrics)[] | null }>(path, { signal })).items ?? [];
+    };
+    const { values } = await loadNamespaces(names, list, failureOf);
     return new Map(
-      items?.map((one) => {
+      values.flat().map((one) => {
         const usages = 'containers' in one ? one.containers.map(({ usage }) => usage) : [one.usage];
         return [`${one.metadata.namespace ?? ''}/${one.metadata.name}`, sumAmounts(usages.map(amountsOf))];
       }),
     );
   };
-  return useAsync(load, [path], path ? METRICS_STEP_SECONDS * 1000 : undefined);
+  return useAsync(load, [type, names.join(), search], type ? METRICS_STEP_SECONDS * 1000 : undefined);
 }

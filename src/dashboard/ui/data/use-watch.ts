@@ -1,7 +1,9 @@
 import { useLayoutEffect, useMemo, useReducer } from 'preact/hooks';
 import { isKind } from '../../../api/machinery/object-ref.ts';
 import type { KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
-import type { Column, Failure, Views, WatchUpdate } from '../../model/protocol.ts';
+import { Collection } from '../../model/collection.ts';
+import type { NamespaceFailure } from '../../model/namespaces.ts';
+import type { Failure, Views } from '../../model/protocol.ts';
 import { resourcePath } from './cluster.ts';
 import { context } from './location.ts';
 import { subscribe } from './streams.ts';
@@ -9,38 +11,15 @@ import { subscribe } from './streams.ts';
 export interface Filter {
   /** Default: all namespaces. */
   readonly namespace?: string;
+  /** Several namespaces instead of `namespace`. Empty means all. */
+  readonly namespaces?: readonly string[];
   readonly labelSelector?: string;
   readonly fieldSelector?: string;
 }
 
-/** A live collection. It changes in place, and `version` counts the changes. */
-export class Collection<T> {
-  readonly items = new Map<string, T>();
-  columns: readonly Column[] = [];
-  /** Whether a list has completed. */
-  loaded = false;
-  failure: Failure | undefined;
-  version = 0;
-  #unseen: Set<string> | undefined;
-
-  apply({ state, columns, changes = [], failure }: WatchUpdate<T>): void {
-    this.version++;
-    this.failure = failure;
-    this.columns = columns ?? this.columns;
-    // Rows stay through an outage, but not after access is lost.
-    if (failure && [403, 404].includes(failure.code)) this.items.clear();
-    if (state === 'listing') this.#unseen = new Set(this.items.keys());
-    for (const [key, item] of changes) {
-      this.#unseen?.delete(key);
-      if (item === null) this.items.delete(key);
-      else this.items.set(key, item);
-    }
-    if (state !== 'live') return;
-    for (const key of this.#unseen ?? []) this.items.delete(key);
-    this.#unseen = undefined;
-    this.loaded = true;
-  }
-}
+/** The namespaces that a filter names. Empty means all. */
+export const namespacesOf = ({ namespace, namespaces }: Filter): readonly string[] =>
+  namespaces ?? (namespace ? [namespace] : []);
 
 /** Returns a function that renders the component at once, and then at most every `ms`. */
 export function useThrottledRender(ms: number): () => void {
@@ -65,25 +44,32 @@ export function useThrottledRender(ms: number): () => void {
 export function useWatches<V extends keyof Views>(
   view: V,
   types: readonly (ResourceType | undefined)[],
-  { namespace = '', labelSelector, fieldSelector }: Filter = {},
+  filter: Filter = {},
   renderMs = 250,
 ): readonly Collection<Views[V]>[] {
   const render = useThrottledRender(renderMs);
-  const paths = types.map((type) => type && resourcePath(type, namespace));
-  const key = JSON.stringify([context.value, view, paths, labelSelector, fieldSelector]);
-  const collections = useMemo(() => paths.map(() => new Collection<Views[V]>()), [key]);
+  const { labelSelector, fieldSelector } = filter;
+  const names = namespacesOf(filter);
+  const watches = types.map((type) =>
+    type?.namespaced && names.length > 1
+      ? names.map((part) => ({ part, path: resourcePath(type, part) }))
+      : [{ part: '', path: type && resourcePath(type, names[0] ?? '') }],
+  );
+  const key = JSON.stringify([context.value, view, watches, labelSelector, fieldSelector]);
+  const collections = useMemo(() => watches.map((own) => new Collection<Views[V]>(own.map(({ part }) => part))), [key]);
   useLayoutEffect(() => {
-    const stops = collections.map((collection, i) => {
-      const path = paths[i];
-      if (!path) return collection.apply({ state: 'live' });
-      return subscribe(
-        { type: 'watch', context: context.value, view, path, labelSelector, fieldSelector },
-        (update) => {
-          collection.apply(update);
-          render();
-        },
-      );
-    });
+    const stops = collections.flatMap((collection, i) =>
+      watches[i]?.map(({ part, path }) => {
+        if (!path) return collection.apply({ state: 'live' });
+        return subscribe(
+          { type: 'watch', context: context.value, view, path, labelSelector, fieldSelector },
+          (update) => {
+            collection.apply(update, part);
+            render();
+          },
+        );
+      }),
+    );
     return () => {
       for (const stop of stops) stop?.();
     };
@@ -104,6 +90,7 @@ export interface Objects<T> {
   readonly items: readonly T[];
   readonly loaded: boolean;
   readonly failure: Failure | undefined;
+  readonly failedNamespaces: readonly NamespaceFailure[];
 }
 
 /** Watches the objects of a resource. */
@@ -113,7 +100,8 @@ export function useObjects<T extends KubeObject>(type: ResourceType<T> | undefin
     () => [...collection.items.values()].filter((one): one is T => !!type && isKind(one, type)),
     [collection, collection.version],
   );
-  return { items, loaded: collection.loaded, failure: collection.failure };
+  const { loaded, failure, failedNamespaces } = collection;
+  return { items, loaded, failure, failedNamespaces };
 }
 
 /** A field selector for one value. */

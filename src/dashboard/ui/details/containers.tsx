@@ -2,7 +2,9 @@ import { cronjobs } from '../../../api/batch/v1.gen.ts';
 import { type Container, type ContainerStatus, type PodSpec, pods } from '../../../api/core/v1.gen.ts';
 import { isKind } from '../../../api/machinery/object-ref.ts';
 import type { KubeObject } from '../../../api/machinery/resource.ts';
+import { podStatusText } from '../../model/digest.ts';
 import { toneOf } from '../../model/table.ts';
+import { Copyable } from '../components/copy-button.tsx';
 import { Card, SimpleTable } from '../components/layout.tsx';
 import { isWorkload } from './selectors.ts';
 
@@ -12,9 +14,12 @@ function podSpecOf(object: KubeObject): PodSpec | undefined {
   return isWorkload(object) ? object.spec.template?.spec : undefined;
 }
 
-function State({ status }: { readonly status: ContainerStatus | undefined }) {
+/** An ordinary init container is never ready while it runs. */
+function State({ status, init }: { readonly status: ContainerStatus | undefined; readonly init: boolean }) {
   const { running, waiting, terminated } = status?.state ?? {};
-  const text = running ? 'Running' : (waiting?.reason ?? terminated?.reason ?? 'Not started');
+  const text = running
+    ? podStatusText({ status: 'Running', ready: init || !!status?.ready })
+    : (waiting?.reason ?? terminated?.reason ?? 'Not started');
   const last = terminated ?? status?.lastState?.terminated;
   return (
     <>
@@ -39,10 +44,18 @@ export function Containers({ object }: { readonly object: KubeObject }) {
   ];
   const rows = [...(spec.initContainers ?? []), ...spec.containers].map((container) => {
     const status = statuses ? statuses.find(({ name }) => name === container.name) : undefined;
+    const init = !spec.containers.includes(container);
     return [
-      `${container.name}${spec.containers.includes(container) ? '' : ' (init)'}`,
-      <code key="image">{container.image}</code>,
-      ...(statuses ? [<State key="state" status={status} />, status?.restartCount ?? 0] : []),
+      `${container.name}${init ? ' (init)' : ''}`,
+      <Copyable key="image" text={container.image ?? ''} label={`image of ${container.name}`}>
+        <code>{container.image}</code>
+      </Copyable>,
+      ...(statuses
+        ? [
+            <State key="state" status={status} init={init && container.restartPolicy !== 'Always'} />,
+            status?.restartCount ?? 0,
+          ]
+        : []),
       container.ports?.map(({ containerPort }) => containerPort).join(', ') ?? '–',
       amounts(container, 'cpu'),
       amounts(container, 'memory'),

@@ -3,23 +3,30 @@ import { useState } from 'preact/hooks';
 import { configmaps, type Secret, secrets } from '../../../api/core/v1.gen.ts';
 import { isKind } from '../../../api/machinery/object-ref.ts';
 import type { KubeObject } from '../../../api/machinery/resource.ts';
+import { CopyButton } from '../components/copy-button.tsx';
 import { Card, Scroller } from '../components/layout.tsx';
 import { FailureNotice } from '../components/states.tsx';
 import { api, resourcePath } from '../data/cluster.ts';
 import { useAsync } from '../data/use-async.ts';
 
-function decode(base64: string): string {
+interface Decoded {
+  readonly text: string;
+  /** The value is not UTF-8, and `text` is in base64. */
+  readonly binary?: boolean;
+}
+
+function decode(base64: string): Decoded {
   try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(
-      Uint8Array.from(atob(base64), (letter) => letter.charCodeAt(0)),
-    );
+    const bytes = Uint8Array.from(atob(base64), (letter) => letter.charCodeAt(0));
+    return { text: new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes) };
   } catch {
-    return `Binary data, in base64:\n${base64}`;
+    return { text: base64, binary: true };
   }
 }
 
-const Value = ({ name, text }: { readonly name: string; readonly text: string }) => (
+const Value = ({ name, text, binary }: Decoded & { readonly name: string }) => (
   <Scroller label={`Value of ${name}`} class="value">
+    {binary && <small>Binary data, in base64:</small>}
     <pre>{text}</pre>
   </Scroller>
 );
@@ -28,14 +35,16 @@ const Value = ({ name, text }: { readonly name: string; readonly text: string })
 function SecretEntry({ secret: { metadata }, name }: { readonly secret: Secret; readonly name: string }) {
   const [shown, setShown] = useState(false);
   const path = resourcePath(secrets, metadata.namespace ?? '', metadata.name);
+  const read = async (signal?: AbortSignal) => decode((await api<Secret>(path, { signal })).data?.[name] ?? '');
   const { value, failure } = useAsync(
-    async (signal) => (shown ? decode((await api<Secret>(path, { signal })).data?.[name] ?? '') : undefined),
+    async (signal) => (shown ? read(signal) : undefined),
     [shown, metadata.resourceVersion],
   );
   return (
     <div class="stack tight">
       <div class="row">
         <code>{name}</code>
+        <CopyButton text={async () => (value ?? (await read())).text} label={`value of ${name}`} />
         {!shown && <span class="muted">••••••••</span>}
         <button
           type="button"
@@ -48,7 +57,7 @@ function SecretEntry({ secret: { metadata }, name }: { readonly secret: Secret; 
         </button>
       </div>
       <FailureNotice failure={failure} />
-      {value !== undefined && <Value name={name} text={value} />}
+      {value !== undefined && <Value name={name} {...value} />}
     </div>
   );
 }
@@ -59,12 +68,15 @@ export function Data({ object }: { readonly object: KubeObject }) {
     ? Object.keys(object.data ?? {}).map((name) => <SecretEntry key={name} secret={object} name={name} />)
     : isKind(object, configmaps) &&
       [
-        ...Object.entries(object.data ?? {}),
+        ...Object.entries(object.data ?? {}).map(([name, text]) => [name, { text }] as const),
         ...Object.entries(object.binaryData ?? {}).map(([name, value]) => [name, decode(value)] as const),
-      ].map(([name, text]) => (
+      ].map(([name, value]) => (
         <div key={name} class="stack tight">
-          <code>{name}</code>
-          <Value name={name} text={text} />
+          <div class="row">
+            <code>{name}</code>
+            <CopyButton text={value.text} label={`value of ${name}`} />
+          </div>
+          <Value name={name} {...value} />
         </div>
       ));
   return entries ? <Card title="Data">{entries.length > 0 ? entries : <p class="muted">No entries.</p>}</Card> : null;

@@ -3,7 +3,7 @@ import type { ComponentChild } from 'preact';
 import { refKey, refOf } from '../../../api/machinery/object-ref.ts';
 import type { KubeObject } from '../../../api/machinery/resource.ts';
 import type { Problem } from '../../../diagnosis/model/problem.ts';
-import { digestOf } from '../../model/digest.ts';
+import { digestOf, podStatusText } from '../../model/digest.ts';
 import { problemsByObject } from '../../model/findings.ts';
 import { pluralKind } from '../../model/format.ts';
 import type { Resource } from '../../model/protocol.ts';
@@ -13,6 +13,7 @@ import { ActionBar } from '../actions/action-bar.tsx';
 import { hasRollouts, type Target } from '../actions/target.ts';
 import { UsagePanel } from '../charts/usage-panel.tsx';
 import { historyResource } from '../charts/use-usage.ts';
+import { CopyButton } from '../components/copy-button.tsx';
 import { Badge, PageHeader, Tabs } from '../components/layout.tsx';
 import { lazy } from '../components/lazy.tsx';
 import { MapView } from '../components/map-view.tsx';
@@ -64,7 +65,14 @@ function tabsOf(target: Target): Map<string, ComponentChild> {
   if (pods)
     tabs.set('Logs', <LogsTab name={digest.name} filter={pods} />).set('Terminal', <TerminalTab filter={pods} />);
   if (onMap)
-    tabs.set('Map', <MapView namespace={digest.namespace} filterKey={key} matches={(ref) => refKey(ref) === key} />);
+    tabs.set(
+      'Map',
+      <MapView
+        namespaces={digest.namespace ? [digest.namespace] : []}
+        filterKey={key}
+        matches={(ref) => refKey(ref) === key}
+      />,
+    );
   if (hasRollouts(resource)) tabs.set('Revisions', <RevisionsTab {...target} />);
   return tabs.set('YAML', <YamlTab {...target} />);
 }
@@ -73,7 +81,7 @@ function StatusBadge({ object, problem }: { readonly object: KubeObject; readonl
   const { pod, node, replicas } = digestOf(object);
   if (object.metadata.deletionTimestamp) return <Badge tone="warning">Terminating</Badge>;
   if (problem) return <Badge tone={problem.severity}>{problem.reason}</Badge>;
-  if (pod) return <Badge tone={toneOf(pod.status)}>{pod.status}</Badge>;
+  if (pod) return <Badge tone={toneOf(podStatusText(pod))}>{podStatusText(pod)}</Badge>;
   if (node) return <Badge tone={node.ready ? 'good' : 'error'}>{node.ready ? 'Ready' : 'NotReady'}</Badge>;
   return replicas ? (
     <Badge
@@ -99,7 +107,16 @@ export function DetailPage(props: Props) {
     objectHref({ ...resource, namespace, name }, { tab: title === 'Summary' ? '' : title.toLowerCase() }) ?? '';
   return (
     <div class={['Logs', 'Terminal', 'YAML'].includes(current) ? 'fill' : 'stack'}>
-      <PageHeader title={name} above={crumbs} beside={object && <StatusBadge object={object} problem={problem} />}>
+      <PageHeader
+        title={name}
+        above={crumbs}
+        beside={
+          <>
+            <CopyButton text={name} label="name" />
+            {object && <StatusBadge object={object} problem={problem} />}
+          </>
+        }
+      >
         {object && <ActionBar resource={resource} object={object} />}
       </PageHeader>
       {object ? (

@@ -45,9 +45,11 @@ export function Diagnosis({ object }: { readonly object: KubeObject }) {
           />
         </Card>
       )}
-      {addonDiagnoses.map((Section) => (
-        <Section key={Section} object={object} digest={digest} />
-      ))}
     </>
   );
+}
+
+export function AddonDiagnoses({ object }: { readonly object: KubeObject }) {
+  const digest = digestOf(object);
+  return addonDiagnoses.map((Section) => <Section key={Section} object={object} digest={digest} />);
 }

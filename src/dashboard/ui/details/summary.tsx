@@ -1,10 +1,13 @@
-import { events, nodes } from '../../../api/core/v1.gen.ts';
+import { events, nodes, services } from '../../../api/core/v1.gen.ts';
 import { isKind, type ObjectRef, refKey, refOf } from '../../../api/machinery/object-ref.ts';
+import { ingresses } from '../../../api/networking/v1.gen.ts';
 import { conditionsOf, isBadCondition } from '../../../diagnosis/model/conditions.ts';
 import type { Resource } from '../../model/protocol.ts';
 import { ownersOf, referencesOf } from '../../model/references.ts';
 import { cellText } from '../../model/table.ts';
 import type { Target } from '../actions/target.ts';
+import { CheckedLink } from '../components/checked-link.tsx';
+import { Copyable, CopyButton } from '../components/copy-button.tsx';
 import { EventList } from '../components/events.tsx';
 import { Age, Card, Facts, ObjectLink, SimpleTable } from '../components/layout.tsx';
 import { ResourceTable } from '../components/resource-table.tsx';
@@ -16,12 +19,17 @@ import { type Filter, fieldIs, useObjects, useWatch } from '../data/use-watch.ts
 import { ConnectionCheck } from './connection-check.tsx';
 import { Containers } from './containers.tsx';
 import { Data } from './data.tsx';
-import { Diagnosis } from './diagnosis.tsx';
+import { AddonDiagnoses, Diagnosis } from './diagnosis.tsx';
 import { Fields } from './fields.tsx';
+import { IngressView } from './ingress.tsx';
 import { NodeCapacity } from './node-capacity.tsx';
 import { relatedPods } from './selectors.ts';
+import { ServiceView } from './service.tsx';
 
 const WITH_OWN_VIEW = /^(Pod|Node|Namespace|ConfigMap|Secret|Deployment|StatefulSet|DaemonSet|ReplicaSet|Job|CronJob)$/;
+
+/** Their own views show all that the columns of their Tables do. */
+const isServiceOrIngress = ({ object }: Target) => isKind(object, services) || isKind(object, ingresses);
 
 export function Summary(target: Target) {
   const { resource, object } = target;
@@ -32,6 +40,7 @@ export function Summary(target: Target) {
     ? [fieldIs('involvedObject.uid', uid ?? '')]
     : [fieldIs('involvedObject.kind', object.kind), fieldIs('involvedObject.name', name)];
   const ownEvents = useObjects(events, { namespace, fieldSelector: involved.join() });
+  const hasOwnView = isServiceOrIngress(target) || (WITH_OWN_VIEW.test(resource.kind) && !resource.group.includes('.'));
   const conditions = conditionsOf(object).map((condition) => [
     <span key="type" class={`status ${isBadCondition(condition) ? 'error' : 'good'}`}>
       {condition.type}
@@ -44,12 +53,14 @@ export function Summary(target: Target) {
     <div class="columns">
       <div class="stack">
         <Diagnosis object={object} />
+        {isKind(object, ingresses) && <IngressView ingress={object} />}
+        {isKind(object, services) && <ServiceView service={object} />}
+        <AddonDiagnoses object={object} />
         {isKind(object, nodes) && <NodeCapacity node={object} />}
         {pods && podFilter && <PodList resource={pods} filter={podFilter} />}
         <Containers object={object} />
         <Data object={object} />
-        <ConnectionCheck object={object} />
-        {!(WITH_OWN_VIEW.test(resource.kind) && !resource.group.includes('.')) && <Fields object={object} />}
+        {!hasOwnView && <Fields object={object} />}
         {conditions.length > 0 && (
           <Card title="Conditions" flush>
             <SimpleTable label="Conditions" columns={['Type', 'Status', 'Reason', 'Age']} rows={conditions} />
@@ -58,6 +69,7 @@ export function Summary(target: Target) {
         <Card title="Events" flush>
           <EventList events={ownEvents} limit={30} none="No recent events." />
         </Card>
+        <ConnectionCheck object={object} />
       </div>
       <div class="stack">
         <Details {...target} />
@@ -87,16 +99,26 @@ function PodList({ resource, filter }: { readonly resource: Resource; readonly f
   );
 }
 
+const COPYABLE_COLUMN = /(^|[- ])(IPs?|Address(es)?|Host(name)?s|Endpoints|URL|Node|Volume|Selector)$/i;
+
 /** The columns of "kubectl get -o wide", which every kind has. */
-function Details({ resource, object }: Target) {
+function Details(target: Target) {
+  const { resource, object } = target;
   const { name, namespace = '', creationTimestamp, finalizers } = object.metadata;
-  const { columns, items } = useWatch('table', resource, { namespace, fieldSelector: fieldIs('metadata.name', name) });
+  const { columns, items } = useWatch('table', isServiceOrIngress(target) ? undefined : resource, {
+    namespace,
+    fieldSelector: fieldIs('metadata.name', name),
+  });
   const row = items.get(`${namespace}/${name}`);
   const cells = columns
     .map((column, index) => [column.name, row ? cellText(row, { ...column, index }, now.value) : ''] as const)
     .filter(
       ([title, text]) =>
         !/^(Name|Age|Created At|Containers|Images)$/.test(title) && !/^<(none|unset|unknown)>$/.test(text),
+    )
+    .map(
+      ([title, text]) =>
+        [title, text && COPYABLE_COLUMN.test(title) ? <Copyable key={title} text={text} /> : text] as const,
     );
   return (
     <Card title="Details">
@@ -113,12 +135,15 @@ function Details({ resource, object }: Target) {
   );
 }
 
+/** Each check of a reference is a watch. */
+const MAX_CHECKED_LINKS = 30;
+
 function Links({ resource, object }: Target) {
   const { name, namespace } = object.metadata;
   const self = refKey(refOf(object));
-  const link = (ref: ObjectRef, role = ref.kind) => (
+  const link = (ref: ObjectRef, role = ref.kind, checked = false) => (
     <li key={refKey(ref)} class="row">
-      <ObjectLink to={ref} />
+      {checked ? <CheckedLink to={ref} /> : <ObjectLink to={ref} />}
       <small class="push">{role}</small>
     </li>
   );
@@ -131,7 +156,9 @@ function Links({ resource, object }: Target) {
   const items = [
     ...ownersOf(object).map((ref) => link(ref, `Owner, ${ref.kind}`)),
     ...(namespace ? [link({ group: '', kind: 'Namespace', namespace: '', name: namespace })] : []),
-    ...referencesOf(object).flatMap((ref) => (refKey(ref) === self ? [] : link(ref))),
+    ...referencesOf(object).flatMap((ref, i) =>
+      refKey(ref) === self ? [] : link(ref, ref.kind, i < MAX_CHECKED_LINKS),
+    ),
     ...questions.map(([text, href]) => (
       <li key={text}>
         <a href={href}>{text}</a>
@@ -167,7 +194,10 @@ function Metadata({ resource, object }: Target) {
           {annotations.map(([key, value]) => (
             <details key={key} class="annotation" open={value.length < LONG_ANNOTATION}>
               <summary>{key}</summary>
-              <pre>{value}</pre>
+              <div class="with-copy">
+                <pre>{value}</pre>
+                <CopyButton text={value} label={`value of ${key}`} />
+              </div>
             </details>
           ))}
         </Card>

@@ -3,6 +3,7 @@ import { useRef, useState } from 'preact/hooks';
 import type { KubeObject } from '../../../api/machinery/resource.ts';
 import type { Resource } from '../../model/protocol.ts';
 import { ActionButton } from '../components/controls.tsx';
+import { CopyButton } from '../components/copy-button.tsx';
 import { Empty, FailureState, Loading } from '../components/states.tsx';
 import { call, resourcePath } from '../data/cluster.ts';
 import { navigate, param, setParams, withParams } from '../data/location.ts';
@@ -73,6 +74,12 @@ export function YamlTab({ resource, object }: { readonly resource: Resource; rea
           </ActionButton>
         )}
         {(hidden || reveal) && revealButton}
+        {/* A manifest with placeholders would overwrite a Secret's values if it were applied. */}
+        {!hidden && (
+          <CopyButton text={() => value ?? call<string>('manifest/read', { path, reveal })} label="YAML">
+            Copy YAML
+          </CopyButton>
+        )}
       </div>
       <CodeEditor text={text} />
     </>

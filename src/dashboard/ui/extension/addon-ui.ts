@@ -2,6 +2,7 @@ import type { LucideIcon } from 'lucide-preact';
 import type { ComponentType } from 'preact';
 import type { KubeObject } from '../../../api/machinery/resource.ts';
 import type { Digest } from '../../model/digest.ts';
+import type { IngressPorts } from '../../model/ingress.ts';
 import type { Field } from '../components/question-form.tsx';
 
 /** What an add-on adds to the UI. It is part of the first script, so wrap pages in `lazy`. */
@@ -10,6 +11,8 @@ export interface AddonUi {
   readonly questions?: readonly Question[];
   /** Rendered below the problems on every object's page. */
   readonly diagnosis?: ComponentType<DiagnosisProps>;
+  /** The ports for links on the page of an Ingress that this controller serves. If `ports` rejects, 80 and 443 are used. */
+  readonly ingressController?: { readonly name: string; ports(signal: AbortSignal): Promise<IngressPorts> };
 }
 
 export interface DiagnosisProps {

@@ -4,6 +4,7 @@ import type { Digest } from '../../model/digest.ts';
 import { count } from '../../model/format.ts';
 import type { LogLine } from '../../model/log-buffer.ts';
 import { SearchBox, Select, Toggle } from '../components/controls.tsx';
+import { CopyButton } from '../components/copy-button.tsx';
 import { Empty, FailureState, Loading, Notice } from '../components/states.tsx';
 import { findResource } from '../data/cluster.ts';
 import { param, setParams } from '../data/location.ts';
@@ -60,6 +61,15 @@ export function LogsTab({ name, filter }: { readonly name: string; readonly filt
       .join('/');
   };
 
+  const loading = !watched.loaded || sources.some((source) => !logs.states.has(source));
+  const shownText = () =>
+    lines
+      .map(
+        ({ time, source, text }) =>
+          `${[param('time') && time, labelOf(source)].flatMap((one) => (one ? `${one} ` : [])).join('')}${text}\n`,
+      )
+      .join('');
+
   function content() {
     if (lines.length > 0) {
       return (
@@ -72,9 +82,10 @@ export function LogsTab({ name, filter }: { readonly name: string; readonly filt
         />
       );
     }
-    const denied = watched.failure ?? failures.find(({ failure }) => failure.code === 403)?.failure;
+    const denied =
+      watched.failure ?? [...logs.states.values()].find((failure) => failure?.code === 403 || failure?.code === 0);
     if (denied) return <FailureState failure={denied} />;
-    if (!watched.loaded || logs.states.size < Math.min(1, sources.length)) return <Loading />;
+    if (loading) return <Loading />;
     const reason =
       sources.length > 0
         ? 'New lines appear here as they are written.'
@@ -117,9 +128,11 @@ export function LogsTab({ name, filter }: { readonly name: string; readonly filt
         <Toggle name="previous">Previous</Toggle>
         <Toggle name="time">Timestamps</Toggle>
         <small class="push">
-          {count(lines.length, 'line')} from {count(sources.length, 'container')}
+          {(!loading || lines.length > 0) &&
+            `${count(lines.length, 'line')} from ${count(sources.length, 'container')}`}
           {logs.buffer.dropped > 0 && `; ${logs.buffer.dropped.toLocaleString('en')} older dropped`}
         </small>
+        {lines.length > 0 && <CopyButton text={shownText} label="logs" />}
         <button
           type="button"
           class="quiet"

@@ -2,12 +2,15 @@ import { SearchX } from 'lucide-preact';
 import { useState } from 'preact/hooks';
 import { matchCharts } from '../../../packages/search.ts';
 import type { ChartEntry, ReleaseSummary } from '../../../packages/types.ts';
+import { loadNamespaces } from '../../model/namespaces.ts';
 import type { Catalogue } from '../../model/packages.ts';
 import { SearchBox } from '../components/controls.tsx';
+import { FailedNamespaces } from '../components/failed-namespaces.tsx';
 import { Age, Card, PageHeader, SimpleTable, Tabs } from '../components/layout.tsx';
 import { Empty, FailureState, Loading, Notice } from '../components/states.tsx';
-import { call, namespace } from '../data/cluster.ts';
+import { call, namespaces } from '../data/cluster.ts';
 import { context, pageHref, param } from '../data/location.ts';
+import { failureOf } from '../data/session.ts';
 import { useAsync } from '../data/use-async.ts';
 import { chartHref, releaseHref, StatusBadge } from './links.tsx';
 import { Repositories } from './repositories.tsx';
@@ -99,16 +102,17 @@ function Charts({ charts }: { readonly charts: readonly ChartEntry[] }) {
 }
 
 function Releases() {
-  const scope = namespace.value;
+  const scope = namespaces.value;
   const { value, failure } = useAsync(
-    (signal) => call<ReleaseSummary[]>('package/list', { namespace: scope }, signal),
-    [context.value, scope],
+    (signal) =>
+      loadNamespaces(scope, (namespace) => call<ReleaseSummary[]>('package/list', { namespace }, signal), failureOf),
+    [context.value, scope.join()],
     REFRESH_MS,
   );
   if (failure) return <FailureState failure={failure} />;
   if (!value) return <Loading />;
-  if (value.length === 0) return <Empty title={scope ? `No releases in ${scope}` : 'No releases'} />;
-  const rows = value.map((release) => [
+  const listed = scope.filter((name) => !value.failed.some(({ namespace }) => namespace === name));
+  const rows = value.values.flat().map((release) => [
     <a key="name" href={releaseHref(release)}>
       {release.name}
     </a>,
@@ -121,8 +125,15 @@ function Releases() {
   ]);
   const columns = ['Name', 'Namespace', 'Status', 'Chart', 'App version', 'Revision', 'Updated'];
   return (
-    <Card title="Releases" flush>
-      <SimpleTable label="Releases" columns={columns} rows={rows} />
-    </Card>
+    <>
+      <FailedNamespaces what="releases" failed={value.failed} />
+      {rows.length > 0 ? (
+        <Card title="Releases" flush>
+          <SimpleTable label="Releases" columns={columns} rows={rows} />
+        </Card>
+      ) : (
+        <Empty title={listed.length > 0 ? `No releases in ${listed.join(', ')}` : 'No releases'} />
+      )}
+    </>
   );
 }

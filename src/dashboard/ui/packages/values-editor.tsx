@@ -4,7 +4,7 @@ import type { ChartView } from '../../model/packages.ts';
 import { showToast } from '../components/dialog.tsx';
 import { PageHeader } from '../components/layout.tsx';
 import { FailureNotice, FailureState, Loading, Notice } from '../components/states.tsx';
-import { call, info, namespace } from '../data/cluster.ts';
+import { call, defaultNamespace } from '../data/cluster.ts';
 import { navigate, pageHref, param } from '../data/location.ts';
 import { type Loaded, useAsync } from '../data/use-async.ts';
 import { CodeEditor } from '../editor/code-editor.tsx';
@@ -34,7 +34,7 @@ function ValuesEditor({ release, initial }: { readonly release?: ReleaseName; re
   const [values, setValues] = useState(drafts.get(key)?.text ?? initial);
   const [typed, setTyped] = useState<Partial<ReleaseName>>({});
   const [isReviewing, setReviewing] = useState(false);
-  const defaults = { name: chart?.name ?? '', namespace: namespace.value || info.value?.namespace || 'default' };
+  const defaults = { name: chart?.name ?? '', namespace: defaultNamespace.value };
   const target = release ?? { ...defaults, ...typed };
   const draft = {
     ...target,

@@ -2,14 +2,14 @@ import { groupResourceName } from '../../../api/machinery/resource.ts';
 import type { WriteResult } from '../../model/protocol.ts';
 import { Select } from '../components/controls.tsx';
 import { PageHeader } from '../components/layout.tsx';
-import { findResource, info, namespace, refreshInfo } from '../data/cluster.ts';
+import { defaultNamespace, findResource, refreshInfo } from '../data/cluster.ts';
 import { navigate, pageHref, param, setParams } from '../data/location.ts';
 import { ManifestEditor } from '../editor/manifest-editor.tsx';
 import { TEMPLATES, templateFor } from '../editor/templates.ts';
 
 export function CreatePage() {
   const resource = findResource(param('kind'));
-  const scope = namespace.value || info.value?.namespace || 'default';
+  const scope = defaultNamespace.value;
   const kinds = [...new Set([...TEMPLATES.keys(), ...(resource ? [groupResourceName(resource)] : [])])];
   const done = async ([first, ...others]: readonly WriteResult[]) => {
     await refreshInfo();

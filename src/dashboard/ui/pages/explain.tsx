@@ -1,8 +1,9 @@
 import { addonUis } from 'skiff:addon-uis';
+import { Select } from '../components/controls.tsx';
 import { Card, PageHeader, Tabs } from '../components/layout.tsx';
 import { QuestionForm, trafficFields } from '../components/question-form.tsx';
-import { info, namespace } from '../data/cluster.ts';
-import { pageHref } from '../data/location.ts';
+import { defaultNamespace, info, namespaces } from '../data/cluster.ts';
+import { pageHref, param, setParams } from '../data/location.ts';
 import type { Question } from '../extension/addon-ui.ts';
 
 const QUESTIONS: readonly Question[] = [
@@ -39,7 +40,18 @@ export function ExplainPage({ args }: { readonly args: readonly string[] }) {
   const question = questions.find(({ id }) => id === args[0]) ?? questions[0];
   if (!question) return null;
   const { id, title, fields, clusterWide } = question;
-  const scope = namespace.value || info.value?.namespace;
+  const scope = namespaces.value.find((name) => name === param('in')) ?? defaultNamespace.value;
+  const namespaceControl =
+    namespaces.value.length > 1 ? (
+      <Select
+        label="Namespace"
+        value={scope}
+        options={namespaces.value.map((name) => [name, name])}
+        onChange={(name) => setParams({ in: name })}
+      />
+    ) : (
+      <span class="muted">Namespace {scope}</span>
+    );
   return (
     <>
       <PageHeader title="Explain" subtitle="The answers of skiff explain, computed from the cluster as it is now." />
@@ -51,7 +63,7 @@ export function ExplainPage({ args }: { readonly args: readonly string[] }) {
           current: one === question,
         }))}
       />
-      <Card title={title} actions={!clusterWide && <span class="muted">Namespace {scope}</span>}>
+      <Card title={title} actions={!clusterWide && namespaceControl}>
         <QuestionForm topic={id} fields={fields} namespace={scope} />
       </Card>
     </>

@@ -13,10 +13,11 @@ import { LAYERS, type Layer } from '../../../diagnosis/model/problem.ts';
 import type { Finding } from '../../model/findings.ts';
 import { count, formatBytes, formatCores } from '../../model/format.ts';
 import { type Readiness, totalsOf } from '../../model/totals.ts';
+import { FailedNamespaces } from '../components/failed-namespaces.tsx';
 import { Findings } from '../components/findings.tsx';
 import { Badge, Facts, PageHeader } from '../components/layout.tsx';
 import { Loading, Notice } from '../components/states.tsx';
-import { info, namespace } from '../data/cluster.ts';
+import { info, namespaces } from '../data/cluster.ts';
 import { type Health, useHealth } from '../data/use-topology.ts';
 import { useObjects } from '../data/use-watch.ts';
 
@@ -33,7 +34,7 @@ function describeLayers(
   { topology, loaded, checks }: Health,
   systemLeases: readonly Lease[],
 ): Record<Layer, LayerView> {
-  const { nodes, pods, workloads, requests, allocatable } = totalsOf(topology);
+  const { nodes, pods, workloads, requests, allocatable, machines } = totalsOf(topology);
   const ofNodes = (
     field: 'architecture' | 'osImage' | 'kernelVersion' | 'kubeletVersion' | 'containerRuntimeVersion',
   ) => [...new Set(topology.all.flatMap(({ node }) => node?.info[field] || []))].slice(0, 3).join(', ');
@@ -53,7 +54,7 @@ function describeLayers(
       icon: Cpu,
       known: seesNodes,
       facts: [
-        ['Machines', nodes.total],
+        ['Machines', machines],
         ['Allocatable CPUs', formatCores(allocatable.cpu)],
         ['Allocatable memory', formatBytes(allocatable.memory)],
         ['Architecture', ofNodes('architecture')],
@@ -140,25 +141,33 @@ function describeLayers(
 }
 
 export function LayersPage() {
-  const health = useHealth(namespace.value);
+  const health = useHealth(namespaces.value);
+  const first = LAYERS.find((layer) => health.findings.some((one) => one.layer === layer));
   const views = describeLayers(health, useObjects(leases, { namespace: 'kube-system' }).items);
   return (
     <>
       <PageHeader
         title="Layers"
-        subtitle="Each layer rests on those below it. Start with the lowest one that has a problem."
-      />
+        subtitle="Each layer depends on those before it. Start with the first one that has a problem."
+      >
+        {first && (
+          <button type="button" onClick={() => document.getElementById(`layer-${first}`)?.scrollIntoView()}>
+            Go to {views[first].title}
+          </button>
+        )}
+      </PageHeader>
+      <FailedNamespaces what="Pods" failed={health.failedNamespaces} />
       {health.gaps.length > 0 && <Notice tone="neutral">Not checked: {health.gaps.join(' ')}</Notice>}
       {health.settled && (health.diagnosed || health.gaps.length > 0) ? (
-        <ol class="layers" reversed>
-          {LAYERS.map((layer, i) => (
+        <ol class="layers">
+          {LAYERS.map((layer) => (
             <LayerCard
               key={layer}
-              number={i + 1}
+              layer={layer}
               view={{ ...views[layer], known: views[layer].known && health.diagnosed }}
               findings={health.findings.filter((one) => one.layer === layer)}
             />
-          )).reverse()}
+          ))}
         </ol>
       ) : (
         <Loading lines={7} />
@@ -168,25 +177,25 @@ export function LayersPage() {
 }
 
 function LayerCard({
-  number,
+  layer,
   view,
   findings,
 }: {
-  readonly number: number;
+  readonly layer: Layer;
   readonly view: LayerView;
   readonly findings: readonly Finding[];
 }) {
   const { title, about, icon: Icon, known, facts } = view;
   const tone = findings[0]?.severity ?? (known ? 'good' : 'neutral');
   return (
-    <li class="card">
+    <li class="card" id={`layer-${layer}`}>
       <div class="layer">
         <span class={`empty-icon ${tone}`}>
           <Icon size={20} />
         </span>
         <div>
           <h2>
-            <span class="muted">{number}</span> {title}
+            <span class="muted">{LAYERS.indexOf(layer) + 1}</span> {title}
           </h2>
           <small>{about}</small>
         </div>

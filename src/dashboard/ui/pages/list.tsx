@@ -2,45 +2,49 @@ import { Plus, SearchX, Tag } from 'lucide-preact';
 import { useMemo } from 'preact/hooks';
 import { apiVersionOf, groupResourceName } from '../../../api/machinery/resource.ts';
 import { pluralKind } from '../../model/format.ts';
+import { namespacesText } from '../../model/namespaces.ts';
 import type { Resource } from '../../model/protocol.ts';
 import { searchRows } from '../../model/table.ts';
 import { ActionButton, SearchBox, Toggle } from '../components/controls.tsx';
+import { FailedNamespaces } from '../components/failed-namespaces.tsx';
 import { PageHeader } from '../components/layout.tsx';
 import { ResourceTable } from '../components/resource-table.tsx';
 import { Empty, FailureState, Loading, Notice } from '../components/states.tsx';
 import { useSortedTable } from '../components/use-sorted-table.ts';
-import { info, namespace } from '../data/cluster.ts';
+import { defaultNamespace, namespaces } from '../data/cluster.ts';
 import { navigate, pageHref, param, setParams } from '../data/location.ts';
 import { useWatch } from '../data/use-watch.ts';
 
 export function ListPage({ resource }: { readonly resource: Resource }) {
-  const scope = resource.namespaced ? namespace.value : '';
+  const scope = resource.namespaced ? namespaces.value : [];
   const [search, labelSelector] = [param('q'), param('labels')];
-  const filter = { namespace: scope, labelSelector };
+  const filter = { namespaces: scope, labelSelector };
   const collection = useWatch('table', resource, filter);
   const table = useSortedTable(collection, resource, filter, { wide: !!param('wide'), usage: true });
   const rows = useMemo(() => searchRows(table.rows, search), [table.rows, search]);
   const title = pluralKind(resource);
   const total = table.rows.length.toLocaleString('en');
-  const createIn = resource.namespaced ? scope || info.value?.namespace : undefined;
+  const createIn = resource.namespaced ? defaultNamespace.value : undefined;
 
   function content() {
     const { failure, loaded } = collection;
     if (rows.length > 0) return <ResourceTable resource={resource} table={{ ...table, rows }} />;
     if (failure) {
-      const hint = failure.code === 403 && resource.namespaced && !scope;
+      const hint = failure.code === 403 && resource.namespaced && scope.length === 0;
       return (
         <FailureState failure={failure}>
-          {hint && <p>You may have access to one namespace. Select it at the top.</p>}
+          {hint && <p>You may have access to some namespaces. Select them at the top.</p>}
         </FailureState>
       );
     }
     if (!loaded) return <Loading lines={8} />;
     if (!search && !labelSelector) {
+      const listed = scope.filter((name) => !collection.failedNamespaces.some(({ namespace }) => namespace === name));
       return (
         <Empty title={`No ${title}`}>
           <p>
-            There are none in {scope ? `namespace ${scope}` : 'this cluster'}. New ones appear here as they are created.
+            There are none in {listed.length > 0 ? namespacesText(listed) : 'this cluster'}. New ones appear here as
+            they are created.
           </p>
         </Empty>
       );
@@ -94,6 +98,7 @@ export function ListPage({ resource }: { readonly resource: Resource }) {
         </label>
         {collection.columns.some(({ priority }) => priority > 0) && <Toggle name="wide">All columns</Toggle>}
       </div>
+      <FailedNamespaces what={title} failed={collection.failedNamespaces} />
       {!!collection.failure?.code && rows.length > 0 && (
         <Notice tone="warning" title="This list is out of date. Retrying.">
           <p>{collection.failure.message}</p>

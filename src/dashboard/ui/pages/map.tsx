@@ -1,7 +1,7 @@
 import { SearchBox } from '../components/controls.tsx';
 import { PageHeader } from '../components/layout.tsx';
 import { MapView } from '../components/map-view.tsx';
-import { namespace } from '../data/cluster.ts';
+import { namespaces } from '../data/cluster.ts';
 import { param } from '../data/location.ts';
 
 export function MapPage() {
@@ -11,7 +11,7 @@ export function MapPage() {
       <PageHeader title="Map" subtitle="How traffic flows from routes to the nodes that serve it.">
         <SearchBox label="Search by name" />
       </PageHeader>
-      <MapView namespace={namespace.value} filterKey={search} matches={({ name }) => name.includes(search)} />
+      <MapView namespaces={namespaces.value} filterKey={search} matches={({ name }) => name.includes(search)} />
     </>
   );
 }

@@ -6,22 +6,26 @@ import { totalsOf } from '../../model/totals.ts';
 import { UsagePanel } from '../charts/usage-panel.tsx';
 import { type UsageTarget, useLiveUsage } from '../charts/use-usage.ts';
 import { EventList } from '../components/events.tsx';
+import { FailedNamespaces } from '../components/failed-namespaces.tsx';
 import { Findings } from '../components/findings.tsx';
 import { Badge, Card, PageHeader } from '../components/layout.tsx';
 import { Empty, FailureState, Loading, Notice } from '../components/states.tsx';
 import { CapacityTiles, ReadinessTile } from '../components/tiles.tsx';
 import { TopPods } from '../components/top-pods.tsx';
-import { info, namespace } from '../data/cluster.ts';
+import { info, namespaces } from '../data/cluster.ts';
 import { pageHref } from '../data/location.ts';
 import { MAX_POLLED_OBJECTS } from '../data/use-metrics.ts';
 import { useHealth } from '../data/use-topology.ts';
 import { useObjects } from '../data/use-watch.ts';
 
 export function OverviewPage() {
-  const scope = namespace.value;
-  const { topology, settled, findings, diagnosed, gaps, failures } = useHealth(scope);
-  const warnings = useObjects(events, { namespace: scope, fieldSelector: 'type=Warning' });
-  const target: UsageTarget = { kind: scope ? 'namespace' : 'cluster', namespace: scope, name: scope || 'cluster' };
+  const scope = namespaces.value;
+  const { topology, settled, findings, diagnosed, gaps, failures, failedNamespaces, incomplete } = useHealth(scope);
+  const warnings = useObjects(events, { namespaces: scope, fieldSelector: 'type=Warning' });
+  const target: UsageTarget =
+    scope.length > 0
+      ? { kind: 'namespace', namespace: '', name: '', namespaces: scope }
+      : { kind: 'cluster', namespace: '', name: 'cluster' };
   const used = useLiveUsage(target).value?.at(-1);
   const totals = useMemo(() => totalsOf(topology), [topology]);
   const counts = settled ? totals : undefined;
@@ -33,7 +37,8 @@ export function OverviewPage() {
         title="Overview"
         beside={
           diagnosed &&
-          !denied && (
+          !denied &&
+          (findings.length > 0 || failedNamespaces.length === 0) && (
             <Badge tone={findings[0]?.severity ?? 'good'}>
               {findings.length > 0 ? count(findings.length, 'problem') : 'Healthy'}
             </Badge>
@@ -44,11 +49,12 @@ export function OverviewPage() {
       {denied ? (
         <div class="card">
           <FailureState failure={denied}>
-            {denied.code === 403 && <p>Select a namespace that you have access to.</p>}
+            {denied.code === 403 && <p>Select namespaces that you have access to.</p>}
           </FailureState>
         </div>
       ) : (
         <>
+          <FailedNamespaces what="Pods" failed={failedNamespaces} />
           <div class="tiles" aria-busy={!settled}>
             {!failures.has('Node') && (
               <ReadinessTile title="Nodes" href={pageHref(['r', 'nodes'])} counts={counts?.nodes} />
@@ -60,6 +66,7 @@ export function OverviewPage() {
           {unread.length > 0 && (
             <Notice tone="neutral">Left out, because you cannot list them: {unread.join(', ')}.</Notice>
           )}
+          {incomplete.length > 0 && <Notice tone="neutral">{incomplete.join(' ')}</Notice>}
           <div class="columns">
             <div class="stack">
               <Card title="Problems" flush actions={<a href={pageHref(['layers'])}>By layer</a>}>
@@ -80,7 +87,7 @@ export function OverviewPage() {
               <Card title="Recent warnings" flush actions={<a href={pageHref(['r', 'events'])}>All events</a>}>
                 <EventList events={warnings} limit={4} compact none="No recent Warning events." />
               </Card>
-              {settled && totals.pods.total <= MAX_POLLED_OBJECTS && <TopPods namespace={scope} />}
+              {settled && totals.pods.total <= MAX_POLLED_OBJECTS && <TopPods namespaces={scope} />}
             </div>
           </div>
         </>

@@ -1,15 +1,18 @@
 import { ChevronDown, Folder, LogIn, Menu, Moon, Plus, Search, SearchX, Sun, Unplug } from 'lucide-preact';
 import { useEffect, useErrorBoundary, useState } from 'preact/hooks';
 import { messageOf } from '../../../utils/errors/message-of.ts';
+import { failureText } from '../../model/failure-text.ts';
+import { MAX_NAMESPACES } from '../../model/namespaces.ts';
 import { Toast } from '../components/dialog.tsx';
 import { PageHeader } from '../components/layout.tsx';
-import { Empty, FailureState, Loading } from '../components/states.tsx';
-import { disconnected, info, namespace } from '../data/cluster.ts';
+import { Empty, FailureState, Loading, Notice } from '../components/states.tsx';
+import { disconnected, info, selection } from '../data/cluster.ts';
 import { context, pageHref, pagePath } from '../data/location.ts';
 import { signedOut } from '../data/session.ts';
 import { isDark, toggleTheme } from '../data/theme.ts';
 import { availablePages } from '../pages/registry.ts';
-import { NamespacePicker, Palette } from './palette.tsx';
+import { NamespacePicker } from './namespace-picker.tsx';
+import { Palette } from './palette.tsx';
 import { Sidebar } from './sidebar.tsx';
 import { useConnection } from './use-connection.ts';
 
@@ -59,6 +62,7 @@ function Shell() {
   const [overlay, setOverlay] = useState<Overlay>();
   const close = () => setOverlay(undefined);
   const page = [context.value, ...pagePath.value].join('/');
+  const { names, excess } = selection.value;
   useConnection();
   useShortcuts(setOverlay);
   useEffect(() => {
@@ -81,11 +85,12 @@ function Shell() {
           <button
             type="button"
             class="namespace"
-            title="Select a namespace (N)"
+            title="Select namespaces (N)"
             onClick={() => setOverlay('namespaces')}
           >
             <Folder size={15} />
-            <span>{namespace.value || 'All namespaces'}</span>
+            <span>{names.join(', ') || 'All namespaces'}</span>
+            {names.length > 1 && <b class="count">{names.length}</b>}
             <ChevronDown size={14} />
           </button>
           <button type="button" class="palette-button" title="Go to anything" onClick={() => setOverlay('palette')}>
@@ -111,11 +116,17 @@ function Shell() {
             <Unplug size={16} />
             <span>
               <strong>Disconnected. Showing the last known state, and reconnecting.</strong>{' '}
-              {disconnected.value.message}
+              {failureText(disconnected.value)}
             </span>
           </div>
         )}
         <main key={page} tabIndex={-1}>
+          {excess.length > 0 && (
+            <Notice tone="warning">
+              At most {MAX_NAMESPACES} namespaces can be selected. Not shown: {excess.join(', ')}. Select fewer, or all
+              namespaces.
+            </Notice>
+          )}
           <CurrentPage />
         </main>
       </div>

@@ -1,11 +1,12 @@
 import { useMemo, useState } from 'preact/hooks';
 import { apiVersionOf } from '../../../api/machinery/resource.ts';
 import { pluralKind } from '../../model/format.ts';
-import { contexts, findResource, info, listHref, namespace, objectHref } from '../data/cluster.ts';
-import { navigate, pageHref, pagePath, withParams } from '../data/location.ts';
+import { contexts, findResource, info, listHref, namespaces, objectHref } from '../data/cluster.ts';
+import { navigate, pageHref } from '../data/location.ts';
 import { toggleTheme } from '../data/theme.ts';
-import { useWatch, useWatches } from '../data/use-watch.ts';
+import { useWatches } from '../data/use-watch.ts';
 import { availablePages } from '../pages/registry.ts';
+import { useNamespaceChoices } from './namespace-picker.tsx';
 import { type Choice, matchChoices, Picker } from './picker.tsx';
 import { contextHref } from './sidebar.tsx';
 
@@ -21,44 +22,11 @@ const SEARCHED = [
   'pods',
 ];
 
-function selectNamespace(ns: string): void {
-  const [page, resource = '', name] = pagePath.value;
-  // An object stays in its own namespace, so its list is shown instead.
-  navigate(page === 'r' && name ? pageHref([page, resource], { ns }) : withParams({ ns }));
-}
-
-function useNamespaceChoices(): Choice[] {
-  const { items } = useWatch('table', findResource('namespaces'));
-  const names = new Set([...items.values()].map(({ name }) => name)).add(info.value?.namespace ?? 'default');
-  return [
-    { title: 'All namespaces', hint: 'Namespace', run: () => selectNamespace(info.value?.clusterWide ? '' : '*') },
-    ...[...names].sort().map((name) => ({ title: name, hint: 'Namespace', run: () => selectNamespace(name) })),
-  ];
-}
-
-export function NamespacePicker({ onClose }: { readonly onClose: () => void }) {
-  const [search, setSearch] = useState('');
-  const choices = matchChoices(useNamespaceChoices(), search);
-  // A user may have access to a namespace without being able to list it.
-  const typed = /^[a-z0-9][a-z0-9-]{0,62}$/.test(search) && choices[0]?.title !== search;
-  if (typed) choices.push({ title: search, hint: 'Use this name', run: () => selectNamespace(search) });
-  return (
-    <Picker
-      label="Select a namespace"
-      placeholder="Namespace"
-      search={search}
-      onSearch={setSearch}
-      choices={choices}
-      onClose={onClose}
-    />
-  );
-}
-
 export function Palette({ onClose }: { readonly onClose: () => void }) {
   const [search, setSearch] = useState('');
   const go = (href: string | undefined) => () => href && navigate(href);
   const types = SEARCHED.map(findResource);
-  const collections = useWatches('table', types, { namespace: namespace.value }, 500);
+  const collections = useWatches('table', types, { namespaces: namespaces.value }, 500);
   const objects = useMemo(
     () =>
       types.flatMap((type, i) =>
@@ -89,7 +57,7 @@ export function Palette({ onClose }: { readonly onClose: () => void }) {
         keywords: [...one.shortNames, one.kind.toLowerCase()],
         run: go(listHref(one)),
       })),
-    ...useNamespaceChoices(),
+    ...useNamespaceChoices().choices.map(({ title, hint, run }) => ({ title, hint, run })),
     ...objects,
   ];
   return (

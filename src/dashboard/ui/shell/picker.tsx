@@ -1,4 +1,5 @@
-import { Search } from 'lucide-preact';
+import { Search, Square, SquareCheck } from 'lucide-preact';
+import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { Modal } from '../components/dialog.tsx';
 
@@ -8,6 +9,9 @@ export interface Choice {
   /** Further words that find it. */
   readonly keywords?: readonly string[];
   readonly run: () => void;
+  /** Gives the choice a checkbox, which leaves the dialog open. */
+  readonly toggle?: () => void;
+  readonly checked?: boolean;
 }
 
 const MAX_CHOICES = 40;
@@ -34,10 +38,12 @@ interface Props {
   readonly onSearch: (search: string) => void;
   readonly choices: readonly Choice[];
   readonly onClose: () => void;
+  /** Replaces the list of keys. */
+  readonly help?: ComponentChildren;
 }
 
 /** A searchable list in a dialog, for the keyboard. */
-export function Picker({ label, placeholder, search, onSearch, choices, onClose }: Props) {
+export function Picker({ label, placeholder, search, onSearch, choices, onClose, help }: Props) {
   const [position, setPosition] = useState(0);
   const selected = Math.min(position, choices.length - 1);
   useLayoutEffect(() => {
@@ -52,6 +58,12 @@ export function Picker({ label, placeholder, search, onSearch, choices, onClose 
     if (step || event.key === 'Enter') event.preventDefault();
     if (step) setPosition((selected + step + choices.length) % choices.length || 0);
     if (event.key === 'Enter') choose(choices[selected]);
+    const toggle = event.key === ' ' && choices[selected]?.toggle;
+    if (!toggle) return;
+    event.preventDefault();
+    toggle();
+    if (search) setPosition(0);
+    onSearch('');
   };
   return (
     <Modal label={label} class="picker" onClose={onClose}>
@@ -80,18 +92,32 @@ export function Picker({ label, placeholder, search, onSearch, choices, onClose 
             role="option"
             tabIndex={-1}
             aria-selected={i === selected}
-            onClick={() => choose(choice)}
+            aria-checked={choice.checked}
+            // The focus stays in the search field.
+            onMouseDown={(event) => event.preventDefault()}
+            onClick={({ target }) =>
+              target instanceof Element && target.closest('.checkbox') ? choice.toggle?.() : choose(choice)
+            }
             onKeyDown={onKeyDown}
             onMouseMove={() => setPosition(i)}
           >
+            {choice.toggle && (
+              <span class="checkbox" title="Add or remove">
+                {choice.checked ? <SquareCheck size={17} /> : <Square size={17} />}
+              </span>
+            )}
             <span>{choice.title}</span>
-            <small>{choice.hint}</small>
+            <small class="push">{choice.hint}</small>
           </div>
         ))}
       </div>
       {choices.length === 0 && <p class="muted padded">Nothing matches.</p>}
-      <div class="picker-help">
-        <kbd>↑</kbd> <kbd>↓</kbd> select <kbd>Enter</kbd> open <kbd>Esc</kbd> close
+      <div class="picker-help row">
+        {help ?? (
+          <span>
+            <kbd>↑</kbd> <kbd>↓</kbd> select <kbd>Enter</kbd> open <kbd>Esc</kbd> close
+          </span>
+        )}
       </div>
     </Modal>
   );

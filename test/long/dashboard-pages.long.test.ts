@@ -1,0 +1,363 @@
+import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
+import type { Browser, Locator, Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { createCertificate, generateKey, privateKeyPem } from '../../src/utils/x509/x509.ts';
+import { busyboxImageName } from '../e2e/busybox-image.ts';
+import {
+  accessibilityViolations,
+  click,
+  DashboardProcess,
+  launchChromium,
+  see,
+  type Tab,
+} from '../e2e/dashboard-browser.ts';
+import { whyNoContainers, whyNoKubectl, whyNoProgram } from '../e2e/requirements.ts';
+import { SkiffCluster } from '../e2e/skiff-cluster.ts';
+
+const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('chromium');
+if (reason) console.log(`long tests of the dashboard's pages are skipped: ${reason}`);
+
+const DAY_MS = 86_400_000;
+const LONG_HOST = 'checkout.staging.eu-west.shop.localhost';
+const SERVE = 'echo shop > /tmp/index.html; echo listening on 8080; exec httpd -f -p 8080 -h /tmp';
+
+function application(namespace: string, name: string, replicas: number, container: object = {}, service: object = {}) {
+  const [metadata, labels] = [{ namespace, name }, { app: name }];
+  const main = {
+    name: 'main',
+    image: busyboxImageName,
+    command: ['sh', '-c', SERVE],
+    ports: [{ name: 'http', containerPort: 8080 }],
+    resources: { requests: { cpu: '50m', memory: '32Mi' } },
+    ...container,
+  };
+  const template = { metadata: { labels }, spec: { terminationGracePeriodSeconds: 0, containers: [main] } };
+  const ports = [{ name: 'http', port: 80, targetPort: 'http' }];
+  return [
+    {
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata,
+      spec: { replicas, selector: { matchLabels: labels }, template },
+    },
+    { apiVersion: 'v1', kind: 'Service', metadata, spec: { selector: labels, ports, ...service } },
+  ];
+}
+
+const inShop = (kind: string, name: string, fields: object) => ({
+  apiVersion: 'v1',
+  kind,
+  metadata: { namespace: 'shop', name },
+  ...fields,
+});
+
+function tlsSecret(name: string, host: string) {
+  const { publicKey, privateKey: signingKey } = generateKey();
+  const dates = { notBefore: Date.now() - DAY_MS, notAfter: Date.now() + 60.5 * DAY_MS };
+  const options = {
+    subject: { commonName: 'Shop CA', organizations: [] },
+    publicKey,
+    signingKey,
+    usages: [],
+    names: { dns: [host] },
+  };
+  const stringData = { 'tls.crt': createCertificate({ ...options, ...dates }), 'tls.key': privateKeyPem(signingKey) };
+  return inShop('Secret', name, { type: 'kubernetes.io/tls', stringData });
+}
+
+const rule = (host: string, backends: Record<string, string>) => ({
+  host,
+  http: {
+    paths: Object.entries(backends).map(([path, name]) => ({
+      path,
+      pathType: 'Prefix',
+      backend: { service: { name, port: { number: 80 } } },
+    })),
+  },
+});
+
+const objects = () => [
+  ...['shop', 'billing', 'private'].map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })),
+  ...application('shop', 'web', 3, {}, { type: 'NodePort' }),
+  ...application('shop', 'search', 1, {
+    readinessProbe: { httpGet: { path: '/healthz', port: 8080 }, periodSeconds: 2 },
+  }),
+  ...application('billing', 'invoices', 1, { envFrom: [{ secretRef: { name: 'database' } }] }),
+  ...application('private', 'vault', 1, { command: ['sleep', '9999'], ports: [] }).slice(0, 1),
+  inShop('Service', 'peers', { spec: { clusterIP: 'None', selector: { app: 'web' }, ports: [{ port: 8080 }] } }),
+  inShop('Service', 'payments', { spec: { type: 'ExternalName', externalName: 'payments.example' } }),
+  inShop('ConfigMap', 'settings', { data: { 'app.ini': 'a=1\r\nb=2\n' } }),
+  inShop('Secret', 'login', { stringData: { password: 'hunter2' } }),
+  tlsSecret('shop-tls', 'shop.localhost'),
+  inShop('Ingress', 'shop', {
+    apiVersion: 'networking.k8s.io/v1',
+    spec: {
+      tls: [
+        { hosts: ['shop.localhost'], secretName: 'shop-tls' },
+        { hosts: ['admin.localhost'], secretName: 'admin-tls' },
+      ],
+      rules: [
+        rule('shop.localhost', { '/': 'web', '/search': 'search' }),
+        rule(LONG_HOST, { '/': 'web', '/cart': 'cart' }),
+      ],
+    },
+  }),
+];
+
+describe.skipIf(reason !== undefined)("the dashboard's pages", () => {
+  let cluster: SkiffCluster;
+  let browser: Browser;
+  let dashboard: DashboardProcess;
+  let tab: Tab;
+  let page: Page;
+  const kubectl = (line: string) => cluster.kubectl(line.split(' '));
+  const open = (path: string) => page.goto(`${tab.home}/${path}`);
+  const openAsReader = (path: string) => page.goto(new URL(`/c/reader/${path}`, tab.home).href);
+  const until = <T>(read: () => Promise<T>) => expect.poll(read, { timeout: 45_000 });
+  const card = (name: string) => page.getByRole('region', { name, exact: true });
+  const oneLine = (text: string) => text.replace(/\s+/g, ' ').trim();
+  const textOf = async (locator: Locator) => oneLine((await locator.allInnerTexts()).join(' '));
+  const rows = async (name: string) => (await card(name).locator('tbody tr').allInnerTexts()).map(oneLine);
+  const applications = async () => [
+    ...new Set((await page.locator('.grid-row a').allInnerTexts()).map((name) => name.split('-')[0])),
+  ];
+  const podOf = (namespace: string, app: string) =>
+    kubectl(`get pods -n ${namespace} -l app=${app} -o jsonpath={.items[0].metadata.name}`);
+
+  /** With SCREENSHOTS set to a directory, saves the whole page there. */
+  async function screenshot(name: string) {
+    const [directory, size] = [process.env.SCREENSHOTS, page.viewportSize()];
+    if (!directory || !size) return;
+    const hidden = await page.locator('main').evaluate((main) => main.scrollHeight - main.clientHeight);
+    await page.setViewportSize({ ...size, height: Math.min(2400, size.height + hidden) });
+    await page.screenshot({ path: join(directory, `${name.replace(/\W+/g, '-')}.png`) });
+    await page.setViewportSize(size);
+  }
+
+  beforeAll(async () => {
+    cluster = await SkiffCluster.create('pages');
+    [browser] = await Promise.all([launchChromium(cluster.namespace), cluster.up('--nodes', '2')]);
+    await cluster.apply({ apiVersion: 'v1', kind: 'List', items: objects() });
+    await kubectl('create serviceaccount reader');
+    for (const namespace of ['shop', 'billing'])
+      await kubectl(`create rolebinding reader -n ${namespace} --clusterrole=view --serviceaccount=default:reader`);
+    await kubectl(`config set-credentials reader --token=${(await kubectl('create token reader')).trim()}`);
+    await kubectl(
+      `config set-context reader --user=reader --namespace=shop --cluster=${(await kubectl('config current-context')).trim()}`,
+    );
+    await kubectl('rollout status deployment/web -n shop');
+    dashboard = new DashboardProcess(cluster.namespace.spawn(cluster.command, ['dashboard', '--no-open'], cluster.env));
+    tab = await dashboard.signIn(browser, { permissions: ['clipboard-read', 'clipboard-write'] });
+    page = tab.page;
+  });
+  afterEach(() => expect(tab.errors.splice(0)).toEqual([]));
+  afterAll(async () => {
+    await browser?.close();
+    await dashboard?.stop();
+    await cluster?.remove();
+  });
+
+  it("shows an Ingress's rules with links and backend health, and its certificates", async () => {
+    await open('r/ingresses.networking.k8s.io/shop/shop');
+    await until(() => rows('Rules')).toEqual([
+      'shop.localhost/ Prefix web:80 3 of 3 ready',
+      'shop.localhost/search Prefix search:80 0 of 1 ready',
+      `${LONG_HOST}/ Prefix web:80 3 of 3 ready`,
+      `${LONG_HOST}/cart Prefix cart:80 Service not found`,
+    ]);
+    await until(() => rows('TLS')).toEqual([
+      expect.stringMatching(/^shop.localhost shop-tls Expires in 60 days Valid until .*, issued by Shop CA$/),
+      'admin.localhost admin-tls Not found No certificate',
+    ]);
+    await until(() => textOf(card('Ingress'))).toMatch(/Class skiff .*Controller skiff.dev\/ingress Addresses \d/);
+    const link = (name: string) => card('Rules').getByRole('link', { name, exact: true }).getAttribute('href');
+    expect([await link('shop.localhost/search'), await link(`${LONG_HOST}/`)]).toEqual([
+      'https://shop.localhost/search',
+      `http://${LONG_HOST}/`,
+    ]);
+    await kubectl('create configmap skiff-ingress -n kube-system --from-literal=http-port=8080');
+    await page.reload();
+    await until(() => link(`${LONG_HOST}/`)).toBe(`http://${LONG_HOST}:8080/`);
+    await kubectl('delete configmap skiff-ingress -n kube-system');
+    await openAsReader('r/ingresses.networking.k8s.io/shop/shop');
+    await until(() => rows('TLS')).toContain('shop.localhost shop-tls You cannot read this Secret');
+    await until(() => rows('Rules')).toContain('shop.localhost/ Prefix web:80 3 of 3 ready');
+  });
+
+  it("shows a Service's addresses, ports, endpoints and routes", async () => {
+    await open('r/services/shop/web');
+    await until(() => rows('Endpoints')).toEqual(
+      Array(3).fill(expect.stringMatching(/^10\.\S+ Ready 8080\/TCP web-\S+ node-a/)),
+    );
+    expect(await rows('Ports')).toEqual([expect.stringMatching(/^http 80\/TCP http 3\d{4} web.shop.svc:80$/)]);
+    await until(() => rows('Routes')).toEqual([`shop Ingress shop.localhost, ${LONG_HOST}`]);
+    expect(await kubectl('exec -n private deploy/vault -- wget -qO- web.shop.svc:80')).toBe('shop\n');
+    await card('Service').getByRole('link', { name: 'app=web' }).click();
+    await until(applications).toEqual(['web']);
+    await open('r/services/shop/search');
+    await until(() => rows('Endpoints')).toEqual([expect.stringContaining('Not ready')]);
+    await open('r/services/shop/peers');
+    await see(page, /^Headless/);
+    await see(page, 'No Ingress or Gateway API route leads to this Service.');
+    await open('r/services/shop/payments');
+    await card('Service').getByText('payments.example').waitFor();
+    expect(await card('Endpoints').count()).toBe(0);
+  });
+
+  it('selects several namespaces in the picker and in the URL', async () => {
+    await open('r/pods?ns=shop');
+    await until(applications).toEqual(['search', 'web']);
+    await page.keyboard.press('n');
+    await page.getByRole('option', { name: 'billing' }).getByTitle('Add or remove').click();
+    await page.keyboard.type('private ');
+    await see(page, '3 selected, at most 10');
+    expect(await accessibilityViolations(page)).toEqual([]);
+    await screenshot('picker');
+    await page.keyboard.press('Escape');
+    await until(applications).toEqual(['invoices', 'search', 'vault', 'web']);
+    expect(new URL(page.url()).search).toBe('?ns=billing,private,shop');
+    await open('?ns=a,b,c,d,e,f,g,h,i,billing,shop');
+    await see(page, 'At most 10 namespaces can be selected. Not shown: shop.');
+    await card('Problems').getByText('database').first().waitFor();
+    // The most streams that a tab opens.
+    await page.keyboard.press('Control+k');
+    await page.keyboard.type('invoices-');
+    await page.getByRole('option', { name: 'Pod in billing' }).waitFor();
+  });
+
+  it('works for a user of two namespaces, and names a forbidden one', async () => {
+    const forbidden = (what: string) => see(page, `You cannot list ${what} in namespace private.`);
+    await openAsReader('r/pods');
+    await until(applications).toEqual(['search', 'web']);
+    await page.keyboard.press('n');
+    await see(page, 'You cannot list namespaces.');
+    await page.keyboard.type('billing, private,shop\n');
+    await until(applications).toEqual(['invoices', 'search', 'web']);
+    await forbidden('Pods');
+    await page.getByRole('link', { name: 'Events', exact: true }).click();
+    await forbidden('Events');
+    await page
+      .getByRole('cell', { name: /^(billing|shop)$/ })
+      .first()
+      .waitFor();
+    await page.getByRole('link', { name: 'Overview' }).click();
+    await forbidden('Pods');
+    for (const text of ['database', 'cart']) await card('Problems').getByText(text).first().waitFor();
+    await see(page, '3 of 5 ready');
+    await screenshot('reader overview');
+    await page.getByRole('link', { name: 'Map', exact: true }).click();
+    await forbidden('Pods');
+    for (const name of ['billing/invoices', 'shop/web']) await page.getByTitle(`Deployment ${name}`).waitFor();
+  });
+
+  it('counts the machine of two nodes once, and lists the lowest layer first', async () => {
+    await open('layers');
+    await until(() => textOf(page.locator('.layer').first())).toMatch(
+      new RegExp(`^1 Hardware .* Machines 1 Allocatable CPUs ${availableParallelism()} `),
+    );
+    await open('');
+    await until(() => textOf(page.locator('.tile', { hasText: 'CPU' }))).toContain(`of ${availableParallelism()} `);
+  });
+
+  it('marks a pod that is not ready and a Secret that is missing', async () => {
+    await open('r/pods?ns=shop');
+    await page.locator('.grid-row', { hasText: 'search-' }).locator('.status.warning').waitFor();
+    expect(await page.locator('.grid-row .status.good').count()).toBe(3);
+    await page.getByRole('link', { name: /^search-/ }).click();
+    await card('Containers').getByText('Running, not ready').waitFor();
+    const titles = await page.getByRole('heading', { level: 2 }).allInnerTexts();
+    expect(titles[titles.indexOf('Events') + 1]).toBe('Does a NetworkPolicy block a connection?');
+    await open('r/deployments.apps/billing/invoices');
+    await card('Related').getByText('database Not found').waitFor();
+    expect(await card('Related').getByRole('link').allInnerTexts()).toEqual(['billing']);
+  });
+
+  it('says that a log is empty only if it is', async () => {
+    await open('r/deployments.apps/shop/web?tab=logs');
+    await page
+      .getByText(/listening on 8080|No log lines/)
+      .first()
+      .waitFor();
+    expect(await page.getByText('No log lines').count()).toBe(0);
+    await open('r/deployments.apps/private/vault?tab=logs');
+    await see(page, 'No log lines');
+  });
+
+  it('shows whole host names on the map', async () => {
+    await page.setViewportSize({ width: 900, height: 860 });
+    await open('map?ns=shop');
+    const hosts = page.locator('.map-box .host');
+    await until(async () => (await hosts.allInnerTexts()).join('')).toBe(`shop.localhost${LONG_HOST}`);
+    expect(await hosts.evaluateAll((all) => all.filter((one) => one.scrollWidth > one.clientWidth).length)).toBe(0);
+    await page.setViewportSize({ width: 1360, height: 860 });
+  });
+
+  it.each(['with', 'without'])('copies %s the Clipboard API', async (mode) => {
+    const copy = async (label: string) => {
+      await page.evaluate(`(async () => {
+        window.clipboard ??= navigator.clipboard;
+        await clipboard.writeText('stale');
+        if (${mode === 'without'}) Object.defineProperty(navigator, 'clipboard', { value: undefined, configurable: true });
+      })()`);
+      await page
+        .getByRole('button', { name: `Copy ${label}`, exact: true })
+        .first()
+        .click();
+      const read = () => page.evaluate<string>('clipboard.readText()');
+      await until(read).not.toBe('stale');
+      return read();
+    };
+    await open('r/configmaps/shop/settings');
+    expect([await copy('name'), await copy('value of app.ini')]).toEqual(['settings', 'a=1\r\nb=2\n']);
+    await page.getByRole('link', { name: 'YAML' }).click();
+    expect(await copy('YAML')).toContain('kind: ConfigMap\n');
+    await open('r/secrets/shop/login');
+    expect(await copy('value of password')).toBe('hunter2');
+    expect(await page.content()).not.toContain('hunter2');
+    await open('r/services/shop/web');
+    expect(await copy('DNS name')).toBe('web.shop.svc');
+    await open('r/deployments.apps/billing/invoices');
+    expect([await copy('image of main'), await copy('commands')]).toEqual([
+      busyboxImageName,
+      expect.stringMatching(/^kubectl .*database/),
+    ]);
+    await open(`r/pods/shop/${await podOf('shop', 'web')}?tab=logs`);
+    expect(await copy('logs')).toBe('listening on 8080\n');
+  });
+
+  it('says when the browser denies every way to copy', async () => {
+    await open('r/configmaps/shop/settings');
+    await page.evaluate("Object.defineProperty(navigator, 'clipboard', {}); document.execCommand = () => false; 0");
+    await click(page, 'Copy name');
+    await see(page, 'Not copied. The browser denied access to the clipboard.');
+  });
+
+  it('has no serious axe-core finding and no overflow in light, dark and narrow views', async () => {
+    const paths = [
+      ...['', 'layers', 'map', 'r/pods?ns=billing,shop', 'r/ingresses.networking.k8s.io/shop/shop'],
+      ...['web', 'peers', 'payments'].map((name) => `r/services/shop/${name}`),
+      ...['r/configmaps/shop/settings', 'r/secrets/shop/login', 'r/deployments.apps/billing/invoices'],
+      `r/pods/shop/${await podOf('shop', 'search')}`,
+    ];
+    const findings: string[] = [];
+    for (const path of paths) {
+      await open(path);
+      await page.getByRole('heading', { level: 1 }).waitFor();
+      await until(() => page.getByRole('status', { name: 'Loading' }).count()).toBe(0);
+      for (const [colorScheme, width] of [
+        ['light', 1360],
+        ['dark', 1360],
+        ['light', 390],
+      ] as const) {
+        await page.emulateMedia({ colorScheme });
+        await page.setViewportSize({ width, height: 860 });
+        findings.push(...(await accessibilityViolations(page)));
+        if (await page.locator('main').evaluate((main) => main.scrollWidth > main.clientWidth))
+          findings.push(`${path} overflows at ${width}`);
+        await screenshot(`${path || 'overview'} ${colorScheme} ${width}`);
+      }
+    }
+    expect(findings).toEqual([]);
+  });
+});
