@@ -26,14 +26,16 @@ const MAX_RESPONSE_BYTES = 1 << 30;
 /** Maximum retries after Retry-After or, for GET only, a broken connection. */
 const RETRIES = 10;
 
+type Pool = Pick<ConnectionPool, 'request'>;
+
 /** Sends requests and retries them where that is safe. */
 export class Transport {
-  readonly #pool: ConnectionPool;
+  readonly #pool: Pool;
   readonly #config: ClientConfig;
   readonly #clock: Clock;
   readonly #impersonate: string | undefined;
 
-  constructor(pool: ConnectionPool, config: ClientConfig, clock: Clock, impersonate?: string) {
+  constructor(pool: Pool, config: ClientConfig, clock: Clock, impersonate?: string) {
     this.#pool = pool;
     this.#config = config;
     this.#clock = clock;
@@ -60,11 +62,16 @@ export class Transport {
     }
   }
 
-  /** Returns the unread stream of a successful response. Rejects with ApiError for a non-2xx status. */
-  async open(options: RequestOptions): Promise<http2.ClientHttp2Stream> {
-    const { stream, status, headers } = await this.#send(options);
-    if (status >= 200 && status < 300) return stream;
-    throw toError(status, headers, await read(stream));
+  /**
+   * Returns the unread stream of a successful response. Rejects with ApiError for a non-2xx status. The stream may have
+   * closed by then, which async iteration handles; event listeners must be attached in `listen`.
+   */
+  open(options: RequestOptions, listen?: (stream: http2.ClientHttp2Stream) => void): Promise<http2.ClientHttp2Stream> {
+    return this.#send(options, async (stream, status, headers) => {
+      if (status < 200 || status >= 300) throw toError(status, headers, await read(stream));
+      listen?.(stream);
+      return stream;
+    });
   }
 
   async #once(options: RequestOptions): Promise<unknown> {
@@ -74,20 +81,23 @@ export class Transport {
     );
     const signal = options.signal ? AbortSignal.any([options.signal, deadline.signal]) : deadline.signal;
     try {
-      const { stream, status, headers } = await this.#send({ ...options, signal });
-      const bytes = await read(stream, options.maxBytes);
-      if (signal.aborted) throw signal.reason;
-      if (status < 200 || status >= 300) throw toError(status, headers, bytes);
-      const text = bytes.toString('utf8');
-      return String(headers['content-type'] ?? '').startsWith('application/json') ? parseExactJson(text) : text;
+      return await this.#send({ ...options, signal }, async (stream, status, headers) => {
+        const bytes = await read(stream, options.maxBytes);
+        if (signal.aborted) throw signal.reason;
+        if (status < 200 || status >= 300) throw toError(status, headers, bytes);
+        const text = bytes.toString('utf8');
+        return String(headers['content-type'] ?? '').startsWith('application/json') ? parseExactJson(text) : text;
+      });
     } finally {
       timer.stop();
     }
   }
 
-  async #send(
+  /** `receive` runs inside the 'response' event, because an empty or reset stream can close before a promise resolves. */
+  async #send<T>(
     options: RequestOptions,
-  ): Promise<{ stream: http2.ClientHttp2Stream; status: number; headers: http2.IncomingHttpHeaders }> {
+    receive: (stream: http2.ClientHttp2Stream, status: number, headers: http2.IncomingHttpHeaders) => Promise<T>,
+  ): Promise<T> {
     const { method, path, body: bytes, signal } = options;
     const token = typeof this.#config.token === 'function' ? await this.#config.token() : this.#config.token;
     signal?.throwIfAborted();
@@ -109,7 +119,7 @@ export class Transport {
     stream.once('close', () => signal?.removeEventListener('abort', abort));
     if (bytes) stream.end(bytes);
     return new Promise((resolve, reject) => {
-      stream.once('response', (headers) => resolve({ stream, status: Number(headers[':status']), headers }));
+      stream.once('response', (headers) => resolve(receive(stream, Number(headers[':status']), headers)));
       stream.on('error', reject);
       stream.once('close', () => reject(signal?.reason ?? new Error('the connection was closed before the response')));
     });

@@ -49,10 +49,7 @@ export function runWatch<T extends KubeObject>(
     handler.event(event.type, renamed);
   };
 
-  const run = async () => {
-    const { accept, userAgent } = request;
-    const path = request.path();
-    const stream = await transport.open({ method: 'GET', path, accept, userAgent, signal: abort.signal });
+  const listen = (stream: http2.ClientHttp2Stream) => {
     const splitter = new LineSplitter(MAX_EVENT_BYTES);
     stream.on('data', (chunk: Buffer) => {
       try {
@@ -67,6 +64,10 @@ export function runWatch<T extends KubeObject>(
     });
     stream.once('error', end);
     stream.once('close', () => end(new Error('the connection was closed')));
+  };
+  const run = async () => {
+    const { accept, userAgent } = request;
+    await transport.open({ method: 'GET', path: request.path(), accept, userAgent, signal: abort.signal }, listen);
   };
   run().catch((error: unknown) => end(error instanceof Error ? error : new Error(String(error))));
 
