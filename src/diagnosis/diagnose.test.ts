@@ -117,6 +117,7 @@ describe("upstream Kubernetes' wording", () => {
     ['no match for platform in manifest: not found', 'ImagePlatform'],
     ['429 Too Many Requests - Server message: toomanyrequests', 'RegistryRateLimit'],
     ['tls: failed to verify certificate: x509: certificate signed by unknown authority', 'RegistryTLS'],
+    ['400 Bad Request: Client sent an HTTP request to an HTTPS server', 'RegistryTLS'],
   ])('pull error %#', (error, reason) => {
     const objects = [
       ...app(pending('ImagePullBackOff', 'Back-off pulling image "shop:1"')),
@@ -222,7 +223,70 @@ describe('logs', () => {
   });
 });
 
+describe('a client whose log does not name the cause', () => {
+  const container = { command: ['sh', '-c', 'until nc -z db 5432; do sleep 1; done'] };
+  const database = (status: object) => [
+    object('v1', 'Service', 'db', {
+      spec: { selector: { app: 'db' }, clusterIP: '10.96.0.8', ports: [{ port: 5432 }] },
+    }),
+    ...app(status, { name: 'db' }),
+  ];
+  const initializing = app(
+    {
+      phase: 'Pending',
+      initContainerStatuses: [{ name: 'wait', restartCount: 0, state: { running: { startedAt: CREATED } } }],
+    },
+    { spec: { initContainers: [{ name: 'wait', ...container }] } },
+  );
+
+  test('an init container waits for a missing or broken Service', () => {
+    expect(found(initializing)).toEqual([expect.stringMatching(/^ServiceNotFound .* no Service db/)]);
+    expect(diagnoseObjects([...initializing, ...database(crashing(137, 'OOMKilled'))]).problems).toMatchObject([
+      { reason: 'OOMKilled', affectedPods: 2 },
+    ]);
+    expect(found([...initializing, ...database(READY)], { seconds: 100 })).toEqual([]);
+    expect(found(initializing, { seconds: 25 })).toEqual([]);
+  });
+
+  test.each([
+    ['an empty log', 1, { 'web-0': '' }, 'ServiceNotFound'],
+    ['a log that was not read', 1, {}, 'CrashLoopBackOff'],
+    ['another error', 1, { 'web-0': 'panic: nil map' }, 'CrashLoopBackOff'],
+    ['a signal', 139, { 'web-0': '' }, 'CrashLoopBackOff'],
+  ])('a crash with %s', (_, code, logs, reason) =>
+    expect(diagnoseObjects(app(crashing(code), { container }), { logs }).problems).toMatchObject([{ reason }]),
+  );
+
+  test('a name from hostAliases needs no Service', () => {
+    const spec = { hostAliases: [{ ip: '192.0.2.7', hostnames: ['db'] }] };
+    expect(found(app(crashing(), { container, spec }), { logs: { 'web-0': '' } }).join()).toMatch(/^CrashLoopBackOff/);
+  });
+
+  test('a timeout hides that DNS is blocked', () => {
+    const policy = object('networking.k8s.io/v1', 'NetworkPolicy', 'strict', {
+      spec: {
+        podSelector: { matchLabels: { app: 'web' } },
+        policyTypes: ['Egress'],
+        egress: [{ to: [{ podSelector: {} }] }],
+      },
+    });
+    const client = app({ ...crashing(), podIP: '10.0.0.2' });
+    const logs = { 'web-0': 'Get "http://db:5432/": context deadline exceeded' };
+    expect(found([policy, ...client, ...database(READY)], { logs })).toEqual([expect.stringMatching(/^DNSBlocked/)]);
+  });
+});
+
 describe('other causes', () => {
+  test('a registry on loopback that expects HTTPS', () => {
+    const status = pending(
+      'ErrImagePull',
+      'pulling from host localhost:5000 failed with status code [manifests 1]: 400 Bad Request',
+    );
+    expect(found(app(status, { container: { image: 'localhost:5000/shop:1' } }))).toEqual([
+      expect.stringMatching(/^RegistryTLS .* expects HTTPS/),
+    ]);
+  });
+
   const tainted = node('gpu', {
     spec: { taints: [{ key: 'gpu', effect: 'NoSchedule' }] },
     metadata: { name: 'gpu', labels: { pool: 'gpu' } },

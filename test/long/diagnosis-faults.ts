@@ -72,8 +72,11 @@ const service = (port: object = {}, spec: object = {}, name = 'web') =>
   object('v1', 'Service', name, {
     spec: { selector: { app: name }, ports: [{ port: 80, targetPort: 8080, ...port }], ...spec },
   });
+/** Debian's busybox crashes on wget -T. This prints what that option would. */
+const fetching = (url: string) =>
+  `{ timeout 4 wget -qO- ${url} || { [ $? != 143 ] || echo 'wget: download timed out'; false; }; }`;
 const client = (url: string, spec: object = {}) =>
-  deployment({ ...sh(`wget -T 3 -qO- "$URL"; ${IDLE}`), env: [{ name: 'URL', value: url }] }, spec, 'client');
+  deployment({ ...sh(`${fetching('"$URL"')}; ${IDLE}`), env: [{ name: 'URL', value: url }] }, spec, 'client');
 const configMap = (name: string, data: object, metadata: object = {}) =>
   object('v1', 'ConfigMap', name, { data }, metadata);
 const secret = (name: string, stringData: object) => object('v1', 'Secret', name, { stringData });
@@ -570,7 +573,19 @@ const serviceFaults: readonly Fault[] = [
       {},
       {
         initContainers: [
-          { name: 'wait', image: IMAGE, ...sh('until wget -T 3 -qO- http://queue:8080/; do sleep 5; done') },
+          { name: 'wait', image: IMAGE, ...sh(`until ${fetching('http://queue:8080/')}; do sleep 5; done`) },
+        ],
+      },
+    ),
+  ]),
+  fault('silent-init', 'WrongServicePort', /port 8080 of Service db/, [
+    server({}, 'db'),
+    service({}, {}, 'db'),
+    deployment(
+      {},
+      {
+        initContainers: [
+          { name: 'wait', image: IMAGE, ...sh('until nc -w 2 db 8080 </dev/null 2>/dev/null; do sleep 5; done') },
         ],
       },
     ),

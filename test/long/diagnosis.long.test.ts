@@ -85,11 +85,11 @@ describe.skipIf(reason !== undefined)('skiff explain', () => {
 
   beforeAll(async () => {
     cluster = await SkiffCluster.create('diagnosis');
-    await cluster.up('--nodes', '2');
+    registry = await startRegistry(cluster.namespace, { address: '127.0.0.1' });
+    await cluster.up('--nodes', '2', '--insecure-registry', registry.host);
     await cluster.kubectl(['taint', 'node', 'node-a-2', TAINT]);
     await cluster.apply({ apiVersion: 'v1', kind: 'List', items: smallCrds });
     await eventually(() => cluster.kubectl(['get', 'gatewayclass', 'skiff']));
-    registry = await startRegistry(cluster.namespace, { address: '127.0.0.1' });
     const files = join(cluster.home, 'files');
     const { cert, key, ca } = testServerCertificate({ dns: ['ingress-tls.test'], ips: [] });
     mkdirSync(files);

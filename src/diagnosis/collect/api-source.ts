@@ -1,6 +1,6 @@
 import { configmaps, events, type Pod, pods, secrets, serviceaccounts } from '../../api/core/v1.gen.ts';
 import { visitReferences } from '../../api/helpers/pod-references.ts';
-import { isNotFound, isReason, unlessNotFound } from '../../api/machinery/errors.ts';
+import { ApiError, isNotFound, isReason, unlessNotFound } from '../../api/machinery/errors.ts';
 import { isKind } from '../../api/machinery/object-ref.ts';
 import { apiVersionOf, groupResourceName, type KubeObject, type ResourceType } from '../../api/machinery/resource.ts';
 import { clusterroles, roles } from '../../api/rbac/v1.gen.ts';
@@ -38,6 +38,8 @@ const AT_ONCE = 8;
 const LOG_LINES = 30;
 const LOG_BYTES = 32 << 10;
 const LOG_TIMEOUT_MS = 5000;
+/** In a row. Each may take the whole timeout, so an unreachable kubelet would otherwise cost minutes. */
+const MAX_LOG_FAILURES = 8;
 const PORT_TIMEOUT_MS = 2000;
 const PORT_BYTES = 256 << 10;
 /** Of the values of one pod's Secrets. Masking takes time for each. */
@@ -64,6 +66,7 @@ export class ApiSource implements Source {
   readonly #spent = new Map<string, number>();
   readonly #forbidden = new Set<string>();
   readonly #failures = new Map<string, string>();
+  readonly #logFailures = new Map<string, number>();
   #pending: (() => Promise<void>)[] = [];
 
   /** With `namespace` "", each kind is listed once for all namespaces. */
@@ -219,11 +222,7 @@ export class ApiSource implements Source {
           limitBytes: `${LOG_BYTES}`,
           ...more,
         });
-        const text = await this.#client.raw(
-          `${resourcePath(pods, namespace, name, 'log')}?${query}`,
-          AbortSignal.timeout(LOG_TIMEOUT_MS),
-          2 * LOG_BYTES,
-        );
+        const text = await this.#readLog(pod, `${resourcePath(pods, namespace, name, 'log')}?${query}`);
         const lines = typeof text === 'string' ? text.split('\n') : [];
         // A line that was cut could end in half a secret, which no mask finds.
         return Buffer.byteLength(String(text)) >= LOG_BYTES ? lines.slice(0, -1) : lines;
@@ -238,6 +237,19 @@ export class ApiSource implements Source {
       const lines = hasText(first) || which === 'current' ? first : await read({}).catch(unlessGone);
       return hasText(lines) ? lines : [];
     });
+  }
+
+  async #readLog({ spec: { nodeName = '' } }: Pod, path: string): Promise<unknown> {
+    const failures = () => this.#logFailures.get(nodeName) ?? 0;
+    if (failures() >= MAX_LOG_FAILURES) throw new Error(`the kubelet of node ${nodeName} does not respond`);
+    try {
+      const text = await this.#client.raw(path, AbortSignal.timeout(LOG_TIMEOUT_MS), 2 * LOG_BYTES);
+      this.#logFailures.delete(nodeName);
+      return text;
+    } catch (error) {
+      if (!(error instanceof ApiError) || error.code >= 500) this.#logFailures.set(nodeName, failures() + 1);
+      throw error;
+    }
   }
 
   listens(pod: Pod, port: number): boolean | undefined {

@@ -7,16 +7,18 @@ import { createHttpClient } from '../../client/http/http-client.ts';
 import { realClock } from '../../utils/async/clock.ts';
 import type { ReadOptions } from './api-source.ts';
 import { diagnoseCluster } from './collect.ts';
-import { app, at, crashing, node, object, READY, service } from './fixtures.testing.ts';
+import { app, at, crashing, ingress, node, object, READY, service } from './fixtures.testing.ts';
 
 interface Scene {
   readonly forbidden?: RegExp;
-  readonly log?: string;
+  /** A number is the status of an error. */
+  readonly log?: string | number;
+  readonly url?: URL;
   readonly options?: Partial<ReadOptions>;
 }
 
 /** Diagnoses the namespace "shop" of an API server that has these objects, and whose pods refuse every connection. */
-async function collect(objects: readonly KubeObject[], { forbidden, log = '', options }: Scene = {}) {
+async function collect(objects: readonly KubeObject[], { forbidden, log = '', url: asked, options }: Scene = {}) {
   const requests: string[] = [];
   const server = createServer(({ url, method }, response) => {
     requests.push(`${method} ${url}`);
@@ -33,7 +35,7 @@ async function collect(objects: readonly KubeObject[], { forbidden, log = '', op
         code: 403,
         message: `${path} is forbidden`,
       });
-    if (path.endsWith('/log')) return response.end(log);
+    if (path.endsWith('/log')) return typeof log === 'string' ? response.end(log) : send(log, {});
     if (path.includes('/proxy/'))
       return send(
         503,
@@ -41,7 +43,8 @@ async function collect(objects: readonly KubeObject[], { forbidden, log = '', op
           .status,
       );
     const [last, before] = path.split('/').reverse();
-    const of = (resource = '') => [...objects, node()].filter(({ kind }) => `${kind.toLowerCase()}s` === resource);
+    const of = (resource = '') =>
+      [...objects, node()].filter(({ kind }) => `${kind.toLowerCase()}${kind.endsWith('s') ? 'es' : 's'}` === resource);
     // As in Kubernetes, the items of a list have no kind.
     return send(
       200,
@@ -61,7 +64,12 @@ async function collect(objects: readonly KubeObject[], { forbidden, log = '', op
   try {
     return {
       requests,
-      ...(await diagnoseCluster(client, { namespace: 'shop' }, { logs: 'all', ports: true, ...options }, at(600))),
+      ...(await diagnoseCluster(
+        client,
+        { namespace: 'shop', url: asked },
+        { logs: 'all', ports: true, ...options },
+        at(600),
+      )),
     };
   } finally {
     await client.close();
@@ -98,6 +106,19 @@ test('a closed port is found through the pod proxy, unless that is turned off', 
   expect(await collect(objects)).toMatchObject({ problems: [{ reason: 'PortClosed' }], gaps: [] });
   const { problems, requests } = await collect(objects, { options: { ports: false, logs: 'none' } });
   expect([problems, requests.filter((line) => /\/(proxy|log)/.test(line))]).toEqual([[], []]);
+});
+
+test('an Ingress that is listed twice does not conflict with itself', async () => {
+  const scene = { url: new URL('http://shop.test/cart'), options: { ports: false } };
+  expect((await collect([ingress(), ...app(READY)], scene)).problems).toMatchObject([{ reason: 'BackendNotFound' }]);
+});
+
+test('a kubelet that keeps failing is not asked for more logs', async () => {
+  const many = Array.from({ length: 40 }, (_, i) => app(crashing(), { name: `app${i}` })).flat();
+  const { problems, requests, gaps } = await collect(many, { log: 500 });
+  expect(problems).toHaveLength(40);
+  expect(requests.filter((line) => line.includes('/log?')).length).toBeLessThan(16);
+  expect(gaps).toEqual([expect.stringMatching(/^Reading pods\/log failed/)]);
 });
 
 test('it only reads, and the number of log reads is bounded', async () => {

@@ -1,8 +1,9 @@
 // Containers that have started: they exit, are killed, or do not become ready.
 import type { Container, ContainerStateTerminated, ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
-import { type Cause, SLOW_MS, START_MS, since, timeOf } from '../model/cause.ts';
+import { type Cause, SETTLE_MS, SLOW_MS, START_MS, since, timeOf } from '../model/cause.ts';
 import { type Cluster, eventText, eventTime } from '../model/cluster.ts';
 import { inNamespace, kubectl } from '../model/command.ts';
+import type { LogKind } from '../model/source.ts';
 import { configuredCauses, dependencyCauses } from './dependency.ts';
 import { forbiddenCause, logCause } from './log-causes.ts';
 import { probeCause, probeFailure } from './probe.ts';
@@ -30,6 +31,15 @@ function fromLog(pod: Pod, container: Container, lines: readonly string[], clust
   const dependencies = dependencyCauses(pod, container, lines, true, cluster);
   const own = dependencies.length === 0 ? logCause(pod, container, lines, cluster) : undefined;
   return own ? [own] : dependencies;
+}
+
+/** For a container that fails and whose log is known to be empty, the Services that its spec names. */
+function silentCauses(pod: Pod, container: Container, lines: readonly string[], which: LogKind, cluster: Cluster) {
+  const causes = lines.length === 0 ? configuredCauses(pod, container, cluster, true) : [];
+  // There are also no lines if the log could not be read or masked.
+  return causes.length > 0 && cluster.source.log(pod, container.name, which)?.every((line) => !line.trim())
+    ? causes
+    : [];
 }
 
 /** Whether a running container has been restarted repeatedly, and has not yet outlived its last run by much. */
@@ -61,8 +71,9 @@ export function exitCauses(
   if (reason === 'OOMKilled') return [{ ...outOfMemory(pod, container, template), evidence: [restarts] }];
   const [hook] = container.lifecycle?.postStart ? cluster.warnings(pod, /^FailedPostStartHook$/) : [];
   if (hook) return [startCause(pod, container, eventText(hook), cluster)];
+  const which = status.state?.terminated ? 'current' : 'previous';
   const lines = [
-    ...cluster.log(pod, name, status.state?.terminated ? 'current' : 'previous'),
+    ...cluster.log(pod, name, which),
     ...(cluster
       .output(pod, message)
       ?.split('\n')
@@ -115,6 +126,8 @@ export function exitCauses(
     ];
   }
   const signal = SIGNALS.get(exitCode);
+  const configured = signal ? [] : silentCauses(pod, container, lines, which, cluster);
+  if (configured.length > 0) return configured;
   const logs = kubectl(
     'logs',
     pod.metadata.name,
@@ -161,6 +174,10 @@ export function waitingCauses(
   if (probe && !blocksStart) return [{ ...probeCause(pod, container, probe, cluster), after }];
   const [logged] = fromLog(pod, container, lines, cluster);
   if (logged) return [{ ...logged, after }];
+  // An init container that polls a Service logs nothing, or words of its own.
+  const awaited = blocksStart ? configuredCauses(pod, container, cluster, true) : [];
+  if (awaited.length > 0)
+    return awaited.map((cause) => ({ ...cause, after: Math.max(cause.after ?? 0, since(started, SETTLE_MS)) }));
   const template = new Template(cluster, pod);
   const base = { layer: 'applications', subject: template.ref, evidence: quoted(lines), known: false } as const;
   if (blocksStart) {

@@ -26,11 +26,13 @@ const UNRESOLVED = [
 const NO_DNS =
   /no servers could be reached|Temporary failure in name resolution|Name or service not known|Name does not resolve/i;
 const NO_CONNECTION =
-  /connection refused|ECONNREFUSED|ETIMEDOUT|EHOSTUNREACH|timed out|i\/o timeout|no route to host|(?:can't|cannot|could not|couldn't|failed to|unable to) connect|waiting for /i;
+  /connection refused|ECONNREFUSED|ETIMEDOUT|EHOSTUNREACH|timed out|i\/o timeout|deadline exceeded|connect(?:ion)? ?timeout|no route to host|(?:can't|cannot|could not|couldn't|failed to|unable to) connect|waiting for /i;
 
 interface Target {
   readonly host: string;
   readonly port?: number;
+  /** From a URL, an nc command or a HOST variable, so the word is certainly a host. */
+  readonly isExplicit?: boolean;
 }
 
 const MAX_TARGETS = 8;
@@ -77,6 +79,10 @@ export function dependencyCauses(
           const service = serviceAt(host, pod, cluster);
           return service ? [{ service, port }] : [];
         });
+  // A client's own timeout often ends before the resolver's, and hides that the lookup failed.
+  const byName = targetsIn(line).every(({ host }) => /^[a-z]/i.test(host)) && !/refused/i.test(line);
+  const dns = byName && logged.length + guessed.length > 0 && dnsBlocked(pod, cluster);
+  if (dns) return withLine([dns], line);
   for (const { service, port } of [...logged, ...guessed].slice(0, MAX_TARGETS)) {
     const causes = connectionCauses(pod, container, service, port, template);
     if (causes.length > 0) return withLine(causes, line);
@@ -86,21 +92,28 @@ export function dependencyCauses(
   return local ? withLine(localhostCauses(pod, container, line, template), line) : [];
 }
 
-/** What the objects say about the Services that a container's spec names, whatever it logs. */
-export function configuredCauses(pod: Pod, container: Container, cluster: Cluster): Cause[] {
+/**
+ * What the objects say about the Services that a container's spec names, whatever it logs. These are warnings, unless
+ * the container `failsSilently`, as "nc -z" does: then they are taken for the cause.
+ */
+export function configuredCauses(pod: Pod, container: Container, cluster: Cluster, failsSilently = false): Cause[] {
   const template = new Template(cluster, pod);
-  const targets = configuredTargets(container).filter(({ host }) => /^[a-z][a-z0-9.-]*$/.test(host));
+  const aliases = pod.spec.hostAliases?.flatMap(({ hostnames = [] }) => hostnames) ?? [];
+  const targets = configuredTargets(container).filter(
+    ({ host }) => /^[a-z][a-z0-9.-]*$/.test(host) && !aliases.includes(host),
+  );
   if (targets.length === 0 || !cluster.spend('containers that name hosts', MAX_CONFIGURED)) return [];
-  const causes = targets.slice(0, MAX_TARGETS).flatMap(({ host, port }) => {
+  const causes = targets.slice(0, MAX_TARGETS).flatMap(({ host, port, isExplicit }) => {
     const wanted = serviceName(host, template.ref.namespace, cluster);
     if (!wanted) return [];
     const service = cluster.get(services, wanted.namespace, wanted.name);
     // Any word may look like a host, so a missing Service counts only if the name is nearly that of one.
-    if (!service && !host.includes('.svc') && !closest(wanted.name, cluster.names(services, wanted.namespace)))
-      return [];
+    const isHost = host.includes('.svc') || (failsSilently && isExplicit);
+    if (!service && !isHost && !closest(wanted.name, cluster.names(services, wanted.namespace))) return [];
     const lookup = lookupCauses(pod, container, host, false, template);
     return lookup.length > 0 || !service ? lookup : connectionCauses(pod, container, service, port, template);
   });
+  if (failsSilently) return causes;
   const isOwn = ({ reason, subject }: Cause) => subject === template.ref || reason === 'BlockedByNetworkPolicy';
   return causes
     .filter(isOwn)
@@ -113,7 +126,11 @@ function targetsIn(text: string): Target[] {
   return [...text.slice(0, 4096).matchAll(pattern)].map((match) => {
     const port = match[2] ?? match[4] ?? match[6];
     const implied = text.slice(0, match.index).endsWith('http:') ? 80 : undefined;
-    return { host: match[1] ?? match[3] ?? match[5] ?? '', port: port ? Number(port) : implied };
+    return {
+      host: match[1] ?? match[3] ?? match[5] ?? '',
+      port: port ? Number(port) : implied,
+      isExplicit: !!match[1],
+    };
   });
 }
 
@@ -122,11 +139,11 @@ function configuredTargets({ command = [], args = [], env = [] }: Container): Ta
   const variables = env.flatMap(({ name, value }): Target[] => {
     if (!value || !/HOST|SERVER|ADDR|SERVICE/i.test(name) || !/^[a-z][a-z0-9.-]*$/.test(value)) return [];
     const port = Number(env.find((one) => one.name === name.replace(/HOST(NAME)?$/, 'PORT'))?.value);
-    return [{ host: value, port: port || undefined }];
+    return [{ host: value, port: port || undefined, isExplicit: /HOST$/i.test(name) }];
   });
   const words = [...command, ...args];
   const netcat = [...words.join(' ').matchAll(/\bnc(?: -\w+(?: \d+)?){0,5} ([a-z][a-z0-9.-]*) (\d+)/g)].map(
-    ([, host = '', port]) => ({ host, port: Number(port) }),
+    ([, host = '', port]) => ({ host, port: Number(port), isExplicit: true }),
   );
   return [...variables, ...netcat, ...[...words, ...env.map(({ value = '' }) => value)].flatMap(targetsIn)].slice(
     0,

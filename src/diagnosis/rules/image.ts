@@ -104,15 +104,21 @@ export function imageCause(pod: Pod, status: ContainerStatus, cluster: Cluster):
         : credentials(pod, template, registry, `Check the name. ${load} For a private image, log in.`),
     );
   }
-  if (/x509|certificate|HTTP response to HTTPS/.test(why)) {
-    const cause = /HTTP response/.test(why)
-      ? `Registry ${registry} speaks plain HTTP, and the node expects HTTPS.`
-      : `The node does not trust the certificate of registry ${registry}.`;
+  // containerd uses plain HTTP for loopback, which a TLS server answers with 400.
+  const wantsTls =
+    /HTTP request to an HTTPS/.test(why) ||
+    (/^(localhost|127\.[\d.]+)(:|$)/.test(registry) && /400 Bad Request/.test(why));
+  if (wantsTls || /x509|certificate|HTTP response to HTTPS/.test(why)) {
+    const cause = wantsTls
+      ? `Registry ${registry} expects HTTPS, and the node uses plain HTTP for it.`
+      : /HTTP response/.test(why)
+        ? `Registry ${registry} speaks plain HTTP, and the node expects HTTPS.`
+        : `The node does not trust the certificate of registry ${registry}.`;
     return found(
       'RegistryTLS',
       cause,
       setImage(
-        "Configure the registry in the node's container runtime (with Skiff, registries.yaml), or use an image from elsewhere.",
+        "Configure the registry in the node's container runtime (skiff up --registry-ca or --insecure-registry), or use an image from elsewhere.",
       ),
     );
   }

@@ -156,7 +156,8 @@ function conflictCauses(ingress: Ingress, found: Found, cluster: Cluster): Cause
     );
     return new Map(newestFirst.flatMap((one) => claimKeys(one).map(({ key }) => [key, one] as const)));
   });
-  const lost = claimKeys(ingress).filter(({ key }) => oldest.get(key) !== ingress);
+  // By name: `ingress` may come from the list of all namespaces.
+  const lost = claimKeys(ingress).filter(({ key }) => oldest.get(key)?.metadata.name !== ingress.metadata.name);
   const winner = lost[0] && oldest.get(lost[0].key);
   if (!winner) return [];
   const fix = { text: 'Give one of the two another host or path, or delete it.', commands: [edit(refOf(ingress))] };
