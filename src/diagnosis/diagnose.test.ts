@@ -117,6 +117,7 @@ describe("upstream Kubernetes' wording", () => {
     ['no match for platform in manifest: not found', 'ImagePlatform'],
     ['429 Too Many Requests - Server message: toomanyrequests', 'RegistryRateLimit'],
     ['tls: failed to verify certificate: x509: certificate signed by unknown authority', 'RegistryTLS'],
+    ['pulling from host 192.0.2.1:5000 failed with status code [manifests 1]: 400 Bad Request', 'ImageNotFound'],
     ['400 Bad Request: Client sent an HTTP request to an HTTPS server', 'RegistryTLS'],
   ])('pull error %#', (error, reason) => {
     const objects = [
@@ -277,13 +278,13 @@ describe('a client whose log does not name the cause', () => {
 });
 
 describe('other causes', () => {
-  test('a registry on loopback that expects HTTPS', () => {
+  test('a 400 from a registry on loopback has two possible causes', () => {
     const status = pending(
       'ErrImagePull',
       'pulling from host localhost:5000 failed with status code [manifests 1]: 400 Bad Request',
     );
     expect(found(app(status, { container: { image: 'localhost:5000/shop:1' } }))).toEqual([
-      expect.stringMatching(/^RegistryTLS .* expects HTTPS/),
+      expect.stringMatching(/^ImagePullFailed .* has no image .* or it expects HTTPS/),
     ]);
   });
 

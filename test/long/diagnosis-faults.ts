@@ -543,7 +543,7 @@ const serviceFaults: readonly Fault[] = [
     /example.com\/lb/,
     [server(), service({}, { type: 'LoadBalancer', loadBalancerClass: 'example.com/lb' })],
     {
-      proof: `${CURL} "http://192.168.77.2:${field('service web', '.spec.ports[0].nodePort')}/"`,
+      proof: `${CURL} "http://127.0.0.1:${field('service web', '.spec.ports[0].nodePort')}/"`,
     },
   ),
   fault('host-typo', 'ServiceNotFound', /no Service backnd/, [

@@ -51,6 +51,7 @@ describe.skipIf(reason !== undefined)('skiff explain', () => {
   const shell = (script: string, env: Readonly<Record<string, string>> = {}) =>
     cluster.namespace.run('bash', ['-eo', 'pipefail', '-c', script], {
       env: { ...cluster.env, PATH: `${dirname(kubectlProgram)}:${process.env.PATH}`, ...env },
+      timeoutMs: PHASE_MS,
     });
   const concerns = (name: string) => (problem: Problem) =>
     [problem.subject, ...problem.affects].some((ref) => (ref.namespace || ref.name) === name);
@@ -85,7 +86,7 @@ describe.skipIf(reason !== undefined)('skiff explain', () => {
 
   beforeAll(async () => {
     cluster = await SkiffCluster.create('diagnosis');
-    registry = await startRegistry(cluster.namespace, { address: '127.0.0.1' });
+    registry = await startRegistry(cluster.namespace);
     await cluster.up('--nodes', '2', '--insecure-registry', registry.host);
     await cluster.kubectl(['taint', 'node', 'node-a-2', TAINT]);
     await cluster.apply({ apiVersion: 'v1', kind: 'List', items: smallCrds });
@@ -187,7 +188,7 @@ describe.skipIf(reason !== undefined)('skiff explain', () => {
         const isAsPlanned =
           JSON.stringify(needs) === JSON.stringify([Object.keys(fault.inputs ?? {}).sort(), !!fault.edit]);
         if (code === 0 && commands.length > 0 && isAsPlanned) broken.set(fault, '');
-        else failures[fault.name] = `${shown([problem])}\n${stderr}`;
+        else failures[fault.name] = `${shown([problem])}\nExit code ${code}: ${stderr}`;
       },
       3,
     );

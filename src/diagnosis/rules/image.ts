@@ -8,6 +8,9 @@ import { containersOf, Template } from './template-fix.ts';
 export const IMAGE_REASONS =
   /^(ErrImagePull|ImagePullBackOff|ErrImageNeverPull|InvalidImageName|ImageInspectError|RegistryUnavailable)$/;
 
+const CONFIGURE_REGISTRY =
+  "configure the registry in the node's container runtime (skiff up --registry-ca or --insecure-registry)";
+
 const shortName = (image: string) => image.replace(/^docker\.io\/(library\/)?/, '');
 const withTag = (image: string) => (/[:@][^/]*$/.test(image) ? image : `${image}:latest`);
 const registryOf = (image: string) => /^([^/]*[.:][^/]*|localhost)\//.exec(image)?.[1] ?? 'docker.io';
@@ -104,23 +107,14 @@ export function imageCause(pod: Pod, status: ContainerStatus, cluster: Cluster):
         : credentials(pod, template, registry, `Check the name. ${load} For a private image, log in.`),
     );
   }
-  // containerd uses plain HTTP for loopback, which a TLS server answers with 400.
-  const wantsTls =
-    /HTTP request to an HTTPS/.test(why) ||
-    (/^(localhost|127\.[\d.]+)(:|$)/.test(registry) && /400 Bad Request/.test(why));
+  const wantsTls = /HTTP request to an HTTPS/.test(why);
   if (wantsTls || /x509|certificate|HTTP response to HTTPS/.test(why)) {
     const cause = wantsTls
       ? `Registry ${registry} expects HTTPS, and the node uses plain HTTP for it.`
       : /HTTP response/.test(why)
         ? `Registry ${registry} speaks plain HTTP, and the node expects HTTPS.`
         : `The node does not trust the certificate of registry ${registry}.`;
-    return found(
-      'RegistryTLS',
-      cause,
-      setImage(
-        "Configure the registry in the node's container runtime (skiff up --registry-ca or --insecure-registry), or use an image from elsewhere.",
-      ),
-    );
+    return found('RegistryTLS', cause, setImage(`Use an image from elsewhere, or ${CONFIGURE_REGISTRY}.`));
   }
   if (/no space left/.test(why))
     return found('DiskFull', `The node has no disk space for image ${image}.`, {
@@ -138,7 +132,17 @@ export function imageCause(pod: Pod, status: ContainerStatus, cluster: Cluster):
       setImage(`Check the registry's name and the node's DNS and proxy, or use another image. ${load}`),
     );
   }
-  if (/not found|NotFound|manifest unknown|name unknown/i.test(why))
+  // After a 404 from an insecure registry, containerd tries plain HTTP and reports only the TLS server's 400.
+  const isBadRequest = /400 Bad Request/.test(why);
+  // For loopback it may have tried nothing else.
+  if (isBadRequest && /^(localhost|127\.[\d.]+)(:|$)/.test(registry)) {
+    const cause = `Registry ${registry} has no image ${image}, or it expects HTTPS and the node uses plain HTTP for loopback.`;
+    return {
+      ...found('ImagePullFailed', cause, setImage(`Check the tag. For HTTPS: ${CONFIGURE_REGISTRY}.`)),
+      known: false,
+    };
+  }
+  if (isBadRequest || /not found|NotFound|manifest unknown|name unknown/i.test(why))
     return found(
       'ImageNotFound',
       `Registry ${registry} has no image ${image}: the name or the tag is wrong.`,
