@@ -1,36 +1,42 @@
-// node bench/diagnosis.ts [PODS]: `skiff explain -A` on a simulated cluster, and the rules alone on failing pods.
+// node bench/diagnosis.ts [PODS]: `skiff explain -A` beside kubectl on a simulated cluster, and the rules alone.
 import { execFile, spawn } from 'node:child_process';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { app, crashing, diagnoseObjects, READY, service } from '../src/diagnosis/collect/fixtures.testing.ts';
 import { nodeFlags } from '../src/supervisor/process.ts';
+import { kubectlProgram } from '../test/e2e/requirements.ts';
 import { Client } from './load.ts';
-import { PROGRAM, Server, stopProcess } from './server.ts';
+import { cpuSeconds, PROGRAM, Server, stopProcess } from './server.ts';
 import { median, printTable } from './table.ts';
 
 const PODS = Number(process.argv[2] ?? 20_000);
 const REPLICAS = 10;
 const RUNS = 5;
 
-async function timed(work: () => unknown): Promise<string> {
+/** Median elapsed time, and mean CPU time of this process and its descendants. */
+async function timed(work: () => unknown): Promise<string[]> {
   const times: number[] = [];
+  const cpuBefore = cpuSeconds(process.pid);
   for (let i = 0; i < RUNS; i++) {
     const start = performance.now();
     await work();
     times.push(performance.now() - start);
   }
-  return `${Math.round(median(times))} ms`;
+  return [median(times) / 1000, (cpuSeconds(process.pid) - cpuBefore) / RUNS].map(
+    (seconds) => `${seconds.toFixed(2)} s`,
+  );
 }
 
-function rules(status: object): Promise<string> {
+function rules(status: object): Promise<string[]> {
   const names = Array.from({ length: PODS / REPLICAS }, (_, i) => `app${i}`);
   const objects = names.flatMap((name) => [service(name), ...app(status, { name, replicas: REPLICAS })]);
   return timed(() => diagnoseObjects(objects, { question: { namespace: '' } }));
 }
 
 const rows = [
-  ['Rules, all pods ready', await rules(READY)],
-  ['Rules, all pods crashing', await rules(crashing())],
+  ['Rules, all pods ready', ...(await rules(READY))],
+  ['Rules, all pods crashing', ...(await rules(crashing()))],
 ];
 await using cleanup = new AsyncDisposableStack();
 const server = cleanup.adopt(await Server.start(), (one) => one.stop());
@@ -42,5 +48,10 @@ for (let running = 0; running < PODS; await sleep(2000)) {
   const { body } = await client.request('GET', '/api/v1/pods?fieldSelector=status.phase=Running');
   running = JSON.parse(body.toString()).items.length;
 }
-rows.push(['skiff explain -A', await timed(() => promisify(execFile)(process.execPath, skiff('explain', '-A')))]);
-printTable([[`${PODS} pods`, `Median of ${RUNS}`], ...rows]);
+const run = (program: string, args: string[]) => promisify(execFile)(program, args, { maxBuffer: 1 << 28 });
+const explain = () => run(process.execPath, skiff('explain', '-A'));
+console.log((await explain()).stdout);
+rows.push(['skiff explain -A', ...(await timed(explain))]);
+const getPods = ['get', 'pods', '-A', '--kubeconfig', join(server.dataDir, 'admin.kubeconfig')];
+rows.push(['kubectl get pods -A', ...(await timed(() => run(kubectlProgram, getPods)))]);
+printTable([[`${PODS} pods`, 'Elapsed', 'CPU time'], ...rows]);
