@@ -23,6 +23,10 @@ const NEVER_FAILS = 1_000_000;
 
 const PRE_START_CONTAINER = 'pre-start';
 
+/** Whether the init container is a pre_start step of the service. */
+export const isPreStartOf = (service: string, container: string): boolean =>
+  container === objectName(`${PRE_START_CONTAINER}-${/\d+/.exec(container)?.[0]}-${service}`);
+
 export const isInitContainerName = (name: string): boolean =>
   name.startsWith(POPULATE_CONTAINER) || name.startsWith(`${PRE_START_CONTAINER}-`);
 

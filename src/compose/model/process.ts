@@ -89,8 +89,10 @@ function readHook(service: Fields, key: string): string[] | undefined {
 export function readPreStart(service: Fields, { lookup, warn }: Surroundings, replicas: number): PreStart[] {
   return service.list('pre_start', (tree) =>
     Fields.read(tree, warn, '', (step) => {
-      if (!step.get('per_replica', flag) && replicas > 1) warn(step.at, 'runs for each replica, not once');
+      const perReplica = step.get('per_replica', flag) ?? false;
+      if (!perReplica && replicas > 1) warn(step.at, 'runs for each replica, not once');
       return {
+        perReplica,
         image: step.get('image', text),
         command: step.get('command', words(warn)),
         workingDir: step.get('working_dir', text),

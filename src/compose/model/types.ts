@@ -124,6 +124,7 @@ export interface Process {
 
 /** An init container. What it leaves out comes from its service. */
 export interface PreStart extends Pick<Process, 'command' | 'workingDir' | 'environment'> {
+  readonly perReplica: boolean;
   readonly image?: string;
   readonly privileged?: boolean;
   readonly runAs?: Pick<Security, 'user' | 'userName'>;

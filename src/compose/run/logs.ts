@@ -6,6 +6,7 @@ import { query, resourcePath } from '../../client/http/paths.ts';
 import { Transport } from '../../client/http/transport.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { objectName } from '../convert/manifest.ts';
+import { isPreStartOf } from '../convert/pod.ts';
 import { podSnapshots } from './changes.ts';
 import { type Instance, instancesOf } from './instances.ts';
 import type { Connection } from './inventory.ts';
@@ -29,6 +30,8 @@ export interface LogOptions {
   readonly write: (bytes: Buffer) => Promise<void>;
   /** Gets the containers' standard error in place of `write`, if the cluster tells it apart. Excludes `tail`. */
   readonly writeError?: ((bytes: Buffer) => Promise<void>) | undefined;
+  /** Also prints the output of the pre_start steps, before each container's first run. */
+  readonly withPreStart?: boolean;
   /** Called after the last line of each run of a container that was followed. */
   readonly onExit?: (instance: Instance) => Promise<void>;
 }
@@ -74,7 +77,7 @@ export async function printLogs(session: Connection, config: ClientConfig, optio
   const printStream = async (
     instance: Instance,
     prefix: string,
-    { times }: Cursor,
+    { times }: Pick<Cursor, 'times'>,
     { tailLines, stream }: { readonly tailLines: number | undefined; readonly stream: Stream },
   ) => {
     const [since, last] = [options.since?.(instance), times.get(stream)];
@@ -111,6 +114,8 @@ export async function printLogs(session: Connection, config: ClientConfig, optio
         };
         if (run !== undefined && !followUntil) await print(instance, prefix, cursor, lines);
         else if (run !== undefined && run !== cursor.run) {
+          for (const step of options.withPreStart && cursor.run === undefined ? preStartOf(instance) : [])
+            queue(() => printStream(step, prefix, { times: new Map() }, { tailLines: undefined, stream: undefined }));
           [cursor.run, cursor.hasExited] = [run, false];
           queue(() => print(instance, prefix, cursor, lines));
         }
@@ -129,6 +134,11 @@ export async function printLogs(session: Connection, config: ClientConfig, optio
     pool.close();
   }
 }
+
+const preStartOf = (instance: Instance): Instance[] =>
+  (instance.pod.spec.initContainers ?? [])
+    .filter(({ name }) => isPreStartOf(instance.service, name))
+    .map((container) => ({ ...instance, container }));
 
 const nanoseconds = (time: string): bigint =>
   BigInt(Math.floor((Date.parse(time) || 0) / 1000)) * 1_000_000_000n +

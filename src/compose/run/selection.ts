@@ -1,4 +1,5 @@
 // Command-line flags that change which services `up` runs, and how many of each.
+import type { Warn } from '../file/tree.ts';
 import type { Project } from '../model/types.ts';
 
 /** Only the named services, and those that share a pod with one of them. */
@@ -10,13 +11,16 @@ export function selectServices(project: Project, names: readonly string[]): Proj
   return { ...project, services: project.services.filter(({ name }) => wanted.has(owners.get(name))) };
 }
 
-export function scaleServices(project: Project, counts: ReadonlyMap<string, number>): Project {
-  for (const name of counts.keys()) {
+export function scaleServices(project: Project, counts: ReadonlyMap<string, number>, warn: Warn): Project {
+  for (const [name, count] of counts) {
     const service = project.services.find((one) => one.name === name);
     if (!service)
       throw new Error(`cannot scale "${name}": choose from ${project.services.map((one) => one.name).join(', ')}`);
     if (service.deploy.mode === 'global' || service.networking.joins)
       throw new Error(`cannot scale "${name}": it is global, or runs in the pod of another service`);
+    // Several replicas in the file have their own warning.
+    if (count > 1 && service.deploy.replicas <= 1 && service.preStart.some(({ perReplica }) => !perReplica))
+      warn(service.at, 'its pre_start runs for each replica, not once');
   }
   const services = project.services.map((service) => ({
     ...service,

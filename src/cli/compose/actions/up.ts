@@ -86,6 +86,9 @@ export async function up(flags: UpFlags, services: readonly string[]): Promise<n
     if (unknown !== undefined) throw new Error(`"${unknown}" is not among the services to start: ${names.join(', ')}`);
     return selected === loaded.project && counts.size === 0
       ? loaded
-      : convertProject(scaleServices(selected, counts), () => {});
+      : convertProject(
+          scaleServices(selected, counts, (at, message) => console.error(`Warning: ${located(at, message)}`)),
+          () => {},
+        );
   }
 }

@@ -42,6 +42,7 @@ export async function runAttached(
     timestamps: flags.timestamps ?? false,
     prefix: logPrefix(flags, containerName),
     write,
+    withPreStart: true,
     // One request keeps the order of the lines.
     writeError: isSameFile(process.stdout.fd, process.stderr.fd) ? undefined : writeTo(process.stderr),
     onExit: (instance) => write(Buffer.from(`${shortName(instance)} exited with code ${instance.exitCode}\n`)),
