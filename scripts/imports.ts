@@ -105,7 +105,17 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'simulation',
     'store',
   ],
-  dashboard: [...libraries, 'addons', 'apiserver', 'diagnosis', 'explain', 'host', 'network-policy', 'packages'],
+  dashboard: [
+    ...libraries,
+    'addons',
+    'apiserver',
+    'diagnosis',
+    'explain',
+    'host',
+    'kubelet',
+    'network-policy',
+    'packages',
+  ],
   cli: [
     ...libraries,
     ...machine,

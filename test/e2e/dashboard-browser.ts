@@ -24,7 +24,7 @@ export async function launchChromium(namespace?: NetworkNamespace): Promise<Brow
     '--disable-component-update',
     '--disable-sync',
     '--no-proxy-server',
-    '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1',
+    '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost',
   ];
   return chromium.launch({ executablePath: wrapper, args }).finally(() => rmSync(directory, { recursive: true }));
 }

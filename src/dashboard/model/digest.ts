@@ -24,6 +24,12 @@ export interface Digest extends ObjectRef {
     readonly requests: Amounts;
     readonly containers: readonly string[];
     readonly initContainers: readonly string[];
+    /** Ephemeral containers that have started. One is `interactive` if it has stdin and a TTY to attach to. */
+    readonly debugContainers?: readonly {
+      readonly name: string;
+      readonly running: boolean;
+      readonly interactive: boolean;
+    }[];
   };
   readonly node?: {
     readonly ready: boolean;
@@ -89,5 +95,9 @@ function podDetails(pod: Pod): Digest['pod'] {
     requests: amountsOf(podTotals(spec, 'requests')),
     containers: spec.containers.map(({ name }) => name),
     initContainers: (spec.initContainers ?? []).map(({ name }) => name),
+    debugContainers: spec.ephemeralContainers?.flatMap(({ name, stdin, tty }) => {
+      const { running, terminated } = status.ephemeralContainerStatuses?.find((one) => one.name === name)?.state ?? {};
+      return running || terminated ? [{ name, running: !!running, interactive: !!stdin && !!tty }] : [];
+    }),
   };
 }

@@ -46,6 +46,7 @@ export interface Column {
 export interface Row {
   readonly name: string;
   readonly namespace: string;
+  readonly uid: string;
   readonly created: number;
   /** When the server printed the cells. Ages in them are relative to this time. */
   readonly printed: number;

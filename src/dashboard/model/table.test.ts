@@ -7,6 +7,7 @@ const row = (name: string, cell: string | number = name) => ({
   name,
   namespace: 'shop',
   created: 1000,
+  uid: '',
   printed: 60_000,
   cells: [cell],
 });

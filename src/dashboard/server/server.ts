@@ -7,6 +7,7 @@ import type { LoadConfigOptions } from '../../client/http/load-config.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { isErrno } from '../../utils/errors/errno.ts';
 import { REQUEST_HEADER } from '../model/protocol.ts';
+import { Forwards } from './forwards/forwards.ts';
 import { Assets } from './http/assets.ts';
 import { checkHost, checkOrigin, SECURITY_HEADERS } from './http/guard.ts';
 import {
@@ -47,6 +48,7 @@ export async function startDashboard(options: DashboardOptions): Promise<Dashboa
   const contexts = new KubeContexts(options, options.clock);
   const assets = new Assets(options.assets);
   const sessions = new Sessions();
+  const forwards = new Forwards();
   const sockets = new WebSocketServer({ noServer: true, maxPayload: 1 << 20 });
 
   /** Checks the session of "/s/ID/REST?QUERY". */
@@ -73,15 +75,16 @@ export async function startDashboard(options: DashboardOptions): Promise<Dashboa
     // Tells the browser that a 401 is from the API server.
     response.setHeader(REQUEST_HEADER, 'signed-in');
     if (rest === 'contexts') return sendJson(response, 200, contexts.list());
-    const [, context = '', kind, path = ''] = /^c\/([^/]+)\/(k8s|call)\/(.+)$/.exec(rest) ?? [];
+    const [, encodedContext = '', kind, path = ''] = /^c\/([^/]+)\/(k8s|call)\/(.+)$/.exec(rest) ?? [];
     const route = kind === 'call' && method === 'POST' ? routes.get(path) : undefined;
     if (kind !== 'k8s' && !route) throw new HttpError(404, 'No such route.');
-    const cluster = contexts.cluster(decodeURIComponent(context));
+    const context = decodeURIComponent(encodedContext);
+    const cluster = contexts.cluster(context);
     const gone = new AbortController();
     response.once('close', () => response.writableFinished || gone.abort());
     if (!route) return forward(cluster, checkedApiPath(`/${path}`) + search, request, response, gone.signal);
     const body = parseObject(await readBody(request, MAX_REQUEST_BYTES));
-    sendJson(response, 200, await route({ cluster, body, signal: gone.signal }));
+    sendJson(response, 200, await route({ cluster, context, forwards, body, signal: gone.signal }));
   }
 
   function upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
@@ -125,6 +128,7 @@ export async function startDashboard(options: DashboardOptions): Promise<Dashboa
     context: contexts.list().initial,
     loginUrl: () => `${origin}/#token=${sessions.token}`,
     async close() {
+      forwards.close();
       for (const socket of sockets.clients) socket.terminate();
       const closed = once(server.close(), 'close');
       server.closeAllConnections();

@@ -6,7 +6,7 @@ import { serveSpdy } from './spdy/server.ts';
 import { SpdySession } from './spdy/session.ts';
 
 export interface PortForwardOptions {
-  /** Opens a port-forward session with the runtime. */
+  /** Opens a port-forward session with the runtime, or with an API server. */
   readonly dial: () => Promise<Duplex>;
   readonly clock: Clock;
   readonly signal: AbortSignal;
@@ -34,7 +34,7 @@ export async function serveSpdyPortForward(client: Duplex, options: PortForwardO
     if (!other) return void unpaired.set(request, stream);
     unpaired.delete(request);
     const [data, errors] = type === 'error' ? [other, stream] : [stream, other];
-    const connection = forward(data, port, options)
+    const connection = forwardConnection(data, port, options)
       .catch((error: unknown) => `error forwarding port ${port}: ${rpcMessage(error)}`)
       .then((message) => {
         connections.delete(connection);
@@ -52,7 +52,11 @@ export async function serveSpdyPortForward(client: Duplex, options: PortForwardO
 }
 
 /** Copies one connection both ways. Resolves with the runtime's error message, or "". */
-async function forward(data: Duplex, port: string, { dial, clock, signal }: PortForwardOptions): Promise<string> {
+export async function forwardConnection(
+  data: Duplex,
+  port: string,
+  { dial, clock, signal }: PortForwardOptions,
+): Promise<string> {
   if (!/^\d{1,5}$/.test(port) || Number(port) < 1 || Number(port) > 65_535) throw new Error('not a port number');
   const runtime = await dial();
   const session = new SpdySession(runtime);

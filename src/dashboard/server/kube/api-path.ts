@@ -15,10 +15,7 @@ export function checkedApiPath(path: string): string {
   const scoped = rest[0] === 'watch' ? rest.slice(1) : rest;
   const [, , subresource = ''] = scoped[0] === 'namespaces' && scoped.length > 3 ? scoped.slice(2) : scoped;
   if (rest[0] === 'proxy' || CONNECT_SUBRESOURCES.has(subresource)) {
-    throw new HttpError(
-      403,
-      'The dashboard does not forward connections to pods, Services or nodes. Use kubectl port-forward.',
-    );
+    throw new HttpError(403, 'The dashboard does not proxy pods, Services or nodes. Start a port forward instead.');
   }
   return path;
 }

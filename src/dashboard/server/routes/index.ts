@@ -6,6 +6,7 @@ import { clusterInfo } from './cluster-info.ts';
 import { diagnosis } from './diagnosis.ts';
 import { explainScheduling, explainTraffic } from './explain.ts';
 import { explainDenial } from './explain-denied.ts';
+import { forwardRoutes } from './forwards.ts';
 import { applyManifests, editManifest, readManifest } from './manifests.ts';
 import { packageRoutes } from './packages.ts';
 import type { Route } from './route.ts';
@@ -46,6 +47,7 @@ export const routes = routeTable([
   ['explain/pod', explainScheduling],
   ['explain/denied', explainDenial],
   ['explain/traffic', explainTraffic],
+  ...forwardRoutes,
   ...packageRoutes,
   ...addonRoutes,
 ]);

@@ -1,9 +1,13 @@
 import type { JsonObject } from '../../../schema/json/json.ts';
+import type { Forwards } from '../forwards/forwards.ts';
 import type { Cluster } from '../kube/cluster.ts';
 
 export interface RouteCall {
   /** The context that the page shows, with the user's credentials. */
   readonly cluster: Cluster;
+  /** The name of that context. */
+  readonly context: string;
+  readonly forwards: Forwards;
   readonly body: JsonObject;
   /** Aborts when the browser stops waiting. */
   readonly signal: AbortSignal;

@@ -14,7 +14,7 @@ const STATUS_CHANNEL = 3;
 const WINDOW_BYTES = 256 << 10;
 const MAX_INPUT_BYTES = 16 << 20;
 
-/** Joins the browser to a shell in a container. Both sides speak channel.k8s.io: a message starts with its channel. */
+/** Joins the browser to a new shell in a container, or with `subresource=attach` to its main process. Both sides speak channel.k8s.io: a message starts with its channel. */
 export async function serveExec(
   browser: WebSocket,
   contexts: KubeContexts,
@@ -36,8 +36,10 @@ export async function serveExec(
     );
     const cluster = contexts.cluster(parameters.get('context') ?? '');
     const options = new URLSearchParams({ container, stdin: 'true', stdout: 'true', tty: 'true' });
-    for (const word of command ? command.trim().split(/\s+/) : SHELL) options.append('command', word);
-    const { url, headers, agent } = await cluster.target(`${resourcePath(pods, namespace, pod, 'exec')}?${options}`);
+    const attach = parameters.get('subresource') === 'attach';
+    if (!attach) for (const word of command ? command.trim().split(/\s+/) : SHELL) options.append('command', word);
+    const path = resourcePath(pods, namespace, pod, attach ? 'attach' : 'exec');
+    const { url, headers, agent } = await cluster.target(`${path}?${options}`);
     if (browser.readyState !== WebSocket.OPEN) return;
     const shell = new WebSocket(url, ['v5.channel.k8s.io', 'v4.channel.k8s.io'], {
       headers,
@@ -50,7 +52,8 @@ export async function serveExec(
     shell.on('error', fail).once('open', () => browser.resume());
     relay(browser, shell);
     shell.once('close', () => browser.close());
-    browser.once('close', () => void hangUp(shell, cluster.clock));
+    // A debug container cannot be started again, so leaving it must not end its shell.
+    browser.once('close', () => (attach ? shell.terminate() : void hangUp(shell, cluster.clock)));
   } catch (error) {
     fail(error);
   }

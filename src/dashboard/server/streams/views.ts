@@ -45,6 +45,7 @@ function rowOf({ metadata }: KubeObject, cells: Row['cells'], now: number): Row 
   return {
     name: metadata.name,
     namespace: metadata.namespace ?? '',
+    uid: metadata.uid ?? '',
     created: Date.parse(metadata.creationTimestamp ?? '') || 0,
     printed: now,
     cells: cells.map((cell) => {

@@ -1,13 +1,34 @@
-import { Ban, LogOut, type LucideIcon, Pencil, RotateCw, Scaling, Trash2, Undo2 } from 'lucide-preact';
+import {
+  Ban,
+  Bug,
+  Cable,
+  LogOut,
+  type LucideIcon,
+  Pause,
+  Pencil,
+  Play,
+  RotateCw,
+  Scaling,
+  Trash2,
+  Undo2,
+  Zap,
+} from 'lucide-preact';
 import type { ComponentType } from 'preact';
 import { useState } from 'preact/hooks';
+import { pods } from '../../../api/core/v1.gen.ts';
+import { isKind } from '../../../api/machinery/object-ref.ts';
 import { fieldOf } from '../../../schema/json/fields.ts';
+import { hasRollouts, isSuspendable } from '../../model/bulk.ts';
+import { FORWARDABLE } from '../../model/port-forward.ts';
 import { ActionButton } from '../components/controls.tsx';
 import type { Access } from '../data/access.ts';
 import { navigate, withParams } from '../data/location.ts';
-import { CordonDialog, DeleteDialog, RestartDialog, ScaleDialog } from './dialogs.tsx';
+import { ForwardDialog } from '../forwards/forward-dialog.tsx';
+import { DebugDialog } from './debug.tsx';
+import { CordonDialog, DeleteDialog, RestartDialog, ScaleDialog, SuspendDialog } from './dialogs.tsx';
 import { DrainDialog } from './drain.tsx';
-import { accessTo, type DialogProps, hasRollouts, type Target } from './target.ts';
+import { RunNowDialog } from './run-now.tsx';
+import { accessTo, type DialogProps, type Target } from './target.ts';
 
 interface Action {
   readonly title: string;
@@ -23,7 +44,43 @@ function actionsOf(target: Target): Action[] {
   const canPatch = [accessTo(target, 'patch')];
   const isNode = resource.group === '' && resource.kind === 'Node';
   const evictions = { verb: 'create', group: '', resource: 'pods', subresource: 'eviction' };
+  const { namespace, name, deletionTimestamp } = object.metadata;
+  const isPod = isKind(object, pods);
+  const isFinished = isPod
+    ? ['Succeeded', 'Failed'].includes(object.status.phase ?? '')
+    : resource.group === 'batch' && !!fieldOf(object, 'status', 'completionTime');
+  const suspended = fieldOf(object, 'spec', 'suspend') === true;
   const actions: (Action | false)[] = [
+    !isFinished &&
+      FORWARDABLE.some((type) => isKind(object, type)) && {
+        title: 'Port forward',
+        icon: Cable,
+        needs: [{ ...pods, verb: 'create', subresource: 'portforward', namespace, name: isPod ? name : undefined }],
+        dialog: ForwardDialog,
+      },
+    isPod &&
+      !isFinished &&
+      !deletionTimestamp &&
+      !!object.spec.nodeName && {
+        title: 'Debug',
+        icon: Bug,
+        needs: [accessTo(target, 'patch', 'ephemeralcontainers')],
+        dialog: DebugDialog,
+      },
+    resource.group === 'batch' &&
+      resource.kind === 'CronJob' && {
+        title: 'Run now',
+        icon: Zap,
+        needs: [{ verb: 'create', group: 'batch', resource: 'jobs', namespace }],
+        dialog: RunNowDialog,
+      },
+    !isFinished &&
+      isSuspendable(resource) && {
+        title: suspended ? 'Resume' : 'Suspend',
+        icon: suspended ? Play : Pause,
+        needs: canPatch,
+        dialog: SuspendDialog,
+      },
     resource.subresources.includes('scale') && {
       title: 'Scale',
       icon: Scaling,

@@ -6,6 +6,7 @@ import { ConfirmDialog } from '../components/dialog.tsx';
 import { api, listHref, patch } from '../data/cluster.ts';
 import { context, navigate } from '../data/location.ts';
 import { useAsync } from '../data/use-async.ts';
+import { CONSEQUENCES, effectOf, pastTense } from './consequences.ts';
 import { type DialogProps, pathOf, titleOf } from './target.ts';
 
 export function ScaleDialog(props: DialogProps) {
@@ -51,11 +52,7 @@ export function RestartDialog(props: DialogProps) {
       action={action}
       onClose={props.onClose}
     >
-      <p>
-        {paused
-          ? 'The rollout is paused. Remove spec.paused first.'
-          : 'Its pods are replaced according to its update strategy.'}
-      </p>
+      <p>{paused ? 'The rollout is paused. Remove spec.paused first.' : effectOf('Restart', props.object.kind)}</p>
     </ConfirmDialog>
   );
 }
@@ -65,25 +62,27 @@ export function CordonDialog(props: DialogProps) {
   const verb = cordon ? 'Cordon' : 'Uncordon';
   const action = async () => {
     await patch(pathOf(props), { spec: { unschedulable: cordon || null } });
-    return `${titleOf(props)} ${verb.toLowerCase()}ed`;
+    return `${titleOf(props)} ${pastTense(verb)}`;
   };
   return (
     <ConfirmDialog title={`${verb} ${titleOf(props)}?`} confirm={verb} action={action} onClose={props.onClose}>
-      <p>
-        {cordon ? 'No new pods are scheduled on it. Its pods keep running.' : 'New pods can be scheduled on it again.'}
-      </p>
+      <p>{effectOf(verb, props.object.kind)}</p>
     </ConfirmDialog>
   );
 }
 
-/** Kinds whose deletion takes much with it. Their name must be typed. */
-const CONSEQUENCES = new Map([
-  ['Namespace', 'Every object in the namespace is deleted too.'],
-  ['Node', 'Its pods are removed without being drained.'],
-  ['CustomResourceDefinition', 'Every object of this kind is deleted too.'],
-  ['PersistentVolume', 'Its data may be lost.'],
-  ['PersistentVolumeClaim', 'Its data may be lost.'],
-]);
+export function SuspendDialog(props: DialogProps) {
+  const [verb] = useState<'Suspend' | 'Resume'>(fieldOf(props.object, 'spec', 'suspend') ? 'Resume' : 'Suspend');
+  const action = async () => {
+    await patch(pathOf(props), { spec: { suspend: verb === 'Suspend' } });
+    return `${titleOf(props)} ${pastTense(verb)}`;
+  };
+  return (
+    <ConfirmDialog title={`${verb} ${titleOf(props)}?`} confirm={verb} action={action} onClose={props.onClose}>
+      <p>{effectOf(verb, props.object.kind)}</p>
+    </ConfirmDialog>
+  );
+}
 
 export function DeleteDialog(props: DialogProps) {
   // The object that the user saw, not one that replaces it while the dialog is open.
@@ -106,7 +105,7 @@ export function DeleteDialog(props: DialogProps) {
     >
       <p>
         It is deleted from {namespace && `namespace ${namespace} of `}context {context.value}.{' '}
-        {consequence ?? 'Objects that it owns are deleted too.'} This cannot be undone.
+        {effectOf('Delete', props.object.kind)}
       </p>
       {consequence && (
         <label class="field">

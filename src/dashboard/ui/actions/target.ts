@@ -26,6 +26,3 @@ export const accessTo = ({ resource, object: { metadata } }: Target, verb: strin
 });
 
 export const titleOf = ({ object }: Target): string => `${object.kind} ${object.metadata.name}`;
-
-export const hasRollouts = ({ group, kind }: Resource): boolean =>
-  group === 'apps' && ['Deployment', 'StatefulSet', 'DaemonSet'].includes(kind);

@@ -1,14 +1,17 @@
 import { ArrowDown, ArrowUp } from 'lucide-preact';
 import { useMemo, useRef } from 'preact/hooks';
 import type { Resource } from '../../model/protocol.ts';
+import { extend, NO_SELECTION, selectAll, toggle } from '../../model/selection.ts';
 import { cellText, type ListColumn, rowTone } from '../../model/table.ts';
 import { now, objectHref } from '../data/cluster.ts';
 import { setParams } from '../data/location.ts';
 import { themeValue } from '../data/theme.ts';
+import type { RowSelection } from './use-selection.ts';
 import type { SortedTable } from './use-sorted-table.ts';
 import { useVirtualizer } from './use-virtualizer.ts';
 
 const ROW_HEIGHT = 38;
+const SELECT_WIDTH = 28;
 const SAMPLED_ROWS = 50;
 /** In pixels. A wider cell is cut if the window is too narrow for it. */
 const MAX_RESERVED_WIDTH = 290;
@@ -22,8 +25,15 @@ const textWidth = (text: string): number => Math.ceil(ruler?.measureText(text).w
 const isStatus = ({ name }: ListColumn, { kind }: Resource) =>
   /^(Status|Phase)$/.test(name) || (kind === 'Event' && name === 'Type');
 
+interface Props {
+  readonly resource: Resource;
+  readonly table: SortedTable;
+  /** Adds a checkbox to each row. */
+  readonly selection?: RowSelection;
+}
+
 /** A virtualized table: only the rows in view are in the DOM. The arrow keys move between rows. */
-export function ResourceTable({ resource, table }: { readonly resource: Resource; readonly table: SortedTable }) {
+export function ResourceTable({ resource, table, selection }: Props) {
   const { columns, rows, sortedBy, descending } = table;
   const scroller = useRef<HTMLDivElement>(null);
   const virtualizer = useVirtualizer({
@@ -45,7 +55,9 @@ export function ResourceTable({ resource, table }: { readonly resource: Resource
     widths[i] = Math.max(widths[i] ?? 0, Math.min(width, 2 * MAX_RESERVED_WIDTH));
   }
   const minimums = widths.map((width) => Math.min(width, MAX_RESERVED_WIDTH) + CELL_PADDING);
-  const gridTemplateColumns = widths.map((width, i) => `minmax(${minimums[i]}px, ${width + CELL_PADDING}fr)`).join(' ');
+  const tracks = widths.map((width, i) => `minmax(${minimums[i]}px, ${width + CELL_PADDING}fr)`);
+  const gridTemplateColumns = [...(selection ? [`${SELECT_WIDTH}px`] : []), ...tracks].join(' ');
+  const selectedCount = selection?.value.uids.size ?? 0;
   const linked = Math.max(
     0,
     columns.findIndex(({ name }) => name === 'Name' || name === 'Reason'),
@@ -57,10 +69,23 @@ export function ResourceTable({ resource, table }: { readonly resource: Resource
       role="table"
       aria-label={resource.resource}
       aria-rowcount={rows.length + 1}
-      onKeyDown={moveFocus}
+      onKeyDown={(event) => onKey(event, selection)}
     >
-      <div style={{ minWidth: `${minimums.reduce((a, b) => a + b, 8)}px` }}>
+      <div style={{ minWidth: `${minimums.reduce((a, b) => a + b, selection ? 8 + SELECT_WIDTH : 8)}px` }}>
         <div class="grid-head" role="row" aria-rowindex={1} style={{ gridTemplateColumns }}>
+          {selection && (
+            <div role="columnheader" class="select-cell">
+              <label>
+                <input
+                  type="checkbox"
+                  aria-label="Select all"
+                  checked={selectedCount === rows.length}
+                  indeterminate={selectedCount > 0 && selectedCount < rows.length}
+                  onClick={() => selection.set(selectedCount === rows.length ? NO_SELECTION : selectAll(rows))}
+                />
+              </label>
+            </div>
+          )}
           {columns.map((column) => {
             const sorted = column === sortedBy;
             const Arrow = descending ? ArrowDown : ArrowUp;
@@ -89,11 +114,26 @@ export function ResourceTable({ resource, table }: { readonly resource: Resource
               row && (
                 <div
                   key={`${row.namespace}/${row.name}`}
-                  class="grid-row"
+                  class={selection?.value.uids.has(row.uid) ? 'grid-row selected' : 'grid-row'}
+                  data-uid={row.uid}
                   role="row"
                   aria-rowindex={index + 2}
                   style={{ gridTemplateColumns }}
                 >
+                  {selection && (
+                    <div role="cell" class="select-cell">
+                      <label>
+                        <input
+                          type="checkbox"
+                          aria-label={`Select ${row.name}`}
+                          tabIndex={-1}
+                          disabled={!row.uid}
+                          checked={selection.value.uids.has(row.uid)}
+                          onClick={({ shiftKey }) => selection.set(toggle(selection.value, rows, row.uid, shiftKey))}
+                        />
+                      </label>
+                    </div>
+                  )}
                   {columns.map((column, i) => {
                     const text = cellText(row, column, now.value);
                     const none = text === '<none>' || text === '<unset>';
@@ -128,10 +168,21 @@ export function ResourceTable({ resource, table }: { readonly resource: Resource
   );
 }
 
-function moveFocus(event: KeyboardEvent): void {
-  const row = event.target instanceof Element ? event.target.closest('.grid-row') : null;
-  const next = { ArrowDown: row?.nextElementSibling, ArrowUp: row?.previousElementSibling }[event.key];
-  if (!next) return;
+const uidOf = (row: Element) => row.getAttribute('data-uid') ?? '';
+
+function onKey(event: KeyboardEvent, selection: RowSelection | undefined): void {
+  const { key, shiftKey, target } = event;
+  const row = target instanceof Element ? target.closest('.grid-row') : null;
+  const next = { ArrowDown: row?.nextElementSibling, ArrowUp: row?.previousElementSibling }[key];
+  if (row && next) {
+    if (shiftKey) selection?.set(extend(selection.value, uidOf(row), uidOf(next)));
+    next.querySelector('a')?.focus();
+  } else if (!selection) return;
+  else if (key === 'a' && (event.ctrlKey || event.metaKey)) selection.set(selectAll(selection.rows));
+  else if (key === 'Escape') selection.set(NO_SELECTION);
+  // A checkbox handles Space itself.
+  else if (key === ' ' && row && target instanceof HTMLAnchorElement)
+    selection.set(toggle(selection.value, selection.rows, uidOf(row), shiftKey));
+  else return;
   event.preventDefault();
-  next.querySelector('a')?.focus();
 }

@@ -41,12 +41,14 @@ export function Containers({ object }: { readonly object: KubeObject }) {
   const statuses = isKind(object, pods) && [
     ...(object.status.initContainerStatuses ?? []),
     ...(object.status.containerStatuses ?? []),
+    ...(object.status.ephemeralContainerStatuses ?? []),
   ];
-  const rows = [...(spec.initContainers ?? []), ...spec.containers].map((container) => {
+  const { initContainers = [], containers, ephemeralContainers = [] } = spec;
+  const rows = [...initContainers, ...containers, ...ephemeralContainers].map((container) => {
     const status = statuses ? statuses.find(({ name }) => name === container.name) : undefined;
-    const init = !spec.containers.includes(container);
+    const init = initContainers.includes(container);
     return [
-      `${container.name}${init ? ' (init)' : ''}`,
+      `${container.name}${init ? ' (init)' : containers.includes(container) ? '' : ' (debug)'}`,
       <Copyable key="image" text={container.image ?? ''} label={`image of ${container.name}`}>
         <code>{container.image}</code>
       </Copyable>,

@@ -25,7 +25,11 @@ function download(name: string, lines: readonly LogLine[]): void {
   URL.revokeObjectURL(link.href);
 }
 
-const containersOf = ({ pod }: Digest) => [...(pod?.containers ?? []), ...(pod?.initContainers ?? [])];
+const containersOf = ({ pod }: Digest) => [
+  ...(pod?.containers ?? []),
+  ...(pod?.initContainers ?? []),
+  ...(pod?.debugContainers ?? []).map(({ name }) => name),
+];
 
 /** The merged logs of the pods that `filter` selects. */
 export function LogsTab({ name, filter }: { readonly name: string; readonly filter: Filter }) {

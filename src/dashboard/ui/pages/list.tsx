@@ -1,15 +1,18 @@
 import { Plus, SearchX, Tag } from 'lucide-preact';
 import { useMemo } from 'preact/hooks';
 import { apiVersionOf, groupResourceName } from '../../../api/machinery/resource.ts';
+import { bulkVerbs } from '../../model/bulk.ts';
 import { pluralKind } from '../../model/format.ts';
 import { namespacesText } from '../../model/namespaces.ts';
 import type { Resource } from '../../model/protocol.ts';
 import { searchRows } from '../../model/table.ts';
+import { BulkBar } from '../actions/bulk-bar.tsx';
 import { ActionButton, SearchBox, Toggle } from '../components/controls.tsx';
 import { FailedNamespaces } from '../components/failed-namespaces.tsx';
 import { PageHeader } from '../components/layout.tsx';
 import { ResourceTable } from '../components/resource-table.tsx';
 import { Empty, FailureState, Loading, Notice } from '../components/states.tsx';
+import { useSelection } from '../components/use-selection.ts';
 import { useSortedTable } from '../components/use-sorted-table.ts';
 import { defaultNamespace, namespaces } from '../data/cluster.ts';
 import { navigate, pageHref, param, setParams } from '../data/location.ts';
@@ -22,13 +25,21 @@ export function ListPage({ resource }: { readonly resource: Resource }) {
   const collection = useWatch('table', resource, filter);
   const table = useSortedTable(collection, resource, filter, { wide: !!param('wide'), usage: true });
   const rows = useMemo(() => searchRows(table.rows, search), [table.rows, search]);
+  const selection = useSelection(rows);
   const title = pluralKind(resource);
   const total = table.rows.length.toLocaleString('en');
   const createIn = resource.namespaced ? defaultNamespace.value : undefined;
 
   function content() {
     const { failure, loaded } = collection;
-    if (rows.length > 0) return <ResourceTable resource={resource} table={{ ...table, rows }} />;
+    if (rows.length > 0)
+      return (
+        <ResourceTable
+          resource={resource}
+          table={{ ...table, rows }}
+          selection={bulkVerbs(resource).length > 0 ? selection : undefined}
+        />
+      );
     if (failure) {
       const hint = failure.code === 403 && resource.namespaced && scope.length === 0;
       return (
@@ -105,6 +116,7 @@ export function ListPage({ resource }: { readonly resource: Resource }) {
         </Notice>
       )}
       <div class="card shrink">{content()}</div>
+      <BulkBar resource={resource} selection={selection} />
     </div>
   );
 }

@@ -1,5 +1,5 @@
 import { addonUis } from 'skiff:addon-uis';
-import { Boxes, Gauge, Layers, MessageCircleQuestion, Network, Package } from 'lucide-preact';
+import { Boxes, Cable, Gauge, Layers, MessageCircleQuestion, Network, Package } from 'lucide-preact';
 import { lazy } from '../components/lazy.tsx';
 import { servesGroup } from '../data/cluster.ts';
 import type { Page } from '../extension/addon-ui.ts';
@@ -27,6 +27,11 @@ const pages: readonly Page[] = [
     path: 'packages',
     link: { title: 'Packages', icon: Package },
     component: lazy(async () => (await import('./packages.tsx')).PackagesPage),
+  },
+  {
+    path: 'forwards',
+    link: { title: 'Port forwards', icon: Cable },
+    component: lazy(async () => (await import('../forwards/forwards-page.tsx')).ForwardsPage),
   },
   ...addonUis.flatMap((ui) => ui.pages ?? []),
   {

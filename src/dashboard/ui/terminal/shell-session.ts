@@ -17,7 +17,7 @@ export interface ShellEvents {
 /** Runs a shell in `parent`. Returns the function that ends it. */
 export function startShell(
   parent: HTMLElement,
-  target: Record<'context' | 'namespace' | 'pod' | 'container' | 'command', string>,
+  target: Record<'context' | 'namespace' | 'pod' | 'container' | 'command' | 'subresource', string>,
   events: ShellEvents,
 ): () => void {
   const restoreStyles = allowTerminalStyles();
@@ -51,6 +51,9 @@ export function startShell(
   };
   let reason = 'The connection was lost.';
   socket.onopen = () => {
+    // The prompt was printed before anyone was attached.
+    if (target.subresource === 'attach')
+      terminal.writeln('\x1b[2mAttached. Press Enter for a prompt; "exit" ends the container.\x1b[0m');
     resize();
     terminal.focus();
     events.onOpen();

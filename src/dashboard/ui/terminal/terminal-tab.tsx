@@ -6,6 +6,7 @@ import { deniedText, useAccess } from '../data/access.ts';
 import { findResource } from '../data/cluster.ts';
 import { context, param, setParams } from '../data/location.ts';
 import { type Filter, useWatch } from '../data/use-watch.ts';
+import { requestedTerminal } from './requested.ts';
 import { startShell } from './shell-session.ts';
 
 const MAX_CHOICES = 200;
@@ -14,22 +15,31 @@ const MAX_CHOICES = 200;
 export function TerminalTab({ filter }: { readonly filter: Filter }) {
   const { namespace = '' } = filter;
   const watched = useWatch('digest', findResource('pods'), filter);
-  const choices = [...watched.items.values()]
-    .filter(({ pod }) => pod?.node && !pod.terminal && pod.status !== 'Terminating')
-    .flatMap(({ name, pod }) => pod?.containers.map((container) => `${name}/${container}`) ?? [])
+  const containers = [...watched.items.values()]
+    .flatMap(({ name: podName, pod }) => {
+      if (!pod?.node || pod.terminal || pod.status === 'Terminating') return [];
+      const debuggers = pod.debugContainers?.filter(({ running }) => running) ?? [];
+      return [...pod.containers.map((name) => ({ name, interactive: false })), ...debuggers].map(
+        ({ name, interactive }) => ({ id: `${podName}/${name}`, pod: podName, container: name, interactive }),
+      );
+    })
     .slice(0, MAX_CHOICES);
-  const chosen = choices.find((one) => one === param('target')) ?? choices[0];
-  const access = {
-    group: '',
-    resource: 'pods',
-    subresource: 'exec',
-    namespace,
-    name: chosen?.split('/')[0],
-  };
+  const chosen = containers.find(({ id }) => id === param('target')) ?? containers[0];
+  const subresource = chosen?.interactive ? 'attach' : 'exec';
+  const access = { group: '', resource: 'pods', subresource, namespace, name: chosen?.pod };
   // The WebSocket handshake is a GET, and Kubernetes checks create as well.
   const needs = ['create', 'get'].map((verb) => ({ ...access, verb }));
   const allowed = useAccess(...needs);
-  const [session, setSession] = useState<{ pod: string; container: string; command: string }>();
+  const [session, setSession] = useState<Record<'pod' | 'container' | 'command' | 'subresource', string>>();
+  const start = (command: string) =>
+    chosen &&
+    setSession({ pod: chosen.pod, container: chosen.container, command, subresource: command ? 'exec' : subresource });
+  const requested = !!chosen && chosen.id === requestedTerminal.value;
+  useEffect(() => {
+    if (!requested) return;
+    requestedTerminal.value = undefined;
+    start('');
+  }, [requested]);
   const [ended, setEnded] = useState<string>();
   const [open, setOpen] = useState(false);
   const screen = useRef<HTMLDivElement>(null);
@@ -46,7 +56,8 @@ export function TerminalTab({ filter }: { readonly filter: Filter }) {
 
   if (!session) {
     if (watched.failure) return <FailureState failure={watched.failure} />;
-    if (allowed === false) {
+    // With debug containers, the user may be allowed to attach but not to exec, or the reverse.
+    if (allowed === false && !containers.some(({ interactive }) => interactive)) {
       return (
         <Empty title="You cannot open a terminal" icon={Lock}>
           <p>{deniedText(...needs)}</p>
@@ -58,19 +69,23 @@ export function TerminalTab({ filter }: { readonly filter: Filter }) {
   }
   const connect = (event: SubmitEvent & { currentTarget: HTMLFormElement }) => {
     event.preventDefault();
-    const [pod = '', container = ''] = chosen?.split('/') ?? [];
-    setSession({ pod, container, command: String(new FormData(event.currentTarget).get('command')).trim() });
+    start(String(new FormData(event.currentTarget).get('command')).trim());
   };
   return (
     <>
       <form class="row toolbar" onSubmit={connect}>
         <Select
           label="Container"
-          value={chosen ?? ''}
-          options={choices.map((one) => [one, one])}
+          value={chosen?.id ?? ''}
+          options={containers.map(({ id }) => [id, id])}
           onChange={(target) => setParams({ target })}
         />
-        <input name="command" aria-label="Command" placeholder="Command (default: bash or sh)" size={30} />
+        <input
+          name="command"
+          aria-label="Command"
+          placeholder={`Command (default: ${chosen?.interactive ? 'attach' : 'bash or sh'})`}
+          size={30}
+        />
         <button type="submit" class="primary" disabled={!chosen}>
           {session ? 'Reconnect' : 'Connect'}
         </button>
@@ -80,6 +95,7 @@ export function TerminalTab({ filter }: { readonly filter: Filter }) {
           </small>
         )}
       </form>
+      {allowed === false && !session && <Notice tone="neutral">{deniedText(...needs)}</Notice>}
       {ended && <Notice tone="neutral">{ended}</Notice>}
       {session ? (
         <div class="card grow console shell-screen">

@@ -1,0 +1,65 @@
+import { type Pod, pods } from '../../../api/core/v1.gen.ts';
+import { isKind } from '../../../api/machinery/object-ref.ts';
+import type { KubeList, KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
+import { query, resourcePath } from '../../../client/http/paths.ts';
+import { failureOf, HttpError } from '../http/messages.ts';
+import type { Cluster } from '../kube/cluster.ts';
+import { type Backend, backendsOf, podSelector, whyNoBackend } from './backend.ts';
+
+export interface ForwardTarget {
+  readonly type: ResourceType;
+  readonly namespace: string;
+  readonly name: string;
+  readonly port: number;
+}
+
+const MAX_CANDIDATES = 200;
+
+/** Finds the pod for a forward. It stays with a pod while that is ready and selected. */
+export class BackendFinder {
+  readonly #cluster: Cluster;
+  readonly #target: ForwardTarget;
+  #podUid: string | undefined;
+  #previous: string | undefined;
+
+  constructor(cluster: Cluster, target: ForwardTarget) {
+    this.#cluster = cluster;
+    this.#target = target;
+  }
+
+  async find(signal: AbortSignal): Promise<Backend> {
+    const { port } = this.#target;
+    const object = await this.#read(signal);
+    const kept = this.#previous && backendsOf(object, port, await this.#candidates(object, signal, this.#previous))[0];
+    if (kept && kept.ready) return kept;
+    const candidates = await this.#candidates(object, signal);
+    const [best] = backendsOf(object, port, candidates);
+    if (!best) throw new HttpError(409, whyNoBackend(object, port, candidates));
+    this.#previous = best.pod;
+    return best;
+  }
+
+  async #read(signal: AbortSignal): Promise<KubeObject> {
+    const { type, namespace, name } = this.#target;
+    const object = await this.#cluster
+      .json<KubeObject>(resourcePath(type, namespace, name), { signal })
+      .catch((error: unknown) => {
+        throw failureOf(error).code === 404 ? new HttpError(404, `${type.kind} ${name} no longer exists.`) : error;
+      });
+    if (!isKind(object, pods)) return object;
+    this.#podUid ??= object.metadata.uid;
+    if (this.#podUid === object.metadata.uid) return object;
+    throw new HttpError(409, `Pod ${name} was replaced. Start a new forward, or forward to its workload or Service.`);
+  }
+
+  async #candidates(object: KubeObject, signal: AbortSignal, name?: string): Promise<readonly Pod[]> {
+    if (isKind(object, pods)) return [object];
+    const options = {
+      labelSelector: podSelector(object),
+      fieldSelector: name ? `metadata.name=${name}` : 'status.phase=Running',
+      limit: MAX_CANDIDATES,
+    };
+    const path = resourcePath(pods, this.#target.namespace) + query(options);
+    return (await this.#cluster.json<KubeList<Pod>>(path, { signal })).items ?? [];
+  }
+}

@@ -1,0 +1,74 @@
+import { ExternalLink, Square } from 'lucide-preact';
+import { count } from '../../model/format.ts';
+import { forwardAddress, forwardUrl, type PortForward } from '../../model/port-forward.ts';
+import { CopyButton } from '../components/copy-button.tsx';
+import { Badge, ObjectLink } from '../components/layout.tsx';
+import { FailureNotice } from '../components/states.tsx';
+import { call } from '../data/cluster.ts';
+import { context } from '../data/location.ts';
+import { useAction } from '../data/use-async.ts';
+
+interface Props {
+  readonly forwards: readonly PortForward[];
+  readonly onStopped: () => void;
+}
+
+export function ForwardList({ forwards, onStopped }: Props) {
+  return (
+    <ul class="forwards" aria-label="Port forwards">
+      {forwards.map((forward) => (
+        <Item key={forward.id} forward={forward} onStopped={onStopped} />
+      ))}
+    </ul>
+  );
+}
+
+function Item({ forward, onStopped }: { readonly forward: PortForward; readonly onStopped: () => void }) {
+  const { id, target, port, backend, problem, connections } = forward;
+  const { busy, failure, run } = useAction();
+  const address = forwardAddress(forward, location.hostname);
+  const name = `${target.kind} ${target.namespace}/${target.name}`;
+  return (
+    <li>
+      <div class="row">
+        <code>{address}</code>
+        <CopyButton text={address} label={address} />
+        <Badge tone={!backend ? 'error' : problem ? 'warning' : 'good'}>{backend ? 'Active' : 'No pod'}</Badge>
+        <div class="row push">
+          <a class="button" href={forwardUrl(forward, location.hostname)} target="_blank" rel="noopener noreferrer">
+            <ExternalLink size={15} />
+            Open
+          </a>
+          <button
+            type="button"
+            disabled={busy}
+            onClick={() => run(() => call('forwards/stop', { id }).then(onStopped))}
+          >
+            <Square size={13} />
+            Stop
+          </button>
+        </div>
+      </div>
+      <p>
+        {forward.context === context.value ? (
+          <ObjectLink to={target}>{name}</ObjectLink>
+        ) : (
+          `${name} in context ${forward.context}`
+        )}
+        , port {port}
+      </p>
+      {backend && (
+        <small>
+          {target.kind !== 'Pod' && `Pod ${backend.pod}, port ${backend.port} · `}
+          {count(connections, 'connection')}
+        </small>
+      )}
+      {problem && (
+        <p role="status" class={`forward-problem ${backend ? 'warning' : 'error'}`}>
+          {problem}
+        </p>
+      )}
+      <FailureNotice failure={failure} />
+    </li>
+  );
+}
