@@ -30,8 +30,9 @@ export class BackendFinder {
   async find(signal: AbortSignal): Promise<Backend> {
     const { port } = this.#target;
     const object = await this.#read(signal);
-    const kept = this.#previous && backendsOf(object, port, await this.#candidates(object, signal, this.#previous))[0];
-    if (kept && kept.ready) return kept;
+    const previous = this.#previous ? await this.#candidates(object, signal, this.#previous) : [];
+    const [kept] = backendsOf(object, port, previous);
+    if (kept?.ready) return kept;
     const candidates = await this.#candidates(object, signal);
     const [best] = backendsOf(object, port, candidates);
     if (!best) throw new HttpError(409, whyNoBackend(object, port, candidates));
