@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { CronJob } from '../../api/batch/v1.gen.ts';
 import { manualJob } from './manual-job.ts';
 
-const spec = { backoffLimit: 1, template: {} };
+const spec = { backoffLimit: 1, template: { metadata: {}, spec: { containers: [] } } };
 const cronJob = (name: string): CronJob => ({
   apiVersion: 'batch/v1',
   kind: 'CronJob',
@@ -27,6 +27,6 @@ test("the Job has the template's metadata and spec, and belongs to the CronJob",
 });
 
 test('a long name is cut to a valid one', () => {
-  expect(manualJob(cronJob('x'.repeat(52))).metadata.generateName).toHaveLength(63 - 5);
-  expect(manualJob(cronJob(`${'x'.repeat(49)}.yz`)).metadata.generateName).toBe(`${'x'.repeat(49)}-manual-`);
+  expect(manualJob(cronJob('x'.repeat(52))).metadata?.generateName).toHaveLength(63 - 5);
+  expect(manualJob(cronJob(`${'x'.repeat(49)}.yz`)).metadata?.generateName).toBe(`${'x'.repeat(49)}-manual-`);
 });

@@ -10,7 +10,7 @@ test("a forward is never opened on the dashboard's host, which has its cookie", 
 test('only TCP ports are offered', () => {
   const ports = [
     { containerPort: 53, protocol: 'UDP' as const },
-    { containerPort: 80, name: 'http' },
+    { containerPort: 80, name: 'http', protocol: 'TCP' as const },
   ];
   const pod = runningPod('p', { containers: [{ name: 'app', resources: {}, ports }] });
   expect(tcpPorts(pod)).toEqual([{ port: 80, name: 'http' }]);

@@ -44,7 +44,11 @@ const api = createServer((request, response) => {
 });
 
 const webPod = (name: string, containerPort: number, status: Pod['status'] = {}) =>
-  runningPod(name, { containers: [{ name: 'app', resources: {}, ports: [{ name: 'http', containerPort }] }] }, status);
+  runningPod(
+    name,
+    { containers: [{ name: 'app', resources: {}, ports: [{ name: 'http', containerPort, protocol: 'TCP' }] }] },
+    status,
+  );
 const start = (changes: object = {}) =>
   ui.call('forwards/start', { kind: 'Service', namespace: 'a', name: 'web', port: 80, ...changes });
 const ask = (port: number) => text(connect(port, '127.0.0.1').end('hello'));

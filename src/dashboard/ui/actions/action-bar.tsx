@@ -17,7 +17,7 @@ import type { ComponentType } from 'preact';
 import { useState } from 'preact/hooks';
 import { pods } from '../../../api/core/v1.gen.ts';
 import { isKind } from '../../../api/machinery/object-ref.ts';
-import { fieldOf } from '../../../schema/json/fields.ts';
+import { fieldOf, listAt, textAt } from '../../../schema/json/fields.ts';
 import { hasRollouts, isSuspendable } from '../../model/bulk.ts';
 import { FORWARDABLE } from '../../model/port-forward.ts';
 import { ActionButton } from '../components/controls.tsx';
@@ -48,7 +48,10 @@ function actionsOf(target: Target): Action[] {
   const isPod = isKind(object, pods);
   const isFinished = isPod
     ? ['Succeeded', 'Failed'].includes(object.status.phase ?? '')
-    : resource.group === 'batch' && !!fieldOf(object, 'status', 'completionTime');
+    : resource.group === 'batch' &&
+      listAt(object, 'status', 'conditions').some(
+        (one) => /^(Complete|Failed)$/.test(textAt(one, 'type') ?? '') && textAt(one, 'status') === 'True',
+      );
   const suspended = fieldOf(object, 'spec', 'suspend') === true;
   const actions: (Action | false)[] = [
     !isFinished &&

@@ -42,7 +42,14 @@ export function BulkDialog({ verb, resource, selection, selected, onClose }: Pro
   const [typed, setTyped] = useState('');
   const [run, setRun] = useState<Run>();
   const [stopped] = useState(() => new AbortController());
-  useEffect(() => () => stopped.abort(), []);
+  const closed = useRef(false);
+  useEffect(
+    () => () => {
+      closed.current = true;
+      stopped.abort();
+    },
+    [],
+  );
   const listed = useRef(selection.value.uids);
   listed.current = selection.value.uids;
   const counted = (n: number) => `${n.toLocaleString('en')} ${n === 1 ? resource.kind : pluralKind(resource)}`;
@@ -66,6 +73,7 @@ export function BulkDialog({ verb, resource, selection, selected, onClose }: Pro
       onProgress: (finished) => setRun({ total, finished }),
       signal: stopped.signal,
     });
+    if (closed.current) return showToast(`${total - failures.length} of ${counted(total)} ${pastTense(verb)}`);
     // What failed stays selected, for another attempt.
     selection.set(selectAll(failures.map(({ item }) => item)));
     if (failures.length > 0) return setRun({ total, finished: total, failures });
