@@ -12,7 +12,7 @@ import {
   type Tab,
 } from '../e2e/dashboard-browser.ts';
 import { whyNoContainers, whyNoKubectl, whyNoProgram } from '../e2e/requirements.ts';
-import { SkiffCluster } from '../e2e/skiff-cluster.ts';
+import { eventually, SkiffCluster } from '../e2e/skiff-cluster.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('chromium');
 if (reason) console.log(`long tests of the dashboard's actions are skipped: ${reason}`);
@@ -109,7 +109,7 @@ describe.skipIf(reason !== undefined)('actions of the dashboard in Chromium', ()
     await kubectl('create namespace locked');
     await kubectl('label namespace locked pod-security.kubernetes.io/enforce=restricted');
     await kubectl('create namespace batch');
-    await until(() => kubectl('get serviceaccounts -n locked -o name')).toContain('default');
+    await eventually(() => kubectl('get serviceaccount default -n locked'));
     await apply(
       deployment('web', 'default', { replicas: 1 }),
       core('Service', 'web', 'default', {
@@ -297,7 +297,7 @@ describe.skipIf(reason !== undefined)('actions of the dashboard in Chromium', ()
     await inspect('run-now');
     await click(page, 'Run');
     await page.waitForURL(/jobs\.batch\/default\/report-manual-\w{5}$/);
-    await page.getByRole('link', { name: 'Logs' }).click();
+    await page.getByLabel('Sections').getByRole('link', { name: 'Logs' }).click();
     await see(page, 'report done');
     const fields =
       '-o jsonpath={..metadata.annotations}{..ownerReferences[0].uid}{..ownerReferences[0].controller}{..command}';
@@ -311,18 +311,18 @@ describe.skipIf(reason !== undefined)('actions of the dashboard in Chromium', ()
     const screen = () => page.locator('.xterm-rows').textContent();
     await open('r/pods/locked/app');
     await click(page, 'Debug');
-    await page.getByLabel('Image').fill('127.0.0.1:1/absent:1');
+    await page.getByRole('dialog').getByLabel('Image').fill('127.0.0.1:1/absent:1');
     await click(page, 'Start');
     await see(page, 'Node node-a cannot pull 127.0.0.1:1/absent:1.');
     await see(page, 'connection refused');
     await inspect('debug');
-    await page.getByLabel('Image').fill(busyboxImageName);
+    await page.getByRole('dialog').getByLabel('Image').fill(busyboxImageName);
     await click(page, 'Add another');
     await see(page, 'Shift Tab');
     await type('kept=$(id -u); ps');
     await until(screen).toContain('sleep 98765');
     await inspect('debug-terminal');
-    await page.getByRole('link', { name: 'Logs' }).click();
+    await page.getByLabel('Sections').getByRole('link', { name: 'Logs' }).click();
     await page.locator('.log-line').getByText('sleep 98765').waitFor();
 
     // The same shell is still there.
@@ -335,7 +335,7 @@ describe.skipIf(reason !== undefined)('actions of the dashboard in Chromium', ()
     await until(() => kubectl('get pod app -n locked -o jsonpath={..terminated.exitCode}')).toBe('0');
 
     await click(page, 'Debug');
-    await page.getByLabel('Image').fill(busyboxImageName);
+    await page.getByRole('dialog').getByLabel('Image').fill(busyboxImageName);
     await page.getByLabel('Security profile').selectOption('general');
     await click(page, 'Start');
     await see(page, 'violates PodSecurity');
