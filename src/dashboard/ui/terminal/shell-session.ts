@@ -53,7 +53,7 @@ export function startShell(
   socket.onopen = () => {
     // The prompt was printed before anyone was attached.
     if (target.subresource === 'attach')
-      terminal.writeln('\x1b[2mAttached. Press Enter for a prompt; "exit" ends the container.\x1b[0m');
+      terminal.writeln('Attached. Press Enter for a prompt; "exit" ends the container.');
     resize();
     terminal.focus();
     events.onOpen();
