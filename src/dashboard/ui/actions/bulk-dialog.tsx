@@ -127,10 +127,7 @@ export function BulkDialog({ verb, resource, selection, selected, onClose }: Pro
           <Notice tone="neutral">The selected objects are no longer in the list.</Notice>
         ) : (
           <>
-            <p>
-              In context {context.value}
-              {selected.length > 1 ? ', for each of these:' : ':'} {effectOf(verb, resource.kind)}
-            </p>
+            <p>In context {context.value}:</p>
             <Scroller label="Objects" class="object-names">
               <ul>
                 {selected.map((row) => (
@@ -138,6 +135,10 @@ export function BulkDialog({ verb, resource, selection, selected, onClose }: Pro
                 ))}
               </ul>
             </Scroller>
+            <p>
+              {selected.length > 1 && <strong>For each: </strong>}
+              {effectOf(verb, resource.kind)}
+            </p>
           </>
         )}
         {verb === 'Scale' && (

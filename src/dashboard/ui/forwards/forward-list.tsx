@@ -30,45 +30,43 @@ function Item({ forward, onStopped }: { readonly forward: PortForward; readonly 
   const name = `${target.kind} ${target.namespace}/${target.name}`;
   return (
     <li>
-      <div class="row">
-        <code>{address}</code>
-        <CopyButton text={address} label={address} />
-        <Badge tone={!backend ? 'error' : problem ? 'warning' : 'good'}>{backend ? 'Active' : 'No pod'}</Badge>
-        <div class="row push">
-          <a class="button" href={forwardUrl(forward, location.hostname)} target="_blank" rel="noopener noreferrer">
-            <ExternalLink size={15} />
-            Open
-          </a>
-          <button
-            type="button"
-            disabled={busy}
-            onClick={() => run(() => call('forwards/stop', { id }).then(onStopped))}
-          >
-            <Square size={13} />
-            Stop
-          </button>
+      <div class="forward-facts">
+        <div class="row">
+          <code>{address}</code>
+          <CopyButton text={address} label={address} />
+          <Badge tone={!backend ? 'error' : problem ? 'warning' : 'good'}>{backend ? 'Active' : 'No pod'}</Badge>
         </div>
-      </div>
-      <p>
-        {forward.context === context.value ? (
-          <ObjectLink to={target}>{name}</ObjectLink>
-        ) : (
-          `${name} in context ${forward.context}`
-        )}
-        , port {port}
-      </p>
-      {backend && (
-        <small>
-          {target.kind !== 'Pod' && `Pod ${backend.pod}, port ${backend.port} · `}
-          {count(connections, 'connection')}
-        </small>
-      )}
-      {problem && (
-        <p role="status" class={`forward-problem ${backend ? 'warning' : 'error'}`}>
-          {problem}
+        <p>
+          {forward.context === context.value ? (
+            <ObjectLink to={target}>{name}</ObjectLink>
+          ) : (
+            `${name} in context ${forward.context}`
+          )}
+          , port {port}
         </p>
-      )}
-      <FailureNotice failure={failure} />
+        {backend && (
+          <small>
+            {target.kind !== 'Pod' && `Pod ${backend.pod}, port ${backend.port} · `}
+            {count(connections, 'connection')}
+          </small>
+        )}
+        {problem && (
+          <p role="status" class={`forward-problem ${backend ? 'warning' : 'error'}`}>
+            {problem}
+          </p>
+        )}
+        <FailureNotice failure={failure} />
+      </div>
+      <div class="row">
+        <a class="button" href={forwardUrl(forward, location.hostname)} target="_blank" rel="noopener noreferrer">
+          <ExternalLink size={15} />
+          Open
+        </a>
+        <button type="button" disabled={busy} onClick={() => run(() => call('forwards/stop', { id }).then(onStopped))}>
+          <Square size={13} />
+          Stop
+        </button>
+      </div>
     </li>
   );
 }
