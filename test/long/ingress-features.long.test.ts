@@ -9,7 +9,6 @@ import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
 import { eventually, SkiffCluster } from '../e2e/skiff-cluster.ts';
 import { hasHaproxy } from '../support/haproxy.ts';
 import { type IngressOptions, ingressOf } from '../support/ingress-fixtures.ts';
-import { testAuthority } from '../support/x509-testing.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl() ?? (hasHaproxy ? undefined : 'missing package: haproxy');
 if (reason) console.log(`tests of ingress-nginx's annotations are skipped: ${reason}`);
@@ -92,15 +91,21 @@ describe.skipIf(reason !== undefined)("ingress-nginx's annotations on a cluster"
     for (const namespace of ['default', 'auth'])
       await kubectl(`-n ${namespace} wait --for=condition=Ready pod --all --timeout=90s`);
 
-    const ca = testAuthority('ca');
-    const pairs = {
-      ca,
-      ann: ca.issue({ commonName: 'ann' }),
-      backend: ca.issue({ commonName: 'backend', names: { dns: ['backend.test'] } }),
-    };
-    for (const [name, { cert, key }] of Object.entries(pairs)) {
-      writeFileSync(file(`${name}.crt`), cert);
-      writeFileSync(file(`${name}.key`), key);
+    // The CAs of testAuthority may not sign revocation lists.
+    const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1'.split(' ');
+    await run('openssl', [...request, '-subj', '/CN=ca', '-keyout', file('ca.key'), '-out', file('ca.crt')]);
+    const issuing = ['-CA', file('ca.crt'), '-CAkey', file('ca.key')];
+    for (const name of ['ann', 'backend']) {
+      const own = ['-subj', `/CN=${name}`, '-addext', `subjectAltName=DNS:${name}.test`];
+      await run('openssl', [
+        ...request,
+        ...issuing,
+        ...own,
+        '-keyout',
+        file(`${name}.key`),
+        '-out',
+        file(`${name}.crt`),
+      ]);
     }
     await kubectl(`create secret generic ca --from-file=${file('ca.crt')}`);
     const [resolver = ''] = getServers();

@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { readFileSync, truncateSync } from 'node:fs';
 import { Agent, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
@@ -375,6 +376,26 @@ describe.skipIf(!hasHaproxy)('limits, error pages and buffers', () => {
     expect(headers?.x_own).toBe('kept');
   });
 });
+
+test.skipIf(!hasHaproxy)(
+  'the access log keeps its lines across a reload, and starts anew after a rotation',
+  async () => {
+    const logged = (path: string) =>
+      expect.poll(() => readFileSync(proxy.accessLogFile, 'utf8')).toContain(`${path}","status"`);
+    await serveRules(rule('/', []));
+    await statusOf('/before');
+    await logged('before');
+    const before = readFileSync(proxy.accessLogFile, 'utf8');
+    await serveRules({ ...rule('/', []), timeouts: { connect: 1234 } });
+    await statusOf('/after');
+    await logged('after');
+    expect(readFileSync(proxy.accessLogFile, 'utf8').startsWith(before)).toBe(true);
+    truncateSync(proxy.accessLogFile);
+    await statusOf('/rotated');
+    await logged('rotated');
+    expect(readFileSync(proxy.accessLogFile).includes(0)).toBe(false);
+  },
+);
 
 describe.skipIf(!hasHaproxy)('trusted proxies', () => {
   beforeAll(async () => {

@@ -6,6 +6,7 @@ import { normalizePath, prefixOf } from '../model/paths.ts';
 import { ROOT, restricts } from '../model/restrictions.ts';
 import { type Host, hostsOf, type Socket, tlsOf } from '../model/sockets.ts';
 import { matchProblem } from '../model/validate.ts';
+import { LOG_TRIGGER } from './access-log.ts';
 import { ALT_NAMES_FILTER } from './alt-names.ts';
 import { type CertificatePlan, planCertificates } from './certificates.ts';
 import { clientTrustOf, trustOptions } from './client-certificates.ts';
@@ -74,7 +75,7 @@ function compileRule(rule: HttpRule): CompiledRule {
 
 export function* planProxy(sockets: readonly Socket[], options: PlanOptions): Steps<Plan> {
   const planner = new Planner(options);
-  let frontends = '';
+  let frontends = options.accessLog ? LOG_TRIGGER : '';
   for (const socket of sockets) frontends += yield* planner.addSocket(socket);
   const { files, hosts, paths, targets, subrequests, certificates, fragments } = planner;
   const wildcards = planner.wildcards

@@ -2,7 +2,6 @@ import { spawn } from 'node:child_process';
 import {
   chmodSync,
   closeSync,
-  constants,
   mkdirSync,
   openSync,
   readdirSync,
@@ -17,6 +16,7 @@ import { ingressUser } from '../../../dataplane/ingress-user.ts';
 import type { Clock } from '../../../utils/async/clock.ts';
 import { findProgram } from '../../../utils/process/find-program.ts';
 import { runProgram, systemEnv } from '../../../utils/process/run.ts';
+import { LOG_FLAGS, LOG_TRIGGER, openAccessLog, restoreAppend } from './access-log.ts';
 import { CONFIG_FILE, type ProcessSettings } from './config.ts';
 import { type Dialect, inDialect, readDialect } from './old-versions.ts';
 import { configDirOf, proxyProcesses, signalProxy } from './processes.ts';
@@ -35,7 +35,6 @@ const MAX_FILE_BLOCKS = 128 << 11;
 /** HAProxy sizes its tables by the hard limit, which can be a billion. */
 const MAX_OPEN_FILES = 65_536;
 const LAUNCHER = `trap '' XFSZ; ulimit -f ${MAX_FILE_BLOCKS}; [ "$(ulimit -Hn)" -le ${MAX_OPEN_FILES} ] || ulimit -n ${MAX_OPEN_FILES}; exec "$@"`;
-const LOG_FLAGS = constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | constants.O_NOFOLLOW;
 
 export interface ProcessOptions {
   /** Holds sockets and the configuration; only its owner may enter it. Its path must be short. */
@@ -109,7 +108,8 @@ export class HaproxyProcess {
     const socket = this.#socketOf(generation);
     await this.#writeFiles(cwd, files);
     const errorLog = join(cwd, 'haproxy.log');
-    const output = [accessLogFile, errorLog].map((file) => openSync(file, LOG_FLAGS, 0o600));
+    const hasLog = files.get(CONFIG_FILE)?.includes(LOG_TRIGGER) ?? false;
+    const [accessFd, errorFd] = [openAccessLog(accessLogFile, hasLog), openSync(errorLog, LOG_FLAGS, 0o600)];
     // Not -sf: with it, a process that cannot bind one port pauses all listeners of the old one.
     const args = [path, '-db', '-f', join(cwd, CONFIG_FILE), ...(previous ? ['-x', previous] : [])];
     const env = { ...systemEnv(), ADMIN_SOCKET: `../admin-${generation}.sock` };
@@ -117,9 +117,9 @@ export class HaproxyProcess {
       cwd,
       env,
       detached: true,
-      stdio: ['ignore', ...output],
+      stdio: ['ignore', accessFd, errorFd],
     });
-    for (const fd of output) closeSync(fd);
+    closeSync(errorFd);
     child.unref();
     let ended = false;
     const onEnd = () => {
@@ -133,6 +133,7 @@ export class HaproxyProcess {
     while (!(await this.#answers(socket)) || ended) {
       if (ended || clock.now() > deadline) {
         child.kill('SIGKILL');
+        closeSync(accessFd);
         throw new Error(`HAProxy did not start: ${startFailure(errorLog)}`);
       }
       await clock.sleep(5);
@@ -141,6 +142,9 @@ export class HaproxyProcess {
     this.#replacedAt = clock.now();
     this.#current = { pid: child.pid, socket };
     if (child.pid !== undefined) this.#pids.push(child.pid);
+    // The process serves by now, so a failure must not fail the reload.
+    if (hasLog) await restoreAppend(accessFd, socket).catch(() => {});
+    closeSync(accessFd);
     while (previous && clock.now() < deadline && (await this.#answers(previous))) await clock.sleep(5);
     for (const old of older) rmSync(this.#socketOf(old), { force: true });
   }
