@@ -14,6 +14,8 @@ test.each<[IngressOptions, string, string]>([
   [{ annotations: { 'auth-type': 'basic', 'auth-secret': 'users', 'auth-secret-type': 'auth-map' } }, 'nginx', 'works'],
   [{ ingressClassName: 'traefik', annotations: { 'rewrite-target': '/' } }, 'traefik', 'works'],
   [{ ingressClassName: 'nginx', annotations: { 'mirror-target': 'http://mirror' } }, 'nginx', 'differs'],
+  [{ annotations: { 'hsts-max-age': '60' } }, 'nginx', 'works'],
+  [{ annotations: { 'proxy-next-upstream': 'off' } }, 'nginx', 'differs'],
   [{ ingressClassName: 'nginx-internal' }, 'nginx', 'differs'],
   [{ ingressClassName: 'alb' }, 'skiff', 'differs'],
   [{ annotations: { 'configuration-snippet': 'deny all;' } }, 'nginx', 'refused'],

@@ -7,6 +7,13 @@ export const TRAEFIK_PREFIX = 'traefik.ingress.kubernetes.io/';
 /** The reason of a warning about an annotation that has no effect in the original controller either. */
 export const IGNORED = 'IgnoredAnnotation';
 
+interface OriginalController {
+  readonly controller: string;
+  readonly prefix: string;
+  /** Whether it may read the annotation with this name after the prefix. */
+  knows(name: string): boolean;
+}
+
 /**
  * The annotations of an Ingress over the defaults of its class, without those that the original controller ignores.
  * One that may restrict access is kept, because its author may be relying on it.
@@ -14,13 +21,13 @@ export const IGNORED = 'IgnoredAnnotation';
 export function effectiveAnnotations(
   own: Readonly<Record<string, string>> = {},
   served: ServedClass,
-  { prefix, controller }: { readonly prefix: string; readonly controller: string },
+  { prefix, controller, knows }: OriginalController,
 ): { annotations: Record<string, string>; warnings: Warning[] } {
   const defaults = Object.entries(served.annotations ?? {}).filter(([key]) => key.startsWith(prefix));
   const annotations = { ...Object.fromEntries(defaults), ...own };
   const warnings: Warning[] = [];
   for (const key of Object.keys(own).slice(0, MAX_ANNOTATIONS)) {
-    if (key.startsWith(prefix)) continue;
+    if (key.startsWith(prefix) && knows(key.slice(prefix.length))) continue;
     const restriction = restrictionOf(key, own);
     if (restriction ? restriction !== 'http' : !isForController(key)) continue;
     delete annotations[key];

@@ -1,5 +1,5 @@
 // What differs between the classes, for one Ingress.
-import type { IngressBackend } from '../../../api/networking/v1.gen.ts';
+import type { IngressBackend, IngressSpec } from '../../../api/networking/v1.gen.ts';
 import type { Filter, Hostname, PathMatch } from '../model/model.ts';
 import type { RegexBudget } from '../model/regex.ts';
 import type { RuleOptions } from './annotations.ts';
@@ -29,6 +29,14 @@ export interface ReadPath extends PathVariant {
 
 export interface IngressDialect {
   readonly options: RuleOptions;
+  /** Replaces the Ingress's, if annotations add to it. */
+  readonly spec?: IngressSpec;
+  /** How the hosts answer requests that no rule matches, if the default backend does not. */
+  readonly unmatched?: readonly {
+    readonly hostname: Hostname;
+    readonly filters: readonly Filter[];
+    readonly keepsScheme?: boolean;
+  }[];
   readonly usesRegex: boolean;
   /** `undefined` stands for every host of the Ingress. */
   readonly tlsHosts: ReadonlySet<Hostname | undefined>;
@@ -43,6 +51,6 @@ export interface IngressDialect {
   readPath(path: string, pathType: string, hostname: Hostname | undefined, budget: RegexBudget): ReadPath;
   /** The hosts that `spec.defaultBackend` serves; `undefined` is any host. */
   defaultBackendHosts(ofRules: ReadonlySet<Hostname | undefined>): Iterable<Hostname | undefined>;
-  /** The options with those of the backend's Service, or why the Service cannot be used. */
-  serviceOptions?(backend: IngressBackend, warn: Warn): RuleOptions | string;
+  /** The options of one rule, or why its Service cannot be used. */
+  ruleOptions?(backend: IngressBackend, match: PathMatch, warn: Warn): RuleOptions | string;
 }

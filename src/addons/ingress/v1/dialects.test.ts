@@ -101,6 +101,28 @@ describe('the class for ingress-nginx', () => {
     ]);
   });
 
+  test('server-alias and from-to-www-redirect add hosts, with the restrictions of the first', () => {
+    const all = [
+      nginx('web', { annotations: { ...password, 'server-alias': 'b.test', 'from-to-www-redirect': 'true' } }),
+    ];
+    expect(answers(all, 'http://b.test/', 'http://www.a.test/', 'http://www.b.test/')).toEqual(['web', 308, 404]);
+    expect(explain(all, 'http://b.test/')?.rule?.filters).toContain('BasicAuth');
+    expect(translateManifests([nginx('web', { annotations: { 'server-alias': '~^a' } })]).warnings).toHaveLength(1);
+  });
+
+  test('a rewrite to a URL redirects', () => {
+    expect(
+      answers([nginx('web', { paths: ['/(.*)'], annotations: { 'rewrite-target': 'https://b.test/$1' } })], '/x'),
+    ).toEqual([302]);
+  });
+
+  test('the affinity cookie has the path of its rule', () => {
+    const [listener] = translateManifests([
+      nginx('web', { paths: ['/app'], annotations: { affinity: 'cookie' } }),
+    ]).listeners;
+    expect(listener?.virtualHosts[0]?.rules[0]?.affinity?.path).toBe('/app');
+  });
+
   test('a rule without paths can redirect', () => {
     const annotations = { 'permanent-redirect': 'https://b.test' };
     expect(answers([nginx('old', { rules: [{ host: 'a.test' }], annotations })], '/x')).toEqual([301]);

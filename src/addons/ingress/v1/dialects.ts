@@ -2,7 +2,7 @@ import type { Ingress } from '../../../api/networking/v1.gen.ts';
 import type { Settings } from '../model/settings.ts';
 import type { References } from '../model/source.ts';
 import type { IngressDialect } from './dialect.ts';
-import { nginxDialect } from './nginx-dialect.ts';
+import { nginxDialect } from './nginx/dialect.ts';
 import { ownDialect } from './own-dialect.ts';
 import type { ServedClass } from './served-class.ts';
 import { traefikDialect } from './traefik/dialect.ts';

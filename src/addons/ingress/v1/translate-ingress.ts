@@ -68,9 +68,6 @@ const PATHS_PER_STEP = 8;
 const H2_PROTOCOLS = ['kubernetes.io/h2c', 'h2c', 'grpc'];
 
 const hostnamesOf = (rules: readonly IngressRule[]) => new Set(rules.map(({ host }) => hostnameOf(host)));
-const leavesPaths = ({ host, http }: IngressRule) =>
-  host &&
-  !http?.paths.some(({ path = '', pathType }) => isChallengePath(path) || (path.length < 2 && pathType !== 'Exact'));
 const unavailable = (reason: string): Filter[] => [{ type: 'Respond', status: 503, reason }];
 
 /**
@@ -96,10 +93,10 @@ export function* translateIngress(
   served = OWN_CLASS,
 ): Steps<TranslatedIngress> {
   const { namespace = '', name, creationTimestamp: created, annotations } = ingress.metadata;
-  const { rules = [], tls = [], defaultBackend } = ingress.spec;
   const source = { kind: 'Ingress', namespace, name };
   const dialect = readDialect(ingress, references, settings, served);
-  const { options } = dialect;
+  const { options, spec = ingress.spec } = dialect;
+  const { rules = [], tls = [], defaultBackend } = spec;
   const warnings = options.warnings.slice(0, MAX_WARNINGS);
   const warn = (reason: string, message: string) => {
     if (warnings.length < 2 * MAX_WARNINGS && !warnings.some((known) => known.message === message))
@@ -132,7 +129,7 @@ export function* translateIngress(
     const rule = closed(ROOT, reason);
     return Array.from(hostnamesOf(some), (hostname) => ({ hostname, role: 'closes-host', http: rule, https: rule }));
   };
-  const tooLarge = sizeProblem(ingress.spec, options.filters);
+  const tooLarge = sizeProblem(spec, options.filters);
   if (tooLarge) {
     warn('InvalidRule', tooLarge);
     return {
@@ -152,7 +149,7 @@ export function* translateIngress(
     const match = { path };
     if (options.blockedBy) return closed(path, options.blockedBy);
     const filters = last.length > 0 ? [...options.filters, ...last] : options.filters;
-    const forService = dialect.serviceOptions?.(backend, warn) ?? options;
+    const forService = dialect.ruleOptions?.(backend, path, warn) ?? options;
     const target = typeof forService === 'string' ? forService : toBackend(backend, namespace, forService, references);
     const { timeouts, affinity } = typeof forService === 'string' ? options : forService;
     const rule =
@@ -178,9 +175,9 @@ export function* translateIngress(
     const redirects = policy?.when === 'always' || hasTls;
     const http = redirect && redirects ? redirect : rule;
     const httpWithTls = http === rule && policy?.when === 'host-has-tls' ? redirect : undefined;
-    const https = dialect.httpsFilters
-      ? { ...rule, filters: [...dialect.httpsFilters, ...(rule.filters ?? NONE)] }
-      : rule;
+    // A redirect of the whole host comes before any path's filters.
+    const first = keepsScheme && role !== 'guard' && rule.backends.length === 0 ? undefined : dialect.httpsFilters;
+    const https = first ? { ...rule, filters: [...first, ...(rule.filters ?? NONE)] } : rule;
     entries.push({ hostname, path, role, https, http, httpWithTls, when, precedence, only: dialect.only });
   };
 
@@ -249,15 +246,9 @@ export function* translateIngress(
   if (defaultBackend) {
     for (const hostname of dialect.defaultBackendHosts(hostnames))
       add(hostname, undefined, toRule(ROOT, defaultBackend, NONE));
-  } else if (served.dialect === 'nginx' && !options.blockedBy) {
-    // ingress-nginx applies the annotations to the host's other paths too, so an Ingress can redirect without a path.
-    const filters: Filter[] = [
-      ...options.filters,
-      { type: 'Respond', status: 404, reason: 'No path of the host matches.' },
-    ];
-    const rule = { source, match: { path: ROOT }, filters, backends: NONE };
-    for (const hostname of hostnamesOf(rules.filter(leavesPaths))) add(hostname, undefined, rule, 'unmatched');
   }
+  for (const { hostname, filters, keepsScheme } of dialect.unmatched ?? NONE)
+    add(hostname, undefined, { source, match: { path: ROOT }, filters, backends: NONE }, 'unmatched', { keepsScheme });
 
   const certificates = tls.flatMap(({ hosts, secretName }): Certificate[] => {
     if (!secretName) return [];

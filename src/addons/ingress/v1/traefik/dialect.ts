@@ -36,6 +36,7 @@ export function traefikDialect(
   const { annotations, warnings } = effectiveAnnotations(ingress.metadata.annotations, served, {
     prefix: TRAEFIK_PREFIX,
     controller: 'Traefik',
+    knows: (name) => name.startsWith('router.'),
   });
   const objects = served.traefik ?? new TraefikObjects([]);
   const refusals: Warning[] = [];
@@ -88,16 +89,6 @@ export function traefikDialect(
   const priority = take('priority', (text) => (/^-?\d{1,15}$/.test(text) ? Number(text) : undefined));
   const matcher = take('pathmatcher', (text) => MATCHERS.find((one) => one === text)) ?? 'PathPrefix';
   take('rulesyntax', (text) => (text === 'v3' || text === 'default' ? text : undefined));
-  for (const key of Object.keys(annotations).filter(
-    (one) => !one.startsWith(ROUTER) && one.startsWith(TRAEFIK_PREFIX),
-  )) {
-    if (!key.startsWith(`${TRAEFIK_PREFIX}service.`) || /middlewares/.test(key)) continue;
-    delete annotations[key];
-    warnings.push({
-      reason: IGNORED,
-      message: `Annotation ${key} has an effect only on a Service. It is ignored.`,
-    });
-  }
 
   // What is left is unknown, or another controller's restriction.
   const read = readAnnotations({ ...ingress, metadata: { ...ingress.metadata, annotations } }, references);
@@ -150,7 +141,7 @@ export function traefikDialect(
       };
     },
     defaultBackendHosts: (ofRules) => (ofRules.size > 0 ? [] : [undefined]),
-    serviceOptions({ service: backend }, warn) {
+    ruleOptions({ service: backend }, _, warn) {
       const service = backend && references.service(namespace, backend.name);
       const own = backend && service && readServiceOptions(service, backend, warn);
       return typeof own === 'string' ? own : { ...options, ...own };

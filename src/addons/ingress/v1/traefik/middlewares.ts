@@ -3,9 +3,10 @@ import type { Replacement } from '../../model/compat-filters.ts';
 import { secretText } from '../../model/key-pair.ts';
 import type { Filter, PasswordEntry } from '../../model/model.ts';
 import { quoteRegex, RegexBudget } from '../../model/regex.ts';
+import { restricts } from '../../model/restrictions.ts';
 import type { Settings } from '../../model/settings.ts';
 import type { References } from '../../model/source.ts';
-import { filterProblem } from '../../model/validate.ts';
+import { filterProblem, isLimit } from '../../model/validate.ts';
 import type { Warning } from '../annotation-reader.ts';
 import { parseHtpasswd } from '../annotations.ts';
 import { headerFilters } from './headers.ts';
@@ -82,6 +83,10 @@ export class MiddlewareChain {
     for (const filter of filters ?? []) {
       const problem = ('pattern' in filter && this.#budget.problem(filter.pattern)) || filterProblem(filter);
       if (problem) throw new Refusal(problem);
+      if ((restricts([filter]) || isLimit(filter)) && this.filters.some(replacesRefusals))
+        warn(
+          'its refusals do not get the pages of the earlier errors Middleware, which replaces only responses of backends',
+        );
       this.filters.push(filter);
     }
     return [];
@@ -148,6 +153,9 @@ export class MiddlewareChain {
     }
   }
 }
+
+const replacesRefusals = (filter: Filter) =>
+  filter.type === 'ErrorPages' && filter.statuses.some(([from]) => from < 500);
 
 /** Text for a replacement, in which "$" is special. */
 const plain = (text: string) => text.replaceAll('$', '%24');
