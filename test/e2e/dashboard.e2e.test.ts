@@ -211,7 +211,14 @@ describe.skipIf(reason !== undefined)('skiff dashboard in Chromium', () => {
     await page.goto(new URL(`/c/viewer/${WEB}?tab=logs`, tab.home).href);
     await see(page, 'one started');
     const denied = page.locator('button:disabled[title^="You need permission"]');
-    await until(() => denied.allInnerTexts()).toEqual(['Scale', 'Restart', 'Roll back', 'Edit', 'Delete']);
+    await until(() => denied.allInnerTexts()).toEqual([
+      'Port forward',
+      'Scale',
+      'Restart',
+      'Roll back',
+      'Edit',
+      'Delete',
+    ]);
     await page.getByRole('link', { name: 'Terminal' }).click();
     await see(page, 'You cannot open a terminal');
     await page.getByRole('link', { name: 'Secrets' }).click();

@@ -152,8 +152,8 @@ test('forwards are limited, also when started at once, and end with the dashboar
 test('connections are limited', async () => {
   const { localPort } = await start();
   const open: Socket[] = Array.from({ length: MAX_CONNECTIONS }, () => connect(localPort, '127.0.0.1'));
-  await expect.poll(async () => (await first()).connections, { timeout: 10_000 }).toBe(MAX_CONNECTIONS);
+  await expect.poll(async () => (await first()).connections).toBe(MAX_CONNECTIONS);
   await expect(ask(localPort)).rejects.toThrow();
   for (const socket of open) socket.destroy();
-  await expect.poll(async () => (await first()).connections, { timeout: 10_000 }).toBe(0);
+  await expect.poll(async () => (await first()).connections).toBe(0);
 });
