@@ -90,6 +90,17 @@ describe('map', () => {
     expect(edges).toHaveLength(3);
   });
 
+  test('the Services of one workload are neighbours', () => {
+    const all = [service('a', 'web'), service('b', 'other'), service('c', 'web'), pod('p', READY, 'StatefulSet/web')];
+    const own = pod('q', READY, 'StatefulSet/other');
+    const other = { ...own, pod: own.pod && { ...own.pod, labels: { app: 'other' } } };
+    expect(map([...all, other]).boxes.flatMap(({ column, title }) => (column === 1 ? title : []))).toEqual([
+      'a',
+      'c',
+      'b',
+    ]);
+  });
+
   test('host names are wrapped, not cut', () => {
     const hosts = ['checkout.staging.eu-west.shop.example.com', 'x'.repeat(30), 'c.example', 'd.example'];
     const route = digest('networking.k8s.io/v1', 'Ingress', 'i', { spec: { rules: hosts.map((host) => ({ host })) } });

@@ -55,9 +55,12 @@ export function buildMap(
       .map((ref) => ref && refKey(ref))
       .join(),
   );
-  for (const [, group] of [...groups].sort(
-    ([a, [x = []]], [b, [y = []]]) => rankOf(x) - rankOf(y) || (a < b ? -1 : 1),
-  )) {
+  const ordered = [...groups]
+    .sort(([a, [x = []]], [b, [y = []]]) => rankOf(x) - rankOf(y) || (a < b ? -1 : 1))
+    .map(([, group]) => group);
+  // Further Services of a workload follow the first, so that their edges cross no others.
+  const byWorkload = Map.groupBy(ordered, ([path], i) => (path?.[2] ? refKey(path[2]) : i));
+  for (const group of [...byWorkload.values()].flat()) {
     if (paths.length >= MAX_PATHS) {
       omitted += group.length;
       continue;
@@ -141,7 +144,7 @@ function describe(
 ): Step {
   const { pod, node, replicas, service, route, kind, name } = one;
   // The pods of a workload differ in their last characters.
-  const title = pod && name.length > 20 ? `${name.slice(0, 11)}…${name.slice(-6)}` : name;
+  const title = pod && name.length > 17 ? `${name.slice(0, 10)}…${name.slice(-6)}` : name;
   const base = { key: refKey(one), ref: one, title };
   if (!pod && !topology.find(one)) {
     const missing = kind === 'Service' && covers(one);
@@ -153,8 +156,9 @@ function describe(
     problem?.reason ??
     (pod && podStatusText(pod)) ??
     (node && (node.ready ? 'Ready' : 'NotReady')) ??
-    service?.ports;
-  const detail = pod || node ? (state ?? '') : [kind, state].filter(Boolean).join(' · ');
+    (service?.ports && `Port ${service.ports}`);
+  // The state comes first, because a narrow box cuts the end. Only routes and workloads have several kinds in a column.
+  const detail = [state, !(pod || node || service) && kind].filter(Boolean).join(' · ');
   return {
     ...base,
     detail,

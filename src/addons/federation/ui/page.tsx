@@ -1,6 +1,7 @@
 import { Globe } from 'lucide-preact';
 import { clusterprofiles } from '../../../api/contracts/federation/cluster-profile.ts';
 import { type Placement, placements } from '../../../api/contracts/federation/placement.ts';
+import { formatBytes } from '../../../dashboard/model/format.ts';
 import type { Tone } from '../../../dashboard/model/table.ts';
 import { SearchBox } from '../../../dashboard/ui/components/controls.tsx';
 import { FailedNamespaces } from '../../../dashboard/ui/components/failed-namespaces.tsx';
@@ -9,6 +10,7 @@ import { Empty, FailureState, Loading, Notice } from '../../../dashboard/ui/comp
 import { namespaces } from '../../../dashboard/ui/data/cluster.ts';
 import { param, withParams } from '../../../dashboard/ui/data/location.ts';
 import { type Objects, useObjects } from '../../../dashboard/ui/data/use-watch.ts';
+import { quantityNumber } from '../../../schema/scalars/quantity.ts';
 import { HUB_NAMESPACE } from '../api/names.ts';
 import { explainPlacement } from '../commands/explain.ts';
 import { describeMembers } from '../commands/status.ts';
@@ -55,7 +57,7 @@ function Members({ placed }: { readonly placed: readonly Placement[] }) {
     member.version,
     member.nodes,
     member.cpu,
-    member.memory,
+    /^\d+Mi$/.test(member.memory) ? formatBytes(quantityNumber(member.memory)) : member.memory,
     member.objects,
     [...Object.entries(member.labels).map(([key, value]) => `${key}=${value}`), ...member.taints].join(', '),
   ]);

@@ -27,20 +27,17 @@ function Affected({ finding: { subject, affects, affectedPods } }: { readonly fi
   );
 }
 
-function Details({ finding: { evidence, remedy } }: { readonly finding: Finding }) {
+const Evidence = ({ finding }: { readonly finding: Finding }) =>
+  finding.evidence.map((line) => (
+    <p key={line} class="muted">
+      {line}
+    </p>
+  ));
+
+function Commands({ finding: { remedy } }: { readonly finding: Finding }) {
+  if (remedy.commands.length === 0) return null;
   const inputs = Object.entries(remedy.inputs).map(([name, meaning]) => `# First set ${name} to ${meaning}.`);
-  return (
-    <>
-      {evidence.map((line) => (
-        <p key={line} class="muted">
-          {line}
-        </p>
-      ))}
-      {remedy.commands.length > 0 && (
-        <Answer label="commands" lines={[...inputs, ...remedy.commands]} copied={remedy.commands} />
-      )}
-    </>
-  );
+  return <Answer label="commands" lines={[...inputs, ...remedy.commands]} copied={remedy.commands} />;
 }
 
 /** With `expanded`, the evidence and the commands are shown at once. */
@@ -71,17 +68,19 @@ export function Findings({
               {cause}
               {!known && ' The cause is not known.'}
             </p>
+            {expanded && <Evidence finding={finding} />}
             <Affected finding={finding} />
             <p>
               <strong>Remedy:</strong> {remedy.text}
             </p>
             {expanded ? (
-              <Details finding={finding} />
+              <Commands finding={finding} />
             ) : (
               evidence.length + remedy.commands.length > 0 && (
                 <details>
                   <summary>Evidence and commands</summary>
-                  <Details finding={finding} />
+                  <Evidence finding={finding} />
+                  <Commands finding={finding} />
                 </details>
               )
             )}

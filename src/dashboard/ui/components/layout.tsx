@@ -99,7 +99,7 @@ export function Facts({ entries }: { readonly entries: readonly (readonly [strin
   );
 }
 
-/** A short table. Long lists use ResourceTable. */
+/** A short table, whose cells are stacked on a phone. Long lists use ResourceTable. */
 export function SimpleTable({
   label,
   columns,
@@ -123,7 +123,9 @@ export function SimpleTable({
           {rows.map((cells, row) => (
             <tr key={row}>
               {cells.map((cell, column) => (
-                <td key={column}>{cell}</td>
+                <td key={column} data-label={columns[column]}>
+                  {cell}
+                </td>
               ))}
             </tr>
           ))}

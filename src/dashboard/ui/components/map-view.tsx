@@ -142,7 +142,7 @@ function Diagram({ namespaces, matches, filterKey, live }: Props & { readonly li
             >
               <span class={`status ${tone}`}>
                 {title}
-                {namespaceOf(box) && <small> {namespaceOf(box)}</small>}
+                {namespaceOf(box) && <small> in {namespaceOf(box)}</small>}
               </span>
               <small>{detail}</small>
               {lines?.map((line, i) => (

@@ -1,3 +1,4 @@
+import { signal } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
 import type { Amounts } from '../../model/amounts.ts';
 import type { Collection } from '../../model/collection.ts';
@@ -15,7 +16,11 @@ export interface SortedTable {
   readonly descending: boolean;
 }
 
-const NARROW_PX = 700;
+const narrowQuery = matchMedia('(max-width: 700px)');
+const narrow = signal(narrowQuery.matches);
+narrowQuery.addEventListener('change', ({ matches }) => {
+  narrow.value = matches;
+});
 
 function usageColumns(usage: ReadonlyMap<string, Amounts> | undefined): ListColumn[] {
   const column = (name: string, measure: keyof Amounts, format: (value: number) => string): ListColumn => ({
@@ -49,10 +54,10 @@ export function useSortedTable(
       );
     if (namespaced && !oneNamespace && shown.length > 0) shown.splice(1, 0, NAMESPACE_COLUMN);
     // In a narrow window, only the first two columns are in view.
-    const status = innerWidth < NARROW_PX ? shown.findIndex(({ name }) => name === 'Status') : -1;
+    const status = narrow.value ? shown.findIndex(({ name }) => name === (kind === 'Event' ? 'Reason' : 'Status')) : -1;
     if (status > 1) shown.splice(1, 0, ...shown.splice(status, 1));
     return [...shown, ...usageColumns(metrics)];
-  }, [collection.columns, wide, oneNamespace, metrics?.size && metrics]);
+  }, [collection.columns, wide, narrow.value, oneNamespace, metrics?.size && metrics]);
   const descending = param('sort').startsWith('-');
   const sortedBy = columns.find(({ name }) => name === param('sort').replace(/^-/, '')) ?? columns[0];
   const order = [collection, sortedBy?.index, sortedBy?.computed, descending];

@@ -50,7 +50,7 @@ export function Containers({ object }: { readonly object: KubeObject }) {
     return [
       `${container.name}${init ? ' (init)' : containers.includes(container) ? '' : ' (debug)'}`,
       <Copyable key="image" text={container.image ?? ''} label={`image of ${container.name}`}>
-        <code>{container.image}</code>
+        <code class="image">{container.image}</code>
       </Copyable>,
       ...(statuses
         ? [

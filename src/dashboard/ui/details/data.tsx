@@ -44,8 +44,8 @@ function SecretEntry({ secret: { metadata }, name }: { readonly secret: Secret; 
     <div class="stack tight">
       <div class="row">
         <code>{name}</code>
-        <CopyButton text={async () => (value ?? (await read())).text} label={`value of ${name}`} />
         {!shown && <span class="muted">••••••••</span>}
+        <CopyButton text={async () => (value ?? (await read())).text} label={`value of ${name}`} />
         <button
           type="button"
           class="push"

@@ -152,7 +152,7 @@ export function LayersPage() {
       >
         {first && (
           <button type="button" onClick={() => document.getElementById(`layer-${first}`)?.scrollIntoView()}>
-            Go to {views[first].title}
+            Go to the first problem
           </button>
         )}
       </PageHeader>
