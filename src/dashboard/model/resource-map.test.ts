@@ -125,6 +125,11 @@ describe('map', () => {
     expect([detail(true), detail(false)]).toEqual(['Service not found', 'Service']);
   });
 
+  test('a Service is green only if one of its pods is ready', () => {
+    const tone = (status: object) => map([service('s', 'web'), pod('p', status)]).boxes[0]?.tone;
+    expect([tone(READY), tone({ phase: 'Running' })]).toEqual(['good', 'warning']);
+  });
+
   test('a running pod that is not ready is not green', () => {
     expect(map([pod('p', { phase: 'Running' })]).boxes[0]).toMatchObject({
       detail: 'Running, not ready',

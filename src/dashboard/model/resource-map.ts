@@ -150,7 +150,9 @@ function describe(
     const missing = kind === 'Service' && covers(one);
     return { ...base, detail: missing ? 'Service not found' : kind, tone: missing ? 'error' : 'neutral' };
   }
-  const healthy = pod ? pod.ready : node ? node.ready : !replicas || replicas.ready >= replicas.desired;
+  const behind = service ? topology.podsOfService(one) : [];
+  const serves = behind.length === 0 || behind.some(({ pod }) => pod?.ready);
+  const healthy = pod ? pod.ready : node ? node.ready : replicas ? replicas.ready >= replicas.desired : serves;
   const state =
     (replicas && `${replicas.ready}/${replicas.desired} ready`) ??
     problem?.reason ??
