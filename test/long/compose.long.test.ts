@@ -162,6 +162,7 @@ describe.skipIf(process.getuid?.() !== 0 || whyNoProgram('buildah'))(
       expect(stderr).toMatch(/^.*nobody: CreateContainerError/m);
       expect(stderr).toContain('built: is unhealthy');
       expect(stderr).toMatch(/tuned: .*forbidden sysctl/);
+      expect(stderr).toMatch(/^✗ \w+ failing\/.*\n {2}Cause: /m);
       expect(code).toBe(1);
       expect(await podNames('failing')).not.toMatch(/one-|two-|three-/);
       expect(await skiff('compose', 'logs', '-f', join(cluster.home, 'failing', 'compose.yaml'), 'migrate')).toBe(

@@ -31,7 +31,7 @@ test('a request settles when its response closes at once', async () => {
 
 test('a stream that has closed can be iterated', async () => {
   const stream = await answeringEmpty(200).open(get);
-  expect(await Array.fromAsync(stream)).toEqual([]);
+  expect(await stream.toArray()).toEqual([]);
 });
 
 test('a watch ends when its response closes at once', async () => {

@@ -15,7 +15,7 @@ import { type LocalImage, Plan } from './plan.ts';
 import { apply, existing, preflight } from './preflight.ts';
 import { prune } from './prune.ts';
 import { markReplaced } from './renew-volumes.ts';
-import { revisionOf } from './rollout.ts';
+import { NotReadyError, revisionOf } from './rollout.ts';
 import { ServiceRollout } from './service-rollout.ts';
 import { withOtherAliasOwners } from './shared-aliases.ts';
 
@@ -128,7 +128,9 @@ export async function up(
     }),
   );
   const failures = new Set(results.flatMap((result) => (result.status === 'rejected' ? messageOf(result.reason) : [])));
-  if (failures.size > 0) throw new Error([...failures].join('\n'));
+  // The command adds the diagnosis to a NotReadyError.
+  const isNotReady = results.some((result) => result.status === 'rejected' && result.reason instanceof NotReadyError);
+  if (failures.size > 0) throw new (isNotReady ? NotReadyError : Error)([...failures].join('\n'));
 }
 
 /** For a dependency that --no-deps leaves as it is. */
