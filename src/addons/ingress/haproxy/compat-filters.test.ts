@@ -18,7 +18,9 @@ const MIDDLEWARES = {
   replace: { replacePathRegex: { regex: '^/api/(?P<id>[0-9]+)', replacement: `/item/\${id}0` } },
   scheme: { redirectScheme: { scheme: 'https', port: '443', permanent: true } },
   www: { redirectRegex: { regex: '^http://www/(.*)', replacement: 'http://new/\\x0d\\x0a%[src]/$1' } },
-  compress: { compress: {} },
+  gzip: { compress: {} },
+  limit: { buffering: { maxRequestBodyBytes: 100 } },
+  compress: { chain: { middlewares: [{ name: 'gzip' }, { name: 'limit' }] } },
 };
 
 describe.skipIf(!hasHaproxy)('the classes for ingress-nginx and Traefik in HAProxy', () => {
@@ -84,7 +86,7 @@ describe.skipIf(!hasHaproxy)('the classes for ingress-nginx and Traefik in HAPro
     expect((await get('www', '/a')).headers.location).toBe('http://new/%5Cx0d%5Cx0a%[src]/a');
   });
 
-  test('compresses text', async () => {
+  test('compresses text, also beside the filter for body limits', async () => {
     const { headers } = await get('compress', '/text', { headers: { 'accept-encoding': 'gzip' } });
     expect(headers['content-encoding']).toBe('gzip');
   });

@@ -33,7 +33,10 @@ export async function startIngressSource(context: SourceContext): Promise<RouteS
     *translate(references, later) {
       const settings = readSettings(references);
       if (hasTraefikClass()) traefik.start().catch(() => {});
-      const classOf = ownClassLookup(classInformer.store.list());
+      // A new class waits for Traefik's objects, since a default TLSOption may restrict its Ingresses.
+      const classOf = ownClassLookup(
+        classInformer.store.list().filter((one) => traefik.isLoaded || dialectOf(one) !== 'traefik'),
+      );
       const own = ingressInformer.store.list().filter(classOf).sort(oldestFirst);
       const { objects } = traefik;
       const translated = yield* cache.translate(own, references, settings, (one) =>

@@ -7,7 +7,7 @@ import type { Running } from '../../../component-base/component.ts';
 import type { Timer } from '../../../utils/async/clock.ts';
 import { startLoop } from '../state/loop.ts';
 import type { Warning } from './annotation-reader.ts';
-import { CLASS_NAME, classNameOf, dialectNamed, isOwnClass, ORIGINAL_CONTROLLERS } from './class.ts';
+import { CLASS_NAME, classNameOf, dialectNamed, isOwnClass, ORIGINAL_CONTROLLERS, ownClassLookup } from './class.ts';
 
 /** How long another controller may take to give an Ingress an address. */
 const GRACE_MS = 300_000;
@@ -74,7 +74,8 @@ export function watchUnserved(context: AddonContext): Running {
     if (waiting.length > 0) timer = clock.after(GRACE_MS, () => loop.trigger());
   });
   const trigger = () => loop.trigger();
-  const onIngress = (ingress: Ingress) => hasAddress(ingress) || trigger();
+  const onIngress = (ingress: Ingress) =>
+    hasAddress(ingress) || ownClassLookup(classInformer.store.list())(ingress) || trigger();
   const removers = [
     classInformer.addHandler({ onAdd: trigger, onUpdate: trigger, onDelete: trigger }),
     ingressInformer.addHandler({ onAdd: onIngress, onUpdate: (_, ingress) => onIngress(ingress) }),

@@ -175,7 +175,7 @@ function matchOf(path: string, kind: string, budget: RegexBudget): { match: Path
     return problem ? { match: { type: 'Regex', value: path }, problem } : regex(`.*(?:${path}).*`);
   }
   const isPlain = kind === 'Path' || path === '/' || isChallengePath(path);
-  if (!isPlain && path.endsWith('/')) return regex(`${quoteRegex(normalizePath(path))}.*`);
+  if (!isPlain && normalizePath(path).endsWith('/')) return regex(`${quoteRegex(normalizePath(path))}.*`);
   const match: PathMatch = {
     type: kind === 'Path' ? 'Exact' : 'Prefix',
     value: path,

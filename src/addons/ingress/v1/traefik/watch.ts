@@ -4,6 +4,7 @@ import { type TraefikObject, TraefikObjects, traefikTypes } from './resources.ts
 
 /** Watches Traefik's kinds once a class needs them. */
 export class TraefikWatch {
+  isLoaded = false;
   readonly #context: SourceContext;
   #informers: OptionalInformer<TraefikObject>[] = [];
   #started: Promise<void> | undefined;
@@ -42,5 +43,7 @@ export class TraefikWatch {
       (type) => new OptionalInformer(this.#context, type, onAnyChange(changed), changed),
     );
     await Promise.all(this.#informers.map(({ settled }) => settled));
+    this.isLoaded = true;
+    changed();
   }
 }
