@@ -33,7 +33,7 @@ test('reads lists and several documents, and names the place, the cause and the 
   expect(formatReport(judged(`\ufeff${text}`)).split('\n')).toEqual([
     'works    default/web (like nginx, app.yaml:1)',
     'refused  default/old (like skiff, app.yaml:2)',
-    '         - An API server rejects it: extensions/v1beta1 is no longer served; convert it to networking.k8s.io/v1.',
+    '         - An API server rejects it: apiVersion "extensions/v1beta1" is not served; convert it to networking.k8s.io/v1.',
     '',
     'Works: 1. Differs: 0. Refused: 1.',
     'Not read, and assumed to be valid: Service default/web.',
@@ -48,6 +48,13 @@ test('uses the Services and Secrets of the files', () => {
   expect(report.summary.refused).toBe(1);
   expect(JSON.stringify(report)).not.toContain('plain');
 });
+
+test.each([{ kind: 'ingress' }, { apiVersion: 'v1' }, { metadata: {} }])(
+  'an Ingress with %j is refused, not skipped',
+  (fault) => {
+    expect(judge(inventoryFrom([{ ...ingressOf('web'), ...fault }])).summary.refused).toBe(1);
+  },
+);
 
 test('a template is an error with the remedy', () => {
   expect(() => judged('kind: Ingress\n{{- if .Values.on }}\nspec: {}\n')).toThrow(/^app\.yaml: .*helm template/s);

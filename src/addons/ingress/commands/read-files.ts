@@ -20,6 +20,8 @@ export interface ManifestFile {
 }
 
 const MAX_BYTES = 64 << 20;
+/** Kind and apiVersion, also misspelled, so that such an object is reported and not skipped. */
+const MEANT_AS_INGRESS = /^ingress\W* (networking\.k8s|extensions|v1|$)/i;
 const NETWORKING = 'networking.k8s.io/v1';
 
 /** "-" is standard input. A folder stands for the YAML and JSON files below it. */
@@ -96,13 +98,15 @@ export function inventoryOf(files: Iterable<ManifestFile>, defaultNamespace = 'd
       const key = `${namespace}/${name}`;
       const decode = <T extends KubeObject>(type: string, given: unknown = value) => {
         const { object, unknown } = decodeKind<T>(model.type(type), { apiVersion, kind }, given, { defaults: true });
-        return { object: { ...object, metadata: { ...object.metadata, namespace } }, unknown };
+        return { object: { ...object, metadata: { ...object.metadata, namespace, name } }, unknown };
       };
       const readIngress = (): { object: Ingress; problem?: string } => {
         const type = 'networking/v1.Ingress';
         try {
+          if (kind !== 'Ingress') throw new Error('its kind must be Ingress');
+          if (!name && !textAt(value, 'metadata', 'generateName')) throw new Error('metadata.name is required');
           if (apiVersion !== NETWORKING)
-            throw new Error(`${apiVersion} is no longer served; convert it to ${NETWORKING}`);
+            throw new Error(`apiVersion "${apiVersion}" is not served; convert it to ${NETWORKING}`);
           const { object, unknown } = decode<Ingress>(type);
           return {
             object,
@@ -113,7 +117,7 @@ export function inventoryOf(files: Iterable<ManifestFile>, defaultNamespace = 'd
         }
       };
       try {
-        if (kind === 'Ingress' && /^(networking\.k8s\.io|extensions)\//.test(apiVersion)) {
+        if (MEANT_AS_INGRESS.test(`${kind} ${apiVersion}`.normalize('NFKC'))) {
           const { object, problem } = readIngress();
           places.set(object, place);
           if (problem) rejected.set(object, problem);
