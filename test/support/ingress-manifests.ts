@@ -1,9 +1,9 @@
 import { inventoryOf } from '../../src/addons/ingress/commands/read-files.ts';
 import { referencesFor } from '../../src/addons/ingress/commands/stand-ins.ts';
 import { readSettings } from '../../src/addons/ingress/model/settings.ts';
-import { classNameOf, dialectNamed } from '../../src/addons/ingress/v1/class.ts';
+import { classNameOf, dialectNamed } from '../../src/addons/ingress/v1/classes/class.ts';
+import { TraefikObjects } from '../../src/addons/ingress/v1/classes/traefik-resources.ts';
 import { mergeIngresses } from '../../src/addons/ingress/v1/merge.ts';
-import { TraefikObjects } from '../../src/addons/ingress/v1/traefik/resources.ts';
 import { translateIngress } from '../../src/addons/ingress/v1/translate-ingress.ts';
 import { atOnce } from '../../src/utils/async/turns.ts';
 

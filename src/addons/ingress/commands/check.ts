@@ -3,7 +3,7 @@ import type { Client } from '../../../client/client.ts';
 import type { ClusterFlags, CommandHost } from '../../../component-base/addon-cli.ts';
 import { printable } from '../../../component-base/cli/printable.ts';
 import { Handled, UsageError } from '../../../component-base/cli/usage-error.ts';
-import type { Dialect } from '../v1/class.ts';
+import type { Dialect } from '../v1/classes/class.ts';
 import { type CheckReport, judge } from './judge.ts';
 import { judgeCluster } from './read-cluster.ts';
 import { inventoryOf, readFiles } from './read-files.ts';

@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import type { CommandHost } from '../../../component-base/addon-cli.ts';
 import { outputOption, repeatedOption } from '../../../component-base/cli/values.ts';
-import { DIALECTS } from '../v1/class.ts';
+import { DIALECTS } from '../v1/classes/class.ts';
 
 const CHECK_HELP = `
 Exits with 1 if an Ingress differs or is refused. With files, no cluster is needed.

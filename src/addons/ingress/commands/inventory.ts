@@ -1,6 +1,6 @@
 import type { ConfigMap, Secret, Service } from '../../../api/core/v1.gen.ts';
 import type { Ingress, IngressClass } from '../../../api/networking/v1.gen.ts';
-import type { TraefikObject } from '../v1/traefik/resources.ts';
+import type { TraefikObject } from '../v1/classes/traefik-resources.ts';
 
 export interface Referenced {
   readonly service: Service;

@@ -5,8 +5,8 @@ import type { KubeObject, ResourceType } from '../../../api/machinery/resource.t
 import { ingressclasses, ingresses } from '../../../api/networking/v1.gen.ts';
 import type { Client } from '../../../client/client.ts';
 import { isDnsName } from '../model/hostnames.ts';
+import { traefikTypes } from '../v1/classes/traefik-resources.ts';
 import { oldestFirst } from '../v1/merge.ts';
-import { traefikTypes } from '../v1/traefik/resources.ts';
 import { type Inventory, NGINX_LABEL } from './inventory.ts';
 
 const CONCURRENT_READS = 16;

@@ -11,7 +11,7 @@ import { parseDocument, splitDocuments } from '../../../schema/yaml/documents.ts
 import { messageOf } from '../../../utils/errors/message-of.ts';
 import { fileProblem, readBounded } from '../../../utils/fs/text-file.ts';
 import { isHostname } from '../model/hostnames.ts';
-import { type TraefikObject, traefikTypes } from '../v1/traefik/resources.ts';
+import { type TraefikObject, traefikTypes } from '../v1/classes/traefik-resources.ts';
 import { type Inventory, NGINX_LABEL } from './inventory.ts';
 
 export interface ManifestFile {

@@ -14,7 +14,7 @@ import {
   dialectNamed,
   dialectOf,
   ownClassLookup,
-} from '../v1/class.ts';
+} from '../v1/classes/class.ts';
 import { traefikCrds } from '../v1/traefik/crds.ts';
 
 interface ServeOptions {

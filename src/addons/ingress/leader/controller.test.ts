@@ -15,9 +15,9 @@ import { serveClass } from '../commands/serve.ts';
 import { checkIngress } from '../explain/health.ts';
 import type { Problem } from '../model/model.ts';
 import { encodeReport, getStatus, STATUS, sourcesIn } from '../state/status.ts';
-import { DEFAULT_ANNOTATION, OWNER } from '../v1/class.ts';
+import { DEFAULT_ANNOTATION, OWNER } from '../v1/classes/class.ts';
+import { traefikTypes } from '../v1/classes/traefik-resources.ts';
 import { OWNERS } from '../v1/host-owners.ts';
-import { traefikTypes } from '../v1/traefik/resources.ts';
 import { syncGrants } from './grants.ts';
 
 const subjectaccessreviews: ResourceType<SubjectAccessReview> = {

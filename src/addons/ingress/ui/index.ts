@@ -1,5 +1,5 @@
 import type { AddonUi } from '../../../dashboard/ui/extension/addon-ui.ts';
-import { CONTROLLER_NAME } from '../v1/class.ts';
+import { CONTROLLER_NAME } from '../v1/classes/class.ts';
 import { listenerPorts } from './ports.ts';
 import { RouteAnswer } from './route-answer.tsx';
 

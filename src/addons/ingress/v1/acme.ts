@@ -1,25 +1,11 @@
 // Answering a host's ACME HTTP-01 challenges is enough to obtain certificates for it.
-import type { Filter, HttpRule } from '../model/model.ts';
+import type { HttpRule } from '../model/model.ts';
 import type { Settings } from '../model/settings.ts';
-import { OWNER } from './class.ts';
+import { CHALLENGE_PREFIX, isChallengePath } from './classes/acme-path.ts';
+import { OWNER } from './classes/class.ts';
 import type { IngressEntry, TranslatedIngress } from './translate-ingress.ts';
 
-export const CHALLENGE_PREFIX = '/.well-known/acme-challenge';
-
-/** One token's path, as in cert-manager's solver Ingress. */
-export const isChallengePath = (path: string): boolean => /^\/\.well-known\/acme-challenge\/[\w-]+$/.test(path);
-
 export const isChallenge = ({ path = '' }: IngressEntry): boolean => isChallengePath(path);
-
-const isLogin = ({ type }: Filter) => type.endsWith('Auth');
-
-export const hasLogin = (filters: readonly Filter[]): boolean => filters.some(isLogin);
-
-/** Address lists still apply, as in ingress-nginx. */
-export const withoutLogin = (rule: HttpRule): HttpRule => ({
-  ...rule,
-  filters: rule.filters?.filter((filter) => !isLogin(filter)),
-});
 
 export const isSolver = ({ entries }: TranslatedIngress): boolean => entries.every(isChallenge);
 

@@ -11,8 +11,8 @@ import {
   mayBecomeDefault,
   mustYieldDefault,
   ownClassLookup,
-} from './class.ts';
-import { traefikTypes } from './traefik/resources.ts';
+} from './classes/class.ts';
+import { traefikTypes } from './classes/traefik-resources.ts';
 import { watchUnserved } from './unserved.ts';
 
 const apiGroups = ['networking.k8s.io'];

@@ -3,7 +3,7 @@ import { deepEqual } from '../../../schema/json/equal.ts';
 import type { HttpRule, ObjectRef } from '../model/model.ts';
 import { normalizePath, prefixOf } from '../model/paths.ts';
 import { CHALLENGE_GUARD } from './acme.ts';
-import type { Warning } from './annotation-reader.ts';
+import type { Warning } from './annotations/annotation-reader.ts';
 import { SHARE_ANNOTATION } from './host-owners.ts';
 import type { IngressEntry } from './translate-ingress.ts';
 

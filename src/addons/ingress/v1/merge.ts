@@ -12,12 +12,12 @@ import {
 import type { Settings } from '../model/settings.ts';
 import type { References } from '../model/source.ts';
 import { isSolver, isTrustedSolver } from './acme.ts';
-import type { Warning } from './annotation-reader.ts';
-import { OWNER } from './class.ts';
-import { HostFeatures } from './features/host-features.ts';
+import type { Warning } from './annotations/annotation-reader.ts';
+import { OWNER } from './classes/class.ts';
 import { type Report, reportHiddenRoutes } from './hidden-paths.ts';
 import { ownersCertificates } from './host-certificates.ts';
 import { decideOwners, type Reservation, reservedMessage } from './host-claims.ts';
+import { HostFeatures } from './host-features.ts';
 import { GATEWAY, type HostOwners } from './host-owners.ts';
 import { type HostEntries, type HostUse, orderEntries, sharesWith } from './host-rules.ts';
 import { HostVariants } from './host-variants.ts';

@@ -1,8 +1,8 @@
 import type { IngressLoadBalancerIngress, IngressPortStatus } from '../../../api/networking/v1.gen.ts';
 import { type HttpListener, type Problem, refKey } from '../model/model.ts';
 import type { NodeReport } from '../model/source.ts';
-import type { Warning } from './annotation-reader.ts';
-import { OWNER } from './class.ts';
+import type { Warning } from './annotations/annotation-reader.ts';
+import { OWNER } from './classes/class.ts';
 
 /** An Ingress has no conditions, so the reasons of these warnings go into the `error` of its ports. */
 const FAULTS = [

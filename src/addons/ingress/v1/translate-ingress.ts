@@ -8,18 +8,18 @@ import { enclosingPath, ROOT, restricts } from '../model/restrictions.ts';
 import type { Settings } from '../model/settings.ts';
 import type { References } from '../model/source.ts';
 import { actionProblem } from '../model/validate.ts';
-import { hasLogin, isChallengePath, withoutLogin } from './acme.ts';
-import type { Warning } from './annotation-reader.ts';
-import type { RuleOptions } from './annotations.ts';
-import type { Dialect } from './class.ts';
+import type { Warning } from './annotations/annotation-reader.ts';
+import { restrictingKey } from './annotations/foreign-annotations.ts';
+import { hasLogin, isChallengePath, withoutLogin } from './classes/acme-path.ts';
+import type { RuleOptions } from './classes/annotations.ts';
+import type { Dialect } from './classes/class.ts';
+import { hostnameOf } from './classes/own-dialect.ts';
+import { type Guard, literalGuard, regexGuard } from './classes/path-matches.ts';
+import { OWN_CLASS } from './classes/served-class.ts';
 import { readDialect } from './dialects.ts';
 import type { SharedFeatures } from './features/read-features.ts';
-import { restrictingKey } from './foreign-annotations.ts';
 import { RESERVE_ANNOTATION, SHARE_ANNOTATION } from './host-owners.ts';
 import { sizeProblem } from './limits.ts';
-import { hostnameOf } from './own-dialect.ts';
-import { type Guard, literalGuard, regexGuard } from './path-matches.ts';
-import { OWN_CLASS } from './served-class.ts';
 
 /** One path or default backend of an Ingress. */
 export interface IngressEntry {

@@ -5,7 +5,7 @@ import { deepEqual } from '../../../schema/json/equal.ts';
 import type { Steps } from '../../../utils/async/turns.ts';
 import type { Settings } from '../model/settings.ts';
 import type { References } from '../model/source.ts';
-import { OWN_CLASS, type ServedClass } from './served-class.ts';
+import { OWN_CLASS, type ServedClass } from './classes/served-class.ts';
 import { closeIngress, type TranslatedIngress, translateIngress } from './translate-ingress.ts';
 
 interface Entry {

@@ -6,8 +6,15 @@ import type { AddonContext } from '../../../component-base/addon.ts';
 import type { Running } from '../../../component-base/component.ts';
 import type { Timer } from '../../../utils/async/clock.ts';
 import { startLoop } from '../state/loop.ts';
-import type { Warning } from './annotation-reader.ts';
-import { CLASS_NAME, classNameOf, dialectNamed, isOwnClass, ORIGINAL_CONTROLLERS, ownClassLookup } from './class.ts';
+import type { Warning } from './annotations/annotation-reader.ts';
+import {
+  CLASS_NAME,
+  classNameOf,
+  dialectNamed,
+  isOwnClass,
+  ORIGINAL_CONTROLLERS,
+  ownClassLookup,
+} from './classes/class.ts';
 
 /** How long another controller may take to give an Ingress an address. */
 const GRACE_MS = 300_000;

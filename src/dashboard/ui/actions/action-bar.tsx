@@ -23,10 +23,10 @@ import { FORWARDABLE } from '../../model/port-forward.ts';
 import { ActionButton } from '../components/controls.tsx';
 import type { Access } from '../data/access.ts';
 import { navigate, withParams } from '../data/location.ts';
-import { ForwardDialog } from '../forwards/forward-dialog.tsx';
 import { DebugDialog } from './debug.tsx';
 import { CordonDialog, DeleteDialog, RestartDialog, ScaleDialog, SuspendDialog } from './dialogs.tsx';
 import { DrainDialog } from './drain.tsx';
+import { ForwardDialog } from './forward-dialog.tsx';
 import { RunNowDialog } from './run-now.tsx';
 import { accessTo, type DialogProps, type Target } from './target.ts';
 

@@ -1,7 +1,7 @@
 import type { Ingress } from '../../../../api/networking/v1.gen.ts';
 import type { Backend, Filter, Hostname } from '../../model/model.ts';
 import type { References } from '../../model/source.ts';
-import type { AnnotationReader } from '../annotation-reader.ts';
+import type { AnnotationReader } from '../annotations/annotation-reader.ts';
 import { type Canary, readCanary } from './canary.ts';
 import { externalAuth } from './external-auth.ts';
 import { rateLimits } from './rate-limits.ts';

@@ -1,6 +1,6 @@
 import type { ConfigMap, Secret } from '../../../../api/core/v1.gen.ts';
 import type { References } from '../../model/source.ts';
-import type { AnnotationReader } from '../annotation-reader.ts';
+import type { AnnotationReader } from '../annotations/annotation-reader.ts';
 
 export interface FeatureInput {
   readonly read: AnnotationReader;

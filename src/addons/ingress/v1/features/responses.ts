@@ -1,7 +1,7 @@
 // Custom response headers, error pages and buffer sizes.
 import type { Filter, ServicePort, Template } from '../../model/model.ts';
 import { MAX_HEADER_BUFFER } from '../../model/validate.ts';
-import { parseSize } from '../annotation-reader.ts';
+import { parseSize } from '../annotations/annotation-reader.ts';
 import { configMapOf, type FeatureInput } from './references.ts';
 
 const MAX_CUSTOM_HEADERS = 50;

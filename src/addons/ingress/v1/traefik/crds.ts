@@ -1,5 +1,5 @@
 import type { CrdManifest } from '../../../../component-base/crd-schema.ts';
-import { traefikTypes } from './resources.ts';
+import { traefikTypes } from '../classes/traefik-resources.ts';
 
 /** Without a schema, so that every manifest for Traefik applies. The Ingress that uses an invalid object gets an event. */
 export const traefikCrds: readonly CrdManifest[] = traefikTypes.map(({ group, version, resource, kind }) => ({

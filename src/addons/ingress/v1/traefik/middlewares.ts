@@ -7,12 +7,12 @@ import { restricts } from '../../model/restrictions.ts';
 import type { Settings } from '../../model/settings.ts';
 import type { References } from '../../model/source.ts';
 import { filterProblem, isLimit } from '../../model/validate.ts';
-import type { Warning } from '../annotation-reader.ts';
-import { parseHtpasswd } from '../annotations.ts';
+import type { Warning } from '../annotations/annotation-reader.ts';
+import { parseHtpasswd } from '../classes/annotations.ts';
+import type { TraefikObject, TraefikObjects } from '../classes/traefik-resources.ts';
 import { headerFilters } from './headers.ts';
 import { inFlightLimit, rateLimit } from './limits.ts';
 import { firstMatchReplacement, groupsOf, matchesOnce } from './replacement.ts';
-import type { TraefikObject, TraefikObjects } from './resources.ts';
 import { Refusal, SpecReader } from './spec-reader.ts';
 import { errorPages, forwardAuth } from './subrequests.ts';
 

@@ -2,9 +2,9 @@ import type { Service } from '../../../../api/core/v1.gen.ts';
 import type { IngressServiceBackend } from '../../../../api/networking/v1.gen.ts';
 import { findPort } from '../../model/endpoints.ts';
 import type { CookieAffinity } from '../../model/model.ts';
-import type { RuleOptions } from '../annotations.ts';
-import { TRAEFIK_PREFIX } from '../class-annotations.ts';
-import type { Warn } from '../dialect.ts';
+import type { RuleOptions } from '../classes/annotations.ts';
+import { TRAEFIK_PREFIX } from '../classes/class-annotations.ts';
+import type { Warn } from '../classes/dialect.ts';
 
 const PREFIX = `${TRAEFIK_PREFIX}service.`;
 const SCHEMES = new Map<string, RuleOptions['backend']>([

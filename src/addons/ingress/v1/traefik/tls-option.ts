@@ -2,9 +2,9 @@ import type { Secret } from '../../../../api/core/v1.gen.ts';
 import { fieldOf } from '../../../../schema/json/fields.ts';
 import { readCaBundle, secretText } from '../../model/key-pair.ts';
 import type { References } from '../../model/source.ts';
-import type { Warning } from '../annotation-reader.ts';
+import type { Warning } from '../annotations/annotation-reader.ts';
+import type { TraefikObject, TraefikObjects } from '../classes/traefik-resources.ts';
 import type { ClientCertificateFilter } from '../features/tls.ts';
-import type { TraefikObject, TraefikObjects } from './resources.ts';
 import { Refusal, SpecReader } from './spec-reader.ts';
 
 const MAX_SECRETS = 10;

@@ -1,6 +1,6 @@
 import { crdInformer, OptionalInformer, onAnyChange } from '../../gateway/api/optional-informer.ts';
 import type { SourceContext } from '../../model/source.ts';
-import { type TraefikObject, TraefikObjects, traefikTypes } from './resources.ts';
+import { type TraefikObject, TraefikObjects, traefikTypes } from '../classes/traefik-resources.ts';
 
 /** Watches Traefik's kinds once a class needs them. */
 export class TraefikWatch {

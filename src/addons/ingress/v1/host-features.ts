@@ -1,16 +1,16 @@
 // The annotations that affect other Ingresses' rules: canaries, client certificates and TLS passthrough.
-import { deepEqual } from '../../../../schema/json/equal.ts';
-import { getOrCreate } from '../../../../utils/collections/get-or-create.ts';
-import type { Filter, Hostname, HttpRule, ObjectRef, PassthroughRoute } from '../../model/model.ts';
-import { restricts } from '../../model/restrictions.ts';
-import type { Settings } from '../../model/settings.ts';
-import { isLimit } from '../../model/validate.ts';
-import { isChallenge } from '../acme.ts';
-import type { Report } from '../hidden-paths.ts';
-import type { HostEntries } from '../host-rules.ts';
-import type { IngressEntry, TranslatedIngress } from '../translate-ingress.ts';
-import { type CanaryPath, canaryRules } from './canary.ts';
-import type { ClientCertificateFilter } from './tls.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
+import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
+import type { Filter, Hostname, HttpRule, ObjectRef, PassthroughRoute } from '../model/model.ts';
+import { restricts } from '../model/restrictions.ts';
+import type { Settings } from '../model/settings.ts';
+import { isLimit } from '../model/validate.ts';
+import { isChallenge } from './acme.ts';
+import { type CanaryPath, canaryRules } from './features/canary.ts';
+import type { ClientCertificateFilter } from './features/tls.ts';
+import type { Report } from './hidden-paths.ts';
+import type { HostEntries } from './host-rules.ts';
+import type { IngressEntry, TranslatedIngress } from './translate-ingress.ts';
 
 interface Host extends HostEntries {
   readonly hostname: Hostname | undefined;

@@ -1,10 +1,10 @@
-import type { Ingress } from '../../../api/networking/v1.gen.ts';
-import { secretText } from '../model/key-pair.ts';
-import type { Backend, CookieAffinity, Filter, HttpRule, PasswordEntry, Timeouts } from '../model/model.ts';
-import type { References } from '../model/source.ts';
-import { filterProblem, MAX_TIMEOUT_MS } from '../model/validate.ts';
-import { AnnotationReader, parseSize, type Warning } from './annotation-reader.ts';
-import { readFeatures, type SharedFeatures } from './features/read-features.ts';
+import type { Ingress } from '../../../../api/networking/v1.gen.ts';
+import { secretText } from '../../model/key-pair.ts';
+import type { Backend, CookieAffinity, Filter, HttpRule, PasswordEntry, Timeouts } from '../../model/model.ts';
+import type { References } from '../../model/source.ts';
+import { filterProblem, MAX_TIMEOUT_MS } from '../../model/validate.ts';
+import { AnnotationReader, parseSize, type Warning } from '../annotations/annotation-reader.ts';
+import { readFeatures, type SharedFeatures } from '../features/read-features.ts';
 
 /** What the annotations of an Ingress mean for its rules. */
 export interface RuleOptions extends Pick<HttpRule, 'timeouts' | 'affinity'> {

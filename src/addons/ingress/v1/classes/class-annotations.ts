@@ -1,5 +1,5 @@
-import type { Warning } from './annotation-reader.ts';
-import { isForController, MAX_ANNOTATIONS, restrictionOf } from './foreign-annotations.ts';
+import type { Warning } from '../annotations/annotation-reader.ts';
+import { isForController, MAX_ANNOTATIONS, restrictionOf } from '../annotations/foreign-annotations.ts';
 import type { ServedClass } from './served-class.ts';
 
 export const NGINX_PREFIX = 'nginx.ingress.kubernetes.io/';

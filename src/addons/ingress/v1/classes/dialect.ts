@@ -1,7 +1,7 @@
 // What differs between the classes, for one Ingress.
-import type { IngressBackend, IngressSpec } from '../../../api/networking/v1.gen.ts';
-import type { Filter, Hostname, PathMatch } from '../model/model.ts';
-import type { RegexBudget } from '../model/regex.ts';
+import type { IngressBackend, IngressSpec } from '../../../../api/networking/v1.gen.ts';
+import type { Filter, Hostname, PathMatch } from '../../model/model.ts';
+import type { RegexBudget } from '../../model/regex.ts';
 import type { RuleOptions } from './annotations.ts';
 
 export type Warn = (reason: string, message: string) => string;

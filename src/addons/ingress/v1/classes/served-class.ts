@@ -1,6 +1,6 @@
-import type { IngressClass } from '../../../api/networking/v1.gen.ts';
+import type { IngressClass } from '../../../../api/networking/v1.gen.ts';
 import { type Dialect, dialectOf } from './class.ts';
-import type { TraefikObjects } from './traefik/resources.ts';
+import type { TraefikObjects } from './traefik-resources.ts';
 
 /** What the translation of an Ingress gets from its class. */
 export interface ServedClass {

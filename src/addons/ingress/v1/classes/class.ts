@@ -1,7 +1,7 @@
-import { isFederationTemplate } from '../../../api/contracts/federation-template.ts';
-import { defaultClass, isDefaultClass } from '../../../api/helpers/default-class.ts';
-import type { Ingress, IngressClass } from '../../../api/networking/v1.gen.ts';
-import type { ObjectRef } from '../model/model.ts';
+import { isFederationTemplate } from '../../../../api/contracts/federation-template.ts';
+import { defaultClass, isDefaultClass } from '../../../../api/helpers/default-class.ts';
+import type { Ingress, IngressClass } from '../../../../api/networking/v1.gen.ts';
+import type { ObjectRef } from '../../model/model.ts';
 
 export const CLASS_NAME = 'skiff';
 export const CONTROLLER_NAME = 'skiff.dev/ingress';

@@ -1,7 +1,7 @@
-import type { Ingress } from '../../../api/networking/v1.gen.ts';
-import type { Filter, Hostname } from '../model/model.ts';
-import type { Settings } from '../model/settings.ts';
-import type { References } from '../model/source.ts';
+import type { Ingress } from '../../../../api/networking/v1.gen.ts';
+import type { Filter, Hostname } from '../../model/model.ts';
+import type { Settings } from '../../model/settings.ts';
+import type { References } from '../../model/source.ts';
 import { readAnnotations } from './annotations.ts';
 import type { IngressDialect } from './dialect.ts';
 import { toPathMatch, usesRegex } from './path-matches.ts';

@@ -1,8 +1,8 @@
-import type { Filter, PathMatch } from '../model/model.ts';
-import { normalizePath, percentEncode, prefixOf } from '../model/paths.ts';
-import { prefixRegex, quoteRegex, type RegexBudget } from '../model/regex.ts';
-import { enclosingPath } from '../model/restrictions.ts';
-import { matchProblem } from '../model/validate.ts';
+import type { Filter, PathMatch } from '../../model/model.ts';
+import { normalizePath, percentEncode, prefixOf } from '../../model/paths.ts';
+import { prefixRegex, quoteRegex, type RegexBudget } from '../../model/regex.ts';
+import { enclosingPath } from '../../model/restrictions.ts';
+import { matchProblem } from '../../model/validate.ts';
 import type { RuleOptions } from './annotations.ts';
 
 export const usesRegex = ({ useRegex, rewriteTarget }: RuleOptions): boolean => useRegex || rewriteTarget !== undefined;

@@ -1,5 +1,5 @@
-import type { Filter } from '../model/model.ts';
-import { filterProblem } from '../model/validate.ts';
+import type { Filter } from '../../model/model.ts';
+import { filterProblem } from '../../model/validate.ts';
 import {
   isForController,
   isTurnedOff,

@@ -1,14 +1,14 @@
 import { useState } from 'preact/hooks';
 import { refKey, refOf } from '../../../api/machinery/object-ref.ts';
 import { tcpPorts } from '../../model/port-forward.ts';
-import { type DialogProps, titleOf } from '../actions/target.ts';
 import { Modal } from '../components/dialog.tsx';
 import { FailureNotice } from '../components/states.tsx';
 import { call } from '../data/cluster.ts';
 import { context } from '../data/location.ts';
 import { useAction } from '../data/use-async.ts';
-import { ForwardList } from './forward-list.tsx';
-import { useForwards } from './use-forwards.ts';
+import { ForwardList } from '../forwards/forward-list.tsx';
+import { useForwards } from '../forwards/use-forwards.ts';
+import { type DialogProps, titleOf } from './target.ts';
 
 const PORT = { type: 'number', min: 1, max: 65_535 } as const;
 
