@@ -105,11 +105,10 @@ function explainBackends(backends: readonly Backend[], { endpoints }: RoutingSta
   const total = backends.reduce((sum, { weight = 1 }) => sum + weight, 0);
   return backends
     .filter(({ weight }) => weight !== 0)
-    .map(({ service, weight = 1 }) => ({
-      service,
-      share: weight / total,
-      endpoints: service ? endpoints(service, 'TCP') : [],
-    }));
+    .map(({ service: own, fallback, weight = 1 }) => {
+      const service = own && fallback && endpoints(own, 'TCP').length === 0 ? fallback : own;
+      return { service, share: weight / total, endpoints: service ? endpoints(service, 'TCP') : [] };
+    });
 }
 
 function outcomeOf(

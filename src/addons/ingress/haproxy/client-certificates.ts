@@ -45,7 +45,9 @@ export function clientCertificateLines(filter: ClientCertificate, id: string, co
   return [
     `acl ${sent} ssl_c_used`,
     `acl ${valid} ssl_c_verify eq 0`,
-    `${respond(421)} if { ssl_fc } !{ ssl_fc_sni,lower,strcmp(txn.host) eq 0 }`,
+    `acl ${id}_claims ssl_c_used`,
+    `acl ${id}_claims ssl_fc_has_sni`,
+    `${respond(421)} if ${id}_claims !{ ssl_fc_sni,lower,strcmp(txn.host) eq 0 }`,
     ...(mode === 'required' ? [`${refuse} unless ${sent}`] : []),
     ...(mode === 'unverified' ? [] : [`${refuse} if ${sent} !${valid}`]),
     ...(subject === undefined ? [] : [`${respond(403)} unless { ${subjectDn} -m reg ${wholeRegex(subject)} }`]),

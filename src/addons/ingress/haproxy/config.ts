@@ -31,6 +31,7 @@ export function renderFiles(
   plan: Plan,
   groups: readonly BackendGroup[],
   targets: ReadonlyMap<string, string>,
+  fallbacks: ReadonlyMap<string, string>,
   settings: ProcessSettings,
 ): Map<string, string> {
   const uses = (text: string) => groups.some(({ profile }) => (profile.text + profile.backendText).includes(text));
@@ -50,6 +51,7 @@ export function renderFiles(
     ['wildcards.map', plan.wildcards],
     ['paths.map', mapText(plan.paths)],
     ['targets.map', mapText(targets)],
+    ['fallbacks.map', mapText(fallbacks)],
     ...plan.files,
     ...groups.flatMap(({ profile }) => profile.files),
   ]);
@@ -86,7 +88,7 @@ defaults internal
 backend unmatched from internal
   mode http
   ${respond(404)}
-  http-request set-var(txn.unused) str(),map_str(hosts.map),map_end(wildcards.map),map_beg(paths.map),map_beg(targets.map)
+  http-request set-var(txn.unused) str(),map_str(hosts.map),map_end(wildcards.map),map_beg(paths.map),map_beg(targets.map),map_str(fallbacks.map)
 backend closed from internal
   mode tcp
 `;

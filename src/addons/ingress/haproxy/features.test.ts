@@ -277,8 +277,11 @@ describe.skipIf(!hasHaproxy)('client certificates', () => {
   });
 
   test('a handshake for another server name does not count, and no session is resumed', async () => {
-    for (const servername of ['b.example', 'open.example', ''])
+    for (const servername of ['b.example', 'open.example'])
       expect(await statusOf('/', at('a.example', mallory, servername))).toBe(421);
+    // Without a server name, the handshake asks for no certificate.
+    for (const client of [ann, mallory]) expect(await statusOf('/', at('a.example', client, ''))).toBe(400);
+    expect((await received('/unverified', at('a.example', ann, '')))?.['ssl-client-verify']).toBe('NONE');
     const request = async (servername: string, session?: Buffer) => {
       const socket = tls.connect({
         host: '127.0.0.1',

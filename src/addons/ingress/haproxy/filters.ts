@@ -31,10 +31,11 @@ export function renderFilter(filter: Filter, id: string, context: FilterContext)
     case 'Compress':
     case 'ContentLengthLimit':
       return compatLines(filter, id);
-    case 'RedirectToUrl':
-      return [
-        `http-request redirect location ${literal(filter.url)}${filter.appendRequest ? '%[pathq]' : ''} code ${filter.status}`,
-      ];
+    case 'RedirectToUrl': {
+      const origin = filter.prependOrigin ? '%[req.fhdr(x-forwarded-proto)]://%[req.fhdr(host)]' : '';
+      const location = `${origin}${literal(filter.url)}${filter.appendRequest ? '%[pathq]' : ''}`;
+      return [`http-request redirect location ${location} code ${filter.status}`];
+    }
     case 'Rewrite':
       return [
         ...(filter.hostname ? [`http-request set-header host ${word(filter.hostname)}`] : []),
@@ -147,7 +148,8 @@ function corsLines(cors: Cors, id: string): string[] {
     return [header(name, `%[var(txn.${id}_${asked})]`, `${preflight} { var(txn.${id}_${asked}) -m found }`)];
   };
   const exposed = exposeHeaders.filter((name) => name !== '*' || !credentials);
-  const pattern = (origin: string) => `(?i)${quoteRegex(origin).replace('\\*', origin === '*' ? '.+' : '[^/]+')}`;
+  const labels = cors.oneLabel ? '[a-z0-9-]+' : '[^/]+';
+  const pattern = (origin: string) => `(?i)${quoteRegex(origin).replace('\\*', origin === '*' ? '.+' : labels)}`;
   return [
     `acl ${id} always_false`,
     ...origins.map((origin) => `acl ${id} req.fhdr(origin) -m reg ${wholeRegex(pattern(origin))}`),

@@ -74,11 +74,10 @@ export class Haproxy {
     const options = { ipv6, accessLog, jail: this.#process.settings.jail, fallbackPem: this.#fallbackPem };
     const planWithout = async (rejected: ReadonlySet<string>) =>
       this.#subrequests.route(await paced(planProxy(sockets, { ...options, rejected })), { ...input, sockets });
-    const endpoints: ServerLookup = ({ service, fallback, destination, profile }) => {
+    const endpoints: ServerLookup = ({ service, destination, profile }) => {
       if (profile.relay) return NO_ENDPOINTS;
       if (destination) return this.#subrequests.endpointsOf(destination);
-      const own = service ? input.endpoints(service, 'TCP') : NO_ENDPOINTS;
-      return own.length === 0 && fallback ? input.endpoints(fallback, 'TCP') : own;
+      return service ? input.endpoints(service, 'TCP') : NO_ENDPOINTS;
     };
     let plan = await planWithout(this.#rejected);
     for (const fragment of this.#rejected) if (!plan.fragments.has(fragment)) this.#rejected.delete(fragment);

@@ -26,6 +26,14 @@ const MIN_GARBAGE = 1000;
 /** Should return the same array while the endpoints are unchanged. */
 export type ServerLookup = (backend: BackendPlan) => readonly Endpoint[];
 
+/** Adds the backend to `fallbacks` if its fallback serves in its place. */
+function serversOf(name: string, plan: BackendPlan, lookup: ServerLookup, fallbacks: Map<string, string>) {
+  const own = lookup(plan);
+  if (own.length > 0 || !plan.fallback) return own;
+  fallbacks.set(name, 'active');
+  return lookup({ ...plan, service: plan.fallback });
+}
+
 const addressesOf = (endpoints: readonly Endpoint[]): string[] =>
   endpoints.flatMap(({ address, port }) => {
     const family = /^[\da-f.:]+$/i.test(address) && isIP(address);
@@ -52,6 +60,8 @@ export class LiveState {
   readonly #spares = new Map<string, string[]>();
   /** Backend names by key of the targets map. */
   readonly #targets = new Map<string, string>();
+  /** The entries of the fallbacks map. */
+  #fallbacks = new Map<string, string>();
   #disabledServers = 0;
 
   private constructor(plan: Plan) {
@@ -71,9 +81,9 @@ export class LiveState {
     let count = 0;
     for (const [key, backend] of plan.targets) {
       const { name } = getOrCreate(state.#backends, backend.key, () => {
-        const endpoints = lookup(backend);
-        const addresses = addressesOf(endpoints);
         const name = `b${count++}`;
+        const endpoints = serversOf(name, backend, lookup, state.#fallbacks);
+        const addresses = addressesOf(endpoints);
         groupOf(backend.profile).backends.set(
           name,
           addresses.map((address) => serverLine(address, backend.profile)),
@@ -87,7 +97,7 @@ export class LiveState {
       for (const name of spares) backends.set(name, []);
       state.#spares.set(profile.id, spares);
     }
-    return { state, files: renderFiles(plan, [...groups.values()], state.#targets, settings) };
+    return { state, files: renderFiles(plan, [...groups.values()], state.#targets, state.#fallbacks, settings) };
   }
 
   /** The backends that the current plan uses, by name. */
@@ -105,10 +115,11 @@ export class LiveState {
     if (plan.frontends !== before.frontends || garbage > Math.max(MIN_GARBAGE, plan.targets.size)) return undefined;
     const commands: Command[] = [];
     const newTargets: string[] = [];
+    const inFallback = new Map<string, string>();
     for (const [key, backend] of plan.targets) {
       const live = this.#backends.get(backend.key) ?? this.#takeSpare(backend);
       if (!live) return undefined;
-      this.#syncServers(live, lookup(backend), commands);
+      this.#syncServers(live, serversOf(live.name, backend, lookup, inFallback), commands);
       if (this.#targets.has(key)) continue;
       this.#targets.set(key, live.name);
       newTargets.push(`${key} ${live.name}`);
@@ -116,8 +127,11 @@ export class LiveState {
     const paths = diffMap('paths.map', before.paths, plan.paths);
     const hosts = diffMap('hosts.map', before.hosts, plan.hosts);
     const certificates = diffCertificates(before.certificates, plan.certificates);
+    const fallbacks = diffMap('fallbacks.map', this.#fallbacks, inFallback);
     const all = [
+      ...fallbacks.set,
       ...commands,
+      ...fallbacks.remove,
       ...certificates.set,
       ...payloadCommands('add map targets.map', newTargets),
       ...paths.set,
@@ -129,6 +143,7 @@ export class LiveState {
     ];
     if (all.length > MAX_COMMANDS) return undefined;
     this.#plan = plan;
+    this.#fallbacks = inFallback;
     return all;
   }
 

@@ -1,8 +1,9 @@
-import type { Backend, BackendTls, CookieAffinity, Filter, HttpRule } from '../model/model.ts';
+import type { Backend, BackendTls, Filter, HttpRule } from '../model/model.ts';
 import { MAX_TIMEOUT_MS } from '../model/validate.ts';
+import { affinityLines } from './affinity.ts';
 import { altNamesLines } from './alt-names.ts';
 import { addNeeds, type BufferNeeds, exceedingDefaults, NO_NEEDS } from './buffers.ts';
-import { digest, word } from './escape.ts';
+import { digest } from './escape.ts';
 import type { FilterContext, RuleContext } from './filter-context.ts';
 import { renderFilter } from './filters.ts';
 import { relayFrontend, SUBREQUEST_FRONTEND } from './frontends.ts';
@@ -55,14 +56,20 @@ export function httpProfile(action: Action, backend: Backend, rule: RuleContext,
     },
     takeCounter: () => counters++,
   };
+  const { affinity = action.affinity, fallbackFilters = [] } = backend;
   const lines = [
     'mode http',
     ...connectionLines(action),
-    ...(action.affinity ? cookieLines(action.affinity) : []),
+    ...(affinity ? affinityLines(affinity) : []),
     ...filters.flatMap((filter, index) => renderFilter(filter, `f${index}`, context)),
     ...(backend.service ? [] : [respond(500)]),
   ];
   if (relay) lines.push(`${respond(503)} if { str(${relay.target}),map_beg(targets.map),nbsrv eq 0 }`);
+  if (fallbackFilters.length > 0)
+    lines.push(
+      'http-request allow unless { be_name,map_str(fallbacks.map) -m found }',
+      ...fallbackFilters.flatMap((filter, index) => renderFilter(filter, `b${index}`, context)),
+    );
   const tls = relay ? undefined : backend.tls;
   const h2 = tls ? ['alpn h2 proto h2'] : ['proto h2'];
   const buffer = exceedingDefaults(needs);
@@ -130,20 +137,6 @@ function connectionLines({ timeouts = {}, retry }: Action): string[] {
   if (!timeouts.request) return lines;
   const late = `{ date(0,ms),sub(txn.start) gt ${timeouts.request} }`;
   return [...lines, 'http-request set-var(txn.start) date(0,ms)', `${respond(504, 'http-response')} if ${late}`];
-}
-
-function cookieLines({ name, path, maxAgeSeconds, sameSite, secure }: CookieAffinity): string[] {
-  const attributes = [
-    path && `Path=${path}`,
-    maxAgeSeconds !== undefined && `Max-Age=${maxAgeSeconds}`,
-    sameSite && `SameSite=${sameSite}`,
-    secure && 'Secure',
-  ].flatMap((attribute) => (attribute ? [` attr ${word(attribute)}`] : []));
-  // The value is a hash of the endpoint's address, so it holds on every node and across reloads.
-  return [
-    `cookie ${word(name)} insert indirect nocache httponly dynamic${attributes.join('')}`,
-    'dynamic-cookie-key skiff',
-  ];
 }
 
 /** Adds a PEM file that is named after its contents, and returns its path. */

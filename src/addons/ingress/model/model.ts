@@ -179,6 +179,10 @@ export interface Backend {
   readonly service?: ServicePort;
   /** Gets the requests while `service` has no endpoints. */
   readonly fallback?: ServicePort;
+  /** Applied last, and only to requests that go to `fallback`. */
+  readonly fallbackFilters?: readonly (Filter & { readonly type: 'RequestHeaders' | 'CopyHeader' })[];
+  /** Replaces the rule's affinity; false turns it off. */
+  readonly affinity?: CookieAffinity | false;
   /** Default "http1", which includes WebSocket. "h2" is h2c without `tls`. */
   readonly protocol?: 'http1' | 'h2';
   readonly tls?: BackendTls;
@@ -225,15 +229,31 @@ export interface CookieAffinity {
   readonly path?: string;
   readonly maxAgeSeconds?: number;
   readonly sameSite?: 'None' | 'Lax' | 'Strict';
-  readonly secure?: boolean;
+  /** "if-https": if the client uses HTTPS. */
+  readonly secure?: boolean | 'if-https';
+  readonly domain?: string;
+  /** Adds an Expires attribute, this long after the response. */
+  readonly expiresSeconds?: number;
+  /** Appended to the value after a dot, so that rules can tell which backend set the cookie. Lower-case letters. */
+  readonly tag?: string;
 }
+
+/** A regular expression for the value of an affinity cookie without its tag. */
+export const AFFINITY_VALUE = '[0-9a-f]{16}';
 
 export type Filter =
   | CompatFilter
   | ({ readonly type: 'RequestHeaders' | 'ResponseHeaders' } & HeaderChanges)
   | ({ readonly type: 'Redirect' } & Redirect)
-  /** `appendRequest` adds the request's path and query to the URL. */
-  | { readonly type: 'RedirectToUrl'; readonly status: number; readonly url: string; readonly appendRequest?: boolean }
+  | {
+      readonly type: 'RedirectToUrl';
+      readonly status: number;
+      readonly url: string;
+      /** Puts the request's scheme and Host header before the URL, which is a path. */
+      readonly prependOrigin?: boolean;
+      /** Adds the request's path and query to the URL. */
+      readonly appendRequest?: boolean;
+    }
   | { readonly type: 'Rewrite'; readonly hostname?: string; readonly path?: PathRewrite }
   | ({ readonly type: 'Cors' } & Cors)
   /** Copies a fraction (0 to 1) of the requests. Bodies above 15 KiB are not mirrored. */
@@ -317,7 +337,8 @@ export interface ForwardAuth {
 
 /**
  * Verifies the client's TLS certificate, and describes it to the backend in ssl-client-* headers. The server name must
- * equal the request's host, or the answer is 421. All rules of a host must have the same CAs.
+ * equal the request's host, or the answer is 421; a client that sends neither name nor certificate has no certificate.
+ * All rules of a host must have the same CAs.
  */
 export interface ClientCertificate {
   readonly caPem: string;
@@ -383,6 +404,8 @@ export type PathRewrite =
 /** "*" in a list allows everything; in an origin's host it matches one or more labels. */
 export interface Cors {
   readonly origins: readonly string[];
+  /** The wildcard in a host matches only one label. */
+  readonly oneLabel?: boolean;
   readonly methods?: readonly string[];
   readonly headers?: readonly string[];
   readonly exposeHeaders?: readonly string[];

@@ -3,6 +3,7 @@ import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import { isDnsName } from './hostnames.ts';
 import type {
   Backend,
+  CookieAffinity,
   Filter,
   HeaderChanges,
   HttpMatch,
@@ -121,13 +122,19 @@ function* checkAction({ filters = [], backends, timeouts = {}, retry, affinity }
   for (const ms of [timeouts.connect, timeouts.backend, timeouts.request]) yield integer(ms, 0, MAX_TIMEOUT_MS);
   yield integer(retry?.attempts, 0, 100);
   for (const code of retry?.codes ?? []) yield oneOf(code, RETRY_CODES);
-  if (!affinity) return;
-  yield token(affinity.name);
-  yield check(/^\/[\w\-.~/%]{0,255}$/.test(affinity.path ?? '/'), affinity.path, 'a cookie path');
-  yield integer(affinity.maxAgeSeconds, 0, 2 ** 31);
+  if (affinity) yield* checkAffinity(affinity);
 }
 
-function* checkBackend({ weight, tls, filters = [] }: Backend): Checks {
+function* checkAffinity({ name, path = '/', domain, tag = '', maxAgeSeconds, expiresSeconds }: CookieAffinity): Checks {
+  yield token(name);
+  yield check(/^\/[\w\-.~/%]{0,255}$/.test(path), path, 'a cookie path');
+  yield dnsName(domain?.replace(/^\./, ''));
+  yield check(/^[a-z]{0,16}$/.test(tag), tag, 'a cookie tag');
+  yield* [integer(maxAgeSeconds, 0, 2 ** 31), integer(expiresSeconds, 0, 2 ** 31)];
+}
+
+function* checkBackend({ weight, tls, affinity, filters = [], fallbackFilters = [] }: Backend): Checks {
+  if (affinity) yield* checkAffinity(affinity);
   yield integer(weight, 0, 1_000_000);
   yield dnsName(tls?.serverName);
   yield dnsName(tls?.verifyName);
@@ -136,7 +143,7 @@ function* checkBackend({ weight, tls, filters = [] }: Backend): Checks {
     yield type === 'DNS' ? dnsName(value.replace(/^\*\./, '')) : text(value);
   // The proxy asks for a certificate only where a rule has the filter.
   yield check(!filters.some(({ type }) => type === 'ClientCertificate'), 'ClientCertificate', 'a filter for backends');
-  yield* filters.map(filterProblem);
+  yield* [...filters, ...fallbackFilters].map(filterProblem);
 }
 
 function* checkFilter(filter: Filter): Checks {
@@ -256,7 +263,7 @@ export function isCidr(cidr: string): boolean {
 }
 
 /** Quotes nothing, because the entry comes from a Secret. */
-function passwordProblem({ name, hash }: PasswordEntry, index: number): string | undefined {
+export function passwordProblem({ name, hash }: PasswordEntry, index: number): string | undefined {
   if (!/^[^\p{Cc}:]{1,255}$/u.test(name)) return `user ${index + 1} has an invalid name`;
   if (PASSWORD_HASHES.some((format) => format.test(hash))) return undefined;
   return `the password hash of user ${index + 1} is not apr1, SHA-1, SHA-crypt or bcrypt with a cost of up to 10`;

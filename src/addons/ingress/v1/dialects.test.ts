@@ -110,6 +110,37 @@ describe('the class for ingress-nginx', () => {
     expect(translateManifests([nginx('web', { annotations: { 'server-alias': '~^a' } })]).warnings).toHaveLength(1);
   });
 
+  describe('server-alias with several Ingresses', () => {
+    const alias = { 'server-alias': 'b.test' };
+    const web = nginx('web', { annotations: alias });
+    const admin = (namespace: string) => nginx('admin', { namespace, paths: ['/admin'], annotations: password });
+
+    test("has the paths, logins, client certificates and canaries of the host's other Ingresses", () => {
+      expect(explain([web, admin('default')], 'http://b.test/admin')?.rule?.filters).toContain('BasicAuth');
+      const mutual = nginx('mutual', { tls, paths: ['/m'], annotations: { 'auth-tls-secret': 'ca' } });
+      expect(explain([web, mutual], 'https://b.test/')?.rule?.filters).toContain('ClientCertificate');
+      const canary = nginx('next', { service: 'next', annotations: { canary: 'true', 'canary-weight': '100' } });
+      expect(explain([web, canary], 'http://b.test/')?.backends).toMatchObject([{ service: { name: 'next' } }]);
+      expect(translateManifests([web, admin('default'), canary]).warnings).toEqual([]);
+    });
+
+    test("has another namespace's paths only if the host's owner shares it", () => {
+      const sharing = nginx('web', { annotations: { ...alias, 'skiff.dev/share-hosts-with': '*' } });
+      expect(answers([sharing, admin('other')], 'http://b.test/admin')).toEqual(['admin']);
+      expect(answers([admin('a-owner'), sharing], 'http://b.test/admin')).toEqual(['web']);
+    });
+
+    test('is not served beyond the limit on copied rules', () => {
+      const names = Array.from({ length: 50 }, (_, index) => `n${index}.test`);
+      const paths = Array.from({ length: 250 }, (_, index) => `/p${index}`);
+      const all = [nginx('web', { annotations: { 'server-alias': names.join() } }), nginx('many', { paths })];
+      const { listeners, warnings } = translateManifests(all);
+      const served = listeners[0]?.virtualHosts.map(({ hostname }) => hostname);
+      expect([served?.includes('n0.test'), served?.includes('n49.test')]).toEqual([true, false]);
+      expect(warnings.at(-1)?.message).toContain('may copy only 20000 rules');
+    });
+  });
+
   test('a rewrite to a URL redirects', () => {
     expect(
       answers([nginx('web', { paths: ['/(.*)'], annotations: { 'rewrite-target': 'https://b.test/$1' } })], '/x'),

@@ -15,6 +15,7 @@ import { isSolver, isTrustedSolver } from './acme.ts';
 import type { Warning } from './annotations/annotation-reader.ts';
 import { OWNER } from './classes/class.ts';
 import { type Report, reportHiddenRoutes } from './hidden-paths.ts';
+import { shareAliases } from './host-aliases.ts';
 import { ownersCertificates } from './host-certificates.ts';
 import { decideOwners, type Reservation, reservedMessage } from './host-claims.ts';
 import { HostFeatures } from './host-features.ts';
@@ -47,23 +48,34 @@ export const oldestFirst = ({ metadata: a }: Ingress, { metadata: b }: Ingress):
 
 /** Combines Ingresses, oldest first, into the HTTP and HTTPS listeners. */
 export function mergeIngresses(
-  ingresses: readonly TranslatedIngress[],
+  given: readonly TranslatedIngress[],
   references: References,
   settings: Settings,
   recorded: HostOwners = new Map(),
   gatewayListeners: readonly Listener[] = [],
 ): MergedIngresses {
   const conflicts = new Map<ObjectRef, Warning[]>();
-  const uses = usesByHost(ingresses);
+  const givenUses = usesByHost(given);
   const gateways = sharedListeners(gatewayListeners, settings);
   const routes = routeHosts(gateways);
-  const ownership = decideOwners(uses, routes, gateways, recorded, settings);
+  const ownership = decideOwners(givenUses, routes, gateways, recorded, settings);
   const { owners, reserved } = ownership;
-  if (ingresses.length === 0) return { listeners: [], conflicts, owners };
+  if (given.length === 0) return { listeners: [], conflicts, owners };
   const report: Report = (source, warning) => {
     const warnings = getOrCreate(conflicts, source, () => []);
     if (warnings.length < MAX_CONFLICTS) warnings.push(warning);
   };
+  const ingresses = shareAliases(
+    given,
+    (host, namespace) => {
+      const use = owners.get(host) === namespace && givenUses.get(host);
+      return use && !settings.shareHosts
+        ? sharesWith(use, namespace)
+        : (other) => settings.shareHosts || other === namespace;
+    },
+    report,
+  );
+  const uses = ingresses === given ? givenUses : usesByHost(ingresses);
   const problems = new Map<string, Problem>();
   const warnRoute = (object: ObjectRef, { message }: { readonly message: string }) =>
     getOrCreate(problems, refKey(object), (): Problem => ({ object, reason: 'Invalid', message }));

@@ -13,11 +13,13 @@ import { restrictingKey } from './annotations/foreign-annotations.ts';
 import { hasLogin, isChallengePath, withoutLogin } from './classes/acme-path.ts';
 import type { RuleOptions } from './classes/annotations.ts';
 import type { Dialect } from './classes/class.ts';
+import type { IngressDialect } from './classes/dialect.ts';
 import { hostnameOf } from './classes/own-dialect.ts';
 import { type Guard, literalGuard, regexGuard } from './classes/path-matches.ts';
 import { OWN_CLASS } from './classes/served-class.ts';
 import { readDialect } from './dialects.ts';
 import type { SharedFeatures } from './features/read-features.ts';
+import { fallbackFilters } from './features/responses.ts';
 import { RESERVE_ANNOTATION, SHARE_ANNOTATION } from './host-owners.ts';
 import { sizeProblem } from './limits.ts';
 
@@ -56,6 +58,7 @@ export interface TranslatedIngress {
   readonly dialect?: Dialect;
   /** The hosts that it serves with TLS; `undefined` stands for all of its own. */
   readonly tlsHosts?: ReadonlySet<Hostname | undefined>;
+  readonly aliases?: IngressDialect['aliases'];
   readonly entries: readonly IngressEntry[];
   readonly features?: SharedFeatures;
   readonly certificates: readonly Certificate[];
@@ -150,7 +153,8 @@ export function* translateIngress(
     if (options.blockedBy) return closed(path, options.blockedBy);
     const filters = last.length > 0 ? [...options.filters, ...last] : options.filters;
     const forService = dialect.ruleOptions?.(backend, path, warn) ?? options;
-    const target = typeof forService === 'string' ? forService : toBackend(backend, namespace, forService, references);
+    const target =
+      typeof forService === 'string' ? forService : toBackend(backend, source, forService, references, warn);
     const { timeouts, affinity } = typeof forService === 'string' ? options : forService;
     const rule =
       typeof target === 'string'
@@ -262,6 +266,7 @@ export function* translateIngress(
   return {
     ...base,
     usesRegex: dialect.usesRegex,
+    aliases: dialect.aliases,
     tlsHosts: tlsHosts.size > 0 ? tlsHosts : undefined,
     entries,
     certificates: certificates.length > 0 ? certificates : NONE,
@@ -272,15 +277,26 @@ export function* translateIngress(
 /** Returns the backend, or why there is none. */
 function toBackend(
   { service }: IngressBackend,
-  namespace: string,
+  { namespace, name: ingress }: ObjectRef,
   options: RuleOptions,
   references: References,
+  warn: (reason: string, message: string) => void,
 ): Backend | string {
   if (!service) return 'Resource backends are not supported; use a Service.';
   const { name } = service;
   const port = service.port.name || (service.port.number ?? 0);
   const found = references.service(namespace, name);
-  if (!found) return `Service ${name} does not exist in namespace ${namespace}.`;
+  const { fallback } = options;
+  const backend: Backend = {
+    service: { namespace, name, port },
+    ...(fallback && { fallback, fallbackFilters: fallbackFilters(ingress, { namespace, name, port }) }),
+  };
+  if (!found) {
+    const missing = `Service ${name} does not exist in namespace ${namespace}.`;
+    if (!fallback) return missing;
+    warn('InvalidBackend', `${missing} Service ${fallback.name} gets its requests.`);
+    return { ...backend, ...options.backend };
+  }
   if (found.spec.type === 'ExternalName') {
     return `Service ${name} is of type ExternalName, which is not supported; use a Service with an EndpointSlice.`;
   }
@@ -291,6 +307,5 @@ function toBackend(
   const byAppProtocol: RuleOptions['backend'] = H2_PROTOCOLS.includes(servicePort.appProtocol ?? '')
     ? { protocol: 'h2' }
     : {};
-  const { fallback } = options;
-  return { service: { namespace, name, port }, ...(fallback && { fallback }), ...(options.backend ?? byAppProtocol) };
+  return { ...backend, ...(options.backend ?? byAppProtocol) };
 }

@@ -2,7 +2,7 @@ import type { Ingress } from '../../../../api/networking/v1.gen.ts';
 import { secretText } from '../../model/key-pair.ts';
 import type { Backend, CookieAffinity, Filter, HttpRule, PasswordEntry, Timeouts } from '../../model/model.ts';
 import type { References } from '../../model/source.ts';
-import { filterProblem, MAX_TIMEOUT_MS } from '../../model/validate.ts';
+import { filterProblem, MAX_TIMEOUT_MS, passwordProblem } from '../../model/validate.ts';
 import { AnnotationReader, parseSize, type Warning } from '../annotations/annotation-reader.ts';
 import { readFeatures, type SharedFeatures } from '../features/read-features.ts';
 
@@ -32,7 +32,12 @@ const BACKENDS = {
   GRPCS: { protocol: 'h2', tls: {} },
 } as const;
 
-export function readAnnotations(ingress: Ingress, references: References): RuleOptions {
+/** With `skipsInvalidUsers`, an invalid htpasswd entry locks out only its user, as in nginx. */
+export function readAnnotations(
+  ingress: Ingress,
+  references: References,
+  { skipsInvalidUsers = false } = {},
+): RuleOptions {
   const { metadata } = ingress;
   const read = new AnnotationReader(metadata.annotations);
   const features = readFeatures(read, ingress, references);
@@ -42,7 +47,7 @@ export function readAnnotations(ingress: Ingress, references: References): RuleO
     ...sourceRanges(read),
     ...cors(read),
     ...features.limits,
-    ...basicAuth(read, metadata.namespace ?? '', references),
+    ...basicAuth(read, metadata.namespace ?? '', references, skipsInvalidUsers),
     ...features.auth,
     ...bodyLimit(read),
     ...redirect(read, 'temporal-redirect', 302),
@@ -117,7 +122,7 @@ function cors(read: AnnotationReader): Filter[] {
   return read.flag('enable-cors') ? read.checked('enable-cors', filter) : [];
 }
 
-function basicAuth(read: AnnotationReader, namespace: string, references: References): Filter[] {
+function basicAuth(read: AnnotationReader, namespace: string, references: References, skipsInvalid: boolean): Filter[] {
   if (read.text('auth-type') === undefined || !read.oneOf('auth-type', ['basic'])) return [];
   const realm = read.text('auth-realm') ?? 'Authentication required';
   const format = read.oneOf('auth-secret-type', ['auth-file', 'auth-map']);
@@ -133,7 +138,15 @@ function basicAuth(read: AnnotationReader, namespace: string, references: Refere
       ? Object.keys(secret.data ?? {}).map((user) => ({ name: user, hash: secretText(secret, user).trim() }))
       : parseHtpasswd(secretText(secret, 'auth'));
   if (users.length === 0) read.invalid('auth-secret', `Secret ${name} has no users in the key "auth"`);
-  return read.checked('auth-secret', { type: 'BasicAuth', realm, users });
+  const problems = skipsInvalid ? users.map(passwordProblem) : [];
+  const valid = users.filter((_, index) => !problems[index]);
+  if (valid.length === 0) return read.checked('auth-secret', { type: 'BasicAuth', realm, users });
+  if (valid.length < users.length)
+    read.differs(
+      'auth-secret',
+      `${problems.find(Boolean)}; ${users.length - valid.length} of ${users.length} users cannot log in`,
+    );
+  return read.checked('auth-secret', { type: 'BasicAuth', realm, users: valid });
 }
 
 export function parseHtpasswd(text: string): PasswordEntry[] {

@@ -31,6 +31,8 @@ export interface IngressDialect {
   readonly options: RuleOptions;
   /** Replaces the Ingress's, if annotations add to it. */
   readonly spec?: IngressSpec;
+  /** The hosts that server-alias has added to `spec`, and the host that they stand for. */
+  readonly aliases?: { readonly host: Hostname; readonly names: readonly Hostname[] };
   /** How the hosts answer requests that no rule matches, if the default backend does not. */
   readonly unmatched?: readonly {
     readonly hostname: Hostname;

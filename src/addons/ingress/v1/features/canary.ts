@@ -1,7 +1,7 @@
 // A canary Ingress takes some requests of another Ingress's paths. Only its backend differs.
 import type { IngressBackend, IngressSpec } from '../../../../api/networking/v1.gen.ts';
 import { findPort } from '../../model/endpoints.ts';
-import type { Backend, Filter, HttpRule, ServicePort, ValueMatch } from '../../model/model.ts';
+import { AFFINITY_VALUE, type Backend, type HttpRule, type ServicePort, type ValueMatch } from '../../model/model.ts';
 import { quoteRegex, RegexBudget } from '../../model/regex.ts';
 import { matchProblem } from '../../model/validate.ts';
 import type { FeatureInput } from './references.ts';
@@ -33,8 +33,11 @@ const choices = (matching: (value: string) => ValueMatch): Canary['overrides'] =
   { header: matching('never'), toCanary: false },
 ];
 
-const cookieChoices = (name: string) =>
-  choices((value) => ({ type: 'Regex', name: 'cookie', value: `(?:.*;\\s*)?${quoteRegex(name)}=${value}(?:;.*)?` }));
+const cookieMatch = (name: string, pattern: string): ValueMatch => ({
+  type: 'Regex',
+  name: 'cookie',
+  value: `(?:.*;\\s*)?${quoteRegex(name)}=${pattern}(?:;.*)?`,
+});
 
 export function readCanary(input: FeatureInput, spec: IngressSpec): Canary | undefined {
   const { read } = input;
@@ -45,7 +48,10 @@ export function readCanary(input: FeatureInput, spec: IngressSpec): Canary | und
   const total = Math.max(100, read.integer('canary-weight-total', MAX_WEIGHT) ?? 0);
   return {
     paths: canaryPaths(input, spec),
-    overrides: [...(name ? headerChoices(input, name) : []), ...(cookie ? cookieChoices(cookie) : [])],
+    overrides: [
+      ...(name ? headerChoices(input, name) : []),
+      ...(cookie ? choices((value) => cookieMatch(cookie, value)) : []),
+    ],
     weight: Math.min(read.integer('canary-weight', MAX_WEIGHT) ?? 0, total),
     total,
     isSticky: read.oneOf('affinity-canary-behavior', ['sticky', 'legacy']) !== 'legacy',
@@ -61,8 +67,10 @@ function headerChoices({ read }: FeatureInput, name: string): Canary['overrides'
   const problem =
     (value ? undefined : new RegexBudget().problem(pattern ?? '')) ??
     matchProblem({ path: { type: 'Prefix', value: '/' }, headers: [header] });
-  if (problem) read.invalid(value ? 'canary-by-header-value' : 'canary-by-header-pattern', problem);
-  return problem ? [] : [{ header, toCanary: true }];
+  if (!problem) return [{ header, toCanary: true }];
+  const message = `Annotation canary-by-header-${value ? 'value' : 'pattern'} is invalid: ${problem}. Requests with the header ${name} go to the main Ingress.`;
+  read.warnings.push({ reason: 'InvalidAnnotation', message });
+  return [{ header: { type: 'Regex', name, value: '.*' }, toCanary: false }];
 }
 
 function canaryPaths(
@@ -100,30 +108,26 @@ export function canaryRules(
 ): HttpRule[] {
   const [main] = rule.backends;
   if (!main?.service) return [rule];
-  const canary: Backend = { ...main, service, fallback: main.service };
-  // The affinity cookie names an endpoint, which does not tell the side.
-  const affinity = isSticky && weight > 0 && weight < total ? rule.affinity : undefined;
-  const cookie = `${affinity?.name}-canary`;
-  const remember = (value: string): Filter[] | undefined => {
-    if (!affinity) return undefined;
-    const { path = '/', maxAgeSeconds, sameSite, secure } = affinity;
-    const attributes = [
-      `Path=${path}`,
-      maxAgeSeconds !== undefined && `Max-Age=${maxAgeSeconds}`,
-      sameSite && `SameSite=${sameSite}`,
-      secure && 'Secure',
-    ];
-    const text = [`${cookie}=${value}`, ...attributes, 'HttpOnly'].filter(Boolean).join('; ');
-    return [{ type: 'ResponseHeaders', add: [{ name: 'set-cookie', value: text }] }];
+  // As in ingress-nginx, the affinity cookie comes before every other choice. Its tag tells the side.
+  const { affinity } = rule;
+  const canary: Backend = {
+    ...main,
+    service,
+    fallback: main.service,
+    fallbackFilters: undefined,
+    affinity: affinity && isSticky && { ...affinity, tag: 'canary' },
   };
-  const decided = [...overrides, ...(affinity ? cookieChoices(cookie) : [])].map(({ header, toCanary }) => ({
+  const sticky = affinity ? [{ header: cookieMatch(affinity.name, AFFINITY_VALUE), toCanary: false }] : [];
+  if (affinity && isSticky)
+    sticky.push({ header: cookieMatch(affinity.name, `${AFFINITY_VALUE}\\.canary`), toCanary: true });
+  const decided = [...sticky, ...overrides].map(({ header, toCanary }) => ({
     ...rule,
     match: { ...rule.match, headers: [...(rule.match.headers ?? []), header] },
     backends: [toCanary ? canary : main],
   }));
   const backends = [
-    { ...main, weight: total - weight, filters: remember('never') },
-    { ...canary, weight, filters: remember('always') },
+    { ...main, weight: total - weight },
+    { ...canary, weight },
   ];
   return [...decided, { ...rule, backends }];
 }

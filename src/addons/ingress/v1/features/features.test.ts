@@ -199,6 +199,12 @@ describe('TLS passthrough', () => {
   });
 });
 
+test('default-backend stands in for a Service that does not exist', () => {
+  const { route, messages } = serve([ingress('absent', { 'default-backend': 'pages' })]);
+  expect(route('/').rule?.backends).toMatchObject([{ service: { name: 'absent' }, fallback: { name: 'pages' } }]);
+  expect(messages).toBe('Service absent does not exist in namespace default. Service pages gets its requests.');
+});
+
 describe('a canary', () => {
   const canary = { canary: 'true', 'canary-weight': '30', 'canary-by-header': 'x-new', 'canary-by-cookie': 'new' };
 

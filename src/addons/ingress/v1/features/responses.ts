@@ -1,5 +1,5 @@
 // Custom response headers, error pages and buffer sizes.
-import type { Filter, ServicePort, Template } from '../../model/model.ts';
+import type { Backend, Filter, ServicePort, Template } from '../../model/model.ts';
 import { MAX_HEADER_BUFFER } from '../../model/validate.ts';
 import { parseSize } from '../annotations/annotation-reader.ts';
 import { configMapOf, type FeatureInput } from './references.ts';
@@ -38,9 +38,24 @@ export function defaultBackend({ read, namespace, references }: FeatureInput): S
   return port ? { namespace, name, port } : undefined;
 }
 
+/** Tells the default backend what it stands in for. Servers of error pages take their status from X-Code. */
+export function fallbackFilters(ingress: string, { namespace, name, port }: ServicePort): Backend['fallbackFilters'] {
+  const headers = {
+    'x-code': '503',
+    'x-namespace': namespace,
+    'x-ingress-name': ingress,
+    'x-service-name': name,
+    'x-service-port': String(port),
+  };
+  return [
+    { type: 'RequestHeaders', set: Object.entries(headers).map(([header, value]) => ({ name: header, value })) },
+    { type: 'CopyHeader', from: 'accept', to: 'x-format' },
+  ];
+}
+
 export function errorPages({ read, namespace, name }: FeatureInput, service: ServicePort | undefined): Filter[] {
   const codes = [...new Set(read.list('custom-http-errors'))].map(Number);
-  if (codes.length === 0) return [];
+  if (read.flag('disable-proxy-intercept-errors') || codes.length === 0) return [];
   if (!service) {
     read.invalid('custom-http-errors', 'it needs the annotation default-backend, the Service that has the pages');
     return [];

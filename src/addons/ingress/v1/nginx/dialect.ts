@@ -8,13 +8,15 @@ import type { References } from '../../model/source.ts';
 import { filterProblem, matchProblem } from '../../model/validate.ts';
 import { parseSize, type Warning } from '../annotations/annotation-reader.ts';
 import { CHALLENGE_PREFIX, isChallengePath } from '../classes/acme-path.ts';
-import { readAnnotations } from '../classes/annotations.ts';
+import { type RuleOptions, readAnnotations } from '../classes/annotations.ts';
 import { effectiveAnnotations, NGINX_PREFIX } from '../classes/class-annotations.ts';
 import type { IngressDialect, ReadPath } from '../classes/dialect.ts';
 import { hostnameOf, httpsRedirect } from '../classes/own-dialect.ts';
 import type { ServedClass } from '../classes/served-class.ts';
+import { nginxCookie, parseCookieDomain } from './affinity.ts';
+import { dropIneffective } from './ineffective-annotations.ts';
 import { isNginxAnnotation } from './known-annotations.ts';
-import { parseAliases, withAliases, wwwRedirects } from './more-hosts.ts';
+import { addedAliases, parseAliases, withAliases, wwwRedirects } from './more-hosts.ts';
 
 /** On the IngressClass: the value of Strict-Transport-Security, or "off". */
 const HSTS_ANNOTATION = 'skiff.dev/hsts';
@@ -60,10 +62,28 @@ export function nginxDialect(
   const redirectsWww = take('from-to-www-redirect', parseBool);
   const spec = withAliases(ingress.spec, take('server-alias', parseAliases) ?? []);
   const redirectTarget = take('rewrite-target', parseRedirectTarget);
-  const read = readAnnotations({ ...ingress, spec, metadata: { ...ingress.metadata, annotations } }, references);
+  const isRelative = take('relative-redirects', parseBool);
+  const domain = take('session-cookie-domain', parseCookieDomain);
+  dropIneffective(annotations, warnings);
+  const read = readAnnotations({ ...ingress, spec, metadata: { ...ingress.metadata, annotations } }, references, {
+    skipsInvalidUsers: true,
+  });
+  const withOrigin = (filter: Filter): Filter =>
+    filter.type === 'RedirectToUrl' && /^\/(?!\/)/.test(filter.url) && !isRelative
+      ? { ...filter, prependOrigin: true }
+      : filter;
   const httpsFilters = hsts(served, warnings);
-  const { early, filters } = orderFilters(read.filters, parseSize(text('proxy-body-size')) ?? DEFAULT_BODY_BYTES);
-  const options = { ...read, filters, warnings: [...read.warnings, ...warnings] };
+  const { early, filters } = orderFilters(
+    read.filters.map(withOrigin).map(withOneLabel),
+    parseSize(text('proxy-body-size')) ?? DEFAULT_BODY_BYTES,
+  );
+  const options: RuleOptions = {
+    ...read,
+    filters,
+    appRoot: read.appRoot && withOrigin(read.appRoot),
+    affinity: read.affinity && nginxCookie(read.affinity, domain, text('session-cookie-expires')),
+    warnings: [...read.warnings, ...warnings],
+  };
 
   const { rules = [], tls = [], defaultBackend } = spec;
   const written = new Set(rules.flatMap(({ http }) => http?.paths.map(({ path }) => path || '/') ?? []));
@@ -93,6 +113,7 @@ export function nginxDialect(
   return {
     options,
     spec,
+    aliases: addedAliases(ingress.spec, spec),
     unmatched,
     usesRegex: options.useRegex || written.values().some((path) => rewriteOf(path).length > 0),
     // Any tls entry gives every named host of the Ingress a certificate, if only the default one.
@@ -112,6 +133,9 @@ export function nginxDialect(
         : options,
   };
 }
+
+/** In ingress-nginx, the wildcard of a CORS origin does not span dots. */
+const withOneLabel = (filter: Filter): Filter => (filter.type === 'Cors' ? { ...filter, oneLabel: true } : filter);
 
 const leavesPaths = ({ http }: IngressRule) =>
   !http?.paths.some(({ path = '', pathType }) => isChallengePath(path) || (path.length < 2 && pathType !== 'Exact'));
@@ -162,7 +186,7 @@ function hsts({ annotations }: ServedClass, warnings: Warning[]): Filter[] | und
 const slashlessRedirect = ({ httpsPort }: Settings): Filter => ({
   type: 'RedirectRegex',
   status: 308,
-  pattern: String.raw`http://([^/]*?)(?::\d+)?(/.+)/`,
+  pattern: String.raw`http://([^/]*?)(?::\d+)?(/.*)?/`,
   value: `https://$1${httpsPort === 443 ? '' : `:${httpsPort}`}$2`,
 });
 

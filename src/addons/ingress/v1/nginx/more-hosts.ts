@@ -1,6 +1,8 @@
 // The annotations server-alias and from-to-www-redirect.
 import type { IngressSpec } from '../../../../api/networking/v1.gen.ts';
 import { isDnsName } from '../../model/hostnames.ts';
+import type { IngressDialect } from '../classes/dialect.ts';
+import { hostnameOf } from '../classes/own-dialect.ts';
 
 /** Each alias gets a copy of the paths. */
 const MAX_ALIASES = 50;
@@ -35,6 +37,13 @@ export function withAliases(spec: IngressSpec, aliases: readonly string[]): Ingr
       entry.hosts?.includes(main) ? { ...entry, hosts: [...entry.hosts, ...unlisted] } : entry,
     ),
   };
+}
+
+/** What `withAliases` has added. */
+export function addedAliases({ rules = [] }: IngressSpec, extended: IngressSpec): IngressDialect['aliases'] {
+  const [host] = rules.flatMap((rule) => hostnameOf(rule.host) ?? []);
+  const names = new Set(extended.rules?.slice(rules.length).flatMap((rule) => hostnameOf(rule.host) ?? []));
+  return host && names.size > 0 ? { host, names: [...names] } : undefined;
 }
 
 /** Maps the other spelling of each host, with or without "www.", to the host. */
