@@ -5,6 +5,7 @@ import type { Endpoint } from '../model/endpoints.ts';
 import type { CertificatePlan } from './certificates.ts';
 import { type BackendGroup, type ProcessSettings, renderFiles } from './config.ts';
 import { commandWord } from './escape.ts';
+import { takeServerId } from './hashing.ts';
 import type { Plan } from './plan.ts';
 import { PLAIN_PROFILE, type Profile } from './profile.ts';
 import { type Command, payloadCommands } from './runtime-api.ts';
@@ -16,6 +17,8 @@ interface LiveBackend {
   endpoints: readonly Endpoint[];
   /** Whether each server is enabled, by address and port. */
   readonly servers: Map<string, boolean>;
+  /** The servers' IDs, if it balances by hash. */
+  readonly ids?: Set<number>;
 }
 
 const NO_ENDPOINTS: readonly Endpoint[] = [];
@@ -41,8 +44,9 @@ const addressesOf = (endpoints: readonly Endpoint[]): string[] =>
   });
 
 const serverName = (address: string): string => address.replace(/[[\]]/g, '');
-const serverLine = (address: string, { serverOptions }: Profile) =>
-  `${serverName(address)} ${address} ${serverOptions}`;
+const serverLine = (address: string, { serverOptions }: Profile, ids: LiveBackend['ids']) =>
+  `${serverName(address)} ${address} ${serverOptions}${ids ? ` id ${takeServerId(address, ids)}` : ''}`;
+const newIds = ({ isHashed }: Profile) => (isHashed ? new Set<number>() : undefined);
 
 /** The number of spare backends for a profile. Each costs 10 kB. */
 function spareCount(profile: Profile, used: number): number {
@@ -84,11 +88,12 @@ export class LiveState {
         const name = `b${count++}`;
         const endpoints = serversOf(name, backend, lookup, state.#fallbacks);
         const addresses = addressesOf(endpoints);
+        const ids = newIds(backend.profile);
         groupOf(backend.profile).backends.set(
           name,
-          addresses.map((address) => serverLine(address, backend.profile)),
+          addresses.map((address) => serverLine(address, backend.profile, ids)),
         );
-        return { name, plan: backend, endpoints, servers: new Map(addresses.map((address) => [address, true])) };
+        return { name, plan: backend, endpoints, ids, servers: new Map(addresses.map((address) => [address, true])) };
       });
       state.#targets.set(key, name);
     }
@@ -150,7 +155,7 @@ export class LiveState {
   #takeSpare(plan: BackendPlan): LiveBackend | undefined {
     const name = this.#spares.get(plan.profile.id)?.pop();
     if (name === undefined) return undefined;
-    const live = { name, plan, endpoints: NO_ENDPOINTS, servers: new Map() };
+    const live = { name, plan, endpoints: NO_ENDPOINTS, servers: new Map(), ids: newIds(plan.profile) };
     this.#backends.set(plan.key, live);
     return live;
   }
@@ -166,7 +171,7 @@ export class LiveState {
       else {
         commands.push({
           // HAProxy 2.4 and 2.5 need the first command.
-          line: `experimental-mode on; add server ${name}/${serverLine(address, plan.profile)}`,
+          line: `experimental-mode on; add server ${name}/${serverLine(address, plan.profile, live.ids)}`,
           expect: /New server registered/,
         });
         // Only this computes the cookie of a server that was added at run time.

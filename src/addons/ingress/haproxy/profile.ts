@@ -7,6 +7,7 @@ import { digest } from './escape.ts';
 import type { FilterContext, RuleContext } from './filter-context.ts';
 import { renderFilter } from './filters.ts';
 import { relayFrontend, SUBREQUEST_FRONTEND } from './frontends.ts';
+import { HASHED_SERVER, hashLines } from './hashing.ts';
 import { respond } from './respond.ts';
 
 /**
@@ -21,6 +22,8 @@ export interface Profile {
   readonly backendText: string;
   readonly serverOptions: string;
   readonly hasCookie: boolean;
+  /** Its servers need stable IDs. */
+  readonly isHashed: boolean;
   readonly sections: readonly string[];
   readonly buffer?: BufferNeeds;
   /** The internal socket that is its only server. */
@@ -60,6 +63,7 @@ export function httpProfile(action: Action, backend: Backend, rule: RuleContext,
   const lines = [
     'mode http',
     ...connectionLines(action),
+    ...(backend.hashBy ? hashLines(backend.hashBy) : []),
     ...(affinity ? affinityLines(affinity) : []),
     ...filters.flatMap((filter, index) => renderFilter(filter, `f${index}`, context)),
     ...(backend.service ? [] : [respond(500)]),
@@ -101,10 +105,14 @@ export function tcpProfile(backend: Backend): Profile {
 
 function toProfile(lines: string[], sections: string[], tls: BackendTls | undefined, options: string[]): Profile {
   const files: [string, string][] = [];
-  const serverOptions = [...(tls ? tlsOptions(tls, files) : []), ...options].join(' ');
+  const isHashed = lines.some((line) => line.startsWith('hash-type '));
+  const serverOptions = [...(tls ? tlsOptions(tls, files) : []), ...options, ...(isHashed ? [HASHED_SERVER] : [])].join(
+    ' ',
+  );
+  const balance = isHashed ? [] : ['balance roundrobin'];
   const indent = (some: string[]) => some.map((line) => `  ${line}\n`).join('');
   const isStreamFilter = (line: string) => line.startsWith('filter ');
-  const text = indent([...lines.filter((line) => !isStreamFilter(line)), 'balance roundrobin', 'option redispatch 1']);
+  const text = indent([...lines.filter((line) => !isStreamFilter(line)), ...balance, 'option redispatch 1']);
   const backendText = indent(lines.filter(isStreamFilter));
   const hasCookie = lines.some((line) => line.startsWith('cookie '));
   return {
@@ -113,6 +121,7 @@ function toProfile(lines: string[], sections: string[], tls: BackendTls | undefi
     backendText,
     serverOptions,
     hasCookie,
+    isHashed,
     sections,
     files,
   };

@@ -181,6 +181,8 @@ export interface Backend {
   readonly fallback?: ServicePort;
   /** Applied last, and only to requests that go to `fallback`. */
   readonly fallbackFilters?: readonly (Filter & { readonly type: 'RequestHeaders' | 'CopyHeader' })[];
+  /** Requests with the same value go to the same endpoint, by consistent hashing. Default: round robin. */
+  readonly hashBy?: Template;
   /** Replaces the rule's affinity; false turns it off. */
   readonly affinity?: CookieAffinity | false;
   /** Default "http1", which includes WebSocket. "h2" is h2c without `tls`. */

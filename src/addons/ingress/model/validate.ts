@@ -133,8 +133,9 @@ function* checkAffinity({ name, path = '/', domain, tag = '', maxAgeSeconds, exp
   yield* [integer(maxAgeSeconds, 0, 2 ** 31), integer(expiresSeconds, 0, 2 ** 31)];
 }
 
-function* checkBackend({ weight, tls, affinity, filters = [], fallbackFilters = [] }: Backend): Checks {
+function* checkBackend({ weight, tls, affinity, hashBy, filters = [], fallbackFilters = [] }: Backend): Checks {
   if (affinity) yield* checkAffinity(affinity);
+  yield* checkTemplate(hashBy);
   yield integer(weight, 0, 1_000_000);
   yield dnsName(tls?.serverName);
   yield dnsName(tls?.verifyName);

@@ -286,9 +286,10 @@ function toBackend(
   const { name } = service;
   const port = service.port.name || (service.port.number ?? 0);
   const found = references.service(namespace, name);
-  const { fallback } = options;
+  const { fallback, hashBy } = options;
   const backend: Backend = {
     service: { namespace, name, port },
+    ...(hashBy && { hashBy }),
     ...(fallback && { fallback, fallbackFilters: fallbackFilters(ingress, { namespace, name, port }) }),
   };
   if (!found) {

@@ -17,6 +17,7 @@ export interface RuleOptions extends Pick<HttpRule, 'timeouts' | 'affinity'> {
   readonly forceSslRedirect: boolean;
   readonly backend?: Pick<Backend, 'protocol' | 'tls'>;
   readonly fallback?: Backend['fallback'];
+  readonly hashBy?: Backend['hashBy'];
   readonly features?: SharedFeatures;
   /** A canary Ingress, which has no rules of its own. */
   readonly canary: boolean;

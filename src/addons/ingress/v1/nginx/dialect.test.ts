@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { freePort } from '../../../../../test/support/free-port.ts';
 import { hasHaproxy, send, startEchoBackend, startTestProxy } from '../../../../../test/support/haproxy.ts';
 import { type IngressOptions, ingressOf } from '../../../../../test/support/ingress-fixtures.ts';
@@ -23,6 +23,11 @@ const OBJECTS = [
   nginx('fallback', { 'default-backend': 'next' }, { service: 'flapping' }),
   nginx('pages', { 'default-backend': 'next', 'custom-http-errors': '404', 'disable-proxy-intercept-errors': 'true' }),
   nginx('cors', { 'enable-cors': 'true', 'cors-allow-origin': ' ', 'cors-allow-methods': '' }),
+  nginx(
+    'hashed',
+    { 'upstream-hash-by': '$binary_remote_addr-$scheme$host$request_method$request_uri$uri$args$http_x_user' },
+    { service: 'pods' },
+  ),
   nginx('wildcard', { 'enable-cors': 'true', 'cors-allow-origin': 'https://*.site.test' }),
   nginx('absolute', { 'permanent-redirect': '/new', 'app-root': '/app' }),
   nginx('relative', { 'permanent-redirect': '/new', 'relative-redirects': 'true' }),
@@ -99,6 +104,26 @@ describe.skipIf(!hasHaproxy)('the class for ingress-nginx in HAProxy', async () 
     expect(explainRoute({ listeners, endpoints: unready, problems: [] }, request)).toMatchObject([
       { reason: 'The request is forwarded.' },
     ]);
+  });
+
+  test('upstream-hash-by keeps a key on its endpoint while others come and go, and across a reload', async () => {
+    const pods = await Promise.all(['a', 'b', 'c'].map((name) => startEchoBackend(name)));
+    onTestFinished(() => {
+      for (const pod of pods) pod.stop();
+    });
+    const spread = async (some: typeof pods) => {
+      const endpoints = some.map(({ endpoint }) => endpoint);
+      await proxy.apply(listeners, (service, transport) =>
+        service.name === 'pods' ? endpoints : ready(service, transport),
+      );
+      return Promise.all(Array.from({ length: 60 }, (_, user) => backendOf('hashed', { 'x-user': `${user}` })));
+    };
+    const all = await spread(pods);
+    expect(new Set(all)).toEqual(new Set(['a', 'b', 'c']));
+    const withoutA = await spread(pods.slice(1));
+    expect(withoutA.map((pod, user) => (all[user] === 'a' ? 'a' : pod))).toEqual(all);
+    proxy.restartAgent();
+    expect(await spread(pods.toReversed())).toEqual(all);
   });
 
   test('disable-proxy-intercept-errors turns error pages off', async () => {

@@ -13,7 +13,7 @@ import { effectiveAnnotations, NGINX_PREFIX } from '../classes/class-annotations
 import type { IngressDialect, ReadPath } from '../classes/dialect.ts';
 import { hostnameOf, httpsRedirect } from '../classes/own-dialect.ts';
 import type { ServedClass } from '../classes/served-class.ts';
-import { nginxCookie, parseCookieDomain } from './affinity.ts';
+import { nginxCookie, parseCookieDomain, parseHashKey } from './affinity.ts';
 import { dropIneffective } from './ineffective-annotations.ts';
 import { isNginxAnnotation } from './known-annotations.ts';
 import { addedAliases, parseAliases, withAliases, wwwRedirects } from './more-hosts.ts';
@@ -64,6 +64,7 @@ export function nginxDialect(
   const redirectTarget = take('rewrite-target', parseRedirectTarget);
   const isRelative = take('relative-redirects', parseBool);
   const domain = take('session-cookie-domain', parseCookieDomain);
+  const hashBy = take('upstream-hash-by', parseHashKey);
   dropIneffective(annotations, warnings);
   const read = readAnnotations({ ...ingress, spec, metadata: { ...ingress.metadata, annotations } }, references, {
     skipsInvalidUsers: true,
@@ -80,6 +81,7 @@ export function nginxDialect(
   const options: RuleOptions = {
     ...read,
     filters,
+    hashBy,
     appRoot: read.appRoot && withOrigin(read.appRoot),
     affinity: read.affinity && nginxCookie(read.affinity, domain, text('session-cookie-expires')),
     warnings: [...read.warnings, ...warnings],
