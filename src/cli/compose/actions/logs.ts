@@ -1,4 +1,3 @@
-import { isPodTerminating } from '../../../api/helpers/pod-status.ts';
 import { parseWait, UsageError } from '../../../component-base/cli/usage-error.ts';
 import type { Instance } from '../../../compose/run/instances.ts';
 import { printLogs } from '../../../compose/run/logs.ts';
@@ -47,7 +46,7 @@ export async function logs(given: LogsFlags, words: readonly string[]): Promise<
       if (until !== undefined && now > until) return true;
       if (instances.length === 0) return now - lastSeen > GONE_AFTER_MS;
       // A pod that is being deleted may have a replacement.
-      return instances.every(({ state, pod }) => state === 'exited' && !isPodTerminating(pod));
+      return instances.every(({ state, pod }) => state === 'exited' && !pod.metadata.deletionTimestamp);
     };
     const options = {
       select,
