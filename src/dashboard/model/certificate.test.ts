@@ -12,8 +12,11 @@ test.each([
   [90, -1, [], 'error', 'Not valid yet'],
   [90, 10, ['a.example'], 'error', 'Not valid for a.example'],
 ])('a certificate of %d days on day %d, without %j, is %s', (days, day, uncovered, tone, text) => {
-  expect(certificateHealth({ issuer: '', notBefore: 0, notAfter: days * DAY, uncovered }, day * DAY)).toEqual({
-    tone,
-    text,
-  });
+  const facts = { issuer: '', notBefore: 0, notAfter: days * DAY, uncovered, hasKey: true };
+  expect(certificateHealth(facts, day * DAY)).toEqual({ tone, text });
+});
+
+test('a certificate without its key is an error', () => {
+  const facts = { issuer: '', notBefore: 0, notAfter: 90 * DAY, uncovered: [], hasKey: false };
+  expect(certificateHealth(facts, DAY)).toEqual({ tone: 'error', text: 'tls.key is missing or does not match' });
 });

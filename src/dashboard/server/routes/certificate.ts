@@ -1,4 +1,4 @@
-import { X509Certificate } from 'node:crypto';
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { type Secret, secrets } from '../../../api/core/v1.gen.ts';
 import { resourcePath } from '../../../client/http/paths.ts';
 import type { CertificateFacts } from '../../model/certificate.ts';
@@ -13,11 +13,21 @@ function parse(base64: string): X509Certificate {
   }
 }
 
+function matches(parsed: X509Certificate, base64: string): boolean {
+  try {
+    // Without a passphrase, OpenSSL would prompt for that of an encrypted key.
+    return parsed.checkPrivateKey(createPrivateKey({ key: Buffer.from(base64, 'base64'), passphrase: '' }));
+  } catch {
+    return false;
+  }
+}
+
 /** Describes the certificate of a TLS Secret, so that its key never reaches the browser. `hosts` are joined by commas. */
 export async function certificate({ cluster, body, signal }: RouteCall): Promise<CertificateFacts> {
   const path = resourcePath(secrets, stringField(body, 'namespace'), stringField(body, 'name'));
   const hosts = stringField(body, 'hosts', '').split(',').filter(Boolean);
-  const parsed = parse((await cluster.json<Secret>(path, { signal })).data?.['tls.crt'] ?? '');
+  const { data } = await cluster.json<Secret>(path, { signal });
+  const parsed = parse(data?.['tls.crt'] ?? '');
   // Browsers ignore the common name.
   const covers = (host: string) => parsed.checkHost(host.replace(/^\*/, 'any-subdomain'), { subject: 'never' });
   const issuer = parsed.issuer ?? '';
@@ -26,5 +36,6 @@ export async function certificate({ cluster, body, signal }: RouteCall): Promise
     notBefore: Date.parse(parsed.validFrom),
     notAfter: Date.parse(parsed.validTo),
     uncovered: hosts.filter((host) => !covers(host)),
+    hasKey: matches(parsed, data?.['tls.key'] ?? ''),
   };
 }

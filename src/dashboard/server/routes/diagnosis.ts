@@ -1,3 +1,6 @@
+import { namespaces } from '../../../api/core/v1.gen.ts';
+import { isNotFound } from '../../../api/machinery/errors.ts';
+import type { Client } from '../../../client/client.ts';
 import { diagnoseCluster } from '../../../diagnosis/collect/collect.ts';
 import { findObject } from '../../../diagnosis/collect/find-object.ts';
 import type { Diagnosis } from '../../../diagnosis/model/problem.ts';
@@ -9,6 +12,17 @@ import type { RouteCall } from './route.ts';
 
 /** Pages ask every few seconds, and a pod should not get a request each time. The keys have the pods' UIDs. */
 const openPorts = new LruMap<string, true>(10_000);
+
+/** Lists in a mistyped namespace are empty, which must not pass as healthy. The user may be unable to check. */
+async function checkExists(client: Client, name: string): Promise<void> {
+  if (
+    await client
+      .resource(namespaces)
+      .get('', name)
+      .then(() => false, isNotFound)
+  )
+    throw new HttpError(404, `There is no namespace ${name}.`);
+}
 
 /** The problems of `namespace` ("" for all, or "a,b"), or with `name` and the fields of a resource, those of one object. */
 export async function diagnosis({ cluster, body, signal }: RouteCall): Promise<Diagnosis> {
@@ -33,8 +47,10 @@ export async function diagnosis({ cluster, body, signal }: RouteCall): Promise<D
         cluster.clock.now(),
       );
     if (object) return diagnose(namespace || 'default');
-    if (names.length <= 1) return diagnose(names[0] ?? '');
-    const { values, failed } = await loadNamespaces(names, diagnose, failureOf);
+    if (names.length === 0) return diagnose('');
+    const diagnoseExisting = (scope: string) => checkExists(client, scope).then(() => diagnose(scope));
+    if (names.length === 1) return diagnoseExisting(names[0] ?? '');
+    const { values, failed } = await loadNamespaces(names, diagnoseExisting, failureOf);
     return mergeDiagnoses(values, describeFailures('Pods', failed));
   });
 }

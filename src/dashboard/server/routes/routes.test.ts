@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type SignedInDashboard, signedInDashboard } from '../../../../test/support/dashboard.ts';
 import { configmaps, secrets, startCluster, type TestCluster } from '../../../testing/index.ts';
-import { createCertificate, generateKey } from '../../../utils/x509/x509.ts';
+import { createCertificate, generateKey, privateKeyPem } from '../../../utils/x509/x509.ts';
 
 let cluster: TestCluster;
 let ui: SignedInDashboard;
@@ -193,6 +193,14 @@ test('the diagnosis of several namespaces has the findings of each, and their nu
   });
 });
 
+test('a namespace that does not exist is not diagnosed as healthy', async () => {
+  expect(await ui.call('diagnosis', { namespace: 'typo' })).toEqual({
+    code: 404,
+    message: 'There is no namespace typo.',
+  });
+  expect((await ui.call('diagnosis', { namespace: 'default,typo' })).gaps.join()).toContain('no namespace typo');
+});
+
 describe('the certificate of a TLS Secret', () => {
   const { publicKey, privateKey: signingKey } = generateKey();
   const dates = { notBefore: Date.UTC(2026, 0, 1), notAfter: Date.UTC(2051, 2, 4) };
@@ -205,8 +213,9 @@ describe('the certificate of a TLS Secret', () => {
     names,
     ...dates,
   });
-  const describeSecret = async (name: string, text: string, hosts = '') => {
-    await cluster.client.resource(secrets).create('default', { metadata: { name }, stringData: { 'tls.crt': text } });
+  const describeSecret = async (name: string, text: string, hosts = '', key = privateKeyPem(signingKey)) => {
+    const stringData = { 'tls.crt': text, 'tls.key': key };
+    await cluster.client.resource(secrets).create('default', { metadata: { name }, stringData });
     return ui.call('certificate', { namespace: 'default', name, hosts });
   };
 
@@ -221,7 +230,16 @@ describe('the certificate of a TLS Secret', () => {
       ...dates,
       issuer: 'cn.example',
       uncovered: ['a.b.shop.example', 'cn.example'],
+      hasKey: true,
     });
+  });
+
+  test.each([
+    ['other-key', privateKeyPem(generateKey().privateKey)],
+    ['no-key', ''],
+    ['encrypted', `${signingKey.export({ type: 'pkcs8', format: 'pem', cipher: 'aes-128-cbc', passphrase: 'p' })}`],
+  ])('is reported as lacking its key: %s', async (name, key) => {
+    expect(await describeSecret(name, pem, '', key)).toMatchObject({ hasKey: false });
   });
 
   test('is not quoted if it is invalid', async () => {
