@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type OutgoingHttpHeaders, request, type ServerResponse } from 'node:http';
+import { networkInterfaces } from 'node:os';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { type SignedInDashboard, signedInDashboard } from '../../../test/support/dashboard.ts';
@@ -112,6 +113,14 @@ describe('forwarding', () => {
     ]);
   });
 
+  test('reading or deleting a Secret does not return its values', async () => {
+    const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 's', finalizers: ['a/b'] } };
+    answer = (_, response) => json(response, { ...secret, data: { a: 'c2VjcmV0' } });
+    const path = '/api/v1/namespaces/a/secrets/s';
+    expect(await send(`${ui.base}/k8s${path}`, {}, 'DELETE')).toMatchObject({ status: 204, text: '' });
+    expect(await ui.call('object', { path })).toEqual({ ...secret, data: { a: '(hidden)' } });
+  });
+
   test('a navigation gets nothing', async () => {
     expect((await send(`${ui.base}/k8s/version`, { origin: '', [REQUEST_HEADER]: '' })).status).toBe(403);
   });
@@ -169,6 +178,22 @@ test('a wrong context or a used port is an error with its remedy', async () => {
     /is in use.*--port/,
   );
   await expect(startDashboard({ ...options, kubeconfig: `${ui.kubeconfig}.none` })).rejects.toThrow('"skiff up"');
+});
+
+const hasIpv6 = Object.values(networkInterfaces()).some((list) => list?.some(({ address }) => address === '::1'));
+
+test.runIf(hasIpv6)('no other program can serve the origin "localhost" on the port of the dashboard', async () => {
+  const other = createServer();
+  try {
+    await expect(once(other.listen(Number(new URL(ui.origin).port), '::1'), 'listening')).rejects.toThrow('EADDRINUSE');
+    await once(other.listen(0, '::1'), 'listening');
+    const address = other.address();
+    const port = typeof address === 'object' ? address?.port : undefined;
+    const options = { kubeconfig: ui.kubeconfig, assets: import.meta.dirname, clock: realClock, port };
+    await expect(startDashboard(options)).rejects.toThrow('is in use');
+  } finally {
+    other.close();
+  }
 });
 
 describe('streams', () => {

@@ -5,11 +5,11 @@ import { pipeline } from 'node:stream/promises';
 import { WebSocketServer } from 'ws';
 import type { LoadConfigOptions } from '../../client/http/load-config.ts';
 import type { Clock } from '../../utils/async/clock.ts';
-import { isErrno } from '../../utils/errors/errno.ts';
 import { REQUEST_HEADER } from '../model/protocol.ts';
 import { Forwards } from './forwards/forwards.ts';
 import { Assets } from './http/assets.ts';
 import { checkHost, checkOrigin, SECURITY_HEADERS } from './http/guard.ts';
+import { listenOnLoopback } from './http/listen.ts';
 import {
   failureOf,
   HttpError,
@@ -99,15 +99,16 @@ export async function startDashboard(options: DashboardOptions): Promise<Dashboa
     });
   }
 
-  const server = createServer((request, response) => {
+  function onRequest(request: IncomingMessage, response: ServerResponse): void {
     for (const [name, value] of Object.entries(SECURITY_HEADERS)) response.setHeader(name, value);
     handle(request, response).catch((error: unknown) => {
       const failure = failureOf(error);
       if (response.headersSent) response.destroy();
       else sendJson(response, failure.code >= 400 ? failure.code : 502, failure);
     });
-  });
-  server.on('upgrade', (request, socket, head) => {
+  }
+
+  function onUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
     socket.on('error', () => socket.destroy());
     try {
       upgrade(request, socket, head);
@@ -115,25 +116,24 @@ export async function startDashboard(options: DashboardOptions): Promise<Dashboa
       const { code } = failureOf(error);
       socket.end(`HTTP/1.1 ${code} ${STATUS_CODES[code]}\r\nconnection: close\r\n\r\n`, () => socket.destroy());
     }
-  });
-  await once(server.listen(options.port ?? 0, '127.0.0.1'), 'listening').catch((error: unknown) => {
-    const problem = isErrno(error, 'EADDRINUSE') ? 'is in use' : isErrno(error, 'EACCES') && 'needs root';
-    throw problem
-      ? new Error(`Port ${options.port} ${problem}. Choose another with --port, or omit it for a free one.`)
-      : error;
-  });
-  const address = server.address();
-  const origin = `http://127.0.0.1:${typeof address === 'object' ? address?.port : ''}`;
+  }
+
+  const { port, servers } = await listenOnLoopback(
+    options.port ?? 0,
+    () => createServer(onRequest).on('upgrade', onUpgrade),
+    (problem) => new Error(`Port ${options.port} ${problem}. Choose another with --port, or omit it for a free one.`),
+  );
+  const origin = `http://127.0.0.1:${port}`;
   return {
     context: contexts.list().initial,
     loginUrl: () => `${origin}/#token=${sessions.token}`,
     async close() {
       forwards.close();
       for (const socket of sockets.clients) socket.terminate();
-      const closed = once(server.close(), 'close');
-      server.closeAllConnections();
+      const closed = servers.map((server) => once(server.close(), 'close'));
+      for (const server of servers) server.closeAllConnections();
       contexts.close();
-      await closed;
+      await Promise.all(closed);
     },
   };
 }
@@ -155,6 +155,11 @@ async function forward(
     body,
     signal,
   });
+  // An object with finalizers is returned whole, and may be a Secret.
+  if (method === 'DELETE' && (answer.statusCode ?? 502) < 300) {
+    answer.resume();
+    return void response.writeHead(204).end();
+  }
   const isJson = answer.headers['content-type']?.startsWith('application/json');
   response.writeHead(answer.statusCode ?? 502, {
     'content-type': isJson ? 'application/json' : 'text/plain; charset=utf-8',

@@ -19,7 +19,7 @@ const MAX_CANDIDATES = 200;
 export class BackendFinder {
   readonly #cluster: Cluster;
   readonly #target: ForwardTarget;
-  #podUid: string | undefined;
+  #seen: { readonly uid: string; readonly server: string } | undefined;
   #previous: string | undefined;
 
   constructor(cluster: Cluster, target: ForwardTarget) {
@@ -42,15 +42,21 @@ export class BackendFinder {
 
   async #read(signal: AbortSignal): Promise<KubeObject> {
     const { type, namespace, name } = this.#target;
+    const { server } = this.#cluster.config;
     const object = await this.#cluster
       .json<KubeObject>(resourcePath(type, namespace, name), { signal })
       .catch((error: unknown) => {
         throw failureOf(error).code === 404 ? new HttpError(404, `${type.kind} ${name} no longer exists.`) : error;
       });
-    if (!isKind(object, pods)) return object;
-    this.#podUid ??= object.metadata.uid;
-    if (this.#podUid === object.metadata.uid) return object;
-    throw new HttpError(409, `Pod ${name} was replaced. Start a new forward, or forward to its workload or Service.`);
+    const { uid } = object.metadata;
+    const replaced = this.#seen && this.#seen.uid !== uid;
+    // The kubeconfig is read again after a failure, and the context may then name another cluster.
+    if (replaced && this.#seen?.server !== server)
+      throw new HttpError(409, `The context now points to another cluster, ${server}. Start a new forward to use it.`);
+    if (replaced && isKind(object, pods))
+      throw new HttpError(409, `Pod ${name} was replaced. Start a new forward, or forward to its workload or Service.`);
+    this.#seen = { uid, server };
+    return object;
   }
 
   async #candidates(object: KubeObject, signal: AbortSignal, name?: string): Promise<readonly Pod[]> {

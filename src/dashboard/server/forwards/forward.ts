@@ -1,14 +1,15 @@
 import { setMaxListeners } from 'node:events';
-import type { Socket } from 'node:net';
+import { createServer, type Socket } from 'node:net';
 import { forwardConnection } from '../../../kubelet/server/spdy-port-forward.ts';
 import { messageOf } from '../../../utils/errors/message-of.ts';
 import { closeClient } from '../../../utils/net/sockets.ts';
 import type { PortForward } from '../../model/port-forward.ts';
+import { listenOnLoopback } from '../http/listen.ts';
+import { HttpError } from '../http/messages.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import type { Backend } from './backend.ts';
 import { BackendFinder, type ForwardTarget } from './backend-finder.ts';
 import { dialPod } from './dial.ts';
-import { listenOnLoopback } from './listen.ts';
 
 export const MAX_CONNECTIONS = 128;
 /** The connections of one page load share a lookup. */
@@ -39,11 +40,19 @@ export class Forward {
     const { signal } = this.#stopped;
     // Reports a denial now, and not at the first connection.
     (await this.#dial(await this.#findBackend())).destroy();
-    const listener = await listenOnLoopback(localPort, (socket) => void this.#serve(socket));
-    if (signal.aborted) listener.close();
+    const { port, servers } = await listenOnLoopback(
+      localPort,
+      () => createServer({ allowHalfOpen: true, noDelay: true }, (socket) => void this.#serve(socket)),
+      (problem) =>
+        new HttpError(409, `Local port ${localPort} ${problem}. Choose another, or leave it empty for a free one.`),
+    );
+    const close = () => {
+      for (const server of servers) server.close();
+    };
+    if (signal.aborted) close();
     signal.throwIfAborted();
-    signal.addEventListener('abort', listener.close);
-    this.#localPort = listener.port;
+    signal.addEventListener('abort', close);
+    this.#localPort = port;
   }
 
   stop(): void {

@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
@@ -16,6 +17,7 @@ import { MAX_FORWARDS } from './forwards.ts';
 // A stand-in for the API server. After the client's half-close, a pod answers "POD:PORT INPUT".
 let pods: Pod[];
 let serviceSpec: object;
+let serviceUid: string;
 let denied: boolean;
 let ui: SignedInDashboard;
 const api = createServer((request, response) => {
@@ -23,7 +25,7 @@ const api = createServer((request, response) => {
   const [resource, name] = pathname.split('/').slice(5);
   const named = /^metadata.name=(.*)/.exec(searchParams.get('fieldSelector') ?? '')?.[1] ?? name;
   const items = pods.filter(({ metadata }) => !named || metadata.name === named);
-  const service = { apiVersion: 'v1', kind: 'Service', metadata: { name }, spec: serviceSpec };
+  const service = { apiVersion: 'v1', kind: 'Service', metadata: { name, uid: serviceUid }, spec: serviceSpec };
   const body = resource === 'services' ? service : name ? items[0] : { items };
   response.writeHead(body ? 200 : 404).end(JSON.stringify(body));
 }).on('upgrade', (request, socket) => {
@@ -62,6 +64,7 @@ beforeEach(async () => {
     { port: 53, protocol: 'UDP' },
   ];
   serviceSpec = { selector: { app: 'web' }, ports };
+  serviceUid = 'first';
   denied = false;
   await once(api.listen(0, '127.0.0.1'), 'listening');
   const address = api.address();
@@ -105,6 +108,27 @@ test('a pod forward does not move to another pod of the same name', async () => 
   await expect.poll(async () => (await first()).problem).toBe('Pod one no longer exists.');
   pods = [{ ...pod, metadata: { ...pod.metadata, uid: 'other' } }];
   await expect.poll(async () => (await first()).problem).toMatch(/^Pod one was replaced/);
+  await expect(ask(localPort)).rejects.toThrow();
+});
+
+test('a Service forward follows a new Service or server address, but not its context into another cluster', async () => {
+  const moveServer = async () => {
+    const portOf = (address = api.address()) => `:${typeof address === 'object' && address?.port}"`;
+    const old = portOf();
+    api.closeAllConnections();
+    await once(api.close(), 'close');
+    await once(api.listen(0, '127.0.0.1'), 'listening');
+    writeFileSync(ui.kubeconfig, readFileSync(ui.kubeconfig, 'utf8').replace(old, portOf()));
+  };
+  const { localPort } = await start();
+  [serviceUid, pods] = ['second', [webPod('two', 8080)]];
+  await expect.poll(() => ask(localPort)).toBe('two:8080 hello');
+  await moveServer();
+  pods = [webPod('three', 8080)];
+  await expect.poll(() => ask(localPort)).toBe('three:8080 hello');
+  await moveServer();
+  serviceUid = 'elsewhere';
+  await expect.poll(async () => (await first()).problem).toMatch(/^The context now points to another cluster/);
   await expect(ask(localPort)).rejects.toThrow();
 });
 

@@ -7,7 +7,7 @@ import { diagnosis } from './diagnosis.ts';
 import { explainScheduling, explainTraffic } from './explain.ts';
 import { explainDenial } from './explain-denied.ts';
 import { forwardRoutes } from './forwards.ts';
-import { applyManifests, editManifest, readManifest } from './manifests.ts';
+import { applyManifests, editManifest, readManifest, readObject } from './manifests.ts';
 import { packageRoutes } from './packages.ts';
 import type { Route } from './route.ts';
 
@@ -40,6 +40,7 @@ export function routeTable(entries: readonly (readonly [string, Route])[]): Read
 export const routes = routeTable([
   ['info', clusterInfo],
   ['certificate', certificate],
+  ['object', readObject],
   ['manifest/read', readManifest],
   ['manifest/edit', editManifest],
   ['manifest/apply', applyManifests],

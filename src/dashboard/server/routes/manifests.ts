@@ -19,12 +19,14 @@ import type { RouteCall } from './route.ts';
 /** A CRD in the same text takes a moment to be served. */
 const DISCOVERY_ATTEMPTS = 10;
 
-/** An object as YAML. The values of a Secret are included only with `reveal`. */
-export async function readManifest({ cluster, body, signal }: RouteCall): Promise<string> {
+/** An object as a watch sends it. The values of a Secret are included only with `reveal`. */
+export async function readObject({ cluster, body, signal }: RouteCall): Promise<KubeObject> {
   const path = checkedApiPath(stringField(body, 'path'));
   const object = withoutManagedFields(await cluster.json<KubeObject>(path, { signal }));
-  return yamlText(body.reveal === true ? object : hideSecretValues(object));
+  return body.reveal === true ? object : hideSecretValues(object);
 }
+
+export const readManifest = async (call: RouteCall): Promise<string> => yamlText(await readObject(call));
 
 function resultFor({ kind, metadata }: KubeObject, resource = ''): WriteResult {
   const [name, namespace] = [metadata.name ?? metadata.generateName, metadata.namespace ?? ''];

@@ -8,7 +8,6 @@ import { digestOf, podStatusText } from '../../model/digest.ts';
 import { problemsByObject } from '../../model/findings.ts';
 import { pluralKind } from '../../model/format.ts';
 import type { Resource } from '../../model/protocol.ts';
-import { hideSecretValues } from '../../model/secrets.ts';
 import { toneOf } from '../../model/table.ts';
 import { ActionBar } from '../actions/action-bar.tsx';
 import type { Target } from '../actions/target.ts';
@@ -19,7 +18,7 @@ import { Badge, PageHeader, Tabs } from '../components/layout.tsx';
 import { lazy } from '../components/lazy.tsx';
 import { MapView } from '../components/map-view.tsx';
 import { Empty, FailureState, Loading } from '../components/states.tsx';
-import { api, listHref, objectHref, resourcePath } from '../data/cluster.ts';
+import { call, listHref, objectHref, resourcePath } from '../data/cluster.ts';
 import { param } from '../data/location.ts';
 import { useAsync } from '../data/use-async.ts';
 import { ObjectDiagnosis, useDiagnosis } from '../data/use-diagnosis.ts';
@@ -44,11 +43,7 @@ const POLL_MS = 5000;
 function useObject({ resource, namespace, name }: Props) {
   const watched = useWatch('object', resource, { namespace, fieldSelector: fieldIs('metadata.name', name) });
   const path = watched.failure?.code ? resourcePath(resource, namespace, name) : undefined;
-  const polled = useAsync(
-    async (signal) => path && hideSecretValues(await api<KubeObject>(path, { signal })),
-    [path],
-    POLL_MS,
-  );
+  const polled = useAsync(async (signal) => path && call<KubeObject>('object', { path }, signal), [path], POLL_MS);
   if (path) return { object: polled.value || undefined, failure: polled.failure, loaded: false };
   return { object: watched.items.get(`${namespace}/${name}`), failure: watched.failure, loaded: watched.loaded };
 }
@@ -74,7 +69,7 @@ function tabsOf(target: Target): Map<string, ComponentChild> {
         matches={(ref) => refKey(ref) === key}
       />,
     );
-  if (hasRollouts(resource)) tabs.set('Revisions', <RevisionsTab {...target} />);
+  if (hasRollouts(resource)) tabs.set('Revisions', <RevisionsTab key={object.metadata.uid} {...target} />);
   return tabs.set('YAML', <YamlTab {...target} />);
 }
 
@@ -118,7 +113,8 @@ export function DetailPage(props: Props) {
           </>
         }
       >
-        {object && <ActionBar resource={resource} object={object} />}
+        {/* The key closes an open dialog when another object takes the name. */}
+        {object && <ActionBar key={object.metadata.uid} resource={resource} object={object} />}
       </PageHeader>
       {object ? (
         <>
