@@ -1,7 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Browser, Page } from 'playwright-core';
+import type { Browser, Page, Route } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { jsonParse } from '../../src/utils/json-parse.ts';
 import { busyboxImageName } from '../e2e/busybox-image.ts';
 import {
   accessibilityViolations,
@@ -75,6 +76,14 @@ describe.skipIf(reason !== undefined)('actions of the dashboard in Chromium', ()
   const startDashboard = (env = cluster.env) =>
     new DashboardProcess(cluster.namespace.spawn(cluster.command, ['dashboard', '--no-open'], env));
 
+  async function startDashboardAs(serviceAccount: string): Promise<DashboardProcess> {
+    const config = jsonParse(await kubectl('config view --raw --minify --flatten -o json'));
+    config.users[0].user = { token: (await kubectl(`create token ${serviceAccount}`)).trim() };
+    const KUBECONFIG = join(cluster.home, serviceAccount);
+    writeFileSync(KUBECONFIG, JSON.stringify(config));
+    return startDashboard({ ...cluster.env, KUBECONFIG });
+  }
+
   /** Checks accessibility. With $SCREENSHOTS, also saves the page there in light, dark and narrow. */
   async function inspect(name: string): Promise<void> {
     expect(await accessibilityViolations(page)).toEqual([]);
@@ -119,11 +128,12 @@ describe.skipIf(reason !== undefined)('actions of the dashboard in Chromium', ()
       cronJob('report'),
       cronJob('other'),
     );
+    // Chromium aborts its requests when an address appears, as that of the bridge does with the first pod.
+    await kubectl('rollout status deployment/web');
     dashboard = startDashboard();
     tab = await dashboard.signIn(browser, { permissions: ['clipboard-read', 'clipboard-write'] });
     page = tab.page;
     page.setDefaultTimeout(30_000);
-    await kubectl('rollout status deployment/web');
   });
   afterEach(() => expect(tab.errors.splice(0)).toEqual([]));
   afterAll(async () => {
@@ -349,11 +359,7 @@ describe.skipIf(reason !== undefined)('actions of the dashboard in Chromium', ()
     await kubectl('create serviceaccount viewer');
     await kubectl('create clusterrolebinding viewer --clusterrole=view --serviceaccount=default:viewer');
     await kubectl('create rolebinding viewer -n batch --clusterrole=edit --serviceaccount=default:viewer');
-    const config = JSON.parse(await kubectl('config view --raw --minify --flatten -o json'));
-    config.users[0].user = { token: (await kubectl('create token viewer')).trim() };
-    const KUBECONFIG = join(cluster.home, 'viewer');
-    writeFileSync(KUBECONFIG, JSON.stringify(config));
-    const limited = startDashboard({ ...cluster.env, KUBECONFIG });
+    const limited = await startDashboardAs('viewer');
     try {
       const { page: viewer, home } = await limited.signIn(browser);
       const denial = (name: string) =>
@@ -375,6 +381,134 @@ describe.skipIf(reason !== undefined)('actions of the dashboard in Chromium', ()
     } finally {
       await limited.stop();
     }
+  });
+
+  it('does not apply an action to an object that replaces the one on the page', async () => {
+    const replace = async (item: { kind: string; metadata: { name: string } }) => {
+      await kubectl(`delete ${item.kind} ${item.metadata.name} --ignore-not-found`);
+      await apply(item);
+    };
+    const dialog = page.getByRole('dialog');
+    const fields = '{.spec.suspend}{.spec.replicas}{.spec.template.metadata.annotations}';
+    for (const [path, item, action, unchanged] of [
+      ['cronjobs.batch', cronJob('swap'), 'Suspend', 'false'],
+      ['deployments.apps', deployment('swap', 'default'), 'Restart', '0'],
+      ['deployments.apps', deployment('swap', 'default'), 'Scale', '0'],
+    ] as const) {
+      await replace(item);
+      await open(`r/${path}/default/swap`);
+      await click(page, action);
+      if (action === 'Scale') await page.getByLabel('Replicas').fill('1');
+      await page.route(/\/swap(\/scale)?\?fieldManager/, (route) => replace(item).then(() => route.continue()), {
+        times: 1,
+      });
+      const answer = page.waitForResponse((response) => response.request().method() === 'PATCH');
+      await dialog.getByRole('button', { name: action, exact: true }).click();
+      await answer;
+      expect.soft(await kubectl(`get ${path} swap -o jsonpath=${fields}`), action).toBe(unchanged);
+    }
+  });
+
+  it('does not roll back a workload that replaces the one on the page, and reports that without its dialog', async () => {
+    const { spec } = deployment('old', 'default');
+    const template = { ...spec.template, spec: { ...podSpec('true'), nodeSelector: { none: 'none' } } };
+    for (const item of [
+      deployment('old', 'default'),
+      { ...deployment('old', 'default'), kind: 'DaemonSet', spec: { selector: spec.selector, template } },
+    ]) {
+      const resource = `${item.kind.toLowerCase()}s.apps`;
+      const value = () => kubectl(`get ${resource} old -o jsonpath={..env[0].value}`);
+      const change = async (to: string) => {
+        await kubectl(`set env ${resource}/old A=${to}`);
+        await kubectl(`rollout status ${resource}/old`);
+      };
+      await apply(item);
+      await kubectl(`rollout status ${resource}/old`);
+      await change('second');
+      await open(`r/${resource}/default/old?tab=revisions`);
+      await click(page, 'Roll back to 1');
+      await page.getByRole('dialog').getByRole('button', { name: 'Roll back' }).click();
+      await until(value).toBe('');
+      await closed();
+      await click(page, 'Roll back to 2');
+      const replace = async (route: Route) => {
+        await kubectl(`delete ${resource} old`);
+        await apply(item);
+        await change('new');
+        await closed();
+        await route.continue();
+      };
+      await page.route(/\/old\?fieldManager/, replace, { times: 1 });
+      await page.getByRole('dialog').getByRole('button', { name: 'Roll back' }).click();
+      await see(page, 'Roll back failed: A new object');
+      expect(await value()).toBe('new');
+    }
+    await inspect('failure-toast');
+  });
+
+  it('closes a dialog when a polled object is replaced, and sends no Secret values unasked', async () => {
+    await kubectl('create serviceaccount getter');
+    await kubectl('create role getter --verb=get,patch --resource=secrets,cronjobs');
+    await kubectl('create rolebinding getter --role=getter --serviceaccount=default:getter');
+    await apply(core('Secret', 'login', 'default', { data: { password: btoa('swordfish') } }), cronJob('polled'));
+    const limited = await startDashboardAs('getter');
+    try {
+      const { page: getter, home } = await limited.signIn(browser);
+      const bodies: Promise<string>[] = [];
+      getter.on('response', (response) => bodies.push(response.text().catch(() => '')));
+      await getter.goto(`${home}/r/secrets/default/login`);
+      await getter.getByRole('button', { name: 'Reveal password' }).waitFor();
+      expect.soft((await Promise.all(bodies)).filter((body) => body.includes(btoa('swordfish')))).toEqual([]);
+      await click(getter, 'Reveal password');
+      await see(getter, 'swordfish');
+
+      await getter.goto(`${home}/r/cronjobs.batch/default/polled`);
+      await click(getter, 'Suspend');
+      await cluster.kubectl(['replace', '--force', '-f', '-'], JSON.stringify(cronJob('polled')));
+      await getter.getByRole('dialog').waitFor({ state: 'detached', timeout: 15_000 });
+    } finally {
+      await limited.stop();
+    }
+  });
+
+  it("keeps the debug container's target when it stops, and offers sidecars", async () => {
+    const [main] = podSpec('until [ -e /tmp/end ]; do sleep 0.2; done').containers;
+    const sleeper = (name: string) => ({ ...main, name, command: ['sleep', '9999'] });
+    const spec = {
+      terminationGracePeriodSeconds: 0,
+      restartPolicy: 'Never',
+      containers: [main, sleeper('other')],
+      initContainers: [{ ...sleeper('sidecar'), restartPolicy: 'Always' }],
+    };
+    await apply(core('Pod', 'pair', 'default', { spec }));
+    await kubectl('wait --for=condition=Ready pod/pair');
+    await open('r/pods/default/pair');
+    await click(page, 'Debug');
+    const target = page.getByLabel('Target container');
+    expect.soft(await target.getByRole('option').allInnerTexts()).toEqual(['main', 'other', 'sidecar', 'None']);
+    await kubectl('exec pair -c main -- touch /tmp/end').catch(() => {});
+    await until(() => target.getByRole('option', { name: 'main', exact: true }).count()).toBe(0);
+    expect(await target.inputValue()).toBe('main');
+    expect(await page.getByRole('button', { name: 'Start', exact: true }).isDisabled()).toBe(true);
+    await inspect('debug-stopped');
+    await target.selectOption('sidecar');
+    await page.getByRole('dialog').getByLabel('Image').fill(busyboxImageName);
+    await click(page, 'Start');
+    await see(page, 'Shift Tab');
+    await page.keyboard.type('ps\n');
+    await until(() => page.locator('.xterm-rows').textContent()).toContain('sleep 9999');
+  });
+
+  it('names a selected namespace that does not exist, and does not call it healthy', async () => {
+    await open('?ns=bacth');
+    await page.getByText('Namespace bacth does not exist').waitFor({ timeout: 10_000 });
+    await page.locator('.tiles[aria-busy=false]').waitFor();
+    await inspect('missing-namespace');
+    expect(await page.getByText(/^(Healthy|No problems)$/).count()).toBe(0);
+    await open('r/configmaps?ns=batch,later');
+    await see(page, 'Namespace later does not exist');
+    await kubectl('create namespace later');
+    await page.getByText('does not exist').waitFor({ state: 'detached' });
   });
 
   it('ends its forwards when it stops', async () => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ContainerState, Pod } from '../../api/core/v1.gen.ts';
-import { type DebugProfile, debugContainer, debugState } from './debug-container.ts';
+import { type DebugProfile, debugContainer, debugState, debugTargets } from './debug-container.ts';
 import { runningPod } from './pod.testing.ts';
 
 const request = { image: 'tools', target: 'app', command: [] };
@@ -59,4 +59,22 @@ test.each<[ContainerState, object]>([
     },
   );
   expect(debugState(pod, 'd')).toMatchObject(expected);
+});
+
+test('a pod that has ended is not waited for', () => {
+  expect(debugState(runningPod('p', {}, { phase: 'Failed' }), 'd')).toMatchObject({ phase: 'failed' });
+});
+
+test('a running init container is a target, and restricted takes its user', () => {
+  const status = { image: '', imageID: '', ready: false, restartCount: 0, lastState: {} };
+  const pod = runningPod(
+    'p',
+    { initContainers: [{ name: 'migrate', resources: {}, securityContext: { runAsUser: 7 } }] },
+    {
+      containerStatuses: [{ ...status, name: 'app', state: { waiting: {} } }],
+      initContainerStatuses: [{ ...status, name: 'migrate', state: { running: {} } }],
+    },
+  );
+  expect(debugTargets(pod)).toEqual(['migrate']);
+  expect(debugContainer(pod, { ...request, target: 'migrate' }, 'restricted', 'x').securityContext?.runAsUser).toBe(7);
 });

@@ -1,5 +1,6 @@
-import type { EphemeralContainer, Pod, SecurityContext } from '../../api/core/v1.gen.ts';
+import type { ContainerStatus, EphemeralContainer, Pod, SecurityContext } from '../../api/core/v1.gen.ts';
 import { allContainers } from '../../api/helpers/pod-containers.ts';
+import { isPodActive } from '../../api/helpers/pod-status.ts';
 
 /** As in `kubectl debug --profile`. */
 export type DebugProfile = 'baseline' | 'restricted' | 'general';
@@ -14,10 +15,20 @@ export interface DebugRequest {
 
 const NOBODY = 65_534;
 
+const statusesOf = ({ status }: Pod): ContainerStatus[] => [
+  ...(status.containerStatuses ?? []),
+  ...(status.initContainerStatuses ?? []),
+];
+
+/** The runtime can only join the namespace of a running process. Init containers and sidecars come last. */
+export const debugTargets = (pod: Pod): string[] =>
+  statusesOf(pod).flatMap(({ name, state }) => (state?.running ? name : []));
+
 /** Most debug images run as root. The target's user is one that may also read its files under /proc/PID/root. */
-function nonRootUser({ spec, status }: Pod, target: string): SecurityContext {
-  const own = spec.containers.find(({ name }) => name === target)?.securityContext;
-  const actual = status.containerStatuses?.find(({ name }) => name === target)?.user?.linux;
+function nonRootUser(pod: Pod, target: string): SecurityContext {
+  const { spec } = pod;
+  const own = allContainers(pod).find(({ name }) => name === target)?.securityContext;
+  const actual = statusesOf(pod).find(({ name }) => name === target)?.user?.linux;
   const runAsUser = own?.runAsUser ?? spec.securityContext?.runAsUser ?? actual?.uid;
   const runAsGroup = own?.runAsGroup ?? spec.securityContext?.runAsGroup ?? actual?.gid;
   return runAsUser ? { runAsUser, runAsGroup } : { runAsUser: NOBODY, runAsGroup: NOBODY };
@@ -67,6 +78,7 @@ export function debugState(pod: Pod, name: string): DebugState {
   if (running) return { phase: 'running' };
   if (terminated)
     return { phase: 'exited', summary: `It exited with code ${terminated.exitCode}.`, detail: terminated.message };
+  if (!isPodActive(pod)) return { phase: 'failed', summary: 'The pod ended before the container started.' };
   const { reason = 'ContainerCreating', message: detail } = waiting ?? {};
   if (reason === 'ContainerCreating' || reason === 'PodInitializing') return { phase: 'starting' };
   const image = allContainers(pod).find((one) => one.name === name)?.image;

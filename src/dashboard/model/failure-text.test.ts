@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { failureText } from './failure-text.ts';
+import { actionFailureText, failureText } from './failure-text.ts';
 
 const START = 'Cannot reach the API server at https://127.0.0.1:6443';
 
@@ -14,4 +14,13 @@ test.each([
 test('a message of the API server stays as it is', () => {
   const message = 'failed calling webhook: connect ECONNREFUSED';
   expect(failureText({ code: 500, message })).toBe(message);
+  expect(actionFailureText(message)).toBe(message);
+});
+
+test.each([
+  'DaemonSet.apps "a" is invalid: metadata.uid: Invalid value: "1": field is immutable',
+  'Precondition failed: UID in precondition: 1, UID in object meta: 2',
+  'the UID in the precondition (1) does not match the UID in record (2)',
+])('"%s" means that the object was replaced', (message) => {
+  expect(actionFailureText(message)).toMatch(/^A new object/);
 });

@@ -14,3 +14,9 @@ export function failureText({ code, message }: Failure): string {
   const known = NETWORK_ERRORS.find(([pattern]) => pattern.test(error));
   return known ? `${start}. ${known[1]}` : message;
 }
+
+const UID_MISMATCH = /UID in (the )?precondition|metadata\.uid: Invalid value/;
+
+/** The message for a failed action on an object, whose request carried its UID. */
+export const actionFailureText = (message: string): string =>
+  UID_MISMATCH.test(message) ? 'A new object with another UID has taken its name, and was not changed.' : message;

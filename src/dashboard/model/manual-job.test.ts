@@ -30,3 +30,9 @@ test('a long name is cut to a valid one', () => {
   expect(manualJob(cronJob('x'.repeat(52))).metadata?.generateName).toHaveLength(63 - 5);
   expect(manualJob(cronJob(`${'x'.repeat(49)}.yz`)).metadata?.generateName).toBe(`${'x'.repeat(49)}-manual-`);
 });
+
+test("the name of an Indexed Job leaves room for the index in its pods' host names", () => {
+  const jobTemplate = { metadata: {}, spec: { ...spec, completionMode: 'Indexed' as const, completions: 11 } };
+  const job = manualJob({ ...cronJob('x'.repeat(50)), spec: { schedule: '@daily', jobTemplate } });
+  expect(`${job.metadata?.generateName}abcde-10`).toHaveLength(63);
+});

@@ -7,11 +7,14 @@ const MAX_PREFIX_LENGTH = 50;
 /** The Job that `kubectl create job --from=cronjob/NAME` creates. */
 export function manualJob({ metadata, spec: { jobTemplate } }: CronJob): Draft<Job> {
   const { name, namespace, uid } = metadata;
+  // The pods of an Indexed Job have the host name JOB-INDEX.
+  const { completionMode, completions = 1 } = jobTemplate.spec ?? {};
+  const reserved = completionMode === 'Indexed' ? `-${completions - 1}`.length : 0;
   return {
     apiVersion: 'batch/v1',
     kind: 'Job',
     metadata: {
-      generateName: `${name.slice(0, MAX_PREFIX_LENGTH).replace(/[.-]+$/, '')}-manual-`,
+      generateName: `${name.slice(0, MAX_PREFIX_LENGTH - reserved).replace(/[.-]+$/, '')}-manual-`,
       namespace,
       labels: jobTemplate.metadata?.labels,
       annotations: { 'cronjob.kubernetes.io/instantiate': 'manual', ...jobTemplate.metadata?.annotations },

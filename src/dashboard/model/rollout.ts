@@ -8,7 +8,7 @@ export interface Revision {
   readonly created: number;
   readonly images: readonly string[];
   readonly changeCause: string | undefined;
-  /** The patch that restores it. */
+  /** The patch that restores it. It fails for another workload of the same name. */
   readonly patch: { readonly type: 'json' | 'strategic-merge'; readonly body: unknown };
 }
 
@@ -17,9 +17,8 @@ const imagesOf = (workload: unknown) =>
 
 /** The revisions of a workload among ReplicaSets or ControllerRevisions, newest first. */
 export function revisionsOf(workload: KubeObject, candidates: readonly KubeObject[]): Revision[] {
-  const owned = candidates.filter(({ metadata }) =>
-    metadata.ownerReferences?.some(({ uid }) => uid === workload.metadata.uid),
-  );
+  const { uid } = workload.metadata;
+  const owned = candidates.filter(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.uid === uid));
   const revisions = owned.flatMap((one): Revision[] => {
     const { annotations = {}, creationTimestamp } = one.metadata;
     const common = {
@@ -27,13 +26,14 @@ export function revisionsOf(workload: KubeObject, candidates: readonly KubeObjec
       changeCause: annotations['kubernetes.io/change-cause'],
     };
     if (isKind(one, controllerrevisions)) {
-      const body = fieldOf(one, 'data');
+      const body = { metadata: { uid }, spec: fieldOf(one, 'data', 'spec') };
       return [{ ...common, number: one.revision, images: imagesOf(body), patch: { type: 'strategic-merge', body } }];
     }
     if (!isKind(one, replicasets)) return [];
     const { template } = one.spec;
     const { 'pod-template-hash': _, ...labels } = template?.metadata?.labels ?? {};
     const body = [
+      { op: 'replace', path: '/metadata/uid', value: uid },
       { op: 'replace', path: '/spec/template', value: { ...template, metadata: { ...template?.metadata, labels } } },
     ];
     const number = Number(annotations['deployment.kubernetes.io/revision'] ?? 0);

@@ -1,6 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { fieldOf } from '../../../schema/json/fields.ts';
 import { type BulkVerb, bodyOf, MAX_BULK_OBJECTS, requestOf, runBulk } from '../../model/bulk.ts';
+import { actionFailureText } from '../../model/failure-text.ts';
 import { pluralKind } from '../../model/format.ts';
 import type { Resource, Row } from '../../model/protocol.ts';
 import { selectAll } from '../../model/selection.ts';
@@ -73,7 +74,8 @@ export function BulkDialog({ verb, resource, selection, selected, onClose }: Pro
       onProgress: (finished) => setRun({ total, finished }),
       signal: stopped.signal,
     });
-    if (closed.current) return showToast(`${total - failures.length} of ${counted(total)} ${pastTense(verb)}`);
+    if (closed.current)
+      return showToast(`${total - failures.length} of ${counted(total)} ${pastTense(verb)}`, failures.length > 0);
     // What failed stays selected, for another attempt.
     selection.set(selectAll(failures.map(({ item }) => item)));
     if (failures.length > 0) return setRun({ total, finished: total, failures });
@@ -97,7 +99,7 @@ export function BulkDialog({ verb, resource, selection, selected, onClose }: Pro
                   {failures.map(({ item, reason }) => (
                     <li key={item.uid}>
                       {nameOf(item)}
-                      <small class="block">{reason}</small>
+                      <small class="block">{actionFailureText(reason)}</small>
                     </li>
                   ))}
                 </ul>

@@ -2,7 +2,13 @@ import { useEffect, useState } from 'preact/hooks';
 import { split } from 'shlex';
 import { type Pod, pods } from '../../../api/core/v1.gen.ts';
 import { isKind, refOf } from '../../../api/machinery/object-ref.ts';
-import { type DebugProfile, type DebugRequest, debugContainer, debugState } from '../../model/debug-container.ts';
+import {
+  type DebugProfile,
+  type DebugRequest,
+  debugContainer,
+  debugState,
+  debugTargets,
+} from '../../model/debug-container.ts';
 import { Modal } from '../components/dialog.tsx';
 import { FailureNotice, Notice } from '../components/states.tsx';
 import { objectHref, patch, resourcePath } from '../data/cluster.ts';
@@ -36,6 +42,9 @@ export function DebugDialog(props: DialogProps) {
   const pod = isKind(props.object, pods) ? props.object : undefined;
   const { busy, failure, run } = useAction();
   const [added, setAdded] = useState<string>();
+  const targets = pod ? debugTargets(pod) : [];
+  const [target, setTarget] = useState(targets[0] ?? '');
+  const stopped = target !== '' && !targets.includes(target);
   const state = pod && added ? debugState(pod, added) : undefined;
   useEffect(() => {
     if (state?.phase !== 'running') return;
@@ -45,8 +54,6 @@ export function DebugDialog(props: DialogProps) {
   }, [state?.phase]);
   if (!pod) return null;
 
-  // The runtime can only join the namespace of a running process.
-  const targets = (pod.status.containerStatuses ?? []).filter((one) => one.state?.running).map(({ name }) => name);
   const submit = (event: SubmitEvent & { currentTarget: HTMLFormElement }) => {
     event.preventDefault();
     const form = new FormData(event.currentTarget);
@@ -54,7 +61,7 @@ export function DebugDialog(props: DialogProps) {
     const profile = [...PROFILES.keys()].find((one) => one === field('profile')) ?? 'restricted';
     setAdded(undefined);
     run(async () => {
-      const request = { image: field('image'), target: field('target'), command: split(field('command')) };
+      const request = { image: field('image'), target, command: split(field('command')) };
       setAdded(await addContainer(pod, request, profile));
     });
   };
@@ -72,9 +79,11 @@ export function DebugDialog(props: DialogProps) {
         </label>
         <label class="field">
           Target container, whose processes it sees
-          <select name="target">
-            {targets.map((name) => (
-              <option key={name}>{name}</option>
+          <select value={target} onChange={(event) => setTarget(event.currentTarget.value)}>
+            {[...targets, ...(stopped ? [target] : [])].map((name) => (
+              <option key={name} value={name}>
+                {targets.includes(name) ? name : `${name} (not running)`}
+              </option>
             ))}
             <option key="" value="">
               None
@@ -95,6 +104,9 @@ export function DebugDialog(props: DialogProps) {
             ))}
           </select>
         </label>
+        {stopped && (
+          <Notice tone="warning">Container {target} is not running. Wait for it, or choose another target.</Notice>
+        )}
         <FailureNotice failure={failure} namespace={pod.metadata.namespace} />
         {state?.phase === 'starting' && <Notice tone="neutral">Waiting for {added} to start…</Notice>}
         {added && state && 'summary' in state && (
@@ -112,7 +124,7 @@ export function DebugDialog(props: DialogProps) {
           <button type="button" onClick={props.onClose}>
             {added ? 'Close' : 'Cancel'}
           </button>
-          <button type="submit" class="primary" disabled={busy || state?.phase === 'starting'}>
+          <button type="submit" class="primary" disabled={busy || stopped || state?.phase === 'starting'}>
             {added ? 'Add another' : 'Start'}
           </button>
         </div>

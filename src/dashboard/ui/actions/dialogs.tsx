@@ -3,11 +3,11 @@ import type { Scale } from '../../../api/autoscaling/v1.gen.ts';
 import { fieldOf } from '../../../schema/json/fields.ts';
 import { count } from '../../model/format.ts';
 import { ConfirmDialog } from '../components/dialog.tsx';
-import { api, listHref, patch } from '../data/cluster.ts';
+import { api, listHref } from '../data/cluster.ts';
 import { context, navigate } from '../data/location.ts';
 import { useAsync } from '../data/use-async.ts';
 import { CONSEQUENCES, effectOf, pastTense } from './consequences.ts';
-import { type DialogProps, pathOf, titleOf } from './target.ts';
+import { type DialogProps, patchTarget, pathOf, titleOf } from './target.ts';
 
 export function ScaleDialog(props: DialogProps) {
   const path = pathOf(props, 'scale');
@@ -17,7 +17,7 @@ export function ScaleDialog(props: DialogProps) {
   const [typed, setTyped] = useState<string>();
   const replicas = typed ?? String(current ?? '');
   const action = async () => {
-    await patch(path, { spec: { replicas: Number(replicas) } });
+    await patchTarget(props, 'Scale', Number(replicas));
     return `${titleOf(props)} scaled to ${count(Number(replicas), 'replica')}`;
   };
   return (
@@ -40,8 +40,7 @@ export function ScaleDialog(props: DialogProps) {
 export function RestartDialog(props: DialogProps) {
   const paused = fieldOf(props.object, 'spec', 'paused') === true;
   const action = async () => {
-    const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date().toISOString() };
-    await patch(pathOf(props), { spec: { template: { metadata: { annotations } } } });
+    await patchTarget(props, 'Restart');
     return `${titleOf(props)} is restarting`;
   };
   return (
@@ -61,7 +60,7 @@ export function CordonDialog(props: DialogProps) {
   const [cordon] = useState(fieldOf(props.object, 'spec', 'unschedulable') !== true);
   const verb = cordon ? 'Cordon' : 'Uncordon';
   const action = async () => {
-    await patch(pathOf(props), { spec: { unschedulable: cordon || null } });
+    await patchTarget(props, verb);
     return `${titleOf(props)} ${pastTense(verb)}`;
   };
   return (
@@ -74,7 +73,7 @@ export function CordonDialog(props: DialogProps) {
 export function SuspendDialog(props: DialogProps) {
   const [verb] = useState<'Suspend' | 'Resume'>(fieldOf(props.object, 'spec', 'suspend') ? 'Resume' : 'Suspend');
   const action = async () => {
-    await patch(pathOf(props), { spec: { suspend: verb === 'Suspend' } });
+    await patchTarget(props, verb);
     return `${titleOf(props)} ${pastTense(verb)}`;
   };
   return (
@@ -85,8 +84,7 @@ export function SuspendDialog(props: DialogProps) {
 }
 
 export function DeleteDialog(props: DialogProps) {
-  // The object that the user saw, not one that replaces it while the dialog is open.
-  const [{ name, namespace, uid }] = useState(props.object.metadata);
+  const { name, namespace, uid } = props.object.metadata;
   const consequence = CONSEQUENCES.get(props.object.kind);
   const [typed, setTyped] = useState('');
   const action = async () => {

@@ -4,10 +4,10 @@ import { planDrain } from '../../model/drain.ts';
 import { count } from '../../model/format.ts';
 import { ConfirmDialog } from '../components/dialog.tsx';
 import { FailureNotice, Loading, Notice } from '../components/states.tsx';
-import { api, patch, resourcePath } from '../data/cluster.ts';
+import { api, resourcePath } from '../data/cluster.ts';
 import { failureOf } from '../data/session.ts';
 import { fieldIs, useObjects } from '../data/use-watch.ts';
-import { type DialogProps, pathOf, titleOf } from './target.ts';
+import { type DialogProps, patchTarget, titleOf } from './target.ts';
 
 const RETRY_MS = 2000;
 const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
@@ -52,11 +52,16 @@ export function DrainDialog(props: DialogProps) {
     plan.withLocalData.length > 0 && `The emptyDir data of ${plan.withLocalData.map(nameOf).join(', ')} is lost.`,
   ].filter(Boolean);
   const action = async () => {
-    await patch(pathOf(props), { spec: { unschedulable: true } });
+    await patchTarget(props, 'Cordon');
     setBlocked({});
     const report = (pod: Pod) => (message: string) => setBlocked((all) => ({ ...all, [nameOf(pod)]: message }));
-    await Promise.all(plan.evict.map((pod) => evict(pod, report(pod), closed.signal)));
-    return `${titleOf(props)} drained`;
+    try {
+      await Promise.all(plan.evict.map((pod) => evict(pod, report(pod), closed.signal)));
+      return `${titleOf(props)} drained`;
+    } catch (error) {
+      if (closed.signal.aborted) return `Drain stopped. ${titleOf(props)} stays cordoned.`;
+      throw error;
+    }
   };
   return (
     <ConfirmDialog

@@ -1,7 +1,8 @@
 import type { KubeObject } from '../../../api/machinery/resource.ts';
+import { type BulkVerb, bodyOf, requestOf } from '../../model/bulk.ts';
 import type { Resource } from '../../model/protocol.ts';
 import type { Access } from '../data/access.ts';
-import { resourcePath } from '../data/cluster.ts';
+import { patch, resourcePath } from '../data/cluster.ts';
 
 /** An object, and the resource that serves it. */
 export interface Target {
@@ -15,6 +16,13 @@ export interface DialogProps extends Target {
 
 export const pathOf = ({ resource, object: { metadata } }: Target, subresource?: string): string =>
   resourcePath(resource, metadata.namespace ?? '', metadata.name, subresource);
+
+/** The request carries the UID, so it fails for another object of the same name. */
+export const patchTarget = (target: Target, verb: Exclude<BulkVerb, 'Delete'>, replicas = 0): Promise<unknown> =>
+  patch(
+    pathOf(target, requestOf(verb).subresource),
+    bodyOf(verb, target.object.metadata.uid, { replicas, now: Date.now() }),
+  );
 
 export const accessTo = ({ resource, object: { metadata } }: Target, verb: string, subresource?: string): Access => ({
   ...resource,

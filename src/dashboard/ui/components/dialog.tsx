@@ -1,7 +1,9 @@
 import { signal } from '@preact/signals';
-import { CircleCheck } from 'lucide-preact';
+import { CircleAlert, CircleCheck } from 'lucide-preact';
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
+import { messageOf } from '../../../utils/errors/message-of.ts';
+import { actionFailureText } from '../../model/failure-text.ts';
 import { useAction } from '../data/use-async.ts';
 import { FailureNotice } from './states.tsx';
 
@@ -59,11 +61,23 @@ export function ConfirmDialog({
   children,
 }: ConfirmProps) {
   const { busy, failure, run } = useAction();
+  const closed = useRef(false);
+  useLayoutEffect(
+    () => () => {
+      closed.current = true;
+    },
+    [],
+  );
   const submit = (event: Event) => {
     event.preventDefault();
     run(async () => {
-      showToast(await action());
-      onClose();
+      try {
+        showToast(await action());
+        if (!closed.current) onClose();
+      } catch (error) {
+        if (!closed.current) throw error;
+        showToast(`${confirm} failed: ${actionFailureText(messageOf(error))}`, true);
+      }
     });
   };
   return (
@@ -85,22 +99,25 @@ export function ConfirmDialog({
   );
 }
 
-const toast = signal('');
+const toast = signal<{ readonly message: string; readonly failed: boolean } | undefined>(undefined);
 let timer: number | undefined;
 
-export function showToast(message: string): void {
-  toast.value = message;
+export function showToast(message: string, failed = false): void {
+  toast.value = { message, failed };
   clearTimeout(timer);
-  timer = setTimeout(() => {
-    toast.value = '';
-  }, 5000);
+  timer = setTimeout(
+    () => {
+      toast.value = undefined;
+    },
+    failed ? 15_000 : 5000,
+  );
 }
 
 export const Toast = () => (
   <div role="status">
     {toast.value && (
       <div class="toast">
-        <CircleCheck size={16} /> {toast.value}
+        {toast.value.failed ? <CircleAlert size={16} /> : <CircleCheck size={16} />} {toast.value.message}
       </div>
     )}
   </div>

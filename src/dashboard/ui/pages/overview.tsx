@@ -73,7 +73,11 @@ export function OverviewPage() {
                 {findings.length > 0 ? (
                   <Findings findings={findings} />
                 ) : !diagnosed ? (
-                  gaps.length === 0 && <Loading />
+                  gaps.length > 0 ? (
+                    <p class="muted padded">Unknown.</p>
+                  ) : (
+                    <Loading />
+                  )
                 ) : (
                   <Empty title="No problems" icon={CircleCheck} tone="good">
                     <p>No node, workload, volume claim or route reports a fault.</p>

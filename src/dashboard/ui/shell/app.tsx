@@ -10,6 +10,7 @@ import { disconnected, info, selection } from '../data/cluster.ts';
 import { context, pageHref, pagePath } from '../data/location.ts';
 import { signedOut } from '../data/session.ts';
 import { isDark, toggleTheme } from '../data/theme.ts';
+import { useMissing } from '../data/use-missing.ts';
 import { availablePages } from '../pages/registry.ts';
 import { NamespacePicker } from './namespace-picker.tsx';
 import { Palette } from './palette.tsx';
@@ -127,6 +128,9 @@ function Shell() {
               namespaces.
             </Notice>
           )}
+          {names.map((name) => (
+            <MissingNamespace key={name} name={name} />
+          ))}
           <CurrentPage />
         </main>
       </div>
@@ -135,6 +139,13 @@ function Shell() {
       <Toast />
     </div>
   );
+}
+
+/** The API server answers a list in a mistyped namespace with no items. */
+function MissingNamespace({ name }: { readonly name: string }) {
+  return useMissing({ group: '', kind: 'Namespace', namespace: '', name }) ? (
+    <Notice tone="warning">Namespace {name} does not exist. Select another at the top.</Notice>
+  ) : null;
 }
 
 function CurrentPage() {
