@@ -5,6 +5,8 @@ import { classNameOf, dialectNamed } from '../../src/addons/ingress/v1/classes/c
 import { TraefikObjects } from '../../src/addons/ingress/v1/classes/traefik-resources.ts';
 import { mergeIngresses } from '../../src/addons/ingress/v1/merge.ts';
 import { translateIngress } from '../../src/addons/ingress/v1/translate-ingress.ts';
+import { guardUnserved } from '../../src/addons/ingress/v1/unserved-guards.ts';
+import type { Ingress } from '../../src/api/networking/v1.gen.ts';
 import { atOnce } from '../../src/utils/async/turns.ts';
 
 export const inventoryFrom = (objects: readonly object[]) =>
@@ -17,19 +19,26 @@ export const traefikObject = (name: string, spec: unknown, namespace = 'default'
   spec,
 });
 
-/** Translates manifests, oldest first. A class's name selects its dialect, and missing Services and Secrets exist. */
+/**
+ * Translates manifests, oldest first. A class's name selects its dialect, nothing serves the class "unserved", and missing
+ * Services and Secrets exist.
+ */
 export function translateManifests(objects: readonly object[], settingsData: Record<string, string> = {}) {
   const metadata = { namespace: 'kube-system', name: 'skiff-ingress' };
   const inventory = inventoryFrom([...objects, { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: settingsData }]);
   const references = referencesFor(inventory);
   const settings = readSettings(references);
   const traefik = new TraefikObjects(inventory.traefik);
-  const translated = inventory.ingresses.map((ingress) => {
-    const name = classNameOf(ingress) ?? '';
-    const annotations = inventory.classes.find((one) => one.metadata.name === name)?.metadata.annotations;
-    const served = { dialect: dialectNamed(name) ?? 'skiff', annotations, traefik };
-    return atOnce(translateIngress(ingress, referencesFor(inventory, ingress), settings, served));
-  });
+  const isUnserved = (ingress: Ingress) => classNameOf(ingress) === 'unserved';
+  const alone = inventory.ingresses
+    .filter((ingress) => !isUnserved(ingress))
+    .map((ingress) => {
+      const name = classNameOf(ingress) ?? '';
+      const annotations = inventory.classes.find((one) => one.metadata.name === name)?.metadata.annotations;
+      const served = { dialect: dialectNamed(name) ?? 'skiff', annotations, traefik };
+      return atOnce(translateIngress(ingress, referencesFor(inventory, ingress), settings, served));
+    });
+  const translated = guardUnserved(alone, inventory.ingresses.filter(isUnserved));
   const { listeners, conflicts } = mergeIngresses(translated, references, settings);
   const warnings = translated.flatMap((one) => [...one.warnings, ...(conflicts.get(one.source) ?? [])]);
   return { listeners, warnings };

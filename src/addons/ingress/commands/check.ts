@@ -45,8 +45,8 @@ export async function check(
 }
 
 export function formatReport({ ingresses, summary, notes }: CheckReport): string {
-  const lines = ingresses.flatMap(({ verdict, namespace, name, like, file, findings }) => [
-    `${verdict.padEnd(8)} ${namespace}/${name} (like ${like}${file ? `, ${file}` : ''})`,
+  const lines = ingresses.flatMap(({ verdict, kind, namespace, name, like, file, findings }) => [
+    `${verdict.padEnd(8)} ${kind ? `${kind} ` : ''}${namespace}/${name} (like ${like}${file ? `, ${file}` : ''})`,
     ...findings.map(({ message }) => `         - ${message}`),
   ]);
   const assumed = [...new Set(ingresses.flatMap((one) => one.assumed))];

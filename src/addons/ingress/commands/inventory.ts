@@ -1,5 +1,6 @@
 import type { ConfigMap, Secret, Service } from '../../../api/core/v1.gen.ts';
 import type { Ingress, IngressClass } from '../../../api/networking/v1.gen.ts';
+import type { ObjectRef } from '../model/model.ts';
 import type { TraefikObject } from '../v1/classes/traefik-resources.ts';
 
 export interface Referenced {
@@ -14,6 +15,8 @@ export interface Inventory {
   readonly ingresses: readonly Ingress[];
   readonly classes: readonly IngressClass[];
   readonly traefik: readonly TraefikObject[];
+  /** Traefik's own kinds of routes, which Skiff does not serve. */
+  readonly foreignRoutes: readonly (ObjectRef & { readonly file?: string })[];
   /** The global settings of ingress-nginx. */
   readonly controllerSettings: readonly ConfigMap[];
   /** Why an API server would not accept an Ingress. */
@@ -28,3 +31,11 @@ export interface Inventory {
 }
 
 export const NGINX_LABEL = { key: 'app.kubernetes.io/name', value: 'ingress-nginx' };
+
+export const TRAEFIK_GROUPS = ['traefik.io', 'traefik.containo.us'];
+/** By kind. */
+export const TRAEFIK_ROUTES: ReadonlyMap<string, { readonly resource: string; readonly use: string }> = new Map([
+  ['IngressRoute', { resource: 'ingressroutes', use: 'an Ingress or an HTTPRoute' }],
+  ['IngressRouteTCP', { resource: 'ingressroutetcps', use: 'a TCPRoute or a TLSRoute' }],
+  ['IngressRouteUDP', { resource: 'ingressrouteudps', use: 'a UDPRoute' }],
+]);

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { type IngressOptions, ingressOf } from '../../../../test/support/ingress-fixtures.ts';
 import { inventoryFrom } from '../../../../test/support/ingress-manifests.ts';
+import { OWNERS } from '../v1/host-owners.ts';
 import { formatReport } from './check.ts';
 import { judge } from './judge.ts';
 import { inventoryOf } from './read-files.ts';
@@ -38,6 +39,7 @@ test('reads lists and several documents, and names the place, the cause and the 
     'Works: 1. Differs: 0. Refused: 1.',
     'Not read, and assumed to be valid: Service default/web.',
     'On Skiff, run: skiff ingress serve nginx',
+    expect.stringMatching(/chunked bodies too, run "kubectl annotate ingressclass nginx \S+proxy-body-size=1m"/),
   ]);
 });
 
@@ -55,6 +57,23 @@ test.each([{ kind: 'ingress' }, { apiVersion: 'v1' }, { metadata: {} }])(
     expect(judge(inventoryFrom([{ ...ingressOf('web'), ...fault }])).summary.refused).toBe(1);
   },
 );
+
+test.each([
+  ['traefik.io/v1alpha1', 'IngressRoute'],
+  ['traefik.containo.us/v1alpha1', 'IngressRouteTCP'],
+])('%s %s is refused', (apiVersion, kind) => {
+  const report = judge(inventoryFrom([ingressOf('web'), { apiVersion, kind, metadata: { name: 'shop' } }]));
+  expect(report.summary).toEqual({ works: 1, differs: 0, refused: 1 });
+  expect(formatReport(report)).toContain(`refused  ${kind} default/shop`);
+});
+
+test('a host stays with its recorded owner, as in the proxy', () => {
+  const metadata = { namespace: OWNERS.namespace, name: OWNERS.name };
+  const owners = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { owners: 'web shop\n' } };
+  const web = ingressOf('web');
+  const report = judge(inventoryFrom([owners, web, { ...web, metadata: { namespace: 'shop', name: 'web' } }]));
+  expect(report.ingresses.map(({ verdict }) => verdict)).toEqual(['refused', 'works']);
+});
 
 test('a template is an error with the remedy', () => {
   expect(() => judged('kind: Ingress\n{{- if .Values.on }}\nspec: {}\n')).toThrow(/^app\.yaml: .*helm template/s);

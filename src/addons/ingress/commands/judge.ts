@@ -1,16 +1,20 @@
 // Judges Ingresses by the controller's own translation.
+
 import { defaultClass } from '../../../api/helpers/default-class.ts';
 import type { Ingress, IngressClass } from '../../../api/networking/v1.gen.ts';
 import { atOnce } from '../../../utils/async/turns.ts';
 import { readSettings } from '../model/settings.ts';
 import type { Warning } from '../v1/annotations/annotation-reader.ts';
 import { classNameOf, type Dialect, dialectNamed, dialectOf, ORIGINAL_CONTROLLERS } from '../v1/classes/class.ts';
+import { CLASS_ALLOWLIST } from '../v1/classes/class-allowlist.ts';
 import { IGNORED, NGINX_PREFIX, TRAEFIK_PREFIX } from '../v1/classes/class-annotations.ts';
 import { TraefikObjects } from '../v1/classes/traefik-resources.ts';
+import { recordedOwners } from '../v1/host-owners.ts';
 import { mergeIngresses } from '../v1/merge.ts';
+import { defaultBodySizeMessage, setsBodySize } from '../v1/nginx/default-body-size.ts';
 import { type TranslatedIngress, translateIngress } from '../v1/translate-ingress.ts';
 import { serveCommand } from '../v1/unserved.ts';
-import type { Inventory } from './inventory.ts';
+import { type Inventory, TRAEFIK_ROUTES } from './inventory.ts';
 import { referencesFor } from './stand-ins.ts';
 
 export const VERDICTS = ['works', 'differs', 'refused'] as const;
@@ -21,6 +25,8 @@ export interface Finding extends Warning {
 }
 
 export interface CheckedIngress {
+  /** Absent for an Ingress. */
+  readonly kind?: string;
   readonly namespace: string;
   readonly name: string;
   /** "FILE:LINE" */
@@ -73,12 +79,18 @@ function classFindings(
     const message = `The class ${name} is not known to be one of ingress-nginx or Traefik, so its controller's defaults may differ. If it is, pass --like.`;
     return differs('UnknownClass', message);
   }
-  return /internal|private/.test(name ?? '')
+  return /internal|private/.test(name ?? '') && !found?.metadata.annotations?.[CLASS_ALLOWLIST]
     ? differs(
         'SharedPorts',
-        `The class ${name} may have its own address. On Skiff all classes share the nodes' ports, so add an allow-list.`,
+        `The class ${name} may have its own address. On Skiff all classes share the nodes' ports, so annotate the IngressClass with ${CLASS_ALLOWLIST}.`,
       )
     : [];
+}
+
+function refusedRoute(route: Inventory['foreignRoutes'][number]): CheckedIngress {
+  const message = `Skiff does not serve the kind ${route.kind}. Replace it with ${TRAEFIK_ROUTES.get(route.kind)?.use}.`;
+  const findings = [{ verdict: 'refused', reason: 'UnsupportedKind', message }] as const;
+  return { ...route, like: 'traefik', verdict: 'refused', findings, assumed: [] };
 }
 
 export function judge(inventory: Inventory, override?: Dialect): CheckReport {
@@ -87,6 +99,7 @@ export function judge(inventory: Inventory, override?: Dialect): CheckReport {
   const settings = readSettings(shared);
   const traefik = new TraefikObjects(inventory.traefik);
   const steps = new Set<string>();
+  const withDefaultBodySize = new Set<string>();
   const translations = inventory.ingresses.map((ingress) => {
     const given = classNameOf(ingress);
     const found = given === undefined ? defaultClass(classes) : classes.find(({ metadata }) => metadata.name === given);
@@ -103,13 +116,15 @@ export function judge(inventory: Inventory, override?: Dialect): CheckReport {
     }
     if (dialect !== 'skiff' && (!found || dialectOf(found) !== dialect))
       steps.add(serveCommand(name ?? dialect, dialect) + (given === undefined ? ' --default' : ''));
-    const served = { dialect, traefik, annotations: dialect === 'skiff' ? undefined : found?.metadata.annotations };
+    if (dialect === 'nginx' && ![ingress, found].some((one) => setsBodySize(one?.metadata.annotations)))
+      withDefaultBodySize.add(name ?? dialect);
+    const served = { dialect, traefik, annotations: found?.metadata.annotations };
     const translated = atOnce(translateIngress(ingress, referencesFor(inventory, ingress, assumed), settings, served));
     return { ingress, name, dialect, assumed, translated, findings: classFindings(name, found, like) };
   });
   const all = translations.flatMap(({ translated }): TranslatedIngress[] => (translated ? [translated] : []));
-  const { conflicts } = mergeIngresses(all, shared, settings);
-  const checked = translations.map(({ ingress, name: className, dialect, assumed, translated, findings: own }) => {
+  const { conflicts } = mergeIngresses(all, shared, settings, recordedOwners(shared));
+  const judged = translations.map(({ ingress, name: className, dialect, assumed, translated, findings: own }) => {
     const { namespace = '', name } = ingress.metadata;
     const warnings = translated ? [...translated.warnings, ...(conflicts.get(translated.source) ?? [])] : [];
     const rank = ({ verdict }: Finding) => VERDICTS.indexOf(verdict);
@@ -128,6 +143,7 @@ export function judge(inventory: Inventory, override?: Dialect): CheckReport {
       assumed: [...assumed],
     };
   });
+  const checked = [...judged, ...inventory.foreignRoutes.map(refusedRoute)];
   const count = (wanted: Verdict) => checked.filter(({ verdict }) => verdict === wanted).length;
   return {
     ingresses: checked,
@@ -141,6 +157,7 @@ export function judge(inventory: Inventory, override?: Dialect): CheckReport {
           : [];
       }),
       ...Array.from(steps, (step) => `On Skiff, run: ${step}`),
+      ...Array.from(withDefaultBodySize, defaultBodySizeMessage),
     ],
   };
 }

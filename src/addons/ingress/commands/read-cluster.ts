@@ -7,7 +7,7 @@ import type { Client } from '../../../client/client.ts';
 import { isDnsName } from '../model/hostnames.ts';
 import { traefikTypes } from '../v1/classes/traefik-resources.ts';
 import { oldestFirst } from '../v1/merge.ts';
-import { type Inventory, NGINX_LABEL } from './inventory.ts';
+import { type Inventory, NGINX_LABEL, TRAEFIK_GROUPS, TRAEFIK_ROUTES } from './inventory.ts';
 
 const CONCURRENT_READS = 16;
 
@@ -31,7 +31,8 @@ export async function judgeCluster<T>(
           .catch(() => undefined);
         if (own) return own.items;
       }
-      notes.push(`You may not list ${type.resource}, so the check ran without them.`);
+      const note = `You may not list ${type.resource}, so the check ran without them.`;
+      if (!notes.includes(note)) notes.push(note);
       return [];
     }
   };
@@ -58,10 +59,29 @@ export async function judgeCluster<T>(
     };
   };
   const { items } = await client.resource(ingresses).list(namespace);
+  const routeTypes = TRAEFIK_GROUPS.flatMap((group) =>
+    Array.from(TRAEFIK_ROUTES, ([kind, { resource }]) => ({
+      group,
+      version: 'v1alpha1',
+      resource,
+      kind,
+      namespaced: true,
+    })),
+  );
+  const routes = await Promise.all(
+    routeTypes.map(async (type) =>
+      (await list(type)).map(({ metadata }) => ({
+        kind: type.kind,
+        namespace: metadata.namespace ?? '',
+        name: metadata.name,
+      })),
+    ),
+  );
   const inventory: Inventory = {
     ingresses: items.filter((one) => !isFederationTemplate(one)).sort(oldestFirst),
     classes: await list(ingressclasses),
     traefik: (await Promise.all(traefikTypes.map((type) => list(type)))).flat(),
+    foreignRoutes: routes.flat().filter((route) => !namespace || route.namespace === namespace),
     controllerSettings: await list(configmaps, `${NGINX_LABEL.key}=${NGINX_LABEL.value}`),
     notes,
     lookups: { service: lookup(services), secret: lookup(secrets), configMap: lookup(configmaps) },

@@ -12,7 +12,7 @@ import { messageOf } from '../../../utils/errors/message-of.ts';
 import { fileProblem, readBounded } from '../../../utils/fs/text-file.ts';
 import { isHostname } from '../model/hostnames.ts';
 import { type TraefikObject, traefikTypes } from '../v1/classes/traefik-resources.ts';
-import { type Inventory, NGINX_LABEL } from './inventory.ts';
+import { type Inventory, NGINX_LABEL, TRAEFIK_ROUTES } from './inventory.ts';
 
 export interface ManifestFile {
   readonly name: string;
@@ -84,6 +84,7 @@ export function inventoryOf(files: Iterable<ManifestFile>, defaultNamespace = 'd
   const rejected = new Map<Ingress, string>();
   const classes: IngressClass[] = [];
   const traefik = new Map<string, TraefikObject>();
+  const foreignRoutes: Inventory['foreignRoutes'][number][] = [];
   const notes = new Set<string>();
   const [services, secrets, configMaps] = [
     new Map<string, Service>(),
@@ -131,6 +132,8 @@ export function inventoryOf(files: Iterable<ManifestFile>, defaultNamespace = 'd
         else if (apiVersion === 'traefik.io/v1alpha1' && traefikTypes.some((type) => type.kind === kind)) {
           const metadata = { namespace, name, uid: '', resourceVersion: '', creationTimestamp: '' };
           traefik.set(`${kind} ${key}`, { apiVersion, kind, metadata, spec: value.spec });
+        } else if (/^traefik\./.test(apiVersion) && TRAEFIK_ROUTES.has(kind)) {
+          foreignRoutes.push({ kind, namespace, name, file: place });
         } else if (/^traefik\./.test(apiVersion)) {
           const remedy = traefikTypes.some((type) => type.kind === kind)
             ? '; change its apiVersion to traefik.io/v1alpha1'
@@ -153,6 +156,7 @@ export function inventoryOf(files: Iterable<ManifestFile>, defaultNamespace = 'd
     ingresses: [...places.keys()],
     classes,
     traefik: [...traefik.values()],
+    foreignRoutes,
     controllerSettings: [...configMaps.values()].filter(
       ({ metadata }) => metadata.labels?.[NGINX_LABEL.key] === NGINX_LABEL.value,
     ),

@@ -18,6 +18,10 @@ const MIDDLEWARES = {
   replace: { replacePathRegex: { regex: '^/api/(?P<id>[0-9]+)', replacement: `/item/\${id}0` } },
   scheme: { redirectScheme: { scheme: 'https', port: '443', permanent: true } },
   www: { redirectRegex: { regex: '^http://www/(.*)', replacement: 'http://new/\\x0d\\x0a%[src]/$1' } },
+  move: { chain: { middlewares: [{ name: 'strip' }, { name: 'gzip' }, { name: 'add' }] } },
+  hide: { redirectRegex: { regex: '^http://[^/]+/admin', replacement: '/' } },
+  large: { buffering: { maxRequestBodyBytes: 10_000 } },
+  limits: { chain: { middlewares: [{ name: 'limit' }, { name: 'large' }] } },
   gzip: { compress: {} },
   limit: { buffering: { maxRequestBodyBytes: 100 } },
   compress: { chain: { middlewares: [{ name: 'gzip' }, { name: 'limit' }] } },
@@ -47,6 +51,7 @@ describe.skipIf(!hasHaproxy)('the classes for ingress-nginx and Traefik in HAPro
         return [traefikObject(name, spec), ingressOf(name, { ingressClassName: 'traefik', annotations })];
       }),
       ingressOf('partial', { ingressClassName: 'traefik', paths: ['/app'] }),
+      ingressOf('any', { ingressClassName: 'traefik', host: '*.any' }),
       ingressOf('nginx', { ingressClassName: 'nginx', tls: [{ secretName: 'tls' }] }),
     ];
     const settings = { address: '127.0.0.1', 'http-port': `${ports.http}`, 'https-port': `${ports.https}` };
@@ -66,6 +71,11 @@ describe.skipIf(!hasHaproxy)('the classes for ingress-nginx and Traefik in HAPro
     ['strip', '/other', '/other'],
     ['strip', '/api../secret', undefined],
     ['chain', '/api/x', '/v1/api/x'],
+    ['strip', '//api//x?q=//', '/x?q=//'],
+    ['move', '/api?q', '/v1?q'],
+    ['move', '/api/', '/v1/'],
+    ['move', '/', '/v1/'],
+    ['hide', '//admin', undefined],
     ['replace', '/api/7/x', '/item/70/x'],
     ['partial', '/apple', '/apple'],
     ['partial', '/ap', undefined],
@@ -77,6 +87,26 @@ describe.skipIf(!hasHaproxy)('the classes for ingress-nginx and Traefik in HAPro
     const headers = { 'x-forwarded-prefix': '/forged' };
     expect((await forwarded('strip', '/api/x', { headers }))?.headers['x-forwarded-prefix']).toBe('/api');
     expect((await forwarded('strip', '/x', { headers }))?.headers).not.toHaveProperty('x-forwarded-prefix');
+  });
+
+  test.each(['x-forwarded-tls-client-cert-info', 'x-forwarded-uri', 'x-forwarded-method'])(
+    'a client cannot supply %s',
+    async (name) => {
+      expect((await forwarded('strip', '/', { headers: { [name]: 'forged' } }))?.headers).not.toHaveProperty(name);
+    },
+  );
+
+  test.each(['a/public?.any', 'a#.any', 'user@a.any', 'a\\b.any'])(
+    'the Host %s gets 400, because an authentication server would read another URL',
+    async (host) => {
+      expect([(await get('a.any', '/')).status, (await get(host, '/')).status]).toEqual([200, 400]);
+    },
+  );
+
+  test('the smaller of two limits applies to a chunked body', async () => {
+    const post = (size: number) =>
+      get('limits', '/', { method: 'POST', headers: { 'transfer-encoding': 'chunked' }, body: 'x'.repeat(size) });
+    expect([(await post(100)).status, (await post(101)).status]).toEqual([200, 413]);
   });
 
   test('redirects keep the method, and their text stays text', async () => {

@@ -31,7 +31,7 @@ export function compatLines(filter: CompatFilter, id: string): string[] {
       ];
     }
     case 'ReplacePath': {
-      const { header, value } = filter;
+      const { header, value, mayEmpty, ifEmpty } = filter;
       const pattern = wholeRegex(filter.pattern);
       return [
         `acl ${id} path -m reg ${pattern}`,
@@ -39,13 +39,23 @@ export function compatLines(filter: CompatFilter, id: string): string[] {
         ...(header?.value
           ? [`http-request replace-header ${word(header.name)} ${pattern} ${format(header.value)} if ${id}`]
           : []),
+        ...(header && mayEmpty
+          ? [
+              `http-request set-var(txn.${id}) path`,
+              `http-request set-var(txn.no_path) bool(true) if ${id} { req.fhdr(${argument(header.name)}),strcmp(txn.${id}) eq 0 }`,
+            ]
+          : []),
         // The slash keeps the path of an HTTP/2 request apart from its authority.
         `http-request replace-path ${pattern} /${format(value, encodePath)}`,
+        ...(ifEmpty ? [`http-request set-path /${literal(encodePath(ifEmpty))} if { var(txn.no_path) -m found }`] : []),
+        ...(mayEmpty ? [] : ['http-request unset-var(txn.no_path)']),
         `http-request replace-path ^//(.*) /\\\\1`,
         // Removing "/app" from "/app../x" would otherwise leave the backend's root.
         `${respond(400)} if { path -m reg -i ${word('(/|%2F)\\.\\.?(/|%2F|$)')} }`,
       ];
     }
+    case 'MergeSlashes':
+      return ['http-request normalize-uri path-merge-slashes if { path_sub // }'];
     case 'CopyHeader':
       return [`http-request set-header ${word(filter.to)} %[req.fhdr(${argument(filter.from)})]`];
     case 'RequestId':

@@ -26,6 +26,7 @@ export function renderFilter(filter: Filter, id: string, context: FilterContext)
       );
     case 'RedirectRegex':
     case 'ReplacePath':
+    case 'MergeSlashes':
     case 'CopyHeader':
     case 'RequestId':
     case 'Compress':

@@ -120,6 +120,8 @@ function httpLines(socket: Socket, conditions: readonly string[], options: Front
     ...logLines(options, HTTP_LOG),
     // Reject malformed request targets, whose path backends would parse differently.
     `${respond(400)} if { url_sub ${word('#')} } || !{ url_beg / } !{ url_reg ${word('^[A-Za-z]+://')} } !{ url * }`,
+    // Authentication servers and redirects get a URL that is built from Host.
+    `${respond(400)} if { req.fhdr(host) -m sub ${[...'/?#@\\'].map((one) => word(one)).join(' ')} }`,
     'http-request set-var(txn.query) query if { path_sub % }',
     // Normalization would change the query too, which may be signed, and refuse a stray "%" in it.
     'http-request set-query - if { var(txn.query) -m found }',

@@ -7,6 +7,7 @@ import { configmaps, events, nodes, services } from '../../../api/core/v1.gen.ts
 import type { ResourceType } from '../../../api/machinery/resource.ts';
 import { ingressclasses, ingresses } from '../../../api/networking/v1.gen.ts';
 import { rolebindings, roles } from '../../../api/rbac/v1.gen.ts';
+import { installCrds } from '../../../component-base/install-crds.ts';
 import { realClock } from '../../../utils/async/clock.ts';
 import { ingress } from '../addon.ts';
 import { judge } from '../commands/judge.ts';
@@ -18,6 +19,7 @@ import { encodeReport, getStatus, STATUS, sourcesIn } from '../state/status.ts';
 import { DEFAULT_ANNOTATION, OWNER } from '../v1/classes/class.ts';
 import { traefikTypes } from '../v1/classes/traefik-resources.ts';
 import { OWNERS } from '../v1/host-owners.ts';
+import { crdOf } from '../v1/traefik/crds.ts';
 import { syncGrants } from './grants.ts';
 
 const subjectaccessreviews: ResourceType<SubjectAccessReview> = {
@@ -195,6 +197,47 @@ test('the class traefik is served only on request, and until then its Ingress ha
     await client.resource(type).create('default', { metadata: { name: 'gzip' }, spec: { compress: {} } });
   await expect.poll(() => addresses('shop')).toEqual([{ ip: '192.0.2.1' }]);
   expect((await judgeCluster(client, '', judge)).ingresses).toMatchObject([{ verdict: 'works', assumed: [] }]);
+});
+
+test('a class that nothing serves closes its restricted path, until it is served', async () => {
+  const { client, create, report, addresses, enable } = await start();
+  await enable();
+  await serveClass(client, 'nginx', {}, async () => {});
+  await create('shop', { ingressClassName: 'nginx' });
+  const annotations = { 'allowlist-source-range': '10.0.0.0/8' };
+  const admin = await create('admin', { ingressClassName: 'nginx-2', host: 'shop', paths: ['/admin'], annotations });
+  const status = { loadBalancer: { ingress: [{ ip: '192.0.2.9' }] } };
+  await client.resource(ingresses).updateStatus({ ...admin, status });
+  await report();
+  await expect.poll(async () => (await addresses('shop'))?.[0]?.ports?.[0]?.error).toBe('UnservedRestriction');
+  await serveClass(client, 'nginx-2', { force: true }, async () => {});
+  await expect.poll(() => addresses('shop')).toEqual([{ ip: '192.0.2.1' }]);
+});
+
+test('the class for ingress-nginx gets an event about chunked bodies', async () => {
+  const { client, create, report, enable } = await start();
+  await enable();
+  await serveClass(client, 'nginx', {}, async () => {});
+  await create('shop', { ingressClassName: 'nginx' });
+  await report();
+  await expect
+    .poll(async () => (await client.resource(events).list('')).items.find(({ reason }) => reason === 'DefaultDiffers'))
+    .toMatchObject({ involvedObject: { kind: 'IngressClass', name: 'nginx' } });
+});
+
+test("the check lists a cluster's IngressRoutes", async () => {
+  const { client } = await start();
+  const type = {
+    group: 'traefik.io',
+    version: 'v1alpha1',
+    resource: 'ingressroutes',
+    kind: 'IngressRoute',
+    namespaced: true,
+  };
+  await installCrds(client, realClock, { addon: 'ingress', crds: [], shared: [crdOf(type)] });
+  await client.resource(type).create('default', { metadata: { name: 'shop' } });
+  const { ingresses: found } = await judgeCluster(client, '', judge);
+  expect(found).toMatchObject([{ kind: 'IngressRoute', name: 'shop', verdict: 'refused' }]);
 });
 
 test('a class is not taken from another controller', async () => {

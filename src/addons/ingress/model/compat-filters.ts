@@ -13,8 +13,13 @@ export type CompatFilter =
   | ({
       readonly type: 'ReplacePath';
       readonly header?: { readonly name: string; readonly value?: string };
+      /** The path counts as empty if `header` gets all of it. It is sent as "/". */
+      readonly mayEmpty?: boolean;
+      /** The result for a path that counts as empty. */
+      readonly ifEmpty?: string;
     } & Replacement)
   | { readonly type: 'CopyHeader'; readonly from: string; readonly to: string }
+  | { readonly type: 'MergeSlashes' }
   /** Sets X-Request-ID unless the client sent one. */
   | { readonly type: 'RequestId' }
   /** Compresses text responses with gzip. */

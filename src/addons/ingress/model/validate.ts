@@ -25,6 +25,9 @@ export const MAX_HEADER_BUFFER = 128 << 10;
 /** HAProxy tracks three counters per request. */
 const MAX_LIMITS = 3;
 const MAX_SUBREQUESTS = 4;
+/** Each costs a hash per request. */
+const MAX_LOGINS = 2;
+const MAX_PASSWORDS_PER_USER = 10;
 /** The size of a subrequest's own headers, and their number. */
 const MAX_SUBREQUEST_TEXT = 16_384;
 const MAX_SUBREQUEST_HEADERS = 50;
@@ -113,6 +116,7 @@ function* checkAction({ filters = [], backends, timeouts = {}, retry, affinity }
   for (const backend of [{}, ...backends] satisfies Backend[]) {
     const all = [...filters, ...(backend.filters ?? [])];
     yield atMost(all.filter(isLimit).length, MAX_LIMITS, 'rate and concurrency limits');
+    yield atMost(all.filter(({ type }) => type === 'BasicAuth').length, MAX_LOGINS, 'password checks');
     yield atMost(
       all.filter((one) => 'request' in one).length,
       MAX_SUBREQUESTS,
@@ -161,6 +165,7 @@ function* checkFilter(filter: Filter): Checks {
       return yield regexProblem(filter.pattern) ?? text(filter.value);
     case 'ReplacePath':
       yield* checkHeaders({ set: filter.header && [{ value: '', ...filter.header }] });
+      yield text(filter.ifEmpty ?? '');
       return yield regexProblem(filter.pattern) ?? text(filter.value);
     case 'CopyHeader':
       return yield* checkHeaders({ remove: [filter.from, filter.to] });
@@ -187,6 +192,8 @@ function* checkFilter(filter: Filter): Checks {
       return yield* cidrs(filter.cidrs);
     case 'BasicAuth':
       yield text(filter.realm);
+      for (const { length } of Map.groupBy(filter.users, ({ name }) => name).values())
+        yield atMost(length, MAX_PASSWORDS_PER_USER, 'entries for one user');
       return yield* filter.users.map(passwordProblem);
     case 'BodyLimit':
       return yield integer(filter.bytes, 1, Number.MAX_SAFE_INTEGER);

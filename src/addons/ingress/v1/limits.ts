@@ -1,7 +1,7 @@
 import type { IngressSpec } from '../../../api/networking/v1.gen.ts';
 import type { Filter } from '../model/model.ts';
 
-const MAX_PATHS = 2000;
+export const MAX_PATHS = 2000;
 const MAX_PATH_CHARACTERS = 100_000;
 const MAX_TLS_HOSTS = 5000;
 /** Each TLS entry costs a watch on the server and on every node. */
@@ -14,7 +14,13 @@ function itemsOf(filter: Filter): number {
   if ('users' in filter) return filter.users.length;
   if ('exempt' in filter) return filter.exempt?.length ?? 0;
   // Text counts by the length of an address's line.
-  if (filter.type === 'ResponseHeaders' || 'request' in filter) return Math.floor(JSON.stringify(filter).length / 30);
+  if (
+    filter.type === 'ResponseHeaders' ||
+    filter.type === 'RequestHeaders' ||
+    'request' in filter ||
+    'pattern' in filter
+  )
+    return Math.floor(JSON.stringify(filter).length / 30);
   if (filter.type !== 'Cors') return 0;
   return [filter.origins, filter.methods, filter.headers, filter.exposeHeaders].flat().length;
 }

@@ -22,6 +22,7 @@ import { HostFeatures } from './host-features.ts';
 import { GATEWAY, type HostOwners } from './host-owners.ts';
 import { type HostEntries, type HostUse, orderEntries, sharesWith } from './host-rules.ts';
 import { HostVariants } from './host-variants.ts';
+import { OutrankingRules } from './outranking-rules.ts';
 import { routeHosts, sharedListeners } from './route-hosts.ts';
 import type { IngressEntry, TranslatedIngress } from './translate-ingress.ts';
 
@@ -81,6 +82,7 @@ export function mergeIngresses(
     getOrCreate(problems, refKey(object), (): Problem => ({ object, reason: 'Invalid', message }));
   const fallback = uses.get(undefined)?.entries.find(({ path, role }) => path === undefined && !role);
   const variants = new HostVariants(ingresses, uses, settings, report);
+  const outranking = new OutrankingRules(uses, settings, report);
   const hosts = [...uses.values()].flatMap((use): MergedHost[] => {
     const { hostname } = use;
     const reservation = hostname === undefined ? undefined : reserved.get(hostname);
@@ -101,7 +103,7 @@ export function mergeIngresses(
         if (stream) report(source, { reason: 'PathConflict', message: httpsTaken(hostname, stream) });
       return [{ hostname, first, last: [...behind, ...rest, ...unmatched], isHttpOnly: stream !== undefined }];
     }
-    const entries = [...first, ...rest];
+    const entries = [...outranking.insert(first, use, owner), ...rest];
     if (stream && first[0]) warnRoute(stream, { message: httpsTaken(hostname, first[0].https.source) });
     if (route) reportHiddenRoutes(entries, route.rules, hostname ?? 'every host', warnRoute);
     return [{ hostname, first: entries, last: [...behind, ...unmatched] }];

@@ -1,4 +1,4 @@
-import { ingressclasses, ingresses } from '../../../api/networking/v1.gen.ts';
+import { type Ingress, ingressclasses, ingresses } from '../../../api/networking/v1.gen.ts';
 import { ObjectGuard } from '../../../client/object-guard.ts';
 import { readSettings } from '../model/settings.ts';
 import type { RouteSource, SourceContext } from '../model/source.ts';
@@ -9,6 +9,8 @@ import { mergeIngresses, oldestFirst } from './merge.ts';
 import { StatusWriter } from './status-writer.ts';
 import { TraefikWatch } from './traefik/watch.ts';
 import { TranslationCache } from './translation-cache.ts';
+import { lacksController } from './unserved.ts';
+import { guardUnserved } from './unserved-guards.ts';
 
 export async function startIngressSource(context: SourceContext): Promise<RouteSource> {
   const { informers, changed } = context;
@@ -20,13 +22,18 @@ export async function startIngressSource(context: SourceContext): Promise<RouteS
   const servedClasses = new ServedClasses();
   const cache = new TranslationCache(new ObjectGuard('ingress', changed));
   let writer: StatusWriter | undefined;
+  const changesController = (before: Ingress, ingress: Ingress) => {
+    const classes = classInformer.store.list();
+    return !ownClassLookup(classes)(ingress) && lacksController(before, classes) !== lacksController(ingress, classes);
+  };
   const removers = [
     classInformer.addHandler({ onAdd: changed, onUpdate: changed, onDelete: changed }),
     ingressInformer.addHandler({
       onAdd: changed,
       onDelete: changed,
-      // Only the leader cares about a change of status.
-      onUpdate: (before, ingress) => (writer || !TranslationCache.isSame(before, ingress)) && changed(),
+      // Only the leader cares about other changes of status.
+      onUpdate: (before, ingress) =>
+        (writer || !TranslationCache.isSame(before, ingress) || changesController(before, ingress)) && changed(),
     }),
   ];
   return {
@@ -39,9 +46,12 @@ export async function startIngressSource(context: SourceContext): Promise<RouteS
       );
       const own = ingressInformer.store.list().filter(classOf).sort(oldestFirst);
       const { objects } = traefik;
-      const translated = yield* cache.translate(own, references, settings, (one) =>
+      const alone = yield* cache.translate(own, references, settings, (one) =>
         servedClasses.get(classOf(one), objects),
       );
+      const classes = classInformer.store.list();
+      const unserved = ingressInformer.store.list().filter((one) => !classOf(one) && lacksController(one, classes));
+      const translated = guardUnserved(alone, unserved.sort(oldestFirst));
       const recorded = recordedOwners(references);
       const merged = mergeIngresses(translated, references, settings, recorded, later);
       return {

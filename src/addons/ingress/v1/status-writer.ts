@@ -1,13 +1,19 @@
 import { isNotFound } from '../../../api/machinery/errors.ts';
-import { type Ingress, type IngressLoadBalancerIngress, ingresses } from '../../../api/networking/v1.gen.ts';
+import {
+  type Ingress,
+  type IngressLoadBalancerIngress,
+  ingressclasses,
+  ingresses,
+} from '../../../api/networking/v1.gen.ts';
 import { createEventRecorder, type EventBroadcaster } from '../../../client/recorder.ts';
 import { deepEqual } from '../../../schema/json/equal.ts';
 import { refKey } from '../model/model.ts';
 import { socketKey } from '../model/sockets.ts';
 import type { NodeReport, SourceContext } from '../model/source.ts';
 import type { Warning } from './annotations/annotation-reader.ts';
-import { OWNER } from './classes/class.ts';
+import { dialectOf, OWNER } from './classes/class.ts';
 import type { MergedIngresses } from './merge.ts';
+import { defaultBodySizeMessage, setsBodySize } from './nginx/default-body-size.ts';
 import { addressesFor, listenerWarnings } from './status.ts';
 import type { TranslatedIngress } from './translate-ingress.ts';
 
@@ -65,6 +71,13 @@ export class StatusWriter {
       }
       const addresses = warnings.length > 0 ? addressesFor(nodes, merged.listeners, warnings) : healthy;
       if (!deepEqual(ingress.status.loadBalancer.ingress ?? [], addresses)) writes.push([ingress, addresses]);
+    }
+    for (const one of this.#context.informers.informer(ingressclasses).store.list()) {
+      const { uid, name, annotations } = one.metadata;
+      if (dialectOf(one) !== 'nginx' || setsBodySize(annotations)) continue;
+      if (!this.#recorded.has(uid))
+        this.#recorder.event(one, 'Warning', 'DefaultDiffers', defaultBodySizeMessage(name));
+      recorded.add(uid);
     }
     this.#recorded = recorded;
     writes.push(...this.#released(served, reports).map((ingress): [Ingress, []] => [ingress, []]));

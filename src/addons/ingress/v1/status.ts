@@ -6,6 +6,7 @@ import { OWNER } from './classes/class.ts';
 
 /** An Ingress has no conditions, so the reasons of these warnings go into the `error` of its ports. */
 const FAULTS = [
+  'UnservedRestriction',
   'InvalidAnnotation',
   'UnsupportedAnnotation',
   'InvalidBackend',

@@ -13,6 +13,7 @@ import { restrictingKey } from './annotations/foreign-annotations.ts';
 import { hasLogin, isChallengePath, withoutLogin } from './classes/acme-path.ts';
 import type { RuleOptions } from './classes/annotations.ts';
 import type { Dialect } from './classes/class.ts';
+import { withClassAllowlist } from './classes/class-allowlist.ts';
 import type { IngressDialect } from './classes/dialect.ts';
 import { hostnameOf } from './classes/own-dialect.ts';
 import { type Guard, literalGuard, regexGuard } from './classes/path-matches.ts';
@@ -98,7 +99,8 @@ export function* translateIngress(
   const { namespace = '', name, creationTimestamp: created, annotations } = ingress.metadata;
   const source = { kind: 'Ingress', namespace, name };
   const dialect = readDialect(ingress, references, settings, served);
-  const { options, spec = ingress.spec } = dialect;
+  const { spec = ingress.spec } = dialect;
+  const options = withClassAllowlist(dialect.options, served);
   const { rules = [], tls = [], defaultBackend } = spec;
   const warnings = options.warnings.slice(0, MAX_WARNINGS);
   const warn = (reason: string, message: string) => {
@@ -132,7 +134,7 @@ export function* translateIngress(
     const rule = closed(ROOT, reason);
     return Array.from(hostnamesOf(some), (hostname) => ({ hostname, role: 'closes-host', http: rule, https: rule }));
   };
-  const tooLarge = sizeProblem(spec, options.filters);
+  const tooLarge = sizeProblem(spec, [...options.filters, ...(dialect.httpsFilters ?? NONE)]);
   if (tooLarge) {
     warn('InvalidRule', tooLarge);
     return {

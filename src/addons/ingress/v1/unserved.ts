@@ -27,6 +27,13 @@ export const serveCommand = (name: string, like = dialectNamed(name)): string =>
 
 const hasAddress = ({ status }: Ingress) => Boolean(status.loadBalancer.ingress?.length);
 
+/** For an Ingress that Skiff does not serve. Without its class, an address may be left from a removed controller. */
+export function lacksController(ingress: Ingress, classes: readonly IngressClass[]): boolean {
+  const name = classNameOf(ingress);
+  const hasClass = name === undefined ? defaultClass(classes) : classes.some(({ metadata }) => metadata.name === name);
+  return !isFederationTemplate(ingress) && !(hasClass && hasAddress(ingress));
+}
+
 /** Why nothing serves an Ingress, with the remedy. An address shows that some controller does, even without a class. */
 export function unservedWarning(ingress: Ingress, classes: readonly IngressClass[], now: number): Warning | undefined {
   if (hasAddress(ingress) || isFederationTemplate(ingress)) return undefined;

@@ -18,7 +18,7 @@ export class ServedClasses {
 
   get(ingressClass: IngressClass | undefined, objects: TraefikObjects): ServedClass {
     const dialect = ingressClass && dialectOf(ingressClass);
-    if (!ingressClass || !dialect || dialect === 'skiff') return OWN_CLASS;
+    if (!ingressClass || !dialect) return OWN_CLASS;
     const traefik = dialect === 'traefik' ? objects : undefined;
     const known = this.#known.get(ingressClass);
     if (known && known.traefik === traefik) return known;

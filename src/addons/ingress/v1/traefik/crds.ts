@@ -1,8 +1,9 @@
+import type { KubeObject, ResourceType } from '../../../../api/machinery/resource.ts';
 import type { CrdManifest } from '../../../../component-base/crd-schema.ts';
 import { traefikTypes } from '../classes/traefik-resources.ts';
 
 /** Without a schema, so that every manifest for Traefik applies. The Ingress that uses an invalid object gets an event. */
-export const traefikCrds: readonly CrdManifest[] = traefikTypes.map(({ group, version, resource, kind }) => ({
+export const crdOf = ({ group, version, resource, kind }: ResourceType<KubeObject>): CrdManifest => ({
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
   metadata: { name: `${resource}.${group}` },
@@ -24,4 +25,6 @@ export const traefikCrds: readonly CrdManifest[] = traefikTypes.map(({ group, ve
       },
     ],
   },
-}));
+});
+
+export const traefikCrds: readonly CrdManifest[] = traefikTypes.map(crdOf);

@@ -10,7 +10,7 @@ import { matchProblem } from '../../model/validate.ts';
 import type { Warning } from '../annotations/annotation-reader.ts';
 import { isChallengePath } from '../classes/acme-path.ts';
 import { type RuleOptions, readAnnotations } from '../classes/annotations.ts';
-import { effectiveAnnotations, IGNORED, TRAEFIK_PREFIX } from '../classes/class-annotations.ts';
+import { effectiveAnnotations, IGNORED, NGINX_PREFIX, TRAEFIK_PREFIX } from '../classes/class-annotations.ts';
 import type { IngressDialect } from '../classes/dialect.ts';
 import { hostnameOf, httpsRedirect, listedTlsHosts } from '../classes/own-dialect.ts';
 import type { ServedClass } from '../classes/served-class.ts';
@@ -22,7 +22,13 @@ import { findTlsOption, readTlsOption } from './tls-option.ts';
 
 const ROUTER = `${TRAEFIK_PREFIX}router.`;
 const MATCHERS = ['PathPrefix', 'Path', 'PathRegexp'];
-const UNTRUSTED_HEADERS: Filter = { type: 'RequestHeaders', remove: ['x-forwarded-prefix', 'x-replaced-path'] };
+const FORWARDED = ['prefix', 'uri', 'method', 'server', 'tls-client-cert', 'tls-client-cert-info'];
+/** What Traefik does to a request before any Middleware sees it. */
+const SANITIZE: readonly Filter[] = [
+  { type: 'RequestHeaders', remove: [...FORWARDED.map((name) => `x-forwarded-${name}`), 'x-replaced-path'] },
+  { type: 'MergeSlashes' },
+];
+const PASSTHROUGH = `${NGINX_PREFIX}ssl-passthrough`;
 /** Traefik waits for a response without limit. */
 const TIMEOUTS = { backend: 0 };
 
@@ -90,18 +96,17 @@ export function traefikDialect(
   const matcher = take('pathmatcher', (text) => MATCHERS.find((one) => one === text)) ?? 'PathPrefix';
   take('rulesyntax', (text) => (text === 'v3' || text === 'default' ? text : undefined));
 
+  if (annotations[PASSTHROUGH])
+    warnings.push({ reason: IGNORED, message: `Annotation ${PASSTHROUGH} has no effect in Traefik. It is ignored.` });
+  delete annotations[PASSTHROUGH];
+
   // What is left is unknown, or another controller's restriction.
   const read = readAnnotations({ ...ingress, metadata: { ...ingress.metadata, annotations } }, references);
   if (restricts(read.filters)) {
     const message = 'The restrictions in the annotations for ingress-nginx apply, although Traefik ignores them.';
     warnings.unshift({ reason: 'ForeignRestriction', message });
   }
-  const filters = [
-    ...(clientCertificate ? [clientCertificate] : []),
-    UNTRUSTED_HEADERS,
-    ...read.filters,
-    ...chain.filters,
-  ];
+  const filters = [...(clientCertificate ? [clientCertificate] : []), ...SANITIZE, ...read.filters, ...chain.filters];
   const hostnames = [...new Set(rules.flatMap(({ host }) => hostnameOf(host) ?? []))];
   const options: RuleOptions = {
     ...read,
@@ -131,12 +136,11 @@ export function traefikDialect(
       const kind =
         pathType === 'Exact' ? 'Path' : pathType === 'Prefix' || isChallengePath(path) ? 'PathPrefix' : matcher;
       // Traefik orders routers by the length of their rule, so Path("/a") comes after PathPrefix("/").
-      const usual = `${hostname ? `Host("${hostname}") && ` : ''}PathPrefix("")`.length;
       const byLength = kind === 'Path' && isGuarded ? undefined : path.length + kind.length - 'PathPrefix'.length;
       return {
         ...matchOf(path, kind, budget),
         rewrite: [],
-        precedence: priority ? priority - usual : byLength,
+        precedence: priority ? priority - emptyRuleLength(hostname) : byLength,
         guardAs: kind === 'Path' ? 'Exact' : /^[\w\-.~/]*$/.test(path) ? 'Prefix' : 'ImplementationSpecific',
       };
     },
@@ -148,6 +152,10 @@ export function traefikDialect(
     },
   };
 }
+
+/** A router's priority is its entry's precedence plus this. */
+export const emptyRuleLength = (hostname: string | undefined): number =>
+  `${hostname ? `Host("${hostname}") && ` : ''}PathPrefix("")`.length;
 
 const listOf = (text: string) =>
   text

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import type { Replacement } from '../../model/compat-filters.ts';
 import { secretText } from '../../model/key-pair.ts';
 import type { Filter, PasswordEntry } from '../../model/model.ts';
-import { quoteRegex, RegexBudget } from '../../model/regex.ts';
+import { matchesRegex, quoteRegex, RegexBudget } from '../../model/regex.ts';
 import { restricts } from '../../model/restrictions.ts';
 import type { Settings } from '../../model/settings.ts';
 import type { References } from '../../model/source.ts';
@@ -69,10 +69,13 @@ export class MiddlewareChain {
     const spec = kind && root.object(kind);
     if (!spec || second) throw new Refusal('spec must have exactly one field');
     if (kind === 'chain') {
-      return spec.objects('middlewares').map((member) => {
-        const name = member.required('name');
-        return name.includes('@') ? name : `${member.text('namespace') ?? namespace}-${name}@kubernetescrd`;
+      const members = spec.objects('middlewares').map((member) => {
+        const [name, from = namespace] = [member.required('name'), member.text('namespace')];
+        return name.includes('@') ? name : `${from}-${name}@kubernetescrd`;
       });
+      const [unknown] = spec.unread;
+      if (unknown) throw new Refusal(`${unknown} is not supported`);
+      return members;
     }
     const filters = this.#filtersOf(kind, spec, namespace, warn);
     if (!filters && !OPTIONAL_KINDS.includes(kind)) root.refuse(kind, 'is not supported');
@@ -92,6 +95,10 @@ export class MiddlewareChain {
     return [];
   }
 
+  #mayBeEmpty(): boolean {
+    return this.filters.findLast((filter) => filter.type === 'ReplacePath')?.mayEmpty ?? false;
+  }
+
   #filtersOf(kind: string, spec: SpecReader, namespace: string, warn: (what: string) => void): Filter[] | undefined {
     const checked = (regex: string) => {
       const problem = this.#budget.problem(regex);
@@ -103,17 +110,29 @@ export class MiddlewareChain {
       return firstMatchReplacement(regex, spec.text('replacement')?.trim() ?? '');
     };
     switch (kind) {
-      case 'addPrefix':
-        return [{ type: 'ReplacePath', pattern: '(.*)', value: `${plain(spec.required('prefix'))}$1` }];
+      case 'addPrefix': {
+        const prefix = plain(spec.required('prefix'));
+        return [
+          {
+            type: 'ReplacePath',
+            pattern: '(.*)',
+            value: `${prefix}$1`,
+            ifEmpty: this.#mayBeEmpty() ? prefix : undefined,
+          },
+        ];
+      }
       case 'replacePath':
         return replacePath({ pattern: '.*', value: plain(spec.required('path')) });
-      case 'replacePathRegex':
-        return replacePath(replacement());
+      case 'replacePathRegex': {
+        const found = replacement();
+        if (this.#mayBeEmpty() && ['', '/'].some((path) => matchesRegex(found.pattern, path)))
+          warn('where an earlier Middleware strips the whole path, its regex gets "/", not an empty path');
+        return replacePath(found);
+      }
       case 'stripPrefix':
-        spec.skip('forceSlash');
-        return stripPrefix(spec.texts('prefixes').map(quoteRegex));
+        return stripPrefix(spec.texts('prefixes').map(quoteRegex), spec.flag('forceSlash'));
       case 'stripPrefixRegex':
-        return stripPrefix(spec.texts('regex').map(checked));
+        return stripPrefix(spec.texts('regex').map(checked), false);
       case 'redirectRegex':
         return [{ type: 'RedirectRegex', ...replacement(), ...redirectCodes(spec) }];
       case 'redirectScheme':
@@ -139,7 +158,13 @@ export class MiddlewareChain {
       case 'buffering': {
         spec.skip('memRequestBodyBytes', 'memResponseBodyBytes');
         const bytes = spec.count('maxRequestBodyBytes');
-        return bytes ? [{ type: 'BodyLimit', bytes }] : [];
+        if (!bytes) return [];
+        // The proxy counts a body once, so the smaller limit takes the place of the earlier one.
+        const index = this.filters.findIndex(({ type }) => type === 'BodyLimit');
+        const earlier = this.filters[index];
+        if (earlier?.type !== 'BodyLimit') return [{ type: 'BodyLimit', bytes }];
+        this.filters[index] = { type: 'BodyLimit', bytes: Math.min(bytes, earlier.bytes) };
+        return [];
       }
       case 'compress':
         spec.skip('minResponseBodyBytes', 'encodings');
@@ -164,12 +189,12 @@ const replacePath = (replacement: Replacement): Filter[] => [
   { type: 'ReplacePath', ...replacement, header: { name: 'x-replaced-path' } },
 ];
 
-function stripPrefix(patterns: readonly string[]): Filter[] {
+function stripPrefix(patterns: readonly string[], forceSlash: boolean): Filter[] {
   const any = patterns.map((pattern) => `(?:${pattern})`).join('|');
   const rest = groupsOf(any).length + 2;
   if (patterns.length === 0 || rest > 9) throw new Refusal('it needs at least one prefix, and at most 7 groups');
   const header = { name: 'x-forwarded-prefix', value: '$1' };
-  return [{ type: 'ReplacePath', pattern: `(${any})(.*)`, value: `$${rest}`, header }];
+  return [{ type: 'ReplacePath', pattern: `(${any})(.*)`, value: `$${rest}`, header, mayEmpty: !forceSlash }];
 }
 
 const redirectCodes = (spec: SpecReader) =>
