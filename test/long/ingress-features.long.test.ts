@@ -14,6 +14,8 @@ const reason = whyNoContainers() ?? whyNoKubectl() ?? (hasHaproxy ? undefined : 
 if (reason) console.log(`tests of ingress-nginx's annotations are skipped: ${reason}`);
 
 const NODE = '192.168.77.2';
+/** Stands for another machine. The node translates it to the pod sso. */
+const OUTSIDE = '198.51.100.7';
 const SCRIPTS = {
   who: 'echo; echo "$HOSTNAME $HTTP_X_AUTH_REQUEST_USER $HTTP_X_REAL_IP"',
   auth: `if [ "$HTTP_COOKIE" = session=ann ]; then printf 'Status: 202 OK\\r\\nX-Auth-Request-User: ann\\r\\n\\r\\n'
@@ -21,16 +23,16 @@ const SCRIPTS = {
   moved: `printf 'Status: 302 Found\\r\\nLocation: http://${NODE}:9911/\\r\\n\\r\\n'`,
 };
 
-/** On the node: a service that records every connection, a TLS backend, and DNS with node.test and pod.test. */
+/** On the node: a service that records every connection, a TLS backend, and DNS with node.test and outside.test. */
 const NODE_SERVERS = `
-  const [node, pod, resolver] = process.argv.slice(1);
+  const [node, outside, resolver] = process.argv.slice(1);
   http.createServer((_, response) => response.end()).on('connection', () => fs.writeFileSync('reached', '')).listen(9911);
   const pair = { cert: fs.readFileSync('backend.crt'), key: fs.readFileSync('backend.key') };
   https.createServer(pair, (_, response) => response.end('secure')).listen(9912);
   const socket = dgram.createSocket('udp4').bind(53, resolver).on('message', (query, peer) => {
     const head = Buffer.from(query.subarray(0, query.indexOf(0, 12) + 5));
     head.set([0x81, 0x80, 0, 1, 0, 1, 0, 0, 0, 0], 2);
-    const address = (query.includes('pod') ? pod : node).split('.').map(Number);
+    const address = (query.includes('outside') ? outside : node).split('.').map(Number);
     socket.send([head, Buffer.from([0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 9, 0, 4, ...address])], peer.port, peer.address);
   });`;
 
@@ -111,6 +113,9 @@ describe.skipIf(reason !== undefined)("ingress-nginx's annotations on a cluster"
     const [resolver = ''] = getServers();
     await cluster.namespace.run('ip', ['address', 'add', `${resolver}/32`, 'dev', 'lo']);
     const pod = await kubectl('-n auth get pod sso -o jsonpath={.status.podIP}');
+    await cluster.namespace.run('ip', ['route', 'add', OUTSIDE, 'via', pod]);
+    const chain = `type nat hook output priority -150; ip daddr ${OUTSIDE} dnat to ${pod};`;
+    await cluster.namespace.run('nft', [`table ip outside { chain output { ${chain} }; }`]);
     servers = cluster.namespace.spawn('env', [
       '-C',
       cluster.home,
@@ -118,7 +123,7 @@ describe.skipIf(reason !== undefined)("ingress-nginx's annotations on a cluster"
       '--eval',
       NODE_SERVERS,
       NODE,
-      pod,
+      OUTSIDE,
       resolver,
     ]);
     await apply(...onNode('private', 9911), ...onNode('secure', 9912));
@@ -131,7 +136,7 @@ describe.skipIf(reason !== undefined)("ingress-nginx's annotations on a cluster"
   it('authenticates through a Service, a DNS name and its own routes', async () => {
     const urls = {
       service: 'http://sso.auth.svc.cluster.local',
-      named: 'http://pod.test',
+      named: 'http://outside.test',
       same: 'https://$host',
       own: 'http://node.test',
     };
@@ -159,6 +164,7 @@ describe.skipIf(reason !== undefined)("ingress-nginx's annotations on a cluster"
       'alias.default.svc:9911',
       'private.default.svc',
       clusterIp,
+      await kubectl('-n auth get pod sso -o jsonpath={.status.podIP}'),
     ];
     await apply(
       service('alias', { type: 'ExternalName', externalName: 'node.test' }),

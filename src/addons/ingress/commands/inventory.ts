@@ -17,6 +17,8 @@ export interface Inventory {
   readonly traefik: readonly TraefikObject[];
   /** Traefik's own kinds of routes, which Skiff does not serve. */
   readonly foreignRoutes: readonly (ObjectRef & { readonly file?: string })[];
+  /** The namespaces with a NetworkPolicy for incoming traffic. */
+  readonly isolated: ReadonlySet<string>;
   /** The global settings of ingress-nginx. */
   readonly controllerSettings: readonly ConfigMap[];
   /** Why an API server would not accept an Ingress. */

@@ -2,10 +2,11 @@ import { isFederationTemplate } from '../../../api/contracts/federation-template
 import { configmaps, secrets, services } from '../../../api/core/v1.gen.ts';
 import { isNotFound, isReason } from '../../../api/machinery/errors.ts';
 import type { KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
-import { ingressclasses, ingresses } from '../../../api/networking/v1.gen.ts';
+import { ingressclasses, ingresses, networkpolicies } from '../../../api/networking/v1.gen.ts';
 import type { Client } from '../../../client/client.ts';
 import { isDnsName } from '../model/hostnames.ts';
 import { traefikTypes } from '../v1/classes/traefik-resources.ts';
+import { isolatedNamespaces } from '../v1/isolated-namespaces.ts';
 import { oldestFirst } from '../v1/merge.ts';
 import { type Inventory, NGINX_LABEL, TRAEFIK_GROUPS, TRAEFIK_ROUTES } from './inventory.ts';
 
@@ -82,6 +83,7 @@ export async function judgeCluster<T>(
     classes: await list(ingressclasses),
     traefik: (await Promise.all(traefikTypes.map((type) => list(type)))).flat(),
     foreignRoutes: routes.flat().filter((route) => !namespace || route.namespace === namespace),
+    isolated: isolatedNamespaces(await list(networkpolicies)),
     controllerSettings: await list(configmaps, `${NGINX_LABEL.key}=${NGINX_LABEL.value}`),
     notes,
     lookups: { service: lookup(services), secret: lookup(secrets), configMap: lookup(configmaps) },

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { ConfigMap, Secret, Service } from '../../../api/core/v1.gen.ts';
 import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { model } from '../../../api/model.ts';
-import type { Ingress, IngressClass } from '../../../api/networking/v1.gen.ts';
+import type { Ingress, IngressClass, NetworkPolicy } from '../../../api/networking/v1.gen.ts';
 import { decodeKind } from '../../../schema/decode/decode.ts';
 import { listAt, textAt } from '../../../schema/json/fields.ts';
 import { isJsonObject, type JsonObject } from '../../../schema/json/json.ts';
@@ -12,6 +12,7 @@ import { messageOf } from '../../../utils/errors/message-of.ts';
 import { fileProblem, readBounded } from '../../../utils/fs/text-file.ts';
 import { isHostname } from '../model/hostnames.ts';
 import { type TraefikObject, traefikTypes } from '../v1/classes/traefik-resources.ts';
+import { isolatedNamespaces } from '../v1/isolated-namespaces.ts';
 import { type Inventory, NGINX_LABEL, TRAEFIK_ROUTES } from './inventory.ts';
 
 export interface ManifestFile {
@@ -85,6 +86,7 @@ export function inventoryOf(files: Iterable<ManifestFile>, defaultNamespace = 'd
   const classes: IngressClass[] = [];
   const traefik = new Map<string, TraefikObject>();
   const foreignRoutes: Inventory['foreignRoutes'][number][] = [];
+  const policies: NetworkPolicy[] = [];
   const notes = new Set<string>();
   const [services, secrets, configMaps] = [
     new Map<string, Service>(),
@@ -123,6 +125,8 @@ export function inventoryOf(files: Iterable<ManifestFile>, defaultNamespace = 'd
           places.set(object, place);
           if (problem) rejected.set(object, problem);
         } else if (kind === 'IngressClass') classes.push(decode<IngressClass>('networking/v1.IngressClass').object);
+        else if (apiVersion === NETWORKING && kind === 'NetworkPolicy')
+          policies.push(decode<NetworkPolicy>('networking/v1.NetworkPolicy').object);
         else if (apiVersion === 'v1' && kind === 'Service')
           services.set(key, decode<Service>('core/v1.Service').object);
         else if (apiVersion === 'v1' && kind === 'ConfigMap')
@@ -157,6 +161,7 @@ export function inventoryOf(files: Iterable<ManifestFile>, defaultNamespace = 'd
     classes,
     traefik: [...traefik.values()],
     foreignRoutes,
+    isolated: isolatedNamespaces(policies),
     controllerSettings: [...configMaps.values()].filter(
       ({ metadata }) => metadata.labels?.[NGINX_LABEL.key] === NGINX_LABEL.value,
     ),

@@ -60,6 +60,7 @@ export function referencesFor(inventory: Inventory, ingress?: Ingress, assumed =
     return values.includes('auth-map') && values.some((value) => value.split('/').at(-1) === name);
   };
   return {
+    isIsolated: (namespace) => inventory.isolated.has(namespace),
     service: orElse<Referenced['service']>('Service', lookups.service, (base) => ({
       ...base,
       kind: 'Service',

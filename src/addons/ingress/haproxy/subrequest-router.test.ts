@@ -6,12 +6,13 @@ import { groupListeners } from '../model/sockets.ts';
 import { planProxy } from './plan.ts';
 import { type Network, SubrequestRouter } from './subrequest-router.ts';
 
-const [OWN, OTHER] = ['192.0.2.2', '192.0.2.3'];
-const records: Record<string, string[]> = { own: [OWN], other: [OTHER], both: [OWN, OTHER], none: [] };
+const [OWN, OTHER, POD] = ['192.0.2.2', '192.0.2.3', '10.244.0.5'];
+const records: Record<string, string[]> = { own: [OWN], other: [OTHER], both: [OWN, OTHER], none: [], pod: [POD] };
 const network: Network = {
   survey: async () => ({
     resolve: (name) => records[name],
     isOwn: (address) => address === OWN,
+    isPod: (address) => address === POD,
     refusal: (address) => (address === OWN ? 'an address of the node' : undefined),
   }),
 };
@@ -46,6 +47,8 @@ test.each([
   [remote('own', 443), refused],
   [remote('own', 80), 'own routes'],
   [remote('none'), expect.stringContaining('cannot resolve none')],
+  [remote('pod'), expect.stringContaining('the address of a pod')],
+  [service('pod'), POD],
   [service('both'), OTHER],
   [service('own'), refused],
 ])('a subrequest to %j', async (destination, outcome) => {

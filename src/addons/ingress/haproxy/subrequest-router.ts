@@ -11,6 +11,7 @@ export interface NetworkView {
   /** The addresses of a DNS name or IP address; undefined while its first lookup runs. */
   resolve(hostname: string): readonly string[] | undefined;
   isOwn(address: string): boolean;
+  isPod?(address: string): boolean;
   /** What the address is, if subrequests must not reach it. */
   refusal(address: string): string | undefined;
 }
@@ -107,11 +108,12 @@ function chooseServers(destination: Destination, isSecure: boolean, input: Input
   return withoutRefused(
     (addresses ?? []).map((address) => ({ address, port })),
     hostname,
-    view,
+    // Only through a Service can a namespace with a NetworkPolicy consent.
+    { refusal: (address) => view.refusal(address) ?? (view.isPod?.(address) ? 'the address of a pod' : undefined) },
   );
 }
 
-function withoutRefused(endpoints: readonly Endpoint[], name: string, view: NetworkView): Choice {
+function withoutRefused(endpoints: readonly Endpoint[], name: string, view: Pick<NetworkView, 'refusal'>): Choice {
   const allowed = endpoints.filter(({ address }) => !view.refusal(address));
   const [first] = endpoints;
   if (allowed.length > 0 || !first) return { allowed };

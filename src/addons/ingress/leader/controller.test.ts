@@ -5,7 +5,7 @@ import { setAddon } from '../../../addon-manager/commands.ts';
 import type { SubjectAccessReview } from '../../../api/authorization/v1.gen.ts';
 import { configmaps, events, nodes, services } from '../../../api/core/v1.gen.ts';
 import type { ResourceType } from '../../../api/machinery/resource.ts';
-import { ingressclasses, ingresses } from '../../../api/networking/v1.gen.ts';
+import { ingressclasses, ingresses, networkpolicies } from '../../../api/networking/v1.gen.ts';
 import { rolebindings, roles } from '../../../api/rbac/v1.gen.ts';
 import { installCrds } from '../../../component-base/install-crds.ts';
 import { realClock } from '../../../utils/async/clock.ts';
@@ -223,6 +223,23 @@ test('the class for ingress-nginx gets an event about chunked bodies', async () 
   await expect
     .poll(async () => (await client.resource(events).list('')).items.find(({ reason }) => reason === 'DefaultDiffers'))
     .toMatchObject({ involvedObject: { kind: 'IngressClass', name: 'nginx' } });
+});
+
+test("a NetworkPolicy keeps other namespaces' auth-url from a Service", async () => {
+  const { client, create, report, addresses, enable } = await start();
+  await enable();
+  const { spec } = serviceOf('login');
+  await client.resource(services).create('kube-public', { metadata: { name: 'login' }, spec });
+  await create('shop', { ingressClassName: 'skiff', annotations: { 'auth-url': 'http://login.kube-public.svc/' } });
+  await report();
+  await expect.poll(() => addresses('shop')).toEqual([{ ip: '192.0.2.1' }]);
+  await client
+    .resource(networkpolicies)
+    .create('kube-public', { metadata: { name: 'deny' }, spec: { podSelector: {} } });
+  await expect.poll(async () => (await addresses('shop'))?.[0]?.ports?.[0]?.error).toBe('InvalidAnnotation');
+  expect((await judgeCluster(client, '', judge)).summary.refused).toBe(1);
+  await client.resource(networkpolicies).delete('kube-public', 'deny');
+  await expect.poll(() => addresses('shop')).toEqual([{ ip: '192.0.2.1' }]);
 });
 
 test("the check lists a cluster's IngressRoutes", async () => {

@@ -47,6 +47,8 @@ export interface References {
   service(namespace: string, name: string): Service | undefined;
   secret(namespace: string, name: string): Secret | undefined;
   configMap(namespace: string, name: string): ConfigMap | undefined;
+  /** Whether the namespace has a NetworkPolicy for incoming traffic. Only the Ingress source knows. */
+  isIsolated?(namespace: string): boolean;
 }
 
 /** What the proxy of a ready node does. */

@@ -46,7 +46,12 @@ export function startDataPlane(
     log,
     onExit,
   });
-  const network = new NodeNetwork({ clock, services: () => translator.services.store.list(), changed: loop.trigger });
+  const network = new NodeNetwork({
+    clock,
+    clusterCidr: context.clusterCidr,
+    services: () => translator.services.store.list(),
+    changed: loop.trigger,
+  });
   const udp = new UdpProxy(udpTableOf(context), run);
   const metrics = new MetricsEndpoint(() => haproxy.metrics(), log);
   let verifiedAt = clock.now();

@@ -18,3 +18,13 @@ test('a name is looked up again after 30 s, and keeps its addresses if that fail
   }
   expect(seen.flat()).toEqual(['192.0.2.1', '192.0.2.1', '192.0.2.1', '192.0.2.2']);
 });
+
+test("knows the pods' addresses in both families", async () => {
+  const options = { clock: new FakeClock(), services: () => [], changed: () => {} };
+  const view = await new NodeNetwork({ ...options, clusterCidr: '10.244.0.0/16,fd00:244::/48' }).survey(new Set());
+  expect(['10.244.1.5', 'fd00:244::5', '192.0.2.1'].map((address) => view.isPod?.(address))).toEqual([
+    true,
+    true,
+    false,
+  ]);
+});

@@ -2,13 +2,15 @@ import { Resolver } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
 import type { Service } from '../../../api/core/v1.gen.ts';
 import type { Clock } from '../../../utils/async/clock.ts';
-import { familyOf } from '../../../utils/net/ip.ts';
+import { familyOf, rangesContain } from '../../../utils/net/ip.ts';
 import { localAddresses } from '../../../utils/net/local-addresses.ts';
 import type { Network, NetworkView } from '../haproxy/subrequest-router.ts';
 import { addressGuard, localRanges } from './address-guard.ts';
 
 interface Options {
   readonly clock: Clock;
+  /** The value of --cluster-cidr. */
+  readonly clusterCidr?: string;
   services(): readonly Service[];
   /** Asks for another survey. */
   changed(afterMs?: number): void;
@@ -51,7 +53,7 @@ export class NodeNetwork implements Network {
   }
 
   async survey(hostnames: ReadonlySet<string>): Promise<NetworkView> {
-    const { clock, services, changed } = this.#options;
+    const { clock, services, changed, clusterCidr } = this.#options;
     for (const name of this.#names.keys()) if (!hostnames.has(name)) this.#names.delete(name);
     const firstLookups: Promise<void>[] = [];
     for (const name of hostnames) {
@@ -69,6 +71,7 @@ export class NodeNetwork implements Network {
     ];
     return {
       ...addressGuard(local, services()),
+      isPod: (address) => rangesContain(clusterCidr ? clusterCidr.split(',') : [], address),
       resolve: (name) => (familyOf(name) ? [name] : this.#names.get(name)?.addresses),
     };
   }

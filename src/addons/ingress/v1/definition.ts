@@ -20,7 +20,7 @@ const apiGroups = ['networking.k8s.io'];
 export const ingressSource: SourceDefinition = {
   name: 'ingress',
   readRules: [
-    { apiGroups, resources: ['ingresses', 'ingressclasses'], verbs: ['list', 'watch'] },
+    { apiGroups, resources: ['ingresses', 'ingressclasses', 'networkpolicies'], verbs: ['list', 'watch'] },
     { apiGroups: ['traefik.io'], resources: traefikTypes.map(({ resource }) => resource), verbs: ['list', 'watch'] },
     { apiGroups: ['apiextensions.k8s.io'], resources: ['customresourcedefinitions'], verbs: ['list', 'watch'] },
   ],

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type IngressOptions, ingressOf } from '../../../../test/support/ingress-fixtures.ts';
+import { type IngressOptions, ingressOf, serviceOf } from '../../../../test/support/ingress-fixtures.ts';
 import { traefikObject, translateManifests } from '../../../../test/support/ingress-manifests.ts';
 import { explainRoute } from '../explain/explain-route.ts';
 
@@ -158,6 +158,28 @@ describe('the class for Traefik', () => {
     ];
     expect([messages(all('^(.*)')), messages(all('^/old(.*)'))]).toEqual([[expect.stringContaining('empty')], []]);
   });
+});
+
+test.each([
+  ['Ingress', 'auth', undefined, 503],
+  ['Ingress', 'auth', 'other', 503],
+  ['Ingress', 'auth', 'other, default', 'web'],
+  ['Ingress', 'auth', '*', 'web'],
+  ['Ingress', 'default', undefined, 'web'],
+  ['Egress', 'auth', undefined, 'web'],
+])('a login server behind a policy for %s in %s, shared with %s, gives %s', (type, namespace, shared, expected) => {
+  const metadata = { namespace, name: 'login', annotations: shared && { 'skiff.dev/share-auth-with': shared } };
+  const address = `http://login.${namespace}.svc/`;
+  const objects = [
+    { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata, spec: { policyTypes: [type] } },
+    { ...serviceOf('login'), metadata },
+    traefikObject('m', { forwardAuth: { address } }),
+  ];
+  const users = [
+    ingress('nginx', 'web', { annotations: { 'auth-url': address } }),
+    ingress('traefik', 'web', { annotations: using('m') }),
+  ];
+  expect(users.flatMap((web) => answers([...objects, web], '/'))).toEqual([expected, expected]);
 });
 
 describe('bounded work', () => {

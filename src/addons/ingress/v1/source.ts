@@ -1,10 +1,11 @@
-import { type Ingress, ingressclasses, ingresses } from '../../../api/networking/v1.gen.ts';
+import { type Ingress, ingressclasses, ingresses, networkpolicies } from '../../../api/networking/v1.gen.ts';
 import { ObjectGuard } from '../../../client/object-guard.ts';
 import { readSettings } from '../model/settings.ts';
 import type { RouteSource, SourceContext } from '../model/source.ts';
 import { dialectOf, ownClassLookup } from './classes/class.ts';
 import { ServedClasses } from './classes/served-class.ts';
 import { recordedOwners, recordOwners } from './host-owners.ts';
+import { isolatedNamespaces } from './isolated-namespaces.ts';
 import { mergeIngresses, oldestFirst } from './merge.ts';
 import { StatusWriter } from './status-writer.ts';
 import { TraefikWatch } from './traefik/watch.ts';
@@ -12,10 +13,34 @@ import { TranslationCache } from './translation-cache.ts';
 import { lacksController } from './unserved.ts';
 import { guardUnserved } from './unserved-guards.ts';
 
+/** During an upgrade, a node may lack the permission. Until it has the policies, every namespace counts as isolated. */
+const POLICY_WAIT_MS = 5000;
+
 export async function startIngressSource(context: SourceContext): Promise<RouteSource> {
   const { informers, changed } = context;
   const [ingressInformer, classInformer] = [informers.informer(ingresses), informers.informer(ingressclasses)];
   await Promise.all([ingressInformer.hasSynced, classInformer.hasSynced]);
+  const policyInformer = informers.informer(networkpolicies);
+  await new Promise<void>((resolve) => {
+    const timer = context.clock.after(POLICY_WAIT_MS, resolve);
+    const done = () => {
+      timer.stop();
+      resolve();
+      changed();
+    };
+    policyInformer.hasSynced.then(done, done);
+  });
+  let isolated: ReadonlySet<string> | undefined;
+  const isIsolated = (namespace: string) => {
+    if (!policyInformer.synced) return true;
+    isolated ??= isolatedNamespaces(policyInformer.store.list());
+    return isolated.has(namespace);
+  };
+  // The set exists only if a translation has asked since the last change.
+  const onPolicy = () => {
+    if (isolated) changed();
+    isolated = undefined;
+  };
   const traefik = new TraefikWatch(context);
   const hasTraefikClass = () => classInformer.store.list().some((one) => dialectOf(one) === 'traefik');
   if (hasTraefikClass()) await traefik.start();
@@ -27,6 +52,7 @@ export async function startIngressSource(context: SourceContext): Promise<RouteS
     return !ownClassLookup(classes)(ingress) && lacksController(before, classes) !== lacksController(ingress, classes);
   };
   const removers = [
+    policyInformer.addHandler({ onAdd: onPolicy, onUpdate: onPolicy, onDelete: onPolicy }),
     classInformer.addHandler({ onAdd: changed, onUpdate: changed, onDelete: changed }),
     ingressInformer.addHandler({
       onAdd: changed,
@@ -46,7 +72,7 @@ export async function startIngressSource(context: SourceContext): Promise<RouteS
       );
       const own = ingressInformer.store.list().filter(classOf).sort(oldestFirst);
       const { objects } = traefik;
-      const alone = yield* cache.translate(own, references, settings, (one) =>
+      const alone = yield* cache.translate(own, { ...references, isIsolated }, settings, (one) =>
         servedClasses.get(classOf(one), objects),
       );
       const classes = classInformer.store.list();

@@ -47,7 +47,7 @@ export class TranslationCache {
       const isCurrent =
         known?.served === served &&
         TranslationCache.isSame(known.ingress, ingress) &&
-        known.lookups.every(([kind, namespace, name, result]) => references[kind](namespace, name) === result);
+        known.lookups.every(([kind, namespace, name, result]) => references[kind]?.(namespace, name) === result);
       if (!isCurrent && this.#guard.skips(ingressType, keyOf(ingress))) {
         translated.push(closeIngress(ingress, 'The server crashed or hung on this Ingress; see "skiff status".'));
         continue;
@@ -82,7 +82,9 @@ function* translateRecording(
       lookups.push([kind, namespace, name, result]);
       return result;
     };
+  const isIsolated = recording('isIsolated', (namespace) => references.isIsolated?.(namespace));
   const recorder: References = {
+    isIsolated: (namespace) => isIsolated(namespace, '') ?? false,
     service: recording('service', references.service),
     secret: recording('secret', references.secret),
     configMap: recording('configMap', references.configMap),

@@ -3,6 +3,9 @@ import type { Parsed } from '../../model/key-pair.ts';
 import type { Destination, Subrequest, Template } from '../../model/model.ts';
 import type { References } from '../../model/source.ts';
 
+/** On a Service: the namespaces that may send subrequests to it despite a NetworkPolicy, or "*". */
+const SHARE_ANNOTATION = 'skiff.dev/share-auth-with';
+
 export interface AuthServer extends Pick<Subrequest, 'destination' | 'tls'> {
   /** The value of the Host header. */
   readonly host: Template;
@@ -14,7 +17,7 @@ export interface AuthServer extends Pick<Subrequest, 'destination' | 'tls'> {
 export function readAuthUrl(
   text: string,
   namespace: string,
-  references: Pick<References, 'service'>,
+  references: Pick<References, 'service' | 'isIsolated'>,
 ): Parsed<AuthServer> {
   const [, scheme, authority = '', rest = ''] = /^(https?):\/\/([^/?#\s]+)([^#\s]*)$/i.exec(text) ?? [];
   if (!scheme) return { error: 'it must be an http or https URL without a fragment' };
@@ -38,7 +41,7 @@ function destinationOf(
   hostname: string,
   port: number,
   own: string,
-  references: Pick<References, 'service'>,
+  references: Pick<References, 'service' | 'isIsolated'>,
 ): Parsed<Destination> {
   const [name = '', namespace = own, zone] = hostname.split('.');
   const mayBeService = !familyOf(hostname) && hostname !== 'localhost' && (zone ?? 'svc') === 'svc';
@@ -49,6 +52,12 @@ function destinationOf(
   }
   const { type, externalName = '', clusterIP, ports = [] } = service.spec;
   if (type === 'ExternalName') return remote(externalName.replace(/\.$/, ''), port);
+  // The request comes from the node, which no NetworkPolicy keeps from its own pods.
+  const sharedWith = service.metadata.annotations?.[SHARE_ANNOTATION]?.split(/[\s,]+/) ?? [];
+  if (namespace !== own && !sharedWith.some((one) => one === '*' || one === own) && references.isIsolated?.(namespace))
+    return {
+      error: `namespace ${namespace} has a NetworkPolicy, so its Service ${name} needs the annotation ${SHARE_ANNOTATION}: ${own}`,
+    };
   // The name of a headless Service resolves to its pods.
   const found = ports.find(
     (one) =>

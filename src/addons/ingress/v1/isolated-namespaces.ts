@@ -1,0 +1,9 @@
+import type { NetworkPolicy } from '../../../api/networking/v1.gen.ts';
+
+/** The namespaces with a NetworkPolicy for incoming traffic. */
+export const isolatedNamespaces = (policies: readonly NetworkPolicy[]): ReadonlySet<string> =>
+  new Set(
+    policies.flatMap(({ metadata: { namespace = '' }, spec }) =>
+      (spec?.policyTypes?.includes('Ingress') ?? true) ? namespace : [],
+    ),
+  );
