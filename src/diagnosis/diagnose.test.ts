@@ -370,6 +370,108 @@ describe('other causes', () => {
   });
 });
 
+describe('mistakes in the spec', () => {
+  const PORT = { name: 'PORT', value: '80' };
+  const URL = { name: 'URL', value: 'db:$(PORT)' };
+  test.each<[string, object, RegExp]>([
+    ['exec /run.sh: no such file or directory', { command: ['/run.sh'] }, /^InterpreterNotFound .*CRLF/],
+    ["/run.sh: line 2: $'\\r': command not found", {}, /^InterpreterNotFound/],
+    [
+      "invalid literal for int(): 'tcp://10.96.0.9:80'",
+      {},
+      /^ServiceLinkConflict .*MY_DB_PORT.*"enableServiceLinks":false/,
+    ],
+    [
+      "bad address '$PORT'",
+      { args: ['-p', '$PORT', '$PORTS'], env: [PORT] },
+      /^VariableNotExpanded .*\["-p","\$\(PORT\)","\$PORTS"\]/,
+    ],
+    ['bad URL db:$(PORT)', { env: [URL, PORT] }, /^VariableNotExpanded .*defined after/],
+    ['bad URL db:$(PORT)', { env: [URL] }, /^VariableNotExpanded .*no variable PORT/],
+    ['failed, see $PORT', { command: ['sh', '-c', 'serve $PORT'], env: [PORT] }, /^CrashLoopBackOff/],
+  ])('the log %s', (line, container, expected) => {
+    const objects = [service('my-db'), ...app(READY, { name: 'my-db' }), ...app(crashing(), { container })];
+    expect(found(objects, { logs: { 'web-0': line } })).toEqual([expect.stringMatching(expected)]);
+  });
+
+  test('a memory limit in thousandths of a byte', () => {
+    const objects = [
+      ...app(pending('ContainerCreating'), { container: { resources: { limits: { memory: '512m' } } } }),
+      warning('Pod/web-0', 'FailedToCreatePodContainer', 'unable to create the pod cgroup: EINVAL'),
+    ];
+    expect(found(objects)).toEqual([expect.stringMatching(/^OOMKilled .*thousandths.*"512Mi"/)]);
+  });
+
+  const needing = (...envFrom: object[]) => app(pending('CreateContainerConfigError'), { container: { envFrom } });
+  const [configMapRef, secretRef] = [{ name: 'db' }, { name: 'db' }];
+
+  test('a Secret that is named as a ConfigMap, unless the pod uses both', () => {
+    const secret = object('v1', 'Secret', 'db');
+    expect(found([secret, ...needing({ configMapRef })]).join()).toContain('"envFrom":[{"secretRef":{"name":"db"}}]');
+    expect(found([secret, ...needing({ configMapRef }, { secretRef })]).join()).toContain('create configmap db');
+  });
+
+  test('a Secret in another namespace is named, but not copied', () => {
+    const { problems } = diagnoseObjects([
+      object('v1', 'Secret', 'db', {}, { namespace: 'bank' }),
+      ...needing({ secretRef }),
+    ]);
+    expect(problems[0]?.evidence.join()).toContain('in namespace bank');
+    expect(problems[0]?.remedy.commands.join()).not.toContain('bank');
+  });
+
+  test('a CronJob lacks a Secret before its first run', () => {
+    const template = { spec: { containers: [{ name: 'main', envFrom: [{ secretRef }] }] } };
+    const cron = object('batch/v1', 'CronJob', 'backup', { spec: { jobTemplate: { spec: { template } } } });
+    expect(found([cron])).toEqual([expect.stringMatching(/^SecretNotFound CronJob\/backup.*next run will not start/)]);
+  });
+});
+
+describe('remedies do no harm', () => {
+  test('a claim is replaced only while it is Pending', () => {
+    const claim = object('v1', 'PersistentVolumeClaim', 'data', { spec: { storageClassName: 'gp2' } });
+    expect(found([claim, object('storage.k8s.io/v1', 'StorageClass', 'local')]).join()).toMatch(
+      /"op":"test","path":"\/status\/phase","value":"Pending".* \| kubectl replace/,
+    );
+  });
+
+  test('working replicas of a StatefulSet are not deleted for old restarts', () => {
+    const spec = { nodeName: 'one', containers: [{ name: 'main' }] };
+    const set = object('apps/v1', 'StatefulSet', 'db', { spec: { replicas: 2, template: { spec } } });
+    const old = { ...READY, ...containerIn({ running: { startedAt: CREATED } }, { ready: true, restartCount: 3 }) };
+    const replicas = [old, crashing(137, 'OOMKilled')].map((status, i) =>
+      object('v1', 'Pod', `db-${i}`, { spec, status }, ownedBy(set)),
+    );
+    expect(found([set, ...replicas]).join()).toContain('kubectl delete pod db-1 --namespace');
+  });
+
+  test.each([
+    ['list resource "nodes" in API group "" at the cluster scope', true],
+    ['get resource "secrets" in API group "" in the namespace "shop"', true],
+    ['list resource "secrets" in API group "" at the cluster scope', false],
+    ['get resource "nodes/proxy" in API group "" at the cluster scope', false],
+    ['create resource "pods" in API group "" in the namespace "kube-system"', false],
+    ['escalate resource "roles" in API group "rbac.authorization.k8s.io" in the namespace "shop"', false],
+  ])('a log that asks to %s gets a command: %s', (request, isGranted) => {
+    const logs = { 'web-0': `User "system:serviceaccount:shop:default" cannot ${request}` };
+    const [problem] = diagnoseObjects(app(crashing()), { logs }).problems;
+    expect([problem?.reason, problem?.remedy.commands.length]).toEqual(['Forbidden', isGranted ? 2 : 0]);
+  });
+
+  test('the name of a RoleBinding cannot control the terminal', () => {
+    const binding = object(
+      'rbac.authorization.k8s.io/v1',
+      'RoleBinding',
+      'a\u001b[2J',
+      {},
+      { deletionTimestamp: CREATED, finalizers: ['a.b/c'] },
+    );
+    const text = formatDiagnosis(diagnoseObjects([binding]), 'here', false);
+    expect(text).toContain('RoleBinding shop/a\ufffd[2J');
+    expect(text).not.toContain('\u001b');
+  });
+});
+
 describe('no false alarm', () => {
   const cron = object('batch/v1', 'CronJob', 'nightly', { spec: { jobTemplate: {} } });
   test.each<[string, KubeObject[], Facts?]>([
@@ -422,6 +524,19 @@ describe('no false alarm', () => {
       app(READY, {
         container: { args: ['--listen=web:9000', 'redis:6379'], env: [{ name: 'SERVER_MODE', value: 'prod' }] },
       }),
+    ],
+    [
+      'a pod that passes its probe and does without an optional host',
+      app(READY, { container: { readinessProbe: { tcpSocket: { port: 80 } } } }),
+      { logs: { 'web-0': 'lookup jaeger-agent: no such host' } },
+    ],
+    [
+      'a DaemonSet for another platform',
+      [
+        object('apps/v1', 'DaemonSet', 'agent', {
+          spec: { template: { spec: { containers: [], nodeSelector: { 'kubernetes.io/os': 'windows' } } } },
+        }),
+      ],
     ],
     ['kinds that cannot be listed', [ingress(), service('other')], { hidden: ['Pod', 'Service'] }],
   ])('%s', (_, objects, facts) => expect(found(objects, facts)).toEqual([]));

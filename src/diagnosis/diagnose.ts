@@ -9,6 +9,7 @@ import { renderFix } from './model/command.ts';
 import { routeKinds } from './model/kinds.ts';
 import { type Diagnosis, LAYERS, MAX_AFFECTED, type Problem } from './model/problem.ts';
 import type { Source } from './model/source.ts';
+import { printable } from './model/text.ts';
 import { causesByKind, EXAMINED_KINDS } from './rules/index.ts';
 import { type Url, urlCauses } from './rules/url.ts';
 
@@ -118,11 +119,7 @@ function objectCauses(given: KubeObject, cluster: Cluster): Cause[] {
 
 /** One line of bounded length. Messages and logs are other people's text. */
 export function oneLine(text: string): string {
-  const line = text
-    .slice(0, 4 * MAX_TEXT)
-    .replace(/\s+/g, ' ')
-    .replace(/[\p{Cc}\p{Cf}]/gu, '\ufffd')
-    .trim();
+  const line = printable(text.slice(0, 4 * MAX_TEXT).replace(/\s+/g, ' ')).trim();
   return line.length > MAX_TEXT ? `${line.slice(0, MAX_TEXT)}…` : line;
 }
 

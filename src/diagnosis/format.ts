@@ -1,11 +1,11 @@
 import type { ObjectRef } from '../api/machinery/object-ref.ts';
 import type { Diagnosis, Problem } from './model/problem.ts';
-import { listed, plural } from './model/text.ts';
+import { listed, plural, printable } from './model/text.ts';
 
 const MAX_NOTES = 5;
 
 export const objectText = ({ kind, namespace, name }: ObjectRef): string =>
-  `${kind} ${namespace ? `${namespace}/` : ''}${name}`;
+  printable(`${kind} ${namespace ? `${namespace}/` : ''}${name}`);
 
 function affectsText({ subject, affects, affectedPods }: Problem): string | undefined {
   const name = (ref: ObjectRef) => objectText(ref.namespace === subject.namespace ? { ...ref, namespace: '' } : ref);
@@ -31,13 +31,20 @@ export function problemLines(problem: Problem, mark = problem.severity === 'erro
 }
 
 /** The output of `skiff explain`. `scope` completes "No problems", as in "in namespace shop". */
-export function formatDiagnosis({ problems, notes, gaps }: Diagnosis, scope: string, withNotes: boolean): string {
+export function formatDiagnosis(
+  { healthy, problems, notes, gaps }: Diagnosis,
+  scope: string,
+  withNotes: boolean,
+): string {
   const errors = problems.filter(({ severity }) => severity === 'error').length;
   const counts = [
     errors > 0 && plural(errors, 'problem'),
     problems.length > errors && plural(problems.length - errors, 'warning'),
   ];
-  const summary = `${counts.filter(Boolean).join(' and ') || 'No problems found'} ${scope}.`;
+  const summary =
+    !healthy && errors === 0
+      ? `The diagnosis ${scope} is incomplete.`
+      : `${counts.filter(Boolean).join(' and ') || 'No problems found'} ${scope}.`;
   const noted = withNotes
     ? notes.slice(0, MAX_NOTES).map((note) => ['Intended, or too early to be a problem:', ...problemLines(note, '·')])
     : [];

@@ -256,6 +256,48 @@ const crashFaults: readonly Fault[] = [
     configMap('scripts', { 'run.sh': `#!/bin/sh\n${IDLE}\n` }),
     mounting({ configMap: { name: 'scripts' } }, { command: ['/files/run.sh'] }),
   ]),
+  fault(
+    'windows-line-endings',
+    'InterpreterNotFound',
+    /CRLF/,
+    [
+      configMap('scripts', { 'run.sh': `#!/bin/sh\r\n${IDLE}\r\n` }),
+      mounting({ configMap: { name: 'scripts', defaultMode: 0o755 } }, { command: ['/files/run.sh'] }),
+    ],
+    { edit: String.raw`s/\\r//g` },
+  ),
+  fault('unexpanded-variable', 'VariableNotExpanded', /\$PORT as plain text/, [
+    deployment({ command: ['httpd', '-f', '-p', '$PORT'], env: [{ name: 'PORT', value: '8080' }] }),
+  ]),
+  fault('service-link', 'ServiceLinkConflict', /WEB_PORT/, [
+    service(),
+    deployment(sh(`[ -z "$WEB_PORT" ] || { echo "invalid port: $WEB_PORT"; exit 1; }; ${serve()}`)),
+  ]),
+  fault(
+    'secret-newline',
+    'SecretEndsInNewline',
+    /key password of Secret db/,
+    [
+      secret('db', { password: `${PASSWORD}\n` }),
+      deployment({
+        ...sh(
+          `[ $(printf %s "$password" | wc -l) = 0 ] || { echo 'password authentication failed'; exit 1; }; ${IDLE}`,
+        ),
+        envFrom: [{ secretRef: { name: 'db' } }],
+      }),
+    ],
+    { inputs: { VALUE: PASSWORD } },
+  ),
+  fault('secret-as-config-map', 'ConfigMapNotFound', /There is a Secret of that name/, [
+    secret('db', { password: PASSWORD }),
+    mounting(
+      { configMap: { name: 'db' } },
+      { env: [{ name: 'PASSWORD', valueFrom: { configMapKeyRef: { name: 'db', key: 'password' } } }] },
+    ),
+  ]),
+  fault('memory-in-millibytes', 'OOMKilled', /thousandths of a byte/, [
+    deployment({ resources: { limits: { memory: '128m' } } }),
+  ]),
   fault('no-tool', 'CommandNotFound', /curl/, [deployment(sh(`curl; ${IDLE}`))], { edit: 's/curl; //' }),
   fault('exits-at-once', 'ContainerExits', /code 0/, [pod(sh('echo done'))]),
   fault('out-of-memory', 'OOMKilled', /16Mi/, [

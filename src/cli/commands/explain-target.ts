@@ -3,7 +3,7 @@
 import { resolve } from 'node:path';
 import type { Client } from '../../client/client.ts';
 import type { ClientConfig } from '../../client/http/config.ts';
-import { loadConfig } from '../../client/http/load-config.ts';
+import { kubeconfigContexts, loadConfig } from '../../client/http/load-config.ts';
 import type { ClusterFlags } from '../../component-base/addon-cli.ts';
 import { withAdminClient } from '../../pki/admin-client.ts';
 import { isServedBy, loadContext } from '../flags/context-cluster.ts';
@@ -28,21 +28,27 @@ function currentContext(): ClientConfig | undefined {
   }
 }
 
+/** A remedy may be run later, or in a shell without sudo, where kubectl's current context is another cluster. */
+function contextFlags(kubeconfig?: string, context = kubeconfigContexts({ kubeconfig }).current): string[] {
+  return [kubeconfig && `--kubeconfig=${resolve(kubeconfig)}`, context && `--context=${context}`].flatMap(
+    (flag) => flag || [],
+  );
+}
+
 export async function targetOf({ kubeconfig, context, dataDir }: ClusterFlags): Promise<Target> {
   if (kubeconfig || context) {
     const config = loadContext({ kubeconfig, context });
-    const kubectlFlags = [kubeconfig && `--kubeconfig=${resolve(kubeconfig)}`, context && `--context=${context}`];
     return {
       config,
       namespace: config.namespace ?? 'default',
-      kubectlFlags: kubectlFlags.flatMap((flag) => flag || []),
+      kubectlFlags: contextFlags(kubeconfig, context),
     };
   }
   const admin = await requireAdminKubeconfig(dataDir);
   const config = loadConfig({ kubeconfig: admin });
   const current = currentContext();
   return current && isServedBy(dataDir, current)
-    ? { config, namespace: current.namespace ?? 'default', kubectlFlags: [] }
+    ? { config, namespace: current.namespace ?? 'default', kubectlFlags: contextFlags() }
     : { config, namespace: config.namespace ?? 'default', kubectlFlags: [`--kubeconfig=${resolve(admin)}`] };
 }
 

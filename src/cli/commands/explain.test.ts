@@ -52,7 +52,9 @@ test("lists the problems of the context's namespace, and exits with 1", async ()
   });
 });
 
-test("commands name the cluster unless it is kubectl's current one", async () => {
+test("commands name the cluster, even if it is kubectl's current one", async () => {
+  const context = parse(cluster.https?.kubeconfig ?? '')['current-context'];
+  expect(await explain('-A')).toContain(` --context=${context}`);
   expect(await explain('-A')).not.toContain('--kubeconfig');
   expect(await explain('-A', 'absent')).toContain(`--kubeconfig=${dataDir}/admin.kubeconfig`);
 });

@@ -54,11 +54,13 @@ type Answers<T> = Map<string, { value?: T }>;
 export class ApiSource implements Source {
   /** The error of the first list of pods that failed. */
   podsError: unknown;
+  /** A list failed or was skipped, for another reason than the user's rights. */
+  lacksList = false;
   readonly #client: Client;
   readonly #namespace: string;
   readonly #options: ReadOptions;
   readonly #lists: Answers<ReadonlyMap<string, readonly KubeObject[]>> = new Map();
-  readonly #contents: Answers<{ keys: string[]; texts: string[] }> = new Map();
+  readonly #contents: Answers<{ keys: string[]; texts: string[]; newlineKeys?: string[] }> = new Map();
   readonly #logs: Answers<string[]> = new Map();
   readonly #ports: Answers<boolean | undefined> = new Map();
   readonly #masks = new WeakMap<Pod, (text: string) => string>();
@@ -103,15 +105,19 @@ export class ApiSource implements Source {
       const answer: { value?: T } = {};
       const spent = (this.#spent.get(limit) ?? 0) + 1;
       this.#spent.set(limit, spent);
+      const fail = (topic: string, gap: string) => {
+        this.#failures.set(topic, gap);
+        this.lacksList ||= limit === 'lists';
+      };
       if (spent > LIMITS[limit])
-        this.#failures.set(limit, `Only ${LIMITS[limit]} ${limit} are read at once. Name a namespace or an object.`);
+        fail(limit, `Only ${LIMITS[limit]} ${limit} are read at once. Name a namespace or an object.`);
       else
         this.#pending.push(async () => {
           try {
             answer.value = await read();
           } catch (error) {
             if (isReason(error, 'Forbidden')) this.#forbidden.add(what);
-            else this.#failures.set(what, `Reading ${what} failed: ${messageOf(error).slice(0, 300)}`);
+            else fail(what, `Reading ${what} failed: ${messageOf(error).slice(0, 300)}`);
             if (what === 'pods') this.podsError ??= error;
           }
         });
@@ -177,6 +183,9 @@ export class ApiSource implements Source {
           const secret = await this.#client.resource(secrets).get(namespace, name).catch(unlessNotFound);
           return {
             keys: Object.keys(secret?.data ?? {}),
+            newlineKeys: Object.entries(secret?.data ?? {}).flatMap(([key, value]) =>
+              /^[^\n]+\n$/.test(Buffer.from(value, 'base64').toString()) ? key : [],
+            ),
             texts: secret ? secretTexts(secret).slice(0, MAX_SECRET_TEXTS + 1) : [],
           };
         }
@@ -188,6 +197,10 @@ export class ApiSource implements Source {
 
   keys(kind: 'Secret' | 'ConfigMap', namespace: string, name: string): readonly string[] | undefined {
     return this.#content(kind, namespace, name)?.keys;
+  }
+
+  newlineKeys(namespace: string, name: string): readonly string[] | undefined {
+    return this.#content('Secret', namespace, name)?.newlineKeys;
   }
 
   mask(pod: Pod): ((text: string) => string) | undefined {

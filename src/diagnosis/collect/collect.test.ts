@@ -5,12 +5,15 @@ import { errors } from '../../api/machinery/errors.ts';
 import type { KubeObject } from '../../api/machinery/resource.ts';
 import { createHttpClient } from '../../client/http/http-client.ts';
 import { realClock } from '../../utils/async/clock.ts';
+import { formatDiagnosis } from '../format.ts';
 import type { ReadOptions } from './api-source.ts';
 import { diagnoseCluster } from './collect.ts';
 import { app, at, crashing, ingress, node, object, READY, service } from './fixtures.testing.ts';
 
 interface Scene {
   readonly forbidden?: RegExp;
+  readonly failing?: RegExp;
+  readonly about?: KubeObject;
   /** A number is the status of an error. */
   readonly log?: string | number;
   readonly url?: URL;
@@ -18,7 +21,10 @@ interface Scene {
 }
 
 /** Diagnoses the namespace "shop" of an API server that has these objects, and whose pods refuse every connection. */
-async function collect(objects: readonly KubeObject[], { forbidden, log = '', url: asked, options }: Scene = {}) {
+async function collect(
+  objects: readonly KubeObject[],
+  { forbidden, failing, about, log = '', url: asked, options }: Scene = {},
+) {
   const requests: string[] = [];
   const server = createServer(({ url, method }, response) => {
     requests.push(`${method} ${url}`);
@@ -35,6 +41,7 @@ async function collect(objects: readonly KubeObject[], { forbidden, log = '', ur
         code: 403,
         message: `${path} is forbidden`,
       });
+    if (failing?.test(path)) return send(500, {});
     if (path.endsWith('/log')) return typeof log === 'string' ? response.end(log) : send(log, {});
     if (path.includes('/proxy/'))
       return send(
@@ -66,7 +73,7 @@ async function collect(objects: readonly KubeObject[], { forbidden, log = '', ur
       requests,
       ...(await diagnoseCluster(
         client,
-        { namespace: 'shop', url: asked },
+        { namespace: 'shop', url: asked, object: about },
         { logs: 'all', ports: true, ...options },
         at(600),
       )),
@@ -99,6 +106,52 @@ test('a log is not used if those Secrets cannot be read', async () => {
 
 test('a namespace whose pods cannot be listed is not called healthy', async () => {
   await expect(collect([], { forbidden: /pods/ })).rejects.toThrow('forbidden');
+});
+
+test('a diagnosis that lacks a list is not healthy, unless only the rights for another kind than pods are missing', async () => {
+  const objects = app(READY);
+  const failed = await collect(objects, { failing: /ingresses/ });
+  expect(failed).toMatchObject({ healthy: false, problems: [] });
+  expect(formatDiagnosis(failed, 'in shop', false)).toMatch(
+    /^The diagnosis in shop is incomplete.\nNot checked: Reading ingresses/,
+  );
+  expect(await collect(objects, { forbidden: /pods/, about: objects[0] })).toMatchObject({ healthy: false });
+  expect(await collect(objects, { forbidden: /ingresses/ })).toMatchObject({ healthy: true });
+});
+
+const withSecret = (value: string, container: object = {}) => [
+  object('v1', 'Secret', 'db', { data: { value: btoa(value) } }),
+  ...app(crashing(), {
+    container: { envFrom: [{ secretRef: { name: 'db' } }], ...container },
+    spec: { volumes: [{ name: 'data', emptyDir: {} }] },
+  }),
+];
+
+test.each([
+  ['hunter2\n', 'SecretEndsInNewline'],
+  ['hunter2', 'AuthenticationFailed'],
+  ['hunter2\nhunter3\n', 'AuthenticationFailed'],
+])('a refused password %j', async (value, reason) => {
+  const { problems } = await collect(withSecret(value), { log: 'password authentication failed\n' });
+  expect(problems).toMatchObject([{ reason }]);
+  expect(JSON.stringify(problems)).not.toContain('hunter');
+});
+
+test('a path that has a Secret value in it is not taken for its parent directory', async () => {
+  const log = "mkdir: can't create directory '/var/lib/postgresql/data/base': Permission denied\n";
+  const remedy = async (container?: object) =>
+    (await collect(withSecret('postgres', container), { log })).problems[0]?.remedy.commands.join();
+  expect(await remedy({ volumeMounts: [{ name: 'data', mountPath: '/var/lib/postgresql/data' }] })).toContain(
+    'fsGroup',
+  );
+  expect(await remedy()).toMatch(/^kubectl edit/);
+});
+
+test('a token is hidden in a log', async () => {
+  const { problems } = await collect(app(crashing()), {
+    log: 'got eyJhbGciOiJ9.eyJzdWIi.c2ln and eyJustAWordLikeThis\n',
+  });
+  expect(problems[0]?.evidence.at(-1)).toBe('Log: got [hidden] and eyJustAWordLikeThis');
 });
 
 test('a closed port is found through the pod proxy, unless that is turned off', async () => {

@@ -1,4 +1,4 @@
-import { namespaces } from '../../api/core/v1.gen.ts';
+import { namespaces, pods } from '../../api/core/v1.gen.ts';
 import { isKind } from '../../api/machinery/object-ref.ts';
 import type { Client } from '../../client/client.ts';
 import { diagnose, oneLine, type Question } from '../diagnose.ts';
@@ -24,8 +24,14 @@ export async function diagnoseCluster(
   for (let round = 1; ; round++) {
     const diagnosis = diagnose(source, question, now);
     const unfinished = round === MAX_ROUNDS ? ['The chain of causes is longer than is followed.'] : [];
-    if (round === MAX_ROUNDS || !(await source.load()))
-      return { ...diagnosis, gaps: [...source.gaps, ...diagnosis.gaps, ...unfinished].map(oneLine) };
+    if (round === MAX_ROUNDS || !(await source.load())) {
+      const lacksPods = !!source.podsError && !(object && isKind(object, pods));
+      return {
+        ...diagnosis,
+        healthy: diagnosis.healthy && !source.lacksList && !lacksPods,
+        gaps: [...source.gaps, ...diagnosis.gaps, ...unfinished].map(oneLine),
+      };
+    }
     if (source.podsError && !url && (!object || isNamespace)) throw source.podsError;
   }
 }

@@ -140,6 +140,7 @@ export function diagnoseObjects(
       return hidden.includes(type.kind) || !areOfKind(items, type) ? undefined : items;
     },
     keys: () => undefined,
+    newlineKeys: () => undefined,
     mask: () => (text) => text,
     log: ({ metadata }) => logs?.[metadata.name]?.split('\n'),
     listens: (_, port) => openPorts?.includes(port),

@@ -30,6 +30,6 @@ export function maskOf(texts: readonly string[]): (text: string) => string {
   return (text) =>
     longestFirst
       .reduce((rest, secret) => rest.replaceAll(secret, HIDDEN), text)
-      .replace(/eyJ[\w-]{8,}\.[\w.-]+/g, HIDDEN)
+      .replace(/eyJ[\w.-]{10,}/g, (word) => (word.includes('.') ? HIDDEN : word))
       .replace(/(:\/\/[^\s:/]{0,200}:)[^\s@/]{1,500}@/g, `$1${HIDDEN}@`);
 }

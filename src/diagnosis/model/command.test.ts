@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { create, Input, kubectl, patch, refTo, renderFix } from './command.ts';
+import { create, Input, kubectl, patch, recreate, refTo, renderFix } from './command.ts';
 
 const HOSTILE = `a'b"; $(touch x) \`id\` \n\u001b[2J\u202e`;
 
@@ -39,4 +39,27 @@ test('a name is never taken for a flag', () => {
     [],
   ).commands;
   expect(command).toContain(' role/--all ');
+});
+
+test('no command is printed for a name with control characters', () => {
+  const commands = [kubectl('create', 'secret', 'generic', HOSTILE)];
+  expect(renderFix({ text: 'Create it.', commands }, [])).toMatchObject({
+    commands: [],
+    text: expect.stringContaining('control characters'),
+  });
+  expect(renderFix({ text: '', commands: [kubectl(new Input('A', HOSTILE))] }, []).inputs.A).not.toContain('\u001b');
+});
+
+test('a value inside JSON says that it needs escapes', () => {
+  const commands = [patch(refTo('v1', 'Secret', 'shop', 'db'), { a: new Input('VALUE', 'the password') })];
+  expect(renderFix({ text: '', commands }, []).inputs.VALUE).toContain('escaped as in JSON');
+});
+
+test.each([
+  [0, 'replace'],
+  [1, ''],
+])('an object is replaced only if the dry run of the new one succeeds: exit code %i', (code, calls) => {
+  const [command] = renderFix({ text: '', commands: [recreate(refTo('v1', 'Pod', 'shop', 'web'), {})] }, []).commands;
+  const fake = `kubectl() { case "$1 $2" in 'create --dry-run=server') return ${code};; replace*) printf replace;; esac; }`;
+  expect(execFileSync('sh', ['-c', `${fake}; ${command}; true`], { encoding: 'utf8' })).toBe(calls);
 });

@@ -2,6 +2,7 @@
 import { groupOf, type ObjectRef } from '../../api/machinery/object-ref.ts';
 import { shellQuote } from '../../utils/shell-quote.ts';
 import type { Remedy } from './problem.ts';
+import { printable } from './text.ts';
 
 /** A value that only the user knows. It is printed as a shell variable. */
 export class Input {
@@ -24,6 +25,8 @@ export type Word = Part | readonly Part[];
 export interface Command {
   readonly calls: readonly (readonly Word[])[];
   readonly stdin?: object;
+  /** Runs first, and has to succeed. */
+  readonly onlyIf?: Command;
 }
 
 export interface Fix {
@@ -65,22 +68,40 @@ export const create = (
   stdin: manifest,
 });
 
-const transform = (ref: ObjectRef, body: object, type: PatchType, last: readonly Word[]): Command => ({
-  calls: [
-    ['get', ...named(ref), '--output=json'],
-    ['patch', '--local', '--filename=-', '--output=json', ...patchFlags(type, body)],
-    [...last, '--filename=-'],
-  ],
+const patchLocally = (type: PatchType, body: object): Word[] => [
+  'patch',
+  '--local',
+  '--filename=-',
+  '--output=json',
+  ...patchFlags(type, body),
+];
+
+const transform = (ref: ObjectRef, patches: readonly Word[][], last: readonly Word[]): Command => ({
+  calls: [['get', ...named(ref), '--output=json'], ...patches, [...last, '--filename=-']],
 });
 
-/** Deletes an object and creates it with a change, for immutable fields. */
-export const recreate = (ref: ObjectRef, body: object): Command =>
-  transform(ref, body, 'strategic', ['replace', '--force']);
+type Change = { readonly metadata?: object } & Record<string, unknown>;
+
+/** Deletes an object and creates it with a change, for immutable fields. A dry run shows first that the new one is admitted. */
+export function recreate(ref: ObjectRef, body: Change): Command {
+  const renamed = { ...body, metadata: { ...body.metadata, name: null, generateName: 'dry-run-' } };
+  return {
+    onlyIf: transform(ref, [patchLocally('strategic', renamed)], ['create', '--dry-run=server']),
+    ...transform(ref, [patchLocally('strategic', body)], ['replace', '--force']),
+  };
+}
+
+/** Fails once the claim is bound, as on a second run: deleting it then would delete its data. */
+export function recreatePendingClaim(ref: ObjectRef, spec: object): Command {
+  const guard = patchLocally('json', [{ op: 'test', path: '/status/phase', value: 'Pending' }]);
+  const change = patchLocally('strategic', { metadata: { annotations: null, finalizers: null }, spec });
+  return transform(ref, [guard, change], ['replace', '--force']);
+}
 
 /** Creates a copy of an object under another name or namespace. */
 export function copy(ref: ObjectRef, to: { readonly name?: string; readonly namespace?: string }): Command {
   const metadata = { ...to, annotations: null, labels: null, ownerReferences: null, finalizers: null };
-  return transform(ref, { metadata }, 'merge', ['create']);
+  return transform(ref, [patchLocally('merge', { metadata })], ['create']);
 }
 
 export const edit = (ref: ObjectRef): Command => kubectl('edit', ...named(ref));
@@ -94,7 +115,11 @@ export const refTo = (apiVersion: string, kind: string, namespace: string | unde
 
 /** JSON in pieces, with everything but printable ASCII escaped, so that it survives a terminal. */
 function jsonParts(value: unknown): Part[] {
-  if (value instanceof Input) return value.numeric ? [value] : ['"', value, '"'];
+  if (value instanceof Input) {
+    // Other inputs are names and quantities.
+    const hint = value.name.startsWith('VALUE') ? ', with " and \\ escaped as in JSON' : '';
+    return value.numeric ? [value] : ['"', new Input(value.name, value.meaning + hint), '"'];
+  }
   if (typeof value !== 'object' || value === null) {
     const unicode = (char: string) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`;
     return [JSON.stringify(value).replace(/[^ -~]/g, unicode)];
@@ -122,17 +147,25 @@ export function renderFix({ text, commands = [] }: Fix, flags: readonly string[]
     for (const part of [parts].flat()) {
       if (typeof part === 'string') run += part;
       else {
-        inputs[part.name] = part.meaning;
+        inputs[part.name] = printable(part.meaning);
         [done, run] = [`${done}${literal(run)}"\${${part.name}:?}"`, ''];
       }
     }
     return done + literal(run) || "''";
   };
-  const lines = commands.map(({ calls, stdin }) =>
+  const line = ({ calls, stdin, onlyIf }: Command): string =>
+    (onlyIf ? `${line(onlyIf)} && ` : '') +
     [
       ...(stdin ? [`printf %s ${word(jsonParts(stdin))}`] : []),
       ...calls.map((words) => ['kubectl', ...words, ...flags].map(word).join(' ')),
-    ].join(' | '),
-  );
+    ].join(' | ');
+  const lines = commands.map(line);
+  // Quotes protect the shell, but not the terminal that shows the command or that it is pasted into.
+  if (lines.some((one) => one !== printable(one)))
+    return {
+      text: `${text} No command is shown, because a name in it has control characters.`,
+      commands: [],
+      inputs: {},
+    };
   return { text, commands: lines, inputs };
 }

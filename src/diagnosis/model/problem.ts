@@ -41,7 +41,7 @@ export const MAX_AFFECTED = 20;
 
 /** The output of `skiff explain -o json`. */
 export interface Diagnosis {
-  /** No problem is an error. */
+  /** No problem is an error, the pods could be listed, and no other list failed except for lack of rights. */
   readonly healthy: boolean;
   /** Errors first, and lower layers first. */
   readonly problems: readonly Problem[];

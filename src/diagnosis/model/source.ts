@@ -29,6 +29,8 @@ export interface Source {
   list<T extends KubeObject>(type: ResourceType<T>, namespace: string): readonly T[] | undefined;
   /** The keys of a Secret or ConfigMap. */
   keys(kind: 'Secret' | 'ConfigMap', namespace: string, name: string): readonly string[] | undefined;
+  /** The keys of a Secret whose value is a single line that ends in a newline. */
+  newlineKeys(namespace: string, name: string): readonly string[] | undefined;
   /** Hides the values of the pod's Secrets in text that its containers produced. */
   mask(pod: Pod): ((text: string) => string) | undefined;
   /** The last lines of a container's log. */

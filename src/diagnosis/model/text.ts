@@ -11,6 +11,9 @@ export const labelText = (labels: Labels): string =>
     .map(([key, value]) => `${key}=${value}`)
     .join(',');
 
+/** Without the characters that a terminal acts on. RBAC names and some references may have any. */
+export const printable = (text: string): string => text.replace(/[\p{Cc}\p{Cf}]/gu, '\ufffd');
+
 const MAX_LISTED = 8;
 
 export function listed(items: readonly (string | number)[]): string {

@@ -7,7 +7,7 @@ import { storageclasses } from '../../api/storage/v1.gen.ts';
 import { compareQuantities } from '../../schema/scalars/quantity.ts';
 import { APPLY_MS, type Cause, SETTLE_MS, START_MS, since } from '../model/cause.ts';
 import { type Cluster, eventText, selects } from '../model/cluster.ts';
-import { copy, type Fix, inNamespace, kubectl, patch, recreate } from '../model/command.ts';
+import { copy, type Fix, inNamespace, kubectl, patch, recreatePendingClaim } from '../model/command.ts';
 import { conditionsOf, conditionText } from '../model/conditions.ts';
 import { closest, listed, title } from '../model/text.ts';
 
@@ -63,7 +63,7 @@ export function claimCauses(claim: PersistentVolumeClaim, users: () => readonly 
   if (!cluster.spend('unbound claims', MAX_SEARCHES)) return [];
   const replace = (text: string, spec: object): Fix => ({
     text: `${text} This replaces the claim, which has no data yet.`,
-    commands: [recreate(subject, { metadata: { annotations: null, finalizers: null }, spec })],
+    commands: [recreatePendingClaim(subject, spec)],
   });
   const className = storageClassOf(claim);
   const classes = cluster.list(storageclasses);

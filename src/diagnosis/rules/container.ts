@@ -42,20 +42,6 @@ function silentCauses(pod: Pod, container: Container, lines: readonly string[], 
     : [];
 }
 
-/** Whether a running container has been restarted repeatedly, and has not yet outlived its last run by much. */
-export function isFlapping({ restartCount, state, lastState }: ContainerStatus, now: number): boolean {
-  const last = lastState?.terminated;
-  if (
-    !last ||
-    !state?.running ||
-    restartCount < (last.reason === 'OOMKilled' ? 1 : 2) ||
-    /Unknown/.test(last.reason ?? '')
-  )
-    return false;
-  const lived = timeOf(last.startedAt) ? timeOf(last.finishedAt) - timeOf(last.startedAt) : 0;
-  return now - timeOf(state.running.startedAt) < Math.min(2 * lived + 10_000, 2 * SLOW_MS);
-}
-
 export function exitCauses(
   pod: Pod,
   container: Container,

@@ -1,7 +1,7 @@
 // A container's log says that it cannot reach something. Each such claim is checked against the cluster's objects.
 import { type Container, namespaces, type Pod, type Service, services } from '../../api/core/v1.gen.ts';
 import { isPodReady } from '../../api/helpers/pod-status.ts';
-import { APPLY_MS, type Cause, SETTLE_MS, since } from '../model/cause.ts';
+import { APPLY_MS, type Cause, NEVER, SETTLE_MS, since } from '../model/cause.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { type Fix, Input, inNamespace, kubectl } from '../model/command.ts';
 import { closest, listed } from '../model/text.ts';
@@ -248,9 +248,18 @@ function lookupCauses(
           ]),
         )
       : template.byHand('Deploy what the name stands for, with its Service, or correct the name.');
+  // Libraries look up optional hosts by default, such as a tracing agent.
+  const isOptional =
+    !failing &&
+    container.readinessProbe &&
+    isPodReady(pod) &&
+    !meant &&
+    !workload &&
+    !configuredTargets(container).some((one) => one.host === host);
   return [
     {
       ...base,
+      after: isOptional ? NEVER : base.after,
       reason: 'ServiceNotFound',
       cause: `Container ${container.name} looks up ${host}, and namespace ${wanted.namespace} has no Service ${wanted.name}.`,
       evidence: [

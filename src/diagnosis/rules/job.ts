@@ -10,6 +10,7 @@ import { conditionsOf, conditionText } from '../model/conditions.ts';
 import { title } from '../model/text.ts';
 import { refusalCauses } from './admission.ts';
 import { endCauses } from './pod.ts';
+import { referenceCauses } from './references.ts';
 import { Template } from './template-fix.ts';
 
 const outcomeOf = (job: Job) =>
@@ -135,7 +136,8 @@ export function cronJobCauses(cronJob: CronJob, cluster: Cluster): readonly Caus
       /^(FailedCreate|UnParseableCronJobSchedule|UnparseableSchedule|InvalidSchedule|UnknownTimeZone|MissSchedule|TooManyMissedTimes)$/,
     )
     .find((one) => eventTime(one) > lastRun);
-  if (!event || causes.length > 0) return causes;
+  if (causes.length > 0) return causes;
+  if (!event) return runs.every(outcomeOf) ? referenceCauses(cronJob, cluster, true) : [];
   if (event.reason === 'FailedCreate')
     return refusalCauses(
       {

@@ -4,25 +4,39 @@ import type { Cause } from '../model/cause.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { type Fix, Input, inNamespace, kubectl, refTo } from '../model/command.ts';
 import { closest, listed } from '../model/text.ts';
-import { correctCommand, fileMountFix, volumeKeys } from './start.ts';
+import {
+  AUTHENTICATION_FAILED,
+  type Pattern,
+  type Subject,
+  secretNewline,
+  serviceLink,
+  unexpandedVariable,
+} from './environment.ts';
+import { correctCommand, fileMountFix, interpreterFix, volumeKeys } from './start.ts';
 import { containersOf, Template } from './template-fix.ts';
 
-interface Subject {
-  readonly pod: Pod;
-  readonly container: Container;
-  readonly template: Template;
+/** Undefined if a Secret's value was hidden in the path, since its first part is another directory. */
+function pathIn(line: string): string | undefined {
+  const [, path, hidden] =
+    /(?:^|[\s'"`(:=])(\/[\w.@+-][\w./@+-]*)(\[hidden\])?/.exec(line.replace(/^\/\S+: /, '')) ?? [];
+  return hidden ? undefined : path;
 }
 
-type Match = readonly [reason: string, cause: string, fix: Fix] | undefined;
-type Pattern = (line: string, subject: Subject) => Match;
-
-const pathIn = (line: string) => /(?:^|[\s'"`(:=])(\/[\w.@+-][\w./@+-]*)/.exec(line.replace(/^\/\S+: /, ''))?.[1];
 const directoryOf = (path: string) => path.replace(/\/[^/]*$/, '') || path;
 
 const mountOf = ({ volumeMounts = [] }: Container, path: string) =>
   volumeMounts
     .filter(({ mountPath }) => `${path}/`.startsWith(`${mountPath.replace(/\/$/, '')}/`))
     .sort((a, b) => b.mountPath.length - a.mountPath.length)[0];
+
+/** A user name from a Secret, such as "postgres", is often part of a mountPath, and is hidden there too. */
+const maskedMountPath = (line: string, { pod, container, template }: Subject) =>
+  container.volumeMounts
+    ?.map(({ mountPath }) => mountPath)
+    .find((path) => {
+      const masked = template.cluster.output(pod, path);
+      return masked && masked !== path && line.includes(masked);
+    });
 
 function scratchVolume({ container, template }: Subject, line: string, path: string): Fix {
   const mountPath = /mkdir|create directory/.test(line) ? path : directoryOf(path);
@@ -71,9 +85,15 @@ const permission: Pattern = (line, subject) => {
       : template.change(`${text}, or allow low ports inside the pod.`, { securityContext: { sysctls } });
     return ['PrivilegedPort', `Container ${container.name} may not listen on a port below 1024.`, fix];
   }
-  const path = pathIn(line);
+  const path = pathIn(line) ?? maskedMountPath(line, subject);
   const user = container.securityContext?.runAsUser ?? pod.spec.securityContext?.runAsUser;
   const cause = `Container ${container.name}${user === undefined ? '' : `, as user ${user},`} has no permission for ${path ?? 'an operation'}.`;
+  if (!path && !/not permitted/i.test(line))
+    return [
+      'PermissionDenied',
+      cause,
+      template.byHand('Set an fsGroup if the file is in a volume, or run as its owner.'),
+    ];
   if (!path || /not permitted/i.test(line))
     return [
       'PermissionDenied',
@@ -209,7 +229,20 @@ const missingCommand: Pattern = (line, { container, template }) => {
     : undefined;
 };
 
+const badInterpreter: Pattern = (line, { container, template }) =>
+  /bad interpreter|\$'\\r'|env: .{0,100}(\\r|\r)['’]?: No such file/.test(line)
+    ? [
+        'InterpreterNotFound',
+        `A script in container ${container.name} has Windows line endings (CRLF), or its "#!" line names a program that the image lacks.`,
+        interpreterFix(template, container, pathIn(` ${line}`) ?? ''),
+      ]
+    : undefined;
+
 const PATTERNS: readonly Pattern[] = [
+  serviceLink,
+  unexpandedVariable,
+  secretNewline,
+  badInterpreter,
   simple(
     /exec format error/i,
     'ExecFormatError',
@@ -235,7 +268,7 @@ const PATTERNS: readonly Pattern[] = [
     "Raise the runtime's heap size, and the memory limit with it.",
   ),
   simple(
-    /password authentication failed|Access denied for user|WRONGPASS|NOAUTH|Authentication failed/i,
+    AUTHENTICATION_FAILED,
     'AuthenticationFailed',
     'is refused by a server for its user name or password',
     'Give it the credentials that the server has.',
@@ -280,10 +313,18 @@ export function logCause(
 const FORBIDDEN =
   /User "system:serviceaccount:([a-z0-9-]+):([a-z0-9.-]+)" cannot ([a-z]+) resource "([a-z][a-z0-9/-]*)" in API group "([a-z0-9.-]*)"(?: in the namespace "([a-z0-9-]+)")?/;
 
+/** Whoever can write a line into the log chooses the permission, so no command grants one that leads out of the namespace. */
+function isEscalation(verb: string, resource: string, group: string, isOwnNamespace: boolean): boolean {
+  const reads = /^(get|list|watch)$/.test(verb);
+  if (/^(impersonate|escalate|bind|approve|sign)$/.test(verb) || (group === 'rbac.authorization.k8s.io' && !reads))
+    return true;
+  return !isOwnNamespace && (!reads || /^secrets$|\/(proxy|exec|attach|portforward)$/.test(resource));
+}
+
 /** A log is the pod's own text, so only a denial of the pod's own ServiceAccount counts. */
 export function forbiddenCause(pod: Pod, lines: readonly string[]): Cause | undefined {
   const line = lines.findLast((one) => FORBIDDEN.test(one.replaceAll('\\', '')));
-  const [, home, account = '', verb = '', path = '', group, namespace] =
+  const [, home, account = '', verb = '', path = '', group = '', namespace] =
     FORBIDDEN.exec(line?.replaceAll('\\', '') ?? '') ?? [];
   if (!line || home !== pod.metadata.namespace || account !== (pod.spec.serviceAccountName ?? 'default'))
     return undefined;
@@ -297,19 +338,23 @@ export function forbiddenCause(pod: Pod, lines: readonly string[]): Cause | unde
     subject,
     cause: `ServiceAccount ${account} may not ${verb} ${resource} ${namespace ? `in namespace ${namespace}` : 'in the cluster'}.`,
     evidence: [`Log of ${pod.metadata.name}: ${line}`],
-    fix: {
-      text: "The request comes from the pod's log. Grant it only if the application should have this permission.",
-      commands: [
-        kubectl('create', role, name, ...inNamespace(namespace), `--verb=${verb}`, `--resource=${resource}`),
-        kubectl(
-          'create',
-          `${role}binding`,
-          name,
-          ...inNamespace(namespace),
-          `--${role}=${name}`,
-          `--serviceaccount=${home}:${account}`,
-        ),
-      ],
-    },
+    fix: isEscalation(verb, path, group, namespace === home)
+      ? {
+          text: "The request comes from the pod's log, and the permission reaches beyond its namespace. If the application should have it, apply the role from its own manifests.",
+        }
+      : {
+          text: "The request comes from the pod's log. Grant it only if the application should have this permission.",
+          commands: [
+            kubectl('create', role, name, ...inNamespace(namespace), `--verb=${verb}`, `--resource=${resource}`),
+            kubectl(
+              'create',
+              `${role}binding`,
+              name,
+              ...inNamespace(namespace),
+              `--${role}=${name}`,
+              `--serviceaccount=${home}:${account}`,
+            ),
+          ],
+        },
   };
 }

@@ -8,8 +8,9 @@ import { quantityNumber } from '../../schema/scalars/quantity.ts';
 import { APPLY_MS, type Cause, SETTLE_MS, SLOW_MS, START_MS, since, timeOf } from '../model/cause.ts';
 import { type Cluster, controllerOf } from '../model/cluster.ts';
 import { create, type Fix, Input, kubectl, named } from '../model/command.ts';
+import { isFlapping } from '../model/restarts.ts';
 import { closest, listed, title } from '../model/text.ts';
-import { exitCauses, isFlapping, quietCauses, waitingCauses } from './container.ts';
+import { exitCauses, quietCauses, waitingCauses } from './container.ts';
 import { IMAGE_REASONS, imageCause } from './image.ts';
 import { dnsBlocked } from './network-policy.ts';
 import { referenceCauses } from './references.ts';
@@ -116,7 +117,10 @@ function withStaleRevision(pod: Pod, causes: readonly Cause[], cluster: Cluster)
       layer: 'orchestration',
       cause: `Pod ${pod.metadata.name} is broken and has an old template. The StatefulSet waits for it instead of replacing it.`,
       evidence: [own.cause],
-      fix: { text: 'Delete the pod; its volumes stay.', commands: [kubectl('delete', ...named(refOf(pod)))] },
+      fix: {
+        text: 'Delete the pod; its PersistentVolumeClaims stay, and its emptyDir and ephemeral volumes are lost.',
+        commands: [kubectl('delete', ...named(refOf(pod)))],
+      },
     },
   ];
 }

@@ -1,9 +1,10 @@
 // ConfigMaps and Secrets that a pod needs.
 
-import { configmaps, type Pod, type PodSpec, secrets, type Volume } from '../../api/core/v1.gen.ts';
-import type { ResourceType } from '../../api/machinery/resource.ts';
+import { type Container, configmaps, type PodSpec, pods, secrets, type Volume } from '../../api/core/v1.gen.ts';
+import { isKind } from '../../api/machinery/object-ref.ts';
+import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
 import { APPLY_MS, type Cause, since } from '../model/cause.ts';
-import { type Cluster, eventText } from '../model/cluster.ts';
+import { type Cluster, eventText, templateOf } from '../model/cluster.ts';
 import { Input, inNamespace, kubectl, patch, refTo } from '../model/command.ts';
 import { closest, listed, title } from '../model/text.ts';
 import { containersOf, Template } from './template-fix.ts';
@@ -57,20 +58,21 @@ function requiredReferences(spec: PodSpec): Reference[] {
   return found.slice(0, MAX_REFERENCES);
 }
 
-/** With `running`, the pod has started, and only its next start is in danger. */
-export function referenceCauses(pod: Pod, cluster: Cluster, running = false): Cause[] {
-  const { namespace = '', creationTimestamp } = pod.metadata;
-  const groups = Map.groupBy(requiredReferences(pod.spec), title);
+/** `holder` is a pod, or a CronJob between its runs. With `running`, only the next start is in danger. */
+export function referenceCauses(holder: KubeObject, cluster: Cluster, running = false): Cause[] {
+  const { namespace = '', creationTimestamp } = holder.metadata;
+  const groups = Map.groupBy(requiredReferences(templateOf(holder)?.spec ?? { containers: [] }), title);
   if (groups.size === 0) return [];
-  const template = new Template(cluster, pod);
-  const statuses = [...(pod.status.initContainerStatuses ?? []), ...(pod.status.containerStatuses ?? [])];
+  const template = new Template(cluster, holder);
+  const status = isKind(holder, pods) ? holder.status : undefined;
+  const statuses = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
   const messages = running
     ? []
     : [
         ...statuses.flatMap(
           ({ state }) => (state?.waiting?.reason === 'CreateContainerConfigError' && state.waiting.message) || [],
         ),
-        ...cluster.warnings(pod, /^FailedMount$/).map(eventText),
+        ...cluster.warnings(holder, /^FailedMount$/).map(eventText),
       ];
   return [...groups.values()].flatMap((uses): Cause[] => {
     const [first] = uses;
@@ -81,9 +83,11 @@ export function referenceCauses(pod: Pod, cluster: Cluster, running = false): Ca
     // The kubelet's message serves a user who may not list Secrets.
     const reported = messages.find((text) => text.includes(`${kind.toLowerCase()} "${name}" not found`));
     if (cluster.list(TYPES[kind], namespace) ? cluster.lacks(TYPES[kind], namespace, name) : reported) {
-      const missing = { ...base, ...missingObject(first, keys, template), evidence: [reported] };
+      const evidence = [reported, namesakes(first, cluster)];
+      const missing = { ...base, ...missingObject(first, keys, template), evidence };
       if (!running) return [missing];
-      return [{ ...missing, severity: 'warning', cause: `${missing.cause} The running pods will not start again.` }];
+      const effect = status ? 'The running pods will not start again.' : 'The next run will not start.';
+      return [{ ...missing, severity: 'warning', cause: `${missing.cause} ${effect}` }];
     }
     if (running || keys.length === 0 || messages.length === 0) return [];
     const present = cluster.source.keys(kind, namespace, name);
@@ -117,13 +121,74 @@ export function referenceCauses(pod: Pod, cluster: Cluster, running = false): Ca
 
 const valueFor = (key: string, i: number) => new Input(i === 0 ? 'VALUE' : `VALUE_${i + 1}`, `the value of ${key}`);
 
-function missingObject({ kind, name, where }: Reference, keys: readonly string[], template: Template) {
+/** Only evidence: a command to copy it would let any pod ask for another namespace's Secret. */
+function namesakes({ kind, name }: Reference, cluster: Cluster): string | undefined {
+  if (!cluster.spend('missing ConfigMaps and Secrets', MAX_REFERENCES)) return undefined;
+  const homes = cluster
+    .all(TYPES[kind])
+    .flatMap(({ metadata }) => (metadata.name === name && metadata.namespace) || []);
+  return homes.length > 0
+    ? `There is one in namespace ${listed(homes)}, but a pod can use only those of its own namespace`
+    : undefined;
+}
+
+/** A patch that reads a Secret where the template reads the ConfigMap of that name, or the reverse. */
+function withOtherKind(template: Template, { kind, name }: Reference): object {
+  const [from, to] = kind === 'Secret' ? (['secret', 'configMap'] as const) : (['configMap', 'secret'] as const);
+  const volumes = (template.spec.volumes ?? []).flatMap((volume) => {
+    if ((kind === 'Secret' ? volume.secret?.secretName : volume.configMap?.name) !== name) return [];
+    const { items, defaultMode } = volume[from] ?? {};
+    return {
+      name: volume.name,
+      [from]: null,
+      [to]: { [to === 'secret' ? 'secretName' : 'name']: name, items, defaultMode },
+    };
+  });
+  const fieldsOf = ({ env = [], envFrom = [] }: Container) => {
+    const variables = env.flatMap((one) => {
+      const ref = one.valueFrom?.[`${from}KeyRef`];
+      return ref?.name === name ? { name: one.name, valueFrom: { [`${from}KeyRef`]: null, [`${to}KeyRef`]: ref } } : [];
+    });
+    const sources = envFrom.map((one) =>
+      one[`${from}Ref`]?.name === name ? { prefix: one.prefix, [`${to}Ref`]: { name } } : one,
+    );
+    return {
+      env: variables.length > 0 ? variables : undefined,
+      envFrom: sources.some((one, i) => one !== envFrom[i]) ? sources : undefined,
+    };
+  };
+  const users = containersOf(template.spec).filter((one) => Object.values(fieldsOf(one)).some(Boolean));
+  return {
+    volumes: volumes.length > 0 ? volumes : undefined,
+    ...template.containerPatch(
+      users.map((one) => one.name),
+      fieldsOf,
+    ),
+  };
+}
+
+function missingObject(reference: Reference, keys: readonly string[], template: Template) {
+  const { kind, name, where } = reference;
   const { namespace } = template.ref;
   const used = requiredReferences(template.spec).flatMap((one) => (one.kind === kind ? one.name : []));
   const others = template.cluster.names(TYPES[kind], namespace).filter((one) => !used.includes(one));
   const meant = closest(name, others);
   const cause = `${kind} ${name} does not exist in namespace ${namespace}, and ${where} needs it.`;
   const base = { reason: `${kind}NotFound`, subject: template.ref, cause };
+  const other = kind === 'Secret' ? 'ConfigMap' : 'Secret';
+  // Charts often have both kinds under one name, and then use both.
+  const isUnused =
+    template.cluster.get(TYPES[other], namespace, name) &&
+    !requiredReferences(template.spec).some((one) => one.kind === other && one.name === name);
+  if (isUnused && keys.every((key) => template.cluster.source.keys(other, namespace, name)?.includes(key))) {
+    const change = withOtherKind(template, reference);
+    const text = `If that is meant, refer to the ${other}.`;
+    return {
+      ...base,
+      cause: `${cause} There is a ${other} of that name.`,
+      fix: Object.values(change).some(Boolean) ? template.change(text, change) : template.byHand(text),
+    };
+  }
   if (meant)
     return {
       ...base,

@@ -4,7 +4,7 @@ import { podCondition } from '../../api/helpers/pod-status.ts';
 import { quantityNumber } from '../../schema/scalars/quantity.ts';
 import { APPLY_MS, type Cause, SETTLE_MS, SLOW_MS, START_MS, since } from '../model/cause.ts';
 import { type Cluster, eventText } from '../model/cluster.ts';
-import { type Fix, Input } from '../model/command.ts';
+import { edit, type Fix, Input, refTo } from '../model/command.ts';
 import { closest, title } from '../model/text.ts';
 import { containersOf, Template } from './template-fix.ts';
 
@@ -17,6 +17,15 @@ export const correctCommand = (template: Template, name: string): Fix =>
   template.rollBackOr(
     template.byHand(`Correct the command of container ${name}, or use an image that has the program.`),
   );
+
+export function interpreterFix(template: Template, { volumeMounts = [] }: Container, script: string): Fix {
+  const text = 'Save the script with LF line endings, and name an interpreter that the image has.';
+  const mount = volumeMounts.find(({ mountPath }) => `${script}/`.startsWith(`${mountPath}/`));
+  const source = template.spec.volumes?.find(({ name }) => name === mount?.name)?.configMap?.name;
+  return source
+    ? template.thenRetry(text, edit(refTo('v1', 'ConfigMap', template.ref.namespace, source)))
+    : template.rollBackOr({ text: `${text} Build a binary statically, or for the image's C library.` });
+}
 
 /** `message` is the runtime's error. It may quote the expanded command, so the cause takes its words from the spec. */
 export function startCause(pod: Pod, container: Container, message: string, cluster: Cluster): Cause {
@@ -82,6 +91,14 @@ export function startCause(pod: Pod, container: Container, message: string, clus
       fix,
     );
   }
+  // The runtime has found the file, and reports a missing one as `exec: "FILE": stat ...`.
+  const [, script] = /^exec (\S+): no such file/.exec(message) ?? [];
+  if (script)
+    return found(
+      'InterpreterNotFound',
+      `The command ${word || 'of the image'} exists in container ${name}, but its interpreter does not: the script has Windows line endings (CRLF), its "#!" line names a missing program, or the binary needs another C library.`,
+      interpreterFix(template, container, script),
+    );
   if (/executable file not found|exec:? .*no such file/s.test(message)) {
     if (words.length > 0 && command.length > 0) {
       const fix = template.changeContainer('Run it through a shell, or give each word as its own item.', name, {
@@ -168,7 +185,9 @@ export function outOfMemory(pod: Pod, { name, resources }: Container, template: 
     };
   }
   const mebibytes = quantityNumber(limit) / 2 ** 20;
-  const memory = `${Math.ceil(Math.max(128, mebibytes * 2))}Mi`;
+  // "512m" and "512" are meant as 512Mi.
+  const meant = Number(/^(\d{1,5})m?$/.exec(limit)?.[1] ?? 0);
+  const memory = `${Math.ceil(Math.max(128, meant, mebibytes * 2))}Mi`;
   return {
     ...base,
     cause: `Container ${name} needs more memory than its limit of ${limit}, and is killed.${limit.endsWith('m') ? ' The suffix "m" means thousandths of a byte.' : ''}`,
@@ -245,9 +264,18 @@ export function setUpCause(pod: Pod, waiting: ContainerStatus | undefined, clust
       }),
       key: `addresses ${pod.spec.nodeName}`,
     };
-  const tooSmall =
-    /memory limit too low|OOM-killed|cannot allocate memory/i.test(message) &&
-    containersOf(pod.spec).find(({ resources }) => resources?.limits?.memory);
+  // Each runtime and cgroup version has its own words for a limit that nothing fits into.
+  const bound = /memory limit too low|OOM-killed|cannot allocate memory/i.test(message)
+    ? Number.POSITIVE_INFINITY
+    : event
+      ? 2 ** 20
+      : 0;
+  const tooSmall = containersOf(pod.spec).find(
+    ({ resources }) =>
+      resources?.limits?.memory &&
+      quantityNumber(resources.limits.memory) > 0 &&
+      quantityNumber(resources.limits.memory) < bound,
+  );
   if (tooSmall) return { ...outOfMemory(pod, tooSmall, template), evidence: [message] };
   if (/^(FailedCreatePodSandBox|NetworkNotReady)$/.test(event?.reason ?? ''))
     return found('SandboxFailed', `Node ${pod.spec.nodeName} cannot set up the pod's sandbox or network.`, {

@@ -9,6 +9,7 @@ import { fieldOf } from '../../schema/json/fields.ts';
 import { type Cluster, controllerOf, templateOf } from '../model/cluster.ts';
 import { type Command, edit, type Fix, inNamespace, kubectl, named, patch, recreate } from '../model/command.ts';
 import { badCondition } from '../model/conditions.ts';
+import { isFlapping } from '../model/restarts.ts';
 import { title } from '../model/text.ts';
 
 const MAX_DELETED = 20;
@@ -59,7 +60,12 @@ export class Template {
 
   /** A Job is immutable, and a new one may not have the selector and labels that were generated for the old. */
   replaceJob(text: string, jobSpec: object, spec?: object): Fix {
-    const labels = { 'controller-uid': null, 'batch.kubernetes.io/controller-uid': null };
+    const labels = {
+      'controller-uid': null,
+      'batch.kubernetes.io/controller-uid': null,
+      'job-name': null,
+      'batch.kubernetes.io/job-name': null,
+    };
     const metadata = fieldOf(this.workload, 'spec', 'manualSelector') ? undefined : { labels };
     const body = { metadata, spec: { ...jobSpec, selector: metadata && null, template: { metadata, spec } } };
     return { text: `${text} This replaces the Job, which runs again.`, commands: [recreate(this.ref, body)] };
@@ -137,7 +143,10 @@ export class Template {
     }
     if (isKind(workload, daemonsets) && workload.spec.updateStrategy?.type !== 'OnDelete')
       return { text: note, commands };
-    const broken = cluster.children(pods, workload).filter((pod) => !isSteady(pod));
+    // Restarts long ago are no reason: deleting every replica at once would take a working database down.
+    const broken = cluster
+      .children(pods, workload)
+      .filter((pod) => !isPodReady(pod) || pod.status.containerStatuses?.some((one) => isFlapping(one, cluster.now)));
     return { text: note, commands: [...commands, ...remove('pod', broken)] };
   }
 }

@@ -157,12 +157,17 @@ function podsMissing(set: KubeObject, present: number, desired: number, latest: 
   ];
 }
 
+const PLATFORM = /^kubernetes\.io\/(os=(linux|windows)|arch=(amd64|arm64|arm|ppc64le|s390x|riscv64))$/;
+
 function unplacedCauses(set: DaemonSet, cluster: Cluster): Cause[] {
   const all = cluster.all(nodes);
   const template = new Template(cluster, set);
   if (all.length === 0 || all.some(requiredNodes(template.spec) ?? (() => true))) return [];
   // Clusters ship DaemonSets for kinds of nodes that they may never have.
-  const after = set.metadata.namespace === 'kube-system' ? NEVER : 0;
+  const isForPlatform = Object.entries(template.spec.nodeSelector ?? {}).some(
+    ([key, value]) => PLATFORM.test(`${key}=${value}`) && all.every(({ metadata }) => metadata.labels?.[key] !== value),
+  );
+  const after = set.metadata.namespace === 'kube-system' || isForPlatform ? NEVER : 0;
   return [{ layer: 'resources', severity: 'warning', subject: template.ref, after, ...noMatchingNode(template, all) }];
 }
 

@@ -11,7 +11,14 @@ const name = 'workloads';
 export async function checkWorkloads(client: Client, explainCommand: string, now: number): Promise<CheckResult> {
   const warning = `See the causes and remedies: ${explainCommand}`;
   try {
-    const { problems } = await diagnoseCluster(client, { namespace: '' }, { logs: 'none', ports: false }, now);
+    const { healthy, problems, gaps } = await diagnoseCluster(
+      client,
+      { namespace: '' },
+      { logs: 'none', ports: false },
+      now,
+    );
+    if (!healthy && problems.every(({ severity }) => severity !== 'error'))
+      return { name, healthy: true, message: `not checked: ${gaps.join(' ')}`, warning };
     const errors = problems.filter(({ severity, subject }) => severity === 'error' && subject.kind !== 'Node');
     if (errors.length === 0) return { name, healthy: true, message: 'no problems found' };
     const first = errors.slice(0, 3).map(({ subject, reason }) => `${objectText(subject)} (${reason})`);
