@@ -117,6 +117,17 @@ describe('a restricted Ingress that nothing serves', () => {
   });
 });
 
+test.each([
+  ['unserved', 503],
+  ['skiff', 'admin'],
+])('a server-alias does not get past a restricted Ingress of the class %s', (name, expected) => {
+  const all = [
+    ingress('nginx', 'web', { annotations: { 'server-alias': 'b.test' } }),
+    ingress(name, 'admin', { paths: ['/admin'], annotations: { 'allowlist-source-range': '10.0.0.0/8' } }),
+  ];
+  expect(answers(all, 'http://b.test/admin', 'http://b.test/')).toEqual([expected, 'web']);
+});
+
 describe('the class for Traefik', () => {
   const block = (options: IngressOptions, namespace?: string) =>
     ingress('traefik', 'block', { host: '', paths: ['/metrics'], ...options }, namespace);

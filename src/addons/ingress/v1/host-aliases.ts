@@ -1,6 +1,7 @@
 // In ingress-nginx, server-alias names a whole host. An alias with only one Ingress's paths would bypass the others' logins.
 import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import type { Hostname } from '../model/model.ts';
+import { restricts } from '../model/restrictions.ts';
 import type { Report } from './hidden-paths.ts';
 import type { TranslatedIngress } from './translate-ingress.ts';
 
@@ -19,8 +20,10 @@ export function shareAliases(
   const declaring = ingresses.filter(({ aliases }) => aliases);
   if (declaring.length === 0) return ingresses;
   const byHost = new Map<Hostname | undefined, TranslatedIngress[]>();
-  // An Ingress that failed closed has no dialect, and closes the aliases too.
-  for (const one of ingresses.filter(({ dialect = 'nginx' }) => dialect === 'nginx'))
+  // An Ingress that failed closed has no dialect, and closes the aliases too. Of other classes, restricted ones count.
+  const isCopied = ({ dialect = 'nginx', entries }: TranslatedIngress) =>
+    dialect === 'nginx' || entries.some(({ https }) => restricts(https.filters));
+  for (const one of ingresses.filter(isCopied))
     for (const host of new Set([...one.entries.map(({ hostname }) => hostname), ...(one.features?.hostnames ?? [])]))
       getOrCreate(byHost, host, () => []).push(one);
 

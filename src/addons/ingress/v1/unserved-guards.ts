@@ -67,7 +67,9 @@ export function guardUnserved(
       if (messages.length < MAX_WARNINGS) messages.push(reason);
       const filters: Filter[] = [{ type: 'Respond', status: 503, reason }];
       const rule = { source: open.source, match: { path: match }, filters, backends: [] };
-      if (closes) entries.push({ hostname, path, role: 'guard', http: rule, https: rule });
+      const aliases = open.aliases && open.aliases.host === hostname ? open.aliases.names : [];
+      for (const host of closes ? [hostname, ...aliases] : [])
+        entries.push({ hostname: host, path, role: 'guard', http: rule, https: rule });
     }
   }
   return served.map((ingress) => {
