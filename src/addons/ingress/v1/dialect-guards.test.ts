@@ -70,6 +70,19 @@ describe("an IngressClass's restrictions", () => {
     expect(types.slice(-2)).toEqual(['AllowSources', 'Compress']);
   });
 
+  test('only the class can make an entry point public', () => {
+    const mapping = { 'skiff.dev/entrypoints': 'public=websecure, plain = web' };
+    const on = (name: string, more = {}) =>
+      ingress('traefik', 'web', { annotations: { [`${ROUTER}entrypoints`]: name, ...more } });
+    const urls = ['/', 'https://a.test/'];
+    expect(answers([classOf('traefik', mapping), on('public')], ...urls)).toEqual([404, 'web']);
+    expect(answers([classOf('traefik', mapping), on('plain,public')], ...urls)).toEqual(['web', 'web']);
+    expect(answers([classOf('traefik', mapping), on('intranet')], ...urls)).toEqual([503, 503]);
+    expect(answers([on('public', mapping)], ...urls)).toEqual([503, 503]);
+    const invalid = classOf('traefik', { 'skiff.dev/entrypoints': 'public=443' });
+    expect(messages([invalid, on('public')])).toEqual([expect.stringContaining('must be a list of NAME=web')]);
+  });
+
   test("one with another controller's prefix is not dropped", () => {
     const list = classOf('traefik', { [`${NGINX}allowlist-source-range`]: '10.0.0.0/8' });
     expect(allowLists([list, ingress('traefik', 'web')])).toEqual(['10.0.0.0/8']);

@@ -15,6 +15,7 @@ import type { IngressDialect } from '../classes/dialect.ts';
 import { hostnameOf, httpsRedirect, listedTlsHosts } from '../classes/own-dialect.ts';
 import type { ServedClass } from '../classes/served-class.ts';
 import { TraefikObjects } from '../classes/traefik-resources.ts';
+import { ENTRY_POINTS, listOf, readEntryPoints } from './entry-points.ts';
 import { MiddlewareChain } from './middlewares.ts';
 import { readServiceOptions } from './service-options.ts';
 import { Refusal } from './spec-reader.ts';
@@ -70,7 +71,7 @@ export function traefikDialect(
   };
   const chain = new MiddlewareChain({ namespace, objects, references, settings });
   take('middlewares', (text) => listOf(text).map((reference) => chain.add(reference)));
-  const entryPoints = take('entrypoints', readEntryPoints) ?? ['web', 'websecure'];
+  const entryPoints = take('entrypoints', (text) => readEntryPoints(text, served)) ?? ENTRY_POINTS;
   const hasTlsField = Object.keys(annotations).some((key) => key.startsWith(`${ROUTER}tls.`));
   const isTlsOnly =
     take('tls', (text) => (/^(true|false|)$/i.test(text) ? !/^false$/i.test(text) : undefined)) || hasTlsField;
@@ -156,22 +157,6 @@ export function traefikDialect(
 /** A router's priority is its entry's precedence plus this. */
 export const emptyRuleLength = (hostname: string | undefined): number =>
   `${hostname ? `Host("${hostname}") && ` : ''}PathPrefix("")`.length;
-
-const listOf = (text: string) =>
-  text
-    .split(',')
-    .map((item) => item.trim())
-    .filter(Boolean);
-
-/** Traefik's own names are "web" and "websecure". Any other may be an internal port. */
-function readEntryPoints(text: string): string[] | undefined {
-  const names = listOf(text).map((name) =>
-    name === 'http' ? 'web' : /^(https|web-secure)$/.test(name) ? 'websecure' : name,
-  );
-  if (names.length === 0) return ['web', 'websecure'];
-  if (names.includes('web') || names.includes('websecure')) return names;
-  throw new Refusal('Skiff has only the entry points web and websecure, and this one may be an internal port');
-}
 
 function matchOf(path: string, kind: string, budget: RegexBudget): { match: PathMatch; problem?: string } {
   const regex = (value: string) => {
