@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { composeProject } from '../../../../test/support/compose.ts';
 import { ImageInUseError } from '../../../kubelet/images/inventory.ts';
+import { FakeClock } from '../../../utils/async/clock.ts';
 import { imagesToRemove, removeImages } from './remove-images.ts';
 
 const { project, objects } = composeProject(
@@ -19,8 +20,10 @@ test.each([
   expect(imagesToRemove('app', { ...source, rmi: 'all', services: new Set(['db']) })).toEqual(['db']);
 });
 
-test('an image that is absent is skipped, and one in use is kept without force', async () => {
+test('an image that is absent is skipped, one in use is kept without force, and one that is being released is awaited', async () => {
   const lines: string[] = [];
+  const clock = new FakeClock();
+  const releasedAt = clock.now() + 1000;
   const image = (name: string) => ({
     id: name,
     repoTags: [`docker.io/library/${name}:latest`],
@@ -29,12 +32,15 @@ test('an image that is absent is skipped, and one in use is kept without force',
     loaded: true,
   });
   const images = {
-    list: async () => [image('used'), image('free')],
+    list: async () => [image('late'), image('used'), image('free')],
     remove: async (name: string, force: boolean) => {
-      if (name === 'used' && !force) throw new ImageInUseError('in use');
+      if (!force && (name === 'used' || (name === 'late' && clock.now() < releasedAt)))
+        throw new ImageInUseError('in use');
       return [name];
     },
   };
-  await removeImages({ report: (line) => lines.push(line) }, images, ['absent', 'used', 'free']);
-  expect(lines).toEqual(['Kept the image used, since a pod uses it', 'free: removed']);
+  const done = removeImages({ clock, report: (line) => lines.push(line) }, images, ['absent', 'late', 'used', 'free']);
+  await clock.advance(10_000);
+  await done;
+  expect(lines).toEqual(['late: removed', 'Kept the image used, since a pod uses it', 'free: removed']);
 });

@@ -1,10 +1,13 @@
-// `down --rmi`.
+// `down --rmi`, and the images that `watch` replaces.
 
 import type { Project } from '../../../compose/model/types.ts';
-import { type Connection, type FoundWorkload, serviceOf } from '../../../compose/run/inventory.ts';
+import { type Connection, type FoundWorkload, POLL_MS, serviceOf } from '../../../compose/run/inventory.ts';
 import type { ClusterImages } from '../../../host/images/images.ts';
 import { findImage } from '../../../host/images/lookup.ts';
 import { ImageInUseError } from '../../../kubelet/images/inventory.ts';
+import type { Clock } from '../../../utils/async/clock.ts';
+
+const RELEASE_WAIT_MS = 3000;
 
 export interface ImageSelection {
   readonly rmi: 'local' | 'all';
@@ -28,16 +31,32 @@ export function imagesToRemove(project: string, { rmi, services, file, workloads
   return [...new Set(chosen.map(({ image }) => image))];
 }
 
+/** A node removes containers shortly after their pod has gone. Rejects with ImageInUseError if the image stays in use. */
+export async function removeWhenUnused(
+  clock: Clock,
+  images: Pick<ClusterImages, 'remove'>,
+  name: string,
+): Promise<void> {
+  for (const deadline = clock.now() + RELEASE_WAIT_MS; ; await clock.sleep(POLL_MS)) {
+    try {
+      await images.remove(name, false);
+      return;
+    } catch (error) {
+      if (!(error instanceof ImageInUseError) || clock.now() >= deadline) throw error;
+    }
+  }
+}
+
 /** As in Docker Compose, an image that another container uses is kept, and that is no error. */
 export async function removeImages(
-  { report, reportDocker }: Pick<Connection, 'report' | 'reportDocker'>,
+  { clock, report, reportDocker }: Pick<Connection, 'clock' | 'report' | 'reportDocker'>,
   images: Pick<ClusterImages, 'list' | 'remove'>,
   names: readonly string[],
 ): Promise<void> {
   for (const name of names) {
     if (!findImage(await images.list(), name)) continue;
     try {
-      await images.remove(name, false);
+      await removeWhenUnused(clock, images, name);
       report(`${name}: removed`);
       reportDocker?.(` Image ${name} Removed`);
     } catch (error) {

@@ -15,6 +15,7 @@ import { findImage } from '../../../host/images/lookup.ts';
 import { clusterConfig } from '../../commands/admin-kubeconfig.ts';
 import { localDataDir } from '../../flags/context-cluster.ts';
 import { type PrepareFlags, prepareImages } from './images.ts';
+import { removeWhenUnused } from './remove-images.ts';
 import { waitMs } from './session.ts';
 import { writeTo } from './terminal.ts';
 
@@ -81,7 +82,7 @@ export async function watchProject(
         const old = after.find(({ id, repoTags }) => repoTags.length === 0 && id === findImage(before, image)?.id);
         // Garbage collection gets one that a container still uses.
         if (old)
-          await images.remove(old.id, false).then(
+          await removeWhenUnused(clock, images, old.id).then(
             () => report(`${name}: removed the old image`),
             () => {},
           );
