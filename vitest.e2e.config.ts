@@ -3,14 +3,14 @@ import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 const slow = new Set([
-  'driver',
-  'installed',
-  'load-balancer',
   'cluster',
-  'dashboard',
-  'node-faults',
   'upgrade',
-  'commands',
+  'kills',
+  'installed',
+  'odd-requests',
+  'dashboard',
+  'backup',
+  'node-faults',
 ]);
 const isSlow = ({ moduleId }: TestSpecification) => Number(slow.has(basename(moduleId, '.e2e.test.ts')));
 

@@ -1,5 +1,5 @@
 /**
- * A standalone node: an in-memory control plane, the real kubelet and its own containerd. kubelet.e2e.test.ts runs it
+ * A standalone node: an in-memory control plane, the real kubelet and its own containerd. kubelet.long.test.ts runs it
  * in a network namespace. Prints a line per scenario: `ok NAME` or `not ok NAME: why`.
  */
 import assert from 'node:assert/strict';

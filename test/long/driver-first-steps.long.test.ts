@@ -3,10 +3,10 @@ import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { assembleBaseImage } from './base-image.ts';
-import { busyboxImage } from './busybox-image.ts';
-import { BASE_IMAGE, EngineHost } from './engine-host.ts';
-import { podmanDir, whyNoContainers, whyNoKubectl, whyNoPodman } from './requirements.ts';
+import { assembleBaseImage } from '../e2e/base-image.ts';
+import { busyboxImage } from '../e2e/busybox-image.ts';
+import { BASE_IMAGE, EngineHost } from '../e2e/engine-host.ts';
+import { podmanDir, whyNoContainers, whyNoKubectl, whyNoPodman } from '../e2e/requirements.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoPodman();
 if (reason) console.log(`the test of the container driver is skipped: ${reason}`);

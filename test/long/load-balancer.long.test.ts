@@ -2,10 +2,10 @@ import { rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { run } from '../../src/utils/process/run.ts';
-import { busyboxImage, busyboxImageName } from './busybox-image.ts';
-import { NetworkNamespace } from './network-namespace.ts';
-import { whyNoContainers, whyNoKubectl } from './requirements.ts';
-import { eventually, SkiffCluster } from './skiff-cluster.ts';
+import { busyboxImage, busyboxImageName } from '../e2e/busybox-image.ts';
+import { NetworkNamespace } from '../e2e/network-namespace.ts';
+import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
+import { eventually, SkiffCluster } from '../e2e/skiff-cluster.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl();
 if (reason) console.log(`end-to-end tests of load balancers are skipped: ${reason}`);

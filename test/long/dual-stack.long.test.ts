@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Service } from '../../src/api/core/v1.gen.ts';
-import { NetworkNamespace } from './network-namespace.ts';
+import { NetworkNamespace } from '../e2e/network-namespace.ts';
 import {
   askFrom,
   askFromPod,
@@ -11,9 +11,9 @@ import {
   podsOf,
   shell,
   urlOf,
-} from './network-pods.ts';
-import { whyNoContainers, whyNoKubectl } from './requirements.ts';
-import { SkiffCluster } from './skiff-cluster.ts';
+} from '../e2e/network-pods.ts';
+import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
+import { SkiffCluster } from '../e2e/skiff-cluster.ts';
 
 const patiently = { timeout: 30_000, interval: 200 };
 
