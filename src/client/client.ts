@@ -46,6 +46,8 @@ export interface ListOptions {
   readonly continue?: string;
   /** Return PartialObjectMetadata. */
   readonly metadataOnly?: boolean;
+  /** A list may come with empty `managedFields`, which halves the time to parse it. */
+  readonly skipManagedFields?: boolean;
   /**
    * "network": only the labels, addresses and named ports of pods, or labels of namespaces. "no-heartbeats": a watch of
    * nodes skips updates that change only `lastHeartbeatTime`. Other API servers ignore both.

@@ -25,7 +25,8 @@ import { checkDeleteCollection, checkListNamespace, checkNamespace, checkObject 
 import type { ClientConfig } from './config.ts';
 import { ConnectionPool } from './connection-pool.ts';
 import { query, resourcePath, watchQuery, writeQuery } from './paths.ts';
-import { Transport } from './transport.ts';
+import { skipManagedFields } from './skip-managed-fields.ts';
+import { type RequestOptions, Transport } from './transport.ts';
 import { runWatch } from './watch.ts';
 
 export interface HttpClientOptions {
@@ -68,13 +69,17 @@ class HttpResourceClient<T extends KubeObject> implements ResourceClient<T> {
   }
 
   // The response is assumed to have the resource's type; it is not validated.
-  async #send<R>(method: string, path: string, body?: object, contentType?: string, accept?: string): Promise<R> {
+  async #send<R>(
+    method: string,
+    path: string,
+    body?: object,
+    more?: Pick<RequestOptions, 'contentType' | 'accept' | 'editJson'>,
+  ): Promise<R> {
     const answer = await this.#transport.request({
       method,
       path,
       body: body === undefined ? undefined : Buffer.from(JSON.stringify(body)),
-      contentType,
-      accept,
+      ...more,
       userAgent: this.#userAgent,
     });
     return answer as R;
@@ -97,13 +102,10 @@ class HttpResourceClient<T extends KubeObject> implements ResourceClient<T> {
   async list(namespace: string, options: ListOptions = {}): Promise<KubeList<T>> {
     const path = this.#listPath(namespace) + query(listParameters(options));
     const accept = options.metadataOnly ? `application/json${METADATA_LIST_ONLY}` : undefined;
-    const list = await this.#send<{ metadata: ListMeta; items?: T[] | null }>(
-      'GET',
-      path,
-      undefined,
-      undefined,
+    const list = await this.#send<{ metadata: ListMeta; items?: T[] | null }>('GET', path, undefined, {
       accept,
-    );
+      editJson: options.skipManagedFields ? skipManagedFields : undefined,
+    });
     const { kind } = this.type;
     const apiVersion = apiVersionOf(this.type);
     // List items lack apiVersion and kind on the wire.
@@ -136,7 +138,7 @@ class HttpResourceClient<T extends KubeObject> implements ResourceClient<T> {
 
   async patch(namespace: string, name: string, patch: Patch, options: PatchOptions = {}): Promise<T> {
     const path = this.#objectPath(namespace, name, options.subresource) + query(writeQuery(options));
-    return this.#send('PATCH', path, patchBody(this.type, patch), PATCH_MEDIA_TYPES[patch.type]);
+    return this.#send('PATCH', path, patchBody(this.type, patch), { contentType: PATCH_MEDIA_TYPES[patch.type] });
   }
 
   async delete(namespace: string, name: string, options: DeleteOptions = {}): Promise<void> {

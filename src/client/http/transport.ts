@@ -17,6 +17,8 @@ export interface RequestOptions {
   readonly accept?: string | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly maxBytes?: number | undefined;
+  /** Applied to a JSON response before it is parsed. */
+  readonly editJson?: ((text: string) => string) | undefined;
 }
 
 /** Longer than the server's own 60 s request timeout. */
@@ -86,7 +88,8 @@ export class Transport {
         if (signal.aborted) throw signal.reason;
         if (status < 200 || status >= 300) throw toError(status, headers, bytes);
         const text = bytes.toString('utf8');
-        return String(headers['content-type'] ?? '').startsWith('application/json') ? parseExactJson(text) : text;
+        if (!String(headers['content-type'] ?? '').startsWith('application/json')) return text;
+        return parseExactJson(options.editJson?.(text) ?? text);
       });
     } finally {
       timer.stop();

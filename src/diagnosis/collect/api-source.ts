@@ -147,7 +147,12 @@ export class ApiSource implements Source {
 
   async #listAll(type: ResourceType, namespace: string): Promise<KubeObject[]> {
     const metadataOnly = NAMES_ONLY.includes(type);
-    const options = { limit: PAGE_SIZE, metadataOnly, fieldSelector: type === events ? 'type=Warning' : undefined };
+    const options = {
+      limit: PAGE_SIZE,
+      metadataOnly,
+      skipManagedFields: true,
+      fieldSelector: type === events ? 'type=Warning' : undefined,
+    };
     const [apiVersion, { kind }] = [apiVersionOf(type), type];
     const items: KubeObject[] = [];
     let token: string | undefined;
