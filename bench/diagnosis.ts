@@ -51,7 +51,8 @@ for (let running = 0; running < PODS; await sleep(2000)) {
 const run = (program: string, args: string[]) => promisify(execFile)(program, args, { maxBuffer: 1 << 28 });
 const explain = () => run(process.execPath, skiff('explain', '-A'));
 console.log((await explain()).stdout);
-rows.push(['skiff explain -A', ...(await timed(explain))]);
+rows.push(['skiff explain -A, as soon as the pods run', ...(await timed(explain))]);
 const getPods = ['get', 'pods', '-A', '--kubeconfig', join(server.dataDir, 'admin.kubeconfig')];
 rows.push(['kubectl get pods -A', ...(await timed(() => run(kubectlProgram, getPods)))]);
+rows.push(['skiff explain -A, afterwards', ...(await timed(explain))]);
 printTable([[`${PODS} pods`, 'Elapsed', 'CPU time'], ...rows]);

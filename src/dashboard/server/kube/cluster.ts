@@ -21,6 +21,8 @@ export interface ClusterRequest {
   readonly signal?: AbortSignal;
   /** Receives the text of each Warning header. */
   readonly warn?: (warning: string) => void;
+  /** Applied to a JSON response before it is parsed. */
+  readonly editJson?: ((text: string) => string) | undefined;
 }
 
 /** Also the field manager of writes. */
@@ -109,7 +111,7 @@ export class Cluster {
   /** The API server is trusted to send the type that belongs to the path. */
   async json<T>(path: string, options?: ClusterRequest): Promise<T> {
     const text = (await readBody(await this.open(path, options), MAX_RESPONSE_BYTES)).toString();
-    return parseExactJson(text) as T;
+    return parseExactJson(options?.editJson?.(text) ?? text) as T;
   }
 
   /** Runs `work` with a typed client, which is closed when the work ends or the signal aborts. */

@@ -2,6 +2,7 @@ import { ApiError } from '../../../api/machinery/errors.ts';
 import type { Status } from '../../../api/meta/v1.gen.ts';
 import { LineSplitter } from '../../../client/http/lines.ts';
 import { query } from '../../../client/http/paths.ts';
+import { skipManagedFields } from '../../../client/http/skip-managed-fields.ts';
 import { jsonParse } from '../../../utils/json-parse.ts';
 import type { Views, WatchRequest, WatchUpdate } from '../../model/protocol.ts';
 import { failureOf } from '../http/messages.ts';
@@ -32,12 +33,15 @@ export async function streamWatch(
   const path = checkedApiPath(request.path);
   const url = (options: Parameters<typeof query>[0]) => path + query({ labelSelector, fieldSelector, ...options });
   const accept = view === 'table' ? TABLE : 'application/json';
+  // Whole objects may be edited and written back, so their text stays as it is.
+  const editJson = view === 'table' || view === 'digest' ? skipManagedFields : undefined;
 
   async function list(): Promise<string | undefined> {
     for (let next: string | undefined, first = true; ; first = false) {
       const page: Payload = await cluster.json(url({ limit: first ? FIRST_PAGE : PAGE, continue: next }), {
         accept,
         signal,
+        editJson,
       });
       const changes = changesOf(page, view, clock.now());
       await send(first ? { state: 'listing', columns: columnsOf(page, view), changes } : { changes });
