@@ -1,4 +1,3 @@
-import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 
 export default defineConfig({
@@ -19,8 +18,8 @@ export default defineConfig({
     exclude: ['**/*.reference.test.ts', '**/node_modules/**'],
     setupFiles: ['test/support/seed.ts'],
     pool: 'threads',
-    // Some tests wait for sockets and child processes, so one more worker keeps the cores busy.
-    maxWorkers: availableParallelism() + 1,
+    // Vitest would leave one core free, which of two is half.
+    maxWorkers: '100%',
     // Loading the whole API anew for each file would take a quarter of the time.
     isolate: false,
     // A slow machine is no mistake.

@@ -9,7 +9,6 @@ import { isNotFound } from '../../api/machinery/errors.ts';
 import type { KubeObject } from '../../api/machinery/resource.ts';
 import { nodes as nodeMetrics, pods as podMetrics } from '../../api/metrics/v1beta1.gen.ts';
 import { FakeClock, startCluster, type TestCluster } from '../../testing/index.ts';
-import { settle } from '../../utils/async/clock.ts';
 
 let cluster: TestCluster;
 const clock = new FakeClock();
@@ -93,11 +92,9 @@ describe('metrics.k8s.io', () => {
         versionPriority: 100,
       },
     });
-    await settle(10);
-    expect(await listed()).toBe(false);
+    await expect.poll(listed).toBe(false);
     await client.resource(apiservices).delete('', 'v1beta1.metrics.k8s.io');
-    await settle(10);
-    expect(await listed()).toBe(true);
+    await expect.poll(listed).toBe(true);
   });
 });
 

@@ -3,9 +3,9 @@ import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { pauseImage } from '../../src/api/contracts/pause-image.ts';
 import { clusterPaths } from '../../src/data-dir/paths.ts';
-import { busyboxImageName } from './busybox-image.ts';
-import { whyNoContainers, whyNoKubectl } from './requirements.ts';
-import { eventually, SkiffCluster } from './skiff-cluster.ts';
+import { busyboxImageName } from '../e2e/busybox-image.ts';
+import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
+import { eventually, SkiffCluster } from '../e2e/skiff-cluster.ts';
 
 describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a node', { timeout: 240_000 }, () => {
   let cluster: SkiffCluster;

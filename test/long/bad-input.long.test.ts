@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { busyboxImageName } from './busybox-image.ts';
-import { whyNoContainers, whyNoKubectl } from './requirements.ts';
-import { eventually, SkiffCluster } from './skiff-cluster.ts';
+import { busyboxImageName } from '../e2e/busybox-image.ts';
+import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
+import { eventually, SkiffCluster } from '../e2e/skiff-cluster.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl();
 if (reason) console.log(`end-to-end tests of bad input are skipped: ${reason}`);
