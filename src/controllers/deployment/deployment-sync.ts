@@ -177,7 +177,7 @@ export class DeploymentSync {
         ownerReferences: [newControllerRef(deployment)],
       },
       spec: {
-        replicas: currentSize(deployment, this.#sets.old, 0),
+        replicas: currentSize(deployment, { current: undefined, old: this.#sets.old }),
         ...(minReadySeconds && { minReadySeconds }),
         selector: { ...selector, matchLabels: { ...selector.matchLabels, [HASH_LABEL]: hash } },
         template: { ...template, metadata: { ...template.metadata, labels } },

@@ -136,3 +136,13 @@ test('pods of a ReplicaSet that was just scaled down still count against maxSurg
   };
   expect([30, 26, 24].map(sizeWith)).toEqual([undefined, 24, 26]);
 });
+
+test('the new ReplicaSet does not grow until a scaled-down one has counted its pods', () => {
+  const current = set('new', 0, 0);
+  const old = (observedGeneration: number) => {
+    const one = set('older', 0, 0);
+    return { ...one, metadata: { ...one.metadata, generation: 2 }, status: { ...one.status, observedGeneration } };
+  };
+  expect(scaleCurrent(deployment(4, 1, 1), { current, old: [old(1)] })).toBeUndefined();
+  expect(scaleCurrent(deployment(4, 1, 1), { current, old: [old(2)] })?.replicas).toBe(4);
+});

@@ -40,10 +40,16 @@ export function maxUnavailable(deployment: Deployment): number {
   return Math.min(limits(deployment).unavailable, replicasOf(deployment));
 }
 
+/** After a restart, a ReplicaSet that was scaled down may have pods that neither its spec nor its status counts. */
+const hasStaleStatus = ({ metadata, status }: ReplicaSet): boolean =>
+  (status.observedGeneration ?? 0) < (metadata.generation ?? 0);
+
 /** The largest size that maxSurge allows for the current ReplicaSet. */
-export function currentSize(deployment: Deployment, all: readonly ReplicaSet[], size: number): number {
+export function currentSize(deployment: Deployment, generations: ReplicaSets): number {
   const wanted = replicasOf(deployment);
   if (!isRolling(deployment)) return wanted;
+  const [all, size] = [allReplicaSets(generations), generations.current ? replicasOf(generations.current) : 0];
+  if (generations.old.some(hasStaleStatus)) return size;
   // A ReplicaSet that was scaled down keeps its pods until its controller has run.
   const pods = sum(all.map((set) => Math.max(replicasOf(set), set.status.replicas)));
   const room = wanted + limits(deployment).surge - pods;
@@ -55,9 +61,7 @@ export function scaleCurrent(deployment: Deployment, generations: ReplicaSets): 
   const set = generations.current;
   if (!set || replicasOf(set) === replicasOf(deployment)) return undefined;
   const replicas =
-    replicasOf(set) > replicasOf(deployment)
-      ? replicasOf(deployment)
-      : currentSize(deployment, allReplicaSets(generations), replicasOf(set));
+    replicasOf(set) > replicasOf(deployment) ? replicasOf(deployment) : currentSize(deployment, generations);
   return replicas === replicasOf(set) ? undefined : { set, replicas };
 }
 
