@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { endpoints, type PodStatus, pods, type Service, services } from '../../api/core/v1.gen.ts';
 import type { Draft } from '../../api/machinery/resource.ts';
+import { InformerFactory } from '../../client/informer.ts';
 import { startEndpointsController } from './endpoints-controller.ts';
 
 let cluster: TestCluster;
@@ -96,4 +97,24 @@ test('truncates to 1000 addresses and sets the over-capacity annotation', async 
   const { metadata, subsets } = await web();
   expect(subsets?.map(({ addresses }) => addresses?.length)).toEqual([1000]);
   expect(metadata.annotations?.['endpoints.kubernetes.io/over-capacity']).toBe('truncated');
+});
+
+test('keeps Endpoints without a Service that are deleted and created again while it starts', async () => {
+  await cluster.stop();
+  let finishStart = () => {};
+  cluster = await testCluster((context) => {
+    // Until the other informers start, events only fill the queue.
+    const informers = new InformerFactory(context.client, context);
+    const controller = startEndpointsController({ ...context, informers });
+    informers.informer(endpoints).start();
+    finishStart = () => informers.start();
+    return { stop: () => controller.stop().then(() => informers.stop()) };
+  });
+  const mine = { metadata: { name: 'mine' }, subsets: [] };
+  await cluster.create(endpoints, mine);
+  await cluster.client.resource(endpoints).delete(NAMESPACE, 'mine');
+  const again = await cluster.create(endpoints, mine);
+  finishStart();
+  await cluster.advance(5000);
+  expect((await cluster.list(endpoints)).map(({ metadata }) => metadata.uid)).toEqual([again.metadata.uid]);
 });

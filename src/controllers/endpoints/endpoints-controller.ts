@@ -81,7 +81,10 @@ class EndpointsController {
         onUpdate: (_, object) => {
           if (this.#writes.isAwaited(keyOf(object), object)) queue.add(keyOf(object));
         },
-        onDelete: (object) => queue.add(keyOf(object)),
+        // Without a Service there is nothing to restore, and a reconcile would delete a user's replacement.
+        onDelete: (object) => {
+          if (this.services.store.get(object.metadata.namespace ?? '', object.metadata.name)) queue.add(keyOf(object));
+        },
       }),
     ];
   }
