@@ -247,6 +247,21 @@ describe('the class for Traefik', () => {
     expect(translateManifests(all).warnings[0]?.message).toContain(message);
   });
 
+  test.each([
+    [{ retry: { attempts: 4 } }, 'spec.retry.attempts is not supported'],
+    [{ compress: { minResponseBodyBytes: 2048 } }, 'minResponseBodyBytes is not supported'],
+    [{ compress: { encodings: ['br'] } }, 'only the encoding gzip'],
+    [{ headers: { sslProxyHeaders: { 'X-Forwarded-Proto': 'https' } } }, 'sslProxyHeaders is not supported'],
+    [{ forwardAuth: { address: 'https://login.test', headerField: 'X-User' } }, 'headerField is not supported'],
+  ])('the Middleware %j is served, with a warning about the ignored field', (spec, message) => {
+    const all = [
+      traefik('web', { annotations: router({ middlewares: 'default-m@kubernetescrd' }) }),
+      traefikObject('m', spec),
+    ];
+    expect(answers(all, '/')).toEqual(['web']);
+    expect(translateManifests(all).warnings.map((one) => one.message)).toEqual([expect.stringContaining(message)]);
+  });
+
   test('a TLSOption asks for client certificates on the whole host, or closes it', () => {
     const option = (name: string, namespace?: string) =>
       traefikObject(name, { clientAuth: { secretNames: ['ca'] } }, namespace, 'TLSOption');

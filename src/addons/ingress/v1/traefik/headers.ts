@@ -51,8 +51,8 @@ export function headerFilters(
     { type: 'RequestHeaders', ...request },
     { type: 'ResponseHeaders', set, remove: response.remove },
   ];
-  // These select the host and scheme for checks that Skiff does not have.
-  spec.skip('hostsProxyHeaders', 'sslProxyHeaders');
+  // It selects the host for allowedHosts, which is refused.
+  spec.skip('hostsProxyHeaders');
   return { filters, httpsFilters: isForced || !seconds ? [] : [{ type: 'ResponseHeaders', set: sts }] };
 }
 
@@ -72,6 +72,7 @@ function cors(spec: SpecReader, warn: (what: string) => void): Filter[] {
     credentials: credentials && !origins.includes('*'),
     maxAgeSeconds: spec.count('accessControlMaxAge'),
   };
+  // The CORS filter always sends Vary.
   spec.skip('addVaryHeader');
   return origins.length > 0 ? [filter] : [];
 }

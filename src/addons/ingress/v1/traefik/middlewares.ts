@@ -143,7 +143,7 @@ export class MiddlewareChain {
       case 'basicAuth':
         return basicAuth(spec, namespace, this.#context.references);
       case 'forwardAuth':
-        return [forwardAuth(spec, namespace, this.#context.references)];
+        return [forwardAuth(spec, namespace, this.#context.references, warn)];
       case 'errors':
         return [errorPages(spec, namespace, this.#context.references)];
       case 'rateLimit':
@@ -156,6 +156,7 @@ export class MiddlewareChain {
         return filters;
       }
       case 'buffering': {
+        // Bodies are streamed, so none is kept in memory.
         spec.skip('memRequestBodyBytes', 'memResponseBodyBytes');
         const bytes = spec.count('maxRequestBodyBytes');
         if (!bytes) return [];
@@ -166,12 +167,12 @@ export class MiddlewareChain {
         this.filters[index] = { type: 'BodyLimit', bytes: Math.min(bytes, earlier.bytes) };
         return [];
       }
-      case 'compress':
-        spec.skip('minResponseBodyBytes', 'encodings');
+      case 'compress': {
+        if (spec.texts('encodings').some((encoding) => encoding !== 'gzip')) warn('only the encoding gzip is used');
         return this.filters.some(({ type }) => type === 'Compress') ? [] : [{ type: 'Compress' }];
+      }
       case 'retry':
         // Skiff retries failed connections and idempotent requests anyway, on another endpoint and without a pause.
-        spec.skip('attempts', 'initialInterval');
         return [];
       default:
         return undefined;

@@ -6,7 +6,12 @@ import { readAuthUrl } from '../features/auth-url.ts';
 import type { SpecReader } from './spec-reader.ts';
 import { caOf } from './tls-option.ts';
 
-export function forwardAuth(spec: SpecReader, namespace: string, references: References): Filter {
+export function forwardAuth(
+  spec: SpecReader,
+  namespace: string,
+  references: References,
+  warn: (what: string) => void,
+): Filter {
   const { value: server, error } = readAuthUrl(spec.required('address'), namespace, references);
   if (!server) return spec.refuse('address', `is invalid: ${error}`);
   const options = spec.object('tls');
@@ -19,7 +24,12 @@ export function forwardAuth(spec: SpecReader, namespace: string, references: Ref
   if (server.tls && trust && !server.tls.serverName)
     spec.refuse('address', 'needs a DNS name to verify the certificate for');
   // The proxy has already replaced the forwarded headers of clients that it does not trust.
-  spec.skip('trustForwardHeader', 'maxResponseBodySize', 'maxBodySize', 'headerField', 'preserveLocationHeader');
+  spec.skip('trustForwardHeader');
+  // Location is always passed on as it is, and maxBodySize is for forwardBody, which is refused.
+  spec.skip('preserveLocationHeader', 'maxBodySize');
+  // Neither restricts access, so they must not close the route as other unread fields do.
+  for (const key of ['headerField', 'maxResponseBodySize'])
+    if (spec.text(key)) warn(`spec.forwardAuth.${key} is not supported, and is ignored`);
   const [only, cookies] = [spec.texts('authRequestHeaders'), spec.texts('addAuthCookiesToResponse')];
   const signIn = spec.text('authSigninURL');
   return {

@@ -51,6 +51,7 @@ export function readTlsOption(
     const auth = spec.object('clientAuth');
     const filter = auth && clientCertificate(auth, (secret) => references.secret(namespace, secret));
     const minimum = spec.text('minVersion') ?? 'VersionTLS12';
+    // Deprecated, and without effect in Traefik.
     spec.skip('preferServerCipherSuites');
     for (const field of [...(minimum === 'VersionTLS12' ? [] : ['spec.minVersion']), ...spec.unread.slice(0, 10)])
       warnings.push({
