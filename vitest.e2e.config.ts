@@ -2,16 +2,7 @@ import { basename } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-const slow = new Set([
-  'cluster',
-  'upgrade',
-  'kills',
-  'installed',
-  'odd-requests',
-  'dashboard',
-  'backup',
-  'node-faults',
-]);
+const slow = new Set(['cluster', 'upgrade', 'kills', 'installed', 'ingress', 'backup', 'node-faults']);
 const isSlow = ({ moduleId }: TestSpecification) => Number(slow.has(basename(moduleId, '.e2e.test.ts')));
 
 /** A fresh clone has no recorded durations, and a slow file that starts last would run alone. */

@@ -16,6 +16,7 @@ import {
   services,
 } from '../../src/api/core/v1.gen.ts';
 import type { Draft, KubeObject, ResourceType } from '../../src/api/machinery/resource.ts';
+import { retryOnConflict } from '../../src/client/retry.ts';
 import { deepEqual } from '../../src/schema/json/equal.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { FakeClock } from '../../src/utils/async/clock.ts';
@@ -105,13 +106,13 @@ test('ResourceQuota should create a ResourceQuota and capture the life of a pod.
     { cpu: '1m', memory: '1Mi', 'ephemeral-storage': '1Gi', 'example.com/fpga': '2' },
   ];
   for (const more of tooMuch) await expect(createPod('too-much', podSpec(more))).rejects.toThrow('exceeded quota: q');
-  const live = await cluster.client.resource(pods).get(namespace, 'fits');
-  const [container] = live.spec.containers;
-  if (!container) throw new Error('no container');
-  const containers = [{ ...container, resources: { requests: { ...requests, cpu: '100m' }, limits: requests } }];
-  await expect(cluster.client.resource(pods).update({ ...live, spec: { ...live.spec, containers } })).rejects.toThrow(
-    'pod updates may not change fields other than',
-  );
+  const lowered = retryOnConflict(async () => {
+    const live = await cluster.client.resource(pods).get(namespace, 'fits');
+    const resources = { requests: { ...requests, cpu: '100m' }, limits: requests };
+    const containers = live.spec.containers.map((container) => ({ ...container, resources }));
+    return await cluster.client.resource(pods).update({ ...live, spec: { ...live.spec, containers } });
+  });
+  await expect(lowered).rejects.toThrow('pod updates may not change fields other than');
   await uses(used);
   await removePod('fits');
   await uses(none);

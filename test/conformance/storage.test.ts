@@ -14,6 +14,7 @@ import {
   storageclasses,
   volumeattachments,
 } from '../../src/api/storage/v1.gen.ts';
+import { retryOnConflict } from '../../src/client/retry.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { checkLifecycle, untilGone } from '../support/lifecycle.ts';
 
@@ -79,8 +80,10 @@ test('PersistentVolumes CSI Conformance should apply changes to a pv/pvc status'
     body.status,
   );
   const updated = [{ type: 'Approved', status: 'True', reason: 'ByUpdate', message: 'Checked by the operator' }];
-  const fresh = await claims.get(namespace, 'status');
-  const written = await claims.updateStatus({ ...fresh, status: { ...fresh.status, conditions: updated } });
+  const written = await retryOnConflict(async () => {
+    const fresh = await claims.get(namespace, 'status');
+    return await claims.updateStatus({ ...fresh, status: { ...fresh.status, conditions: updated } });
+  });
   expect(written.status.conditions).toMatchObject(updated);
   await cluster.waitFor(async () => {
     const { status, ...rest } = await volumes.get('', 'status');

@@ -4,7 +4,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { clusterPaths } from '../../src/data-dir/paths.ts';
 import { readRecord } from '../../src/supervisor/process.ts';
 import { componentState } from '../../src/supervisor/supervision.ts';
-import { busyboxImageName } from './busybox-image.ts';
+import { busyboxImageName } from '../e2e/busybox-image.ts';
 import {
   accessibilityViolations,
   applyChanges,
@@ -16,9 +16,9 @@ import {
   see,
   type Tab,
   typeManifest,
-} from './dashboard-browser.ts';
-import { whyNoContainers, whyNoKubectl, whyNoProgram } from './requirements.ts';
-import { eventually, SkiffCluster } from './skiff-cluster.ts';
+} from '../e2e/dashboard-browser.ts';
+import { whyNoContainers, whyNoKubectl, whyNoProgram } from '../e2e/requirements.ts';
+import { eventually, SkiffCluster } from '../e2e/skiff-cluster.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('chromium');
 if (reason) console.log(`end-to-end tests of the dashboard are skipped: ${reason}`);
