@@ -364,6 +364,11 @@ describe.skipIf(!hasHaproxy)('limits, error pages and buffers', () => {
     expect(await send(port, '/broken/status/404')).toMatchObject({ status: 404, body: 'original' });
   });
 
+  test('a client that poses as a subrequest does not get the original error body', async () => {
+    const headers = { 'x-skiff-subrequest': 'true' };
+    expect(await send(port, '/pages/status/502', { headers })).toMatchObject({ status: 502, body: '' });
+  });
+
   test('a fallback serves a Service without endpoints', async () => expect(await statusOf('/fallback')).toBe(200));
 
   test('large response headers pass', async () => {

@@ -188,6 +188,8 @@ end, 8)
 -- Without a page, the client gets the original response.
 core.register_action("error_page", { "http-req", "http-res" }, function(txn, id, target, template, only, mode)
   local request = saved_request(txn, id)
+  -- Any client can send this header, so it must not reveal the body that the page hides.
+  if request[":x-skiff-subrequest"] then return answer(txn, request.status, {}, "") end
   local text = request_text(request, target, template, optional(only), conditions)
   local page = subrequest(request, text, function() return ${MAX_PAGE_BYTES} end)
   if not page or not page.body then return end
