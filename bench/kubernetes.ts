@@ -62,6 +62,10 @@ export class Kubernetes implements ControlPlane {
     return this.#processes.map(({ pid = 0 }) => pid);
   }
 
+  get storeFile(): string {
+    return this.#path('etcd/member/snap/db');
+  }
+
   async #startApiServer(): Promise<void> {
     const [port, etcdPort, peerPort] = await Promise.all([freePort(), freePort(), freePort()]);
     const [etcd, etcdPeer] = [`http://127.0.0.1:${etcdPort}`, `http://127.0.0.1:${peerPort}`];
@@ -157,5 +161,7 @@ export function peerVersions(binaries: string): string {
   if (etcd.localeCompare('3.5.13', 'en', { numeric: true }) < 0) {
     throw new Error(`etcd ${etcd} keeps kube-apiserver from serving lists from its cache; use 3.5.13 or later`);
   }
-  return `Kubernetes v${version('kube-apiserver')} with etcd ${etcd}`;
+  const release = version('kube-apiserver');
+  const others = clients.filter((program) => version(program) !== release);
+  return [`Kubernetes v${release} with etcd ${etcd}`, ...others.map((one) => `${one} v${version(one)}`)].join(', ');
 }

@@ -1,20 +1,16 @@
 /** How long workloads take on simulated nodes, beside Kubernetes. See README.md. */
-import { spawn } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { deployments, statefulsets } from '../src/api/apps/v1.gen.ts';
 import { jobs } from '../src/api/batch/v1.gen.ts';
-import { nodes, serviceaccounts, services } from '../src/api/core/v1.gen.ts';
+import { services } from '../src/api/core/v1.gen.ts';
 import { endpointslices } from '../src/api/discovery/v1.gen.ts';
 import type { KubeObject, ResourceType } from '../src/api/machinery/resource.ts';
 import type { Client } from '../src/client/client.ts';
 import { connect } from '../src/pki/connect.ts';
-import { nodeFlags } from '../src/supervisor/process.ts';
 import { Kubernetes, peerVersions, unthrottled } from './kubernetes.ts';
-import { type ControlPlane, cpuSeconds, PROGRAM, Server, stopProcess, TOKEN } from './server.ts';
+import { adminOf, type ControlPlane, cpuSeconds, Server } from './server.ts';
+import { SimulatorProcess } from './simulator-process.ts';
 import { printTable } from './table.ts';
 
 const NODES = 100;
@@ -110,40 +106,18 @@ async function measure(
   plane: ControlPlane,
   run: (client: Client) => Promise<void>,
 ): Promise<readonly [number, number]> {
-  const dir = mkdtempSync(join(tmpdir(), 'skiff-bench-nodes-'));
-  const kubeconfig = join(dir, 'kubeconfig');
-  const config = {
-    clusters: [{ name: 'bench', cluster: { server: plane.url, 'insecure-skip-tls-verify': true } }],
-    users: [{ name: 'bench', user: { token: TOKEN } }],
-    contexts: [{ name: 'bench', context: { cluster: 'bench', user: 'bench' } }],
-    'current-context': 'bench',
-  };
-  writeFileSync(kubeconfig, JSON.stringify(config));
-  const simulator = spawn(
-    process.execPath,
-    [...nodeFlags, PROGRAM, 'simulate', '--kubeconfig', kubeconfig, '--nodes', String(NODES)],
-    { stdio: 'ignore' },
-  );
-  const client = connect(kubeconfig, 'bench');
+  const simulator = new SimulatorProcess(plane.url, NODES);
+  const client = connect(adminOf(plane.url), 'bench');
   const cpu = () => plane.pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0);
   try {
-    const schedulable = async () =>
-      (await client.resource(nodes).list('')).items.filter(({ spec }) => !spec.taints?.length).length;
-    while (
-      (await schedulable()) < NODES ||
-      (await client.resource(serviceaccounts).list('default')).items.length === 0
-    ) {
-      if (simulator.exitCode !== null) throw new Error('skiff simulate has exited');
-      await sleep(200);
-    }
+    await simulator.untilSchedulable(client);
     const [start, before] = [performance.now(), cpu()];
     await run(client);
     return [(performance.now() - start) / 1000, cpu() - before];
   } finally {
     await client.close();
-    await stopProcess(simulator, 'SIGKILL');
+    await simulator.stop();
     await plane.stop();
-    rmSync(dir, { recursive: true });
   }
 }
 

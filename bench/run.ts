@@ -29,6 +29,7 @@ const args = process.argv.slice(2);
 const [first = '--', ...rest] = args;
 if (first.startsWith('--')) run('api/main.ts', args);
 if (first === 'node') run('node/main.ts', rest);
+if (first === 'large') run('large/main.ts', rest);
 if (first === 'queues') run('queues/main.ts', rest);
 if (first === 'history') run('node/history.ts', rest);
 if (programs.includes(first)) run(`${first}.ts`, rest);

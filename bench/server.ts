@@ -3,6 +3,7 @@ import { existsSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync, w
 import { request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import type { ClientConfig } from '../src/client/http/config.ts';
 import { nodeFlags } from '../src/supervisor/process.ts';
 import { isErrno } from '../src/utils/errors/errno.ts';
 import { freePort } from '../test/support/free-port.ts';
@@ -20,34 +21,51 @@ export interface ControlPlane {
   stop(): Promise<void>;
 }
 
+export interface Launch {
+  /** Holds `data`, the token file and the log. Default: a temporary one. */
+  readonly directory?: string;
+  readonly port?: number;
+  /** Further arguments of Node. */
+  readonly node?: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
+  readonly readyWithinMs?: number;
+}
+
+export const temporaryDirectory = (): string => mkdtempSync(join(process.env.BENCH_DIR ?? tmpdir(), 'skiff-bench-'));
+
 /** A control plane on a free port, with a temporary data directory. */
 export class Server implements ControlPlane {
   readonly url: string;
   readonly readyAfterMs: number;
+  readonly directory: string;
   readonly #process: ChildProcess;
-  readonly #directory: string;
 
   private constructor(url: string, readyAfterMs: number, child: ChildProcess, directory: string) {
     this.url = url;
     this.readyAfterMs = readyAfterMs;
     this.#process = child;
-    this.#directory = directory;
+    this.directory = directory;
   }
 
   /** `users`: further lines of the token file. `flags`: further arguments of `skiff server`. */
-  static async start(users = '', flags: readonly string[] = [], program = PROGRAM): Promise<Server> {
+  static async start(
+    users = '',
+    flags: readonly string[] = [],
+    program = PROGRAM,
+    launch: Launch = {},
+  ): Promise<Server> {
     if (!existsSync(program)) throw new Error(`${program} is not built; run: npm run build`);
-    const directory = mkdtempSync(join(process.env.BENCH_DIR ?? tmpdir(), 'skiff-bench-'));
+    const { directory = temporaryDirectory(), port = await freePort() } = launch;
     const tokens = writeTokenFile(directory, users);
-    const port = await freePort();
     const url = `https://127.0.0.1:${port}`;
     const logFile = join(directory, 'log');
-    const log = openSync(logFile, 'w');
+    const log = openSync(logFile, 'a');
     const started = performance.now();
     const child = spawn(
       process.execPath,
       [
         ...nodeFlags,
+        ...(launch.node ?? []),
         program,
         'server',
         ...['--data-dir', join(directory, 'data')],
@@ -57,10 +75,10 @@ export class Server implements ControlPlane {
         ...['--log-level', 'warn'],
         ...flags,
       ],
-      { stdio: ['ignore', log, log] },
+      { stdio: ['ignore', log, log], env: { ...process.env, ...launch.env } },
     );
     process.once('exit', () => child.kill('SIGKILL'));
-    await untilReady(url, child, logFile);
+    await untilReady(url, child, logFile, launch.readyWithinMs);
     return new Server(url, performance.now() - started, child, directory);
   }
 
@@ -73,14 +91,25 @@ export class Server implements ControlPlane {
   }
 
   get dataDir(): string {
-    return join(this.#directory, 'data');
+    return join(this.directory, 'data');
+  }
+
+  get log(): string {
+    return readFileSync(join(this.directory, 'log'), 'utf8');
+  }
+
+  /** Ends the process and keeps its directory. */
+  terminate(graceMs?: number): Promise<void> {
+    return stopProcess(this.#process, 'SIGTERM', graceMs);
   }
 
   async stop(): Promise<void> {
-    await stopProcess(this.#process, 'SIGTERM');
-    rmSync(this.#directory, { recursive: true, force: true });
+    await this.terminate();
+    rmSync(this.directory, { recursive: true, force: true });
   }
 }
+
+export const adminOf = (server: string): ClientConfig => ({ server, token: TOKEN, insecureSkipTlsVerify: true });
 
 export function writeTokenFile(directory: string, users = ''): string {
   const file = join(directory, 'tokens.csv');
@@ -88,10 +117,15 @@ export function writeTokenFile(directory: string, users = ''): string {
   return file;
 }
 
-export async function untilReady(url: string, server: ChildProcess, logFile: string): Promise<void> {
-  const deadline = performance.now() + READY_WITHIN_MS;
+export async function untilReady(
+  url: string,
+  server: ChildProcess,
+  logFile: string,
+  withinMs = READY_WITHIN_MS,
+): Promise<void> {
+  const deadline = performance.now() + withinMs;
   while (!(await isReady(url))) {
-    if (server.exitCode !== null || performance.now() > deadline) {
+    if (server.exitCode !== null || server.signalCode !== null || performance.now() > deadline) {
       server.kill('SIGKILL');
       throw new Error(`the server did not become ready:\n${readFileSync(logFile, 'utf8').slice(-4000)}`);
     }
@@ -99,10 +133,10 @@ export async function untilReady(url: string, server: ChildProcess, logFile: str
   }
 }
 
-export async function stopProcess(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
+export async function stopProcess(child: ChildProcess, signal: NodeJS.Signals, graceMs = 10_000): Promise<void> {
   const exited = new Promise((done) => child.once('exit', done));
   if (child.exitCode !== null || !child.kill(signal)) return;
-  const timeout = setTimeout(() => child.kill('SIGKILL'), 10_000);
+  const timeout = setTimeout(() => child.kill('SIGKILL'), graceMs);
   await exited;
   clearTimeout(timeout);
 }
