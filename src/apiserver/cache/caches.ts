@@ -1,8 +1,10 @@
 import { ApiError, errors } from '../../api/machinery/errors.ts';
-import { type Change, prefixEnd, type Store, type WatchHandle } from '../../store/store.ts';
+import { type Change, CompactedError, prefixEnd, type Store, type WatchHandle } from '../../store/store.ts';
 import type { Clock } from '../../utils/async/clock.ts';
+import { Pacer } from '../../utils/async/turns.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { ServedResource } from '../interfaces/core.ts';
+import { Deduplicator } from './deduplicator.ts';
 import type { Entry } from './entry.ts';
 import { MAX_TOTAL_RING_BYTES, trimRings } from './event-ring.ts';
 import { WatchCache } from './watch-cache.ts';
@@ -13,6 +15,8 @@ export type CachedResource = Pick<ServedResource, 'prefix' | 'strategy'> & {
 
 /** Key prefix of all API objects, as in Kubernetes. */
 const ROOT = '/registry/';
+/** A resource is loaded in pages, so that its stored values are never all in memory. A page costs a count of the rest. */
+export const LOAD_PAGE = 5000;
 /** How long a read waits for the cache to reach a revision. */
 const FRESHNESS_WAIT_MS = 3000;
 /** Maximum number of reads that wait for a revision. */
@@ -31,6 +35,7 @@ export class WatchCaches {
   readonly #clock: Clock;
   readonly #log: Logger;
   readonly #caches = new Map<string, WatchCache>();
+  readonly #deduplicator = new Deduplicator();
   /** Buffers the changes that arrive while a cache loads. */
   readonly #loading = new Map<string, { readonly changes: Change[]; readonly done: Promise<WatchCache> }>();
   readonly #waiting = new Set<{ readonly revision: number; readonly wake: () => void }>();
@@ -205,17 +210,37 @@ export class WatchCaches {
 
   async #read(resource: CachedResource, changes: readonly Change[]): Promise<WatchCache> {
     await this.#start();
-    const content = await this.#store.range(resource.prefix, prefixEnd(resource.prefix));
-    const select = resource.strategy.selectableFields;
-    const cache = new WatchCache(
-      { prefix: resource.prefix, namespaced: resource.data.namespaced },
-      select ? (entry: Entry) => entry.fields(select) : () => ({}),
-      content,
-    );
+    const cache = await this.#readPages(resource, LOAD_PAGE).catch((error: unknown) => {
+      // A single read cannot be overtaken by compaction.
+      if (error instanceof CompactedError) return this.#readPages(resource, 0);
+      throw error;
+    });
     for (const change of changes) cache.apply(change);
     this.#ringBytes += cache.ring.bytes;
     this.#caches.set(resource.prefix, cache);
     return cache;
+  }
+
+  async #readPages({ prefix, data, strategy }: CachedResource, limit: number): Promise<WatchCache> {
+    let page = await this.#store.range(prefix, prefixEnd(prefix), { limit });
+    const { revision } = page;
+    const select = strategy.selectableFields;
+    const cache = new WatchCache(
+      { prefix, namespaced: data.namespaced },
+      select ? (entry: Entry) => entry.fields(select) : () => ({}),
+      { items: [], count: 0, revision },
+      this.#deduplicator,
+    );
+    for (;;) {
+      const pace = new Pacer();
+      for (const kv of page.items) {
+        cache.load(kv);
+        if (pace.over) await pace.rest();
+      }
+      const last = page.items.at(-1);
+      if (!last || page.count <= page.items.length) return cache;
+      page = await this.#store.range(`${last.key}\0`, cache.end, { limit, revision });
+    }
   }
 }
 

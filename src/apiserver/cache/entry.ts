@@ -2,10 +2,14 @@ import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
 import { commonFit } from '../../schema/json/fields-v1.ts';
 import { deepFreeze } from '../../schema/json/freeze.ts';
 import { jsonGrowth, jsonSize } from '../../schema/json/json-size.ts';
+import { reuseEqual } from '../../schema/json/reuse-equal.ts';
 import type { KeyValue, PutOperation } from '../../store/store.ts';
 import { Slab } from '../../utils/collections/slab.ts';
 import type { Stored } from '../interfaces/core.ts';
 import { canonicalMetadata } from '../metadata/object-meta.ts';
+import { expand } from './dedup/delta.ts';
+import type { Template } from './dedup/template.ts';
+import type { Packed } from './dedup/templates.ts';
 import { metadataEnd, metadataStart, resourceVersionOffset } from './json-bytes.ts';
 import { parseStored, parseWritten } from './parse-stored.ts';
 import { changedSections, objectJson } from './stored-text.ts';
@@ -13,6 +17,8 @@ import { changedSections, objectJson } from './stored-text.ts';
 const VERSION = '"resourceVersion":"';
 /** Holds serialized values until the store has them. */
 const memory = new Slab();
+/** Holds the JSON of packed entries while it is read. */
+const expansions = new Slab();
 const noLabels: Readonly<Record<string, string>> = Object.freeze({});
 let lastSerial = 0;
 
@@ -23,7 +29,7 @@ export type Sections = readonly (string | Uint8Array)[];
  * An object at a revision, as held by the watch cache, lists and events. Its JSON is serialized on first use: at once
  * with a disk store, often never with a memory store. From then on the entry keeps the bytes outside V8's heap and
  * holds the parsed object only weakly, so that a million objects do not slow garbage collection. Labels and selectable
- * fields are cached on first use.
+ * fields are cached on first use. A packed entry has a template and a delta in place of its bytes.
  */
 export class Entry implements Stored {
   readonly key: string;
@@ -31,6 +37,11 @@ export class Entry implements Stored {
   readonly serial = ++lastSerial;
   #revision = 0;
   #json: Buffer | undefined;
+  #size = 0;
+  #template: Template | undefined;
+  #delta = '';
+  /** Concurrent and repeated lists share a packed entry's JSON, until a full garbage collection finds it unused. */
+  #expanded: WeakRef<Buffer> | undefined;
   /** Offset of the resourceVersion's digits in the JSON. */
   #at = 0;
   #metadataEnd = 0;
@@ -119,8 +130,11 @@ export class Entry implements Stored {
     };
   }
 
-  /** Sets the revision of a committed write. Called by the watch cache or the writer, whichever is first. */
-  commit(revision: number): void {
+  /**
+   * Sets the revision of a committed write. Called by the watch cache or the writer, whichever is first. The object then
+   * shares the values that it has in common with `previous` and `sibling`.
+   */
+  commit(revision: number, previous?: Entry, sibling?: KubeObject): void {
     const draft = this.#held;
     if (!draft || this.#revision > 0) return;
     this.#revision = revision;
@@ -129,6 +143,8 @@ export class Entry implements Stored {
     if (metadata.resourceVersion && !Object.isFrozen(metadata)) metadata.resourceVersion = String(revision);
     else
       this.#held = { ...draft, metadata: canonicalMetadata({ ...draft.metadata, resourceVersion: String(revision) }) };
+    if (previous) reuseEqual(this.#held, previous.#parsed);
+    if (sibling) reuseEqual(this.#held, sibling);
     deepFreeze(this.#held);
     if (this.#value) this.#splice(this.#value);
   }
@@ -141,6 +157,7 @@ export class Entry implements Stored {
     json.copyWithin(0, version.length, version.length + at);
     for (let i = 0; i < version.length; i++) json[at + i] = version.charCodeAt(i);
     this.#json = json;
+    this.#size = json.length;
     this.#at = at + VERSION.length;
     // The third section ends before the brace that closes the metadata.
     if (this.#ends?.[2]) this.#metadataEnd = this.#ends[2] + version.length + 1;
@@ -149,6 +166,23 @@ export class Entry implements Stored {
     this.#managers = managedFields.length;
     this.#object = this.#held && new WeakRef(this.#held);
     this.#held = this.#sections = this.#value = undefined;
+    return json;
+  }
+
+  /** Replaces the JSON with a delta that was made from it. */
+  pack({ template, delta }: Packed): void {
+    this.#template = template;
+    this.#delta = delta;
+    this.#json = undefined;
+  }
+
+  #expand(template: Template): Buffer {
+    let json = this.#expanded?.deref();
+    if (!json) {
+      json = expansions.take(this.#size);
+      expand(template, this.#delta, json);
+      this.#expanded = new WeakRef(json);
+    }
     return json;
   }
 
@@ -164,12 +198,12 @@ export class Entry implements Stored {
 
   /** Length of the JSON, or 0 if it is not serialized yet. */
   get size(): number {
-    return this.#json?.length ?? 0;
+    return this.#size;
   }
 
   /** Size for memory budgets: the length of the JSON, estimated until it is serialized. */
   get bytes(): number {
-    if (this.#json) return this.#json.length;
+    if (this.#size > 0) return this.#size;
     this.#estimatedBytes ??= this.#origin?.bytes ?? jsonSize(this.#held);
     return this.#estimatedBytes;
   }
@@ -183,9 +217,11 @@ export class Entry implements Stored {
 
   get json(): Buffer {
     if (this.#json) return this.#json;
+    if (this.#template) return this.#expand(this.#template);
     if (this.#revision === 0) throw new Error(`${this.key} is not committed`);
     if (!this.#origin) return this.#splice(this.#serialize());
     this.#json = this.#origin.#withVersion(versionText(this.#revision));
+    this.#size = this.#json.length;
     this.#at = this.#origin.#at;
     return this.#json;
   }
@@ -211,7 +247,8 @@ export class Entry implements Stored {
   get object(): KubeObject {
     let object = this.#parsed;
     if (!object) {
-      object = this.#fits ? parseWritten(this.json, this.#managers, this.#fits) : parseStored(this.json);
+      if (this.#fits) object = parseWritten(this.json, this.#managers, this.#fits);
+      else object = this.#template?.parse(this.#delta) ?? parseStored(this.json);
       this.#object = new WeakRef(object);
     }
     return object;

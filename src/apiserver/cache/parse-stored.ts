@@ -14,10 +14,16 @@ const parse = (text: string) => parseExactJson(text) as Mutable<KubeObject>;
 /** Parses stored JSON to a frozen object with lazy FieldsV1 values. */
 export function parseStored(json: Buffer): KubeObject {
   const object = parse(json.toString());
-  for (const entry of object.metadata.managedFields ?? []) {
-    if (isJsonObject(entry.fieldsV1)) entry.fieldsV1 = compactFields(entry.fieldsV1) ?? entry.fieldsV1;
-  }
+  compactManagedFields(object);
   return deepFreeze(object);
+}
+
+/** Makes the FieldsV1 values of a newly parsed object lazy. */
+export function compactManagedFields({ metadata }: KubeObject): void {
+  for (const entry of metadata.managedFields ?? []) {
+    const compact = isJsonObject(entry.fieldsV1) && !Object.isFrozen(entry.fieldsV1) && compactFields(entry.fieldsV1);
+    if (compact) Object.assign(entry, { fieldsV1: compact });
+  }
 }
 
 /**

@@ -1,8 +1,9 @@
 import { inRange } from '../../store/keys.ts';
-import { type Change, prefixEnd, type RangeResult } from '../../store/store.ts';
+import { type Change, type KeyValue, prefixEnd, type RangeResult } from '../../store/store.ts';
 import { SortedMap } from '../../utils/collections/sorted-map.ts';
 import { reportWrite } from '../../utils/memory/heap-tuner.ts';
 import { reportGarbage } from '../../utils/memory/memory-reclaimer.ts';
+import { Deduplicator, MIN_DEDUPLICATED } from './deduplicator.ts';
 import { Entry } from './entry.ts';
 import { CacheEvent } from './event.ts';
 import { EventRing } from './event-ring.ts';
@@ -28,6 +29,7 @@ export class WatchCache {
   readonly end: string;
   readonly namespaced: boolean;
   readonly #select: (entry: Entry) => Readonly<Record<string, string>>;
+  readonly #deduplicator: Deduplicator;
   readonly #entries = new SortedMap<Entry>();
   #listed: { readonly start: string; readonly end: string; readonly entries: WeakRef<readonly Entry[]> } | undefined;
   readonly #labels = new LabelIndex();
@@ -43,14 +45,25 @@ export class WatchCache {
     resource: { readonly prefix: string; readonly namespaced: boolean },
     select: (entry: Entry) => Readonly<Record<string, string>>,
     content: RangeResult,
+    deduplicator = new Deduplicator(),
   ) {
     this.prefix = resource.prefix;
     this.end = prefixEnd(resource.prefix);
     this.namespaced = resource.namespaced;
     this.#select = select;
-    for (const kv of content.items) this.#entries.set(kv.key, Entry.fromStore(kv));
+    this.#deduplicator = deduplicator;
     this.#loadedAt = content.revision;
     this.ring = new EventRing(content.revision);
+    for (const kv of content.items) this.load(kv);
+  }
+
+  /** Adds an object of the revision at which the cache is loaded, before any change is applied. */
+  load(kv: KeyValue): void {
+    this.#entries.set(kv.key, this.#entryOf(kv));
+  }
+
+  #entryOf(kv: KeyValue, previous?: Entry): Entry {
+    return this.size < MIN_DEDUPLICATED ? Entry.fromStore(kv) : this.#deduplicator.entryOf(this, kv, previous);
   }
 
   /** The revision at which the cache was loaded. Changes up to it are ignored. */
@@ -130,7 +143,7 @@ export class WatchCache {
     const previous = this.#entries.get(change.key);
     let current: Entry | undefined;
     if (change.current) {
-      current = Entry.fromStore(change.current);
+      current = this.#entryOf(change.current, previous);
       this.#entries.set(change.key, current);
     } else {
       if (!previous) return;

@@ -10,8 +10,9 @@ export function noteGivenEmpty(object: object, field: string, value: unknown): v
   emptied.set(object, { ...emptied.get(object), [field]: value });
 }
 
+/** False for a stored (frozen) value, which may be shared with another client's object. */
 export const wasGivenEmpty = (object: object | undefined, field: string): boolean =>
-  object !== undefined && emptied.get(object)?.[field] !== undefined;
+  object !== undefined && emptied.get(object)?.[field] !== undefined && !Object.isFrozen(object);
 
 /**
  * A field as errors show it: [] or {} if it was explicitly empty, null if absent. Stored (frozen) objects do not
@@ -26,5 +27,5 @@ export function asGiven(object: object | undefined, field: string): unknown {
 /** Returns a function that copies the explicitly empty markers to a copy of `object`; undefined if there are none. */
 export function givenEmptyCopier(object: object): ((copy: object) => void) | undefined {
   const fields = emptied.get(object);
-  return fields && ((copy) => void emptied.set(copy, fields));
+  return fields && !Object.isFrozen(object) ? (copy) => void emptied.set(copy, fields) : undefined;
 }

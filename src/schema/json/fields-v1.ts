@@ -9,13 +9,72 @@ import { isJsonObject, type JsonObject } from './json.ts';
 
 const SOURCE = Symbol('FieldsV1 source');
 
-export interface FieldsSource {
-  readonly text: string;
+/** The text before and after the part in which similar values differ, such as a pod's IP address. */
+interface Frame {
+  readonly head: string;
+  readonly tail: string;
+}
+
+/** A frame must cover this share of a text, and this many characters. */
+const MIN_FRAMED_SHARE = 3 / 4;
+const MIN_FRAMED_LENGTH = 256;
+
+function commonFrame(a: string, b: string): Frame {
+  const shorter = Math.min(a.length, b.length);
+  let head = 0;
+  while (head < shorter && a.charCodeAt(head) === b.charCodeAt(head)) head++;
+  let tail = 0;
+  while (head + tail < shorter && a.charCodeAt(a.length - 1 - tail) === b.charCodeAt(b.length - 1 - tail)) tail++;
+  // Cut at quotes, so that the frame fits any other address or UID too.
+  const end = a.indexOf('"', a.length - tail);
+  return { head: a.slice(0, a.lastIndexOf('"', head - 1) + 1), tail: end < 0 ? '' : a.slice(end) };
+}
+
+function hasFrame(text: string, { head, tail }: Frame): boolean {
+  const framed = head.length + tail.length;
+  if (framed > text.length || framed < text.length * MIN_FRAMED_SHARE) return false;
+  // Comparing slices is several times faster than startsWith.
+  return text.slice(0, head.length) === head && text.slice(text.length - tail.length) === tail;
+}
+
+export class FieldsSource {
   /** The text is exactly what FieldSet writes. */
   readonly canonical: boolean;
   /** For a canonical text: the shape that the set was last reconciled with. See `reconcileWithSchema`. */
   fits: object | undefined;
   parsed: JsonObject | undefined;
+  #frame: Frame | undefined;
+  /** The text within the frame, or all of it. */
+  #own: string;
+
+  constructor(text: string, canonical: boolean) {
+    this.#own = text;
+    this.canonical = canonical;
+  }
+
+  get text(): string {
+    return this.#frame ? this.#frame.head + this.#own + this.#frame.tail : this.#own;
+  }
+
+  /** Keeps only the part of the text that differs from the other's, if that is small. */
+  shareText(other: FieldsSource): void {
+    const text = this.#own;
+    if (this.#frame || text.length < MIN_FRAMED_LENGTH) return;
+    let frame = other.#frame;
+    if (!frame || !hasFrame(text, frame)) {
+      frame = commonFrame(other.text, text);
+      if (!hasFrame(text, frame)) return;
+      // The next comparison may be with the other again.
+      if (!other.#frame) other.#useFrame(frame);
+    }
+    this.#useFrame(frame);
+  }
+
+  #useFrame(frame: Frame): void {
+    // A slice would keep the whole text alive, so it is copied.
+    this.#own = jsonParse(JSON.stringify(this.#own.slice(frame.head.length, this.#own.length - frame.tail.length)));
+    this.#frame = frame;
+  }
 }
 
 type LazyFields = JsonObject & { readonly [SOURCE]?: FieldsSource };
@@ -25,6 +84,16 @@ export const sourceOf = (value: LazyFields): FieldsSource | undefined => value[S
 
 /** `JSON.stringify(value)`, without parsing a lazy value. */
 export const fieldsText = (value: JsonObject): string => sourceOf(value)?.text ?? JSON.stringify(value);
+
+/** `like` if both are lazy values with the same text. Otherwise `value`, which may now share most of that text. */
+export function shareFields(value: JsonObject, like: JsonObject): JsonObject {
+  const own = sourceOf(value);
+  const other = own && sourceOf(like);
+  if (!own || !other) return value;
+  if (own.text === other.text) return own.canonical === other.canonical && own.fits === other.fits ? like : value;
+  own.shareText(other);
+  return value;
+}
 
 const MAX_GETTERS = 256;
 /** Objects with the same getters share a hidden class. */
@@ -64,7 +133,7 @@ function shared(text: string, slot = slotOf(text)): JsonObject | undefined {
 }
 
 function lazy(text: string, keys: readonly string[], canonical: boolean): JsonObject {
-  const source: FieldsSource = { text, canonical, fits: undefined, parsed: undefined };
+  const source = new FieldsSource(text, canonical);
   const value: JsonObject = {};
   Object.defineProperty(value, SOURCE, { value: source });
   for (const key of keys) Object.defineProperty(value, key, getterOf(key));
