@@ -67,6 +67,33 @@ test('taints nodes by condition and when cordoned', async () => {
   expect((await cluster.get(nodes, 'a')).spec.taints).toBeUndefined();
 });
 
+test('the time that informers take to sync does not count against a node', async () => {
+  const podsSynced = Promise.withResolvers<void>();
+  await cluster.stop();
+  let isRestart = false;
+  cluster = await testCluster((context) => {
+    if (!isRestart) return startNodeLifecycleController(context);
+    const informer = context.informers.informer(pods);
+    const { hasSynced } = informer;
+    // Only the controller waits for the delayed promise.
+    Object.assign(informer, { hasSynced: podsSynced.promise });
+    const controller = startNodeLifecycleController(context);
+    Object.assign(informer, { hasSynced });
+    return controller;
+  });
+  await cluster.node('a');
+  await heartbeat('a');
+  isRestart = true;
+  await cluster.restart();
+  await cluster.advance(120_000);
+  podsSynced.resolve();
+  await cluster.quiet();
+  await cluster.advance(49_000);
+  expect((await condition('a', 'Ready'))?.status).toBe('True');
+  await cluster.advance(2000);
+  expect((await condition('a', 'Ready'))?.status).toBe('Unknown');
+});
+
 test('a node without heartbeats for 50 seconds becomes Unknown, and its pods not ready', async () => {
   for (const name of ['a', 'b']) {
     await cluster.node(name);

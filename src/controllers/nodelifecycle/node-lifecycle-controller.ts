@@ -54,6 +54,7 @@ class NodeLifecycleController {
   readonly #metrics: NodeMetrics | undefined;
   /** Each node's last heartbeat, on this process's clock. */
   readonly #heartbeats = new Map<string, number>();
+  #isWorking = false;
 
   constructor(context: ControllerContext) {
     this.#context = context;
@@ -75,9 +76,7 @@ class NodeLifecycleController {
       if (node && readyCondition(node)?.status === 'Unknown') queue.add(node.metadata.name);
     };
     // The times of earlier heartbeats cannot be compared with the new clock.
-    const jumps = clock.onJump?.(() => {
-      for (const name of this.#heartbeats.keys()) this.#heartbeats.set(name, clock.now());
-    });
+    const jumps = clock.onJump?.(() => this.#restartGracePeriods());
     return [
       () => jumps?.stop(),
       this.nodes.addHandler({
@@ -114,6 +113,9 @@ class NodeLifecycleController {
   }
 
   async reconcile(name: string, queue: WorkQueue): Promise<void> {
+    // A large cluster's informers take long to sync, and a server that is not ready may get no heartbeats meanwhile.
+    if (!this.#isWorking) this.#restartGracePeriods();
+    this.#isWorking = true;
     const node = this.nodes.store.get('', name);
     const lastHeartbeat = this.#heartbeats.get(name);
     if (!node || lastHeartbeat === undefined) return;
@@ -128,6 +130,11 @@ class NodeLifecycleController {
     }
     await this.#adjust(node, queue);
     if (ready?.status === 'Unknown') await this.#markPodsNotReady(name);
+  }
+
+  #restartGracePeriods(): void {
+    const now = this.#context.clock.now();
+    for (const name of this.#heartbeats.keys()) this.#heartbeats.set(name, now);
   }
 
   async #markUnreachable(node: Node): Promise<void> {
@@ -203,10 +210,7 @@ class NodeLifecycleController {
     const changed = gone ? this.#zones.delete(node) : this.#zones.set(node);
     if (!changed) return;
     // After a full disruption, every node gets a new grace period.
-    if (disrupted && !this.#zones.allDisrupted) {
-      const now = this.#context.clock.now();
-      for (const name of this.#heartbeats.keys()) this.#heartbeats.set(name, now);
-    }
+    if (disrupted && !this.#zones.allDisrupted) this.#restartGracePeriods();
     for (const other of this.nodes.store.list()) if (!isNodeReady(other)) queue.add(other.metadata.name);
   }
 
