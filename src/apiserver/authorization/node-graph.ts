@@ -5,7 +5,7 @@ import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 
 /** `uses` ("secrets/ns/name") is computed on the node's first request, which a simulated node never makes. */
 interface PlacedPod {
-  readonly pod: Pod;
+  pod: Pod;
   readonly node: string;
   uses: ReadonlySet<string> | undefined;
 }
@@ -45,8 +45,14 @@ export class NodeGraph {
   /** `before` is the previous version of the pod. */
   setPod(pod: Pod, before?: Pod): void {
     const node = pod.spec?.nodeName;
-    if (!node || (before && namesTheSame(before, pod))) return;
+    if (!node) return;
     const id = podKey(pod);
+    const known = before && namesTheSame(before, pod) ? this.#pods.get(id) : undefined;
+    if (known) {
+      // Otherwise each pod's earlier version would stay in memory.
+      known.pod = pod;
+      return;
+    }
     this.#remove(id);
     const placed = { pod, node, uses: undefined };
     this.#pods.set(id, placed);
