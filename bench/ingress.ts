@@ -116,5 +116,5 @@ console.table(
   ]),
 );
 console.log(
-  `Skiff's memory: HAProxy ${skiff.proxyMb.toFixed()} MB, agent ${agentMb.toFixed()} MB, server ${serverMb.toFixed()} MB`,
+  `Skiff's memory: HAProxy ${skiff.proxyMb.toFixed()} MB, agent ${agentMb.toFixed()} of ${skiff.agentMb.toFixed()} MB, server ${serverMb.toFixed()} of ${skiff.serverMb.toFixed()} MB`,
 );

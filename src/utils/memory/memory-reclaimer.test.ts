@@ -4,17 +4,18 @@ import { RECLAIM_INTERVAL_MS, reportGarbage, startMemoryReclaimer } from './memo
 import { processMemory } from './process-memory.ts';
 
 /** Returns a function that runs one interval, and resolves with what the reclaimer did. */
-function setUp(collectionMs = 10) {
+function setUp(collectionMs = 10, heapBytes?: number) {
   const clock = new FakeClock();
   const calls: string[] = [];
   let bytes = 50e6;
   let cpu = 0;
   const memory = {
-    heapUsedBytes: () => bytes,
+    heapUsedBytes: () => heapBytes ?? bytes,
     residentBytes: () => bytes,
     allocatedBytes: () => bytes,
     cpuMs: () => cpu,
     trim: () => void calls.push('trim'),
+    compactHeap: () => void calls.push('compact'),
     collectGarbage() {
       calls.push('gc');
       cpu += collectionMs;
@@ -37,6 +38,11 @@ test('collects and trims once after a burst, not during it', async () => {
     'trim',
     '',
   ]);
+});
+
+test('compacts a small heap in a process that has grown', async () => {
+  const run = setUp(10, 30e6);
+  expect([await run(9000, 70), await run(0, 70), await run(0, 70)]).toEqual(['', 'gc,compact', 'trim']);
 });
 
 test('leaves a process alone that has not grown', async () => {

@@ -4,6 +4,10 @@ import type { Clock, Timer } from '../async/clock.ts';
 export const RECLAIM_INTERVAL_MS = 10_000;
 /** Less memory than this is not worth the work. */
 const MIN_BYTES = 32 * 1024 * 1024;
+/** Growth since the start from which an idle process collects. */
+const MIN_GROWTH_BYTES = 16 * 1024 * 1024;
+/** Compaction takes several collections, so a larger heap would pause too long. */
+const MAX_COMPACTED_HEAP_BYTES = 64 * 1024 * 1024;
 /** The share of a core below which the process counts as idle. */
 const IDLE_LOAD = 0.1;
 /** CPU time between forced collections: at least this, and this multiple of what the last one took. */
@@ -28,6 +32,8 @@ export interface ProcessMemory {
   allocatedBytes(): number;
   cpuMs(): number;
   collectGarbage(): void;
+  /** Also releases the young generation and half-empty pages, which a plain collection keeps. */
+  compactHeap(): void;
   /** Returns the allocator's free pages to the kernel. */
   trim(): void;
 }
@@ -53,8 +59,9 @@ export function startMemoryReclaimer(memory: ProcessMemory, clock: Clock): Timer
     peak = Math.max(peak, allocated);
     const cpu = memory.cpuMs();
     const idle = cpu - lastCpu < RECLAIM_INTERVAL_MS * IDLE_LOAD;
-    collected = idle && cpu >= collectAtCpu && memory.residentBytes() > baseline + MIN_BYTES;
+    collected = idle && cpu >= collectAtCpu && memory.residentBytes() > baseline + MIN_GROWTH_BYTES;
     if (collected) memory.collectGarbage();
+    if (collected && memory.heapUsedBytes() <= MAX_COMPACTED_HEAP_BYTES) memory.compactHeap();
     lastCpu = memory.cpuMs();
     if (collected) collectAtCpu = lastCpu + Math.max(MIN_WORK_MS, (lastCpu - cpu) * WORK_PER_COLLECTION);
     timer = clock.after(RECLAIM_INTERVAL_MS, tick);

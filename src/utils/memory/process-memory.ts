@@ -6,16 +6,19 @@ import type { TunableHeap } from './heap-tuner.ts';
 import { libcFunction } from './libc.ts';
 import type { ProcessMemory } from './memory-reclaimer.ts';
 
-let gc: (() => void) | undefined;
+let gc: NodeJS.GCFunction | undefined;
 
-/** Runs a full garbage collection, also in a process that was started without --expose-gc. */
-export function collectGarbage(): void {
+/** Works in a process that was started without --expose-gc. */
+function exposedGc(): NodeJS.GCFunction | undefined {
   if (!gc) {
     setFlagsFromString('--expose-gc');
     gc = runInNewContext('gc');
   }
-  gc?.();
+  return gc;
 }
+
+/** Runs a full garbage collection. */
+export const collectGarbage = (): void => exposedGc()?.();
 
 function loadMallocTrim(log: Pick<Logger, 'info'>): (padding: number) => void {
   try {
@@ -46,6 +49,7 @@ export function processMemory(log: Pick<Logger, 'info'>): ProcessMemory & Tunabl
       return (user + system) / 1000;
     },
     collectGarbage,
+    compactHeap: () => exposedGc()?.({ type: 'major', execution: 'sync', flavor: 'last-resort' }),
     trim() {
       mallocTrim ??= loadMallocTrim(log);
       mallocTrim(0);
