@@ -49,6 +49,7 @@ import { kindOf } from './registry/body.ts';
 import { deleteObject, warnOfOrphans } from './registry/delete.ts';
 import { deleteEach } from './registry/delete-each.ts';
 import { TooManyEntries } from './registry/entry-limit.ts';
+import type { GrowthCheck } from './registry/growth.ts';
 import { dedupeOwnerReferences } from './registry/mutating-admission.ts';
 import { exceedsLimits, LARGE_BYTES } from './registry/object-size.ts';
 import { isDryRun, validateDeleteOptions, validatePatchOptions, validateWriteOptions } from './registry/options.ts';
@@ -126,6 +127,11 @@ export class Core implements ApiCore {
       gates: options.gates ?? noGates,
       namespaceLabels: (name) => this.objects.get('', 'v1', 'namespaces', '', name)?.metadata.labels ?? {},
     });
+  }
+
+  /** Runs `check` before every create and update from now on. */
+  limitGrowth(check: GrowthCheck): void {
+    this.#registry.checkGrowth = check;
   }
 
   /** Reads resources into the cache, so that `objects` sees them. */

@@ -38,6 +38,7 @@ import { checkCertificates } from './checks/certificate-checks.ts';
 import { checkNodeStatus, checkProcess, failed, passed, summarizeNodes } from './checks/checks.ts';
 import { checkClock } from './checks/clock-checks.ts';
 import { checkDisks } from './checks/disk-checks.ts';
+import { checkMemory } from './checks/memory-check.ts';
 import { checkMountPropagation } from './checks/mount-checks.ts';
 import { checkNetwork } from './checks/network-checks.ts';
 import { checkUpgrade } from './checks/upgrade-check.ts';
@@ -139,6 +140,7 @@ async function checkApi(installation: Installation): Promise<readonly CheckResul
     const addonChecks = isServer ? await checkAddons(client, addons) : [];
     return [
       await checkBuild(client, installation),
+      ...(isServer ? checkMemory(String(await client.raw('/metrics'))) : []),
       ...summarizeNodes([...own, ...checks]),
       ...(await checkEncryption(client)),
       await countPods(client, isServer ? undefined : node?.name),

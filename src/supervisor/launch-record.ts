@@ -5,6 +5,7 @@ import { type Fields, readStateFile, stateFileText } from '../data-dir/files.ts'
 import type { Component } from '../data-dir/layout.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { replaceFile } from '../utils/fs/replace-file.ts';
+import { availableBytes, heapFlags } from '../utils/memory/memory-limits.ts';
 import { findProgram } from '../utils/process/find-program.ts';
 import { skiffBuild } from '../utils/version.ts';
 import { ownScript, selectedScript } from './builds.ts';
@@ -86,6 +87,7 @@ export function writeLaunch(dataDir: string, component: Component, launch: Launc
 export function commandLine(dataDir: string, component: Component, launch: Launch): [string, ...string[]] {
   const script = launch.script ?? selectedScript(dataDir);
   const command = skiffCommandLine([component, '--data-dir', dataDir, ...launch.args], script);
+  if (component === 'server') command.splice(1, 0, ...heapFlags(availableBytes(), process.env.NODE_OPTIONS));
   return launch.worker ? [findProgram('nsenter') ?? 'nsenter', ...launch.worker.nsenterArgs, ...command] : command;
 }
 

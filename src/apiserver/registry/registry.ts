@@ -18,6 +18,7 @@ import type { ExtraAuthorization, StrategyContext } from '../interfaces/strategy
 import { generateName } from '../metadata/names.ts';
 import { canonicalMetadata } from '../metadata/object-meta.ts';
 import { checkEntries } from './entry-limit.ts';
+import type { GrowthCheck } from './growth.ts';
 import type { RegistryHooks, Reservation } from './hooks.ts';
 import { dedupeOwnerReferences, runMutatingAdmission } from './mutating-admission.ts';
 import { checkValues, LARGE_BYTES, maxStoredBytes, objectTooLarge } from './object-size.ts';
@@ -61,6 +62,7 @@ export class Registry {
   readonly admission: AdmissionChain;
   readonly clock: Clock;
   readonly random: () => number;
+  checkGrowth: GrowthCheck | undefined;
   readonly #hooks: Readonly<Record<string, RegistryHooks>>;
   readonly #refusal: RegistryOptions['refusal'];
   readonly #namespaceLabels: StrategyContext['namespaceLabels'];
@@ -220,6 +222,7 @@ export class Registry {
     }
     const converted = write.versions ? await toStorage(object) : object;
     const before = old?.object;
+    this.checkGrowth?.(storage.data.resource + (target.subresource && `/${target.subresource}`), converted, before);
     const ttlSeconds = storage.strategy.ttlSeconds?.(object);
     for (let race = 0; race < MAX_RACES; race++) {
       const saved = formed(storage, before ? withSharedParts(converted, before) : converted, before);

@@ -25,6 +25,7 @@ import { startFloatingAddress } from './floating-address.ts';
 import { ServerHealth } from './health.ts';
 import { type ServerIdentity, startIdentity } from './identity.ts';
 import { ensureKubernetesService } from './kubernetes-service.ts';
+import { startMemoryGuard } from './memory-guard.ts';
 import { listenerOf, publishAccess } from './publish.ts';
 import { reservedPorts } from './reserved-ports.ts';
 import type { Runtime } from './runtime.ts';
@@ -108,6 +109,8 @@ async function startOnce(config: ServerConfig, runtime: Runtime, ownsProcess: bo
   ]);
   health.serviceCreated = true;
   const components = componentConfig(config, storage, identity, api, membership);
+  // After the writes that a start needs, so that a server with a full store comes up.
+  if (ownsProcess) manager.add('memory-guard', startMemoryGuard(api.plane.core, runtime));
   if (ownsProcess) manager.add('crash-guard', startCrashGuard({ paths, client, clock, log }));
   const { informers } = await startComponents(manager, { ...runtime, ...components, kubernetesService });
   await deliverRestoredVolumes(paths, client, runtime);

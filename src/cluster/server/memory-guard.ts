@@ -1,0 +1,57 @@
+import { ApiError } from '../../api/machinery/errors.ts';
+import { type GrowthCheck, growthOf, isEssential } from '../../apiserver/registry/growth.ts';
+import { describeMemory, memoryMetrics, memoryRemedy } from '../../component-base/memory-report.ts';
+import { memoryUse } from '../../utils/memory/memory-limits.ts';
+import { MemoryPressure, pressureLevels } from '../../utils/memory/memory-pressure.ts';
+import { processMemory } from '../../utils/memory/process-memory.ts';
+import { header, labelText, sample } from '../../utils/metrics.ts';
+import type { Runtime } from './runtime.ts';
+
+/** Warns when memory is near a limit, and refuses growth before the process would crash. */
+export function startMemoryGuard(core: { limitGrowth(check: GrowthCheck): void }, runtime: Runtime): MemoryPressure {
+  const { clock, log, registry } = runtime;
+  const memory = processMemory(log);
+  const pressure = new MemoryPressure({
+    clock,
+    read: memoryUse,
+    collect() {
+      // Buffers are freed in the background, and a second collection waits for that.
+      memory.collectGarbage();
+      memory.collectGarbage();
+      memory.trim();
+    },
+    onChange(level, use) {
+      const effect = level === 'critical' ? ', and refuses creates and growing updates' : '';
+      if (level === 'normal') log.info(`memory pressure ended: ${describeMemory(use)}`);
+      else log.warn(`memory pressure: ${describeMemory(use)}${effect}. ${memoryRemedy(use)}`);
+    },
+  });
+  const refused = registry.counter('skiff_memory_refused_writes_total', '[ALPHA] Writes refused for lack of memory.');
+  registry.add({
+    render(lines) {
+      header(lines, memoryMetrics.level, 'gauge', '[ALPHA] 0: normal, 1: warning, 2: growth is refused.');
+      lines.push(sample(memoryMetrics.level, '', pressureLevels.indexOf(pressure.level)));
+      const labels = labelText({ kind: pressure.use.kind });
+      header(lines, memoryMetrics.used, 'gauge', '[ALPHA] Memory in use, of the kind nearest to its limit.');
+      lines.push(sample(memoryMetrics.used, labels, pressure.use.usedBytes));
+      header(lines, memoryMetrics.limit, 'gauge', '[ALPHA] The limit of that kind of memory.');
+      lines.push(sample(memoryMetrics.limit, labels, pressure.use.limitBytes));
+    },
+  });
+  core.limitGrowth((resource, object, old) => {
+    if (pressure.level !== 'critical') return pressure.grew(Math.max(growthOf(object, old), 0));
+    if (isEssential(resource, object, old)) return;
+    refused.add('');
+    const message = `not enough memory to store more: ${describeMemory(pressure.use)}. ${memoryRemedy(pressure.use)}`;
+    throw new ApiError({
+      apiVersion: 'v1',
+      kind: 'Status',
+      metadata: {},
+      status: 'Failure',
+      code: 507,
+      reason: 'InsufficientStorage',
+      message,
+    });
+  });
+  return pressure;
+}

@@ -1,0 +1,101 @@
+import type { Clock, Timer } from '../async/clock.ts';
+import type { MemoryUse } from './memory-limits.ts';
+
+export const pressureLevels = ['normal', 'warning', 'critical'] as const;
+export type PressureLevel = (typeof pressureLevels)[number];
+
+/** Shares of a limit at which the levels above normal begin. From 80%, V8 aborts if its collections free too little. */
+const THRESHOLDS = [0.6, 0.7];
+const HYSTERESIS = 0.03;
+const CHECK_INTERVAL_MS = 1000;
+const CHECK_AFTER_BYTES = 256 * 1024;
+/** Between forced collections: at least this long, and this multiple of what the last one took. */
+const MIN_PAUSE_MS = 2000;
+const PAUSE_PER_COLLECTION = 20;
+/** Parsed copies, caches and indexes make an object several times as large as its JSON. */
+const MEMORY_PER_BYTE = 8;
+
+export interface MemoryPressureOptions {
+  readonly clock: Clock;
+  readonly read: () => readonly MemoryUse[];
+  /** A full garbage collection that also returns freed buffers to the kernel. */
+  readonly collect: () => void;
+  readonly onChange: (level: PressureLevel, use: MemoryUse) => void;
+}
+
+const shareOf = ({ usedBytes, limitBytes }: MemoryUse) => usedBytes / limitBytes;
+
+/** Tracks how near the process is to a memory limit. The level rises only on what survives a full collection. */
+export class MemoryPressure {
+  readonly #options: MemoryPressureOptions;
+  #level = 0;
+  #use: MemoryUse;
+  #timer: Timer | undefined;
+  #sinceCheck = 0;
+  #sinceCollection = 0;
+  #collectAt = 0;
+  /** Bytes left below the next threshold after the last collection. */
+  #headroom = 0;
+
+  constructor(options: MemoryPressureOptions) {
+    this.#options = options;
+    this.#use = this.#read();
+    this.#tick();
+  }
+
+  get level(): PressureLevel {
+    return pressureLevels[this.#level] ?? 'critical';
+  }
+
+  /** The limit that is nearest to being reached. */
+  get use(): MemoryUse {
+    return this.#use;
+  }
+
+  /** Counts bytes added, because a burst of writes can fill the heap between two timers. */
+  grew(bytes: number): void {
+    this.#sinceCheck += bytes;
+    this.#sinceCollection += bytes;
+    if (this.#sinceCheck >= CHECK_AFTER_BYTES) this.#check();
+  }
+
+  stop(): void {
+    this.#timer?.stop();
+  }
+
+  #tick(): void {
+    this.#check();
+    this.#timer = this.#options.clock.after(CHECK_INTERVAL_MS, () => this.#tick());
+  }
+
+  #read(): MemoryUse {
+    return this.#options.read().reduce((a, b) => (shareOf(b) > shareOf(a) ? b : a));
+  }
+
+  #levelOf(use: MemoryUse): number {
+    return THRESHOLDS.filter((share, i) => shareOf(use) >= share - (i < this.#level ? HYSTERESIS : 0)).length;
+  }
+
+  #check(): void {
+    const { clock, collect, onChange } = this.#options;
+    this.#sinceCheck = 0;
+    let use = this.#read();
+    let level = this.#levelOf(use);
+    // While critical, garbage left by deletions would otherwise keep the level up.
+    if (level > this.#level || level === THRESHOLDS.length) {
+      const started = clock.now();
+      const mayHaveRisen = level > this.#level && this.#sinceCollection * MEMORY_PER_BYTE > this.#headroom;
+      if (started < this.#collectAt && !mayHaveRisen) return;
+      collect();
+      this.#collectAt = clock.now() + Math.max(MIN_PAUSE_MS, (clock.now() - started) * PAUSE_PER_COLLECTION);
+      this.#sinceCollection = 0;
+      use = this.#read();
+      level = this.#levelOf(use);
+      this.#headroom = Math.max((THRESHOLDS[level] ?? 1) - shareOf(use), HYSTERESIS) * use.limitBytes;
+    }
+    this.#use = use;
+    if (level === this.#level) return;
+    this.#level = level;
+    onChange(this.level, use);
+  }
+}
