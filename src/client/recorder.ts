@@ -184,8 +184,8 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
         return;
       } catch (error) {
         if (error instanceof ApiError) {
-          // Expected when the namespace is terminating or deleted.
-          log[isNamespaceTerminating(error) || isNotFound(error) ? 'debug' : 'warn'](
+          // Expected when the namespace is terminating or deleted. A server that is short of memory logs that itself.
+          log[error.status.code === 507 || isNamespaceTerminating(error) || isNotFound(error) ? 'debug' : 'warn'](
             { err: error, reason: correlated.event.reason },
             'server rejected event',
           );
